@@ -161,6 +161,8 @@ pub struct Plan {
     /// The tag of the cluster database that groups and resources were last taken over from; nothing
     /// while nobody has changed any.
     followed: Option<PaxosTag>,
+    /// The database that `model` was read from, once it was taken over from one.
+    model_source: Option<Hive>,
 }
 
 /// What joins networks.
@@ -232,6 +234,7 @@ impl Plan {
             settings,
             hive,
             followed: None,
+            model_source: None,
         };
         plan.check_stations().map(|()| plan)
     }
@@ -277,8 +280,13 @@ impl Plan {
             return;
         }
         self.followed = Some(tag);
+        let read = match &self.model_source {
+            Some(source) => self.model.reread(source, hive),
+            None => Model::read(hive),
+        };
         // Members go on with what they had, too, where the database makes no sense.
-        if let Ok(model) = Model::read(hive) {
+        if let Ok(model) = read {
+            self.model_source = Some(hive.clone());
             self.names.follow(&model);
             let pools = self.products.pools.clone();
             self.products = Arc::new(Products::of(&model, &self.names, pools));

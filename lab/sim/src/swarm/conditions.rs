@@ -82,13 +82,9 @@ impl Reached {
 
     /// Adds those that hold now.
     pub(super) fn observe(&mut self, world: &World) {
-        let snapshots = || {
-            world
-                .plan
-                .servers()
-                .iter()
-                .filter_map(|node| world.snapshot(node))
-        };
+        let servers = world.plan.servers().iter();
+        let shown: Vec<_> = servers.filter_map(|node| world.snapshot(node)).collect();
+        let snapshots = || shown.iter().copied();
         for (condition, _) in CONDITIONS {
             if !self.0.contains(&condition)
                 && snapshots().any(|own| condition.holds(world, own, snapshots()))
@@ -111,6 +107,7 @@ impl fmt::Display for Reached {
 
 impl Condition {
     /// Whether it holds at the node that shows `own`.
+    #[inline]
     fn holds<'a>(
         self,
         world: &World,
@@ -126,8 +123,11 @@ impl Condition {
         let mut peers = all.filter(|other| other.node != own.node);
         let regroups = own.state != NodeState::Joining && !own.ready;
         // Within a view that has ended, some members have applied the change and others have not.
-        let is_behind =
-            |other: &NodeSnapshot| members(own).contains(other.node) && other.tag > own.tag;
+        let is_behind = |other: &NodeSnapshot| {
+            members(own).contains(other.node)
+                && other.tag > own.tag
+                && !other.hive.has_settings_of(&own.hive)
+        };
         let machine = || world.machine(own.node);
         let is_frozen = || machine().is_some_and(|machine| machine.frozen);
         let has = |standing| own.standings.values().any(|known| *known == standing);

@@ -7,6 +7,7 @@ use base::{NodeId, NodeSet, Outbox, UpdateKey};
 use super::{Gum, Message, Output, Phase, Ticket, Timer};
 use crate::Context;
 use crate::database::{Change, Update};
+use crate::settings::votes::Configuration;
 
 /// The update that this node is sending.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -144,7 +145,7 @@ impl Gum {
         };
         current.agreed.insert(from);
         let (members, agreed) = (cx.facts.members(), current.agreed);
-        if !current.committed && cx.facts.configuration().can_commit(members, agreed) {
+        if !current.committed && Configuration::of(&cx.facts.settings).can_commit(members, agreed) {
             current.committed = true;
             self.timers.clear(Timer::Reply);
             Self::to_all(cx, Message::Commit { number }, out);

@@ -77,7 +77,8 @@ pub fn states(facts: &Facts) -> States {
             objects: &facts.objects,
         };
         // Most of the time nobody has anything to report.
-        let quiet = facts.objects.interfaces.is_empty();
+        let mut reports = facts.objects.interfaces.keys();
+        let quiet = !reports.any(|(node, on)| on == network && segment.members.contains(*node));
         for node in attached.iter() {
             let state = match members.contains(node) {
                 false => InterfaceState::Unavailable,
@@ -387,6 +388,7 @@ impl Manager for Topology {
         }
     }
 
+    #[inline]
     fn deadline(&self) -> Option<Timestamp> {
         self.timers.deadline()
     }

@@ -40,10 +40,14 @@ impl Segment<'_> {
     /// The state of one node's interface (section 13). Two nodes on one subnet that lose each other
     /// ping outside hosts to find the broken side. Across a router nobody can tell: both fail.
     pub(super) fn interface(self, node: NodeId) -> InterfaceState {
-        let (row, others) = (self.row(node), self.linked().without(node));
+        self.interface_among(node, self.linked())
+    }
+
+    fn interface_among(self, node: NodeId, linked: NodeSet) -> InterfaceState {
+        let (row, others) = (self.row(node), linked.without(node));
         let is_alone = !others.is_empty() && others.iter().all(|it| !self.are_joined(node, it));
         let is_pair = self.members.len() == 2;
-        let other_is_cut_off = others.iter().any(|it| self.row(it).cut_off);
+        let other_is_cut_off = is_pair && others.iter().any(|it| self.row(it).cut_off);
         match () {
             () if !self.members.contains(node) => InterfaceState::Unavailable,
             () if !row.linked => InterfaceState::Failed,
@@ -61,9 +65,9 @@ impl Segment<'_> {
 
     /// The state of the network.
     pub(super) fn network(self) -> NetworkState {
-        let works = |node: NodeId| self.interface(node) == InterfaceState::Up;
         let linked = self.linked();
-        let has_failed = |node: NodeId| self.interface(node) == InterfaceState::Failed;
+        let works = |node: NodeId| self.interface_among(node, linked) == InterfaceState::Up;
+        let has_failed = |node| self.interface_among(node, linked) == InterfaceState::Failed;
         let linked: NodeSet = linked.iter().filter(|it| !has_failed(*it)).collect();
         let all_joined = linked.iter().all(|a| {
             let mut others = linked.without(a).iter();

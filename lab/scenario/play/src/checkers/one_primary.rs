@@ -73,19 +73,17 @@ impl Checker for OnePrimary {
         for pair in split_views(scene, change) {
             let nodes = pair.map(|snapshot| snapshot.node);
             let sequences = pair.map(|snapshot| snapshot.tag.sequence);
-            let limit = time_to_give_up(pair[0]).max(time_to_give_up(pair[1]));
-            let new = Split {
-                views: pair.map(members),
-                since: scene.now,
-                limit,
-                sequences,
-            };
+            let views = pair.map(members);
             let is_forced = self.grace.are_apart(scene, nodes[0], nodes[1]);
-            let known = before.get(&nodes).filter(|_| !is_forced);
-            let split = known.map_or(new, |known| Split {
-                views: new.views,
-                ..*known
-            });
+            let split = match before.get(&nodes).filter(|_| !is_forced) {
+                Some(known) => Split { views, ..*known },
+                None => Split {
+                    views,
+                    since: scene.now,
+                    limit: time_to_give_up(pair[0]).max(time_to_give_up(pair[1])),
+                    sequences,
+                },
+            };
             if !is_forced && pair.into_iter().any(has_too_few_votes) {
                 return Err(split.describe(scene, "are active at once"));
             }

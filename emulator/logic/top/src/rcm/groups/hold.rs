@@ -182,6 +182,9 @@ impl Rcm {
 
     /// A group's states changed: those that wait for it look again.
     pub(crate) fn wake_dependents(&mut self, providers: &BTreeSet<GroupId>) {
+        if providers.is_empty() {
+            return;
+        }
         let waits = |id: &GroupId| {
             let after = self
                 .model

@@ -39,7 +39,10 @@ impl Model {
     }
 
     /// What [`Self::read`] makes of `hive`, given that this model was read from `before`.
-    pub(crate) fn reread(&self, before: &Hive, hive: &Hive) -> Result<Self, ModelError> {
+    ///
+    /// # Errors
+    /// As [`Self::read`].
+    pub fn reread(&self, before: &Hive, hive: &Hive) -> Result<Self, ModelError> {
         self.updated(before, hive)
             .map_or_else(|| Self::read(hive), Ok)
     }

@@ -5,11 +5,12 @@
 //! administrators' requests, because a node has no programs of its own here.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use base::{DiskId, GroupId, NodeId, ResourceId, ResourceState, StateChangeCause};
 use bottom::clusdisk::PAGE_BYTES;
 use bottom::csvfs::{IoRefusal, IoResult, PageIo, Phase, Role};
-use middle::database::{Change, HiveChange, Value};
+use middle::database::{Change, Hive, HiveChange, Value};
 
 use crate::api::{AdminReply, code};
 use crate::rcm::model::{Model, ResourceSettings};
@@ -31,6 +32,8 @@ pub(crate) const MAINTENANCE: &str = "MaintenanceMode";
 pub(crate) struct Volumes {
     /// Resources that are disks of shared volumes.
     disks: Vec<(ResourceId, DiskId)>,
+    /// The hive that the flags in `told` were read from, unless `disks` were read since.
+    flags_source: Option<Arc<Hive>>,
     /// As last told.
     told: BTreeMap<DiskId, Role>,
     requests: BTreeMap<u64, Origin>,
@@ -45,6 +48,7 @@ impl Volumes {
             Some((*id, settings.parameters.shared_disk()?))
         };
         self.disks = model.resources.iter().filter_map(disk).collect();
+        self.flags_source = None;
     }
 
     fn disk(&self, id: ResourceId) -> Option<DiskId> {
@@ -59,10 +63,18 @@ impl Rcm {
         if self.volumes.disks.is_empty() && self.volumes.told.is_empty() {
             return;
         }
-        let disks = self.volumes.disks.iter();
-        let roles: BTreeMap<DiskId, Role> = disks
-            .map(|(id, disk)| (*disk, self.role(turn, *id)))
-            .collect();
+        // This runs after every health check, and the hive rarely changes between two.
+        let hive = &turn.middle().hive;
+        let source = self.volumes.flags_source.replace(Arc::clone(hive));
+        let is_read = source.is_some_and(|source| Arc::ptr_eq(&source, hive));
+        let role = |(id, disk): &(ResourceId, DiskId)| {
+            let flags = match self.volumes.told.get(disk).filter(|_| is_read) {
+                Some(told) => [told.redirected, told.maintenance],
+                None => read_flags(hive, *id),
+            };
+            (*disk, self.role(turn, *id, flags))
+        };
+        let roles: BTreeMap<DiskId, Role> = self.volumes.disks.iter().map(role).collect();
         if roles != self.volumes.told {
             self.volumes.told.clone_from(&roles);
             turn.say(Output::Roles { roles });
@@ -88,7 +100,7 @@ impl Rcm {
         }
     }
 
-    fn role(&self, turn: &Turn<'_, '_>, id: ResourceId) -> Role {
+    fn role(&self, turn: &Turn<'_, '_>, id: ResourceId, flags: [bool; 2]) -> Role {
         let members = members(turn);
         let settings = self.model.resources.get(&id);
         let group = settings.map(|settings| settings.group);
@@ -101,8 +113,7 @@ impl Rcm {
             let row = turn.middle().objects.resources.get(&id);
             row.map_or(ResourceState::Offline, |row| row.state)
         };
-        let key = ResourceSettings::key(id);
-        let flag = |name| turn.middle().hive.dword(&key, name).unwrap_or(0) != 0;
+        let [redirected, maintenance] = flags;
         let cause = row.map(|row| row.cause).unwrap_or_default();
         Role {
             owner,
@@ -111,8 +122,8 @@ impl Rcm {
                 ResourceState::Failed => Phase::Failed,
                 _ => Phase::Down,
             },
-            redirected: flag(REDIRECTED),
-            maintenance: flag(MAINTENANCE),
+            redirected,
+            maintenance,
             planned: matches!(cause, StateChangeCause::Move | StateChangeCause::Shutdown),
             members,
         }
@@ -211,4 +222,10 @@ impl Rcm {
             }
         }
     }
+}
+
+/// Whether a shared volume is redirected, and whether it is in maintenance mode.
+fn read_flags(hive: &Hive, id: ResourceId) -> [bool; 2] {
+    let key = ResourceSettings::key(id);
+    [REDIRECTED, MAINTENANCE].map(|name| hive.dword(&key, name).unwrap_or(0) != 0)
 }
