@@ -13,7 +13,7 @@ use volume::{PAGE_BYTES, SharedFile};
 /// How long a server keeps a write in memory before it writes it to the disk.
 pub(crate) const WRITTEN_BACK_AFTER: Duration = Duration::from_secs(1);
 /// Bytes of a number.
-const NUMBER: usize = 8;
+pub(crate) const NUMBER: usize = 8;
 
 /// One page of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,6 +54,12 @@ impl Files {
     pub(crate) fn offset(&self, disk: DiskId) -> Option<u64> {
         let file = self.places.get(&disk)?;
         Some(file.page * u64::from(PAGE_BYTES))
+    }
+
+    /// Where a number of that page begins, if the page has such a place.
+    pub(crate) fn offset_of(&self, disk: DiskId, slot: usize) -> Option<u64> {
+        let within = Some((slot * NUMBER) as u64).filter(|at| *at < u64::from(PAGE_BYTES))?;
+        Some(self.offset(disk)? + within)
     }
 
     /// A machine without power remembers nothing.

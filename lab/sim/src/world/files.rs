@@ -9,7 +9,7 @@ use surroundings::storage::Rule;
 use top::rcm::{EntryPoint, HostCommand};
 
 use super::{Happening, World};
-use crate::files::{Memory, Page, WRITTEN_BACK_AFTER};
+use crate::files::{Memory, NUMBER, Page, WRITTEN_BACK_AFTER};
 use crate::storage::served_after;
 
 impl World {
@@ -66,9 +66,9 @@ impl World {
         let kept = self.files.memory.iter();
         let kept = kept.filter(|((node, it), _)| *it == share && awake.contains(*node));
         let kept = kept.map(|(_, memory)| memory.page.number(slot));
-        let offset = self.files.offset(disk);
-        let bytes = offset.and_then(|it| self.storage.peek(disk, it, volume::PAGE_BYTES as usize));
-        let on_disk = bytes.map(|bytes| Page(bytes).number(slot));
+        let offset = self.files.offset_of(disk, slot);
+        let bytes = offset.and_then(|offset| self.storage.peek(disk, offset, NUMBER));
+        let on_disk = bytes.map(|bytes| Page(bytes).number(0));
         kept.chain(on_disk).max().unwrap_or(0)
     }
 

@@ -54,7 +54,7 @@ pub(crate) enum Happening {
     Bytes {
         network: NetworkId,
         to: NodeId,
-        bytes: Box<[u8]>,
+        bytes: Vec<u8>,
     },
     /// The wake-up of a node.
     Wake { node: NodeId, generation: u32 },

@@ -26,7 +26,7 @@ impl World {
                 continue;
             };
             self.record_frame(network, from, NodeSet::one(receiver), frame, Some(&bytes));
-            self.send_bytes(network, from, receiver, &bytes);
+            self.send_bytes(network, from, receiver, bytes);
         }
     }
 
@@ -46,7 +46,7 @@ impl World {
         }
     }
 
-    fn send_bytes(&mut self, network: NetworkId, from: NodeId, to: NodeId, bytes: &[u8]) {
+    fn send_bytes(&mut self, network: NetworkId, from: NodeId, to: NodeId, bytes: Vec<u8>) {
         let mut arrivals = std::mem::take(&mut self.arrivals);
         let ends = (from, NodeSet::one(to));
         let load = Load {
@@ -56,8 +56,8 @@ impl World {
         self.state
             .networks
             .route(network, ends, load, &mut arrivals);
-        for arrival in arrivals.drain(..) {
-            let mut bytes: Box<[u8]> = bytes.into();
+        let copies = std::iter::repeat_n(bytes, arrivals.len());
+        for (arrival, mut bytes) in arrivals.drain(..).zip(copies) {
             arrival.way.wear(&mut bytes);
             let arrives = Happening::Bytes {
                 network: arrival.network,
@@ -70,7 +70,7 @@ impl World {
         self.arrivals = arrivals;
     }
 
-    pub(super) fn deliver_bytes(&mut self, network: NetworkId, to: NodeId, bytes: Box<[u8]>) {
+    pub(super) fn deliver_bytes(&mut self, network: NetworkId, to: NodeId, bytes: Vec<u8>) {
         self.deliveries += 1;
         let Some(server) = self.servers.get_mut(to.index()) else {
             return;

@@ -38,6 +38,7 @@ struct Header {
 
 impl Header {
     /// A datagram that has only its header yet.
+    #[inline]
     fn begin(&self) -> Writer {
         let mut writer = Writer::default();
         writer.put(&MAGIC);
@@ -48,6 +49,7 @@ impl Header {
         writer
     }
 
+    #[inline]
     fn read(reader: &mut Reader<'_>) -> Option<Self> {
         (reader.array().ok()? == MAGIC).then_some(())?;
         Some(Self {
@@ -70,6 +72,12 @@ fn byte(level: SecurityLevel) -> u8 {
 /// A frame that needs no connection: a heartbeat, or part of making one.
 #[must_use]
 pub fn open_frame(from: NodeId, body: &[u8]) -> Vec<u8> {
+    open_frame_with(from, |datagram| datagram.put(body))
+}
+
+/// An [`open_frame`] whose body is written in place.
+#[must_use]
+pub fn open_frame_with(from: NodeId, write_body: impl FnOnce(&mut Writer)) -> Vec<u8> {
     let header = Header {
         from,
         level: OPEN,
@@ -77,7 +85,7 @@ pub fn open_frame(from: NodeId, body: &[u8]) -> Vec<u8> {
         number: 0,
     };
     let mut datagram = header.begin();
-    datagram.put(body);
+    write_body(&mut datagram);
     with_checksum(datagram)
 }
 
@@ -90,6 +98,7 @@ pub fn read_open_frame(bytes: &[u8]) -> Option<(NodeId, Cow<'_, [u8]>)> {
     Some((header.from, body.ok()?))
 }
 
+#[inline]
 fn with_checksum(mut datagram: Writer) -> Vec<u8> {
     let sum = checksum(&[datagram.as_slice()]);
     datagram.put(&sum.to_be_bytes());

@@ -26,7 +26,7 @@ use sha2::Sha256;
 use wire::Codec;
 
 use channel::{Channel, Transcript, is_equal};
-pub use envelope::{Opened, open_frame, read_open_frame};
+pub use envelope::{Opened, open_frame, open_frame_with, read_open_frame};
 use link::Link;
 pub use messages::{Ends, Input, Message, Output, Refusal, Secret, SecurityLevel};
 

@@ -4,7 +4,7 @@
 //! them is what security does. A simulator may leave both out and carry frames as values.
 
 use base::{NetworkId, NodeId, Notice};
-use bottom::security::{Refusal, open_frame};
+use bottom::security::{Refusal, open_frame_with};
 use wire::Codec;
 
 use crate::{Event, Frame, Node};
@@ -14,11 +14,11 @@ impl Node {
     /// is no secured connection with it. Call it once per receiver and datagram: repeated bytes
     /// are refused.
     pub fn seal(&mut self, to: NodeId, frame: &Frame) -> Option<Vec<u8>> {
-        let (me, body) = (self.config.me, frame.to_bytes());
+        let me = self.config.me;
         if frame.is_open() {
-            return Some(open_frame(me, &body));
+            return Some(open_frame_with(me, |datagram| frame.encode(datagram)));
         }
-        self.security.manager.protect(me, to, &body)
+        self.security.manager.protect(me, to, &frame.to_bytes())
     }
 
     /// The event that bytes from a network are. Nothing when they were refused: that is counted,
