@@ -30,6 +30,7 @@ impl NodeId {
 
     /// Position in a table of 64.
     #[must_use]
+    #[inline]
     pub const fn index(self) -> usize {
         self.0 as usize - 1
     }

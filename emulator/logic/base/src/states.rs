@@ -45,6 +45,7 @@ impl ResourceState {
 
     /// Whether it is on its way between two settled states.
     #[must_use]
+    #[inline]
     pub fn is_pending(self) -> bool {
         matches!(self, Self::OnlinePending | Self::OfflinePending)
     }

@@ -15,10 +15,12 @@ macro_rules! number {
         impl Codec for $type {
             $($($lists)+)?
 
+            #[inline]
             fn encode(&self, writer: &mut Writer) {
                 writer.put(&self.to_be_bytes());
             }
 
+            #[inline]
             fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
                 reader.array().map(Self::from_be_bytes)
             }

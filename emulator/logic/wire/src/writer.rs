@@ -9,6 +9,7 @@ pub struct Writer {
 }
 
 impl Default for Writer {
+    #[inline]
     fn default() -> Self {
         // Room for most frames, which otherwise grow four times each.
         let bytes = Vec::with_capacity(128);
@@ -35,12 +36,14 @@ impl Writer {
 
     /// Bytes so far.
     #[must_use]
+    #[inline]
     pub fn as_slice(&self) -> &[u8] {
         &self.bytes
     }
 
     /// The finished bytes.
     #[must_use]
+    #[inline]
     pub fn into_bytes(self) -> Vec<u8> {
         self.bytes
     }

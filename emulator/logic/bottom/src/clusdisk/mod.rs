@@ -200,6 +200,7 @@ impl Manager for Clusdisk {
         }
     }
 
+    #[inline]
     fn deadline(&self) -> Option<Timestamp> {
         self.disks.values().filter_map(Disk::deadline).min()
     }

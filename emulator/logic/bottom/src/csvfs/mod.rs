@@ -284,6 +284,7 @@ impl Manager for Csvfs {
         }
     }
 
+    #[inline]
     fn deadline(&self) -> Option<Timestamp> {
         let first = self.volumes.values().map(Volume::deadline).min()?;
         (first != Timestamp::NEVER).then_some(first)

@@ -425,6 +425,7 @@ impl Manager for Netft {
         }
     }
 
+    #[inline]
     fn deadline(&self) -> Option<Timestamp> {
         self.rhythms.iter().map(|rhythm| rhythm.next).min()
     }

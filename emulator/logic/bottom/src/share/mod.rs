@@ -231,6 +231,7 @@ impl Manager for Share {
         self.tell(out);
     }
 
+    #[inline]
     fn deadline(&self) -> Option<Timestamp> {
         self.timers.deadline()
     }

@@ -303,6 +303,7 @@ impl Manager for Gum {
         }
     }
 
+    #[inline]
     fn deadline(&self) -> Option<Timestamp> {
         self.timers.deadline()
     }

@@ -246,6 +246,7 @@ impl Manager for Membership {
         }
     }
 
+    #[inline]
     fn deadline(&self) -> Option<Timestamp> {
         self.timers.deadline()
     }

@@ -232,6 +232,7 @@ impl<P> Manager for Messaging<P> {
         }
     }
 
+    #[inline]
     fn deadline(&self) -> Option<Timestamp> {
         self.timers.deadline()
     }

@@ -413,6 +413,7 @@ impl Manager for Quorum {
         }
     }
 
+    #[inline]
     fn deadline(&self) -> Option<Timestamp> {
         self.timers.deadline()
     }

@@ -274,6 +274,7 @@ impl Manager for Resilience {
         }
     }
 
+    #[inline]
     fn deadline(&self) -> Option<Timestamp> {
         self.timers.deadline()
     }

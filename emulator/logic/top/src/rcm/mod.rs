@@ -257,6 +257,7 @@ impl Manager for Rcm {
         self.finish(turn);
     }
 
+    #[inline]
     fn deadline(&self) -> Option<Timestamp> {
         self.deadlines.first().map(|(at, _)| at)
     }

@@ -146,6 +146,7 @@ impl LabState {
 
     /// What a node last reported; nothing while its service does not run.
     #[must_use]
+    #[inline]
     pub fn snapshot(&self, node: NodeId) -> Option<&NodeSnapshot> {
         self.snapshots.get(node.index())?.as_ref()
     }
