@@ -97,9 +97,11 @@ names_resolve_without_a_directory() {
     shows "hosts has the network name" '^10.10.1.101 +db' on cli getent hosts db
     shows "hosts has the machines" '^10.10.1.2 +n2' on n1 getent hosts n2
     fails "and no others" '' on cli getent hosts n4
+    has_failed="'$program' events | grep -Eiq 'db/disk.*failed'"
     "$program" fault '{ network: san-a, impair: { loss: 100% } }' >/dev/null
-    shows "loss on its network fails the disk" '' within 60 sh -c \
-        "'$program' events | grep -Eiq 'db/disk.*failed'"
+    fails "total loss on one of two paths leaves the disk" '' within 25 sh -c "$has_failed"
+    "$program" fault '{ network: san-b, impair: { loss: 100% } }' >/dev/null
+    shows "on both it fails the disk" '' within 60 sh -c "$has_failed"
     "$program" down >/dev/null
 }
 
