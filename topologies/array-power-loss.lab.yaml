@@ -18,7 +18,7 @@ cluster:
     fault: { array: san, do: power-off, for: 40s }
     run: 30s
     expect:
-      - { group: fs1, is: failed }
+      - { role: fs1, is: failed }
       - { cluster: quorate, for: 15s }
     explain: >-
       Five nodes have five votes, so nobody needs the witness disk. The file server has tried every
@@ -26,9 +26,9 @@ cluster:
 
   - name: power-returns
     do: online
-    group: fs1
+    role: fs1
     expect:
-      - { group: fs1, is: online, within: 2m }
+      - { role: fs1, is: online, within: 2m }
       - { lun: san/data, holder: owner-of(fs1), within: 60s }
 
   # A node whose database cannot be read does not start its cluster service. The others go on.

@@ -19,7 +19,7 @@ cluster:
   name: CLU1
   address: 10.10.1.100
   witness: { share: fsw }
-  groups:
+  roles:
     orders:
       failover: { limit: 10 }
       resources:
@@ -49,8 +49,8 @@ scenario:
       - expect: { replica: orders/ag, node: n1, role: secondary, is: synchronized, within: 2m }
   - name: a planned failover needs a synchronized replica
     steps:
-      - { do: failover, group: orders, to: n3, refused: 5023 }
-      - { do: failover, group: orders, to: n1 }
+      - { do: failover, role: orders, to: n3, refused: 5023 }
+      - { do: failover, role: orders, to: n1 }
       - expect: { replica: orders/ag, node: n1, role: primary, within: 1m }
       - expect: { replica: orders/ag, node: n2, is: synchronized, within: 1m }
   - name: the primary goes on alone, and then dies
@@ -62,9 +62,9 @@ scenario:
       - expect: { replica: orders/ag, node: [n2, n3], role: resolving, for: 10s }
   - name: a forced failover suspends the other replicas
     steps:
-      - { do: failover, group: orders, to: n3, allow-data-loss: true }
+      - { do: failover, role: orders, to: n3, allow-data-loss: true }
       - expect: { replica: orders/ag, node: n3, role: primary, within: 1m }
       - expect: { log: has lost acknowledged writes, within: 10s }
       - expect: { replica: orders/ag, node: n2, is: suspended, within: 30s }
-      - { do: resume-replica, group: orders, node: n2 }
+      - { do: resume-replica, role: orders, node: n2 }
       - expect: { replica: orders/ag, node: n2, is: synchronizing, within: 30s }

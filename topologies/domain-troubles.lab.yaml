@@ -24,8 +24,8 @@ cluster:
   name: CLU9
   address: 10.81.1.100
   members: [n1, n2, n3]
-  generation: 2012r2
-  groups:
+  release: 2012r2
+  roles:
     fs1:
       failover: { limit: 0 }
       resources:
@@ -36,46 +36,46 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: fs1, is: online, within: 60s }
+      - { role: fs1, is: online, within: 60s }
       - { dns: FS1, resolves: 10.81.1.101, within: 60s }
 
   - name: password-out-of-step
     fault: { directory: ad, do: change-password, account: FS1 }
   - name: is-repaired
     do: move
-    group: fs1
+    role: fs1
     expect:
-      - { group: fs1, is: online, node: changed, within: 60s }
+      - { role: fs1, is: online, node: changed, within: 60s }
 
   - name: object-is-gone
     fault: { directory: ad, do: delete, account: FS1 }
   - name: is-created-again
     do: move
-    group: fs1
+    role: fs1
     expect:
-      - { group: fs1, is: online, node: changed, within: 60s }
+      - { role: fs1, is: online, node: changed, within: 60s }
 
   - name: names-are-not-kept
     fault: { directory: netbios, do: down }
   - name: only-warns
     do: move
-    group: fs1
+    role: fs1
     expect:
-      - { group: fs1, is: online, node: changed, within: 60s }
+      - { role: fs1, is: online, node: changed, within: 60s }
       - { event: 1078, within: 60s }
   - name: heal-netbios
     do: heal
 
   - name: take-offline
     do: offline
-    group: fs1
+    role: fs1
     expect:
-      - { group: fs1, is: offline, within: 60s }
+      - { role: fs1, is: offline, within: 60s }
   - name: somebody-takes-the-name
     fault: { directory: netbios, do: take-name, account: FS1 }
   - name: stays-away
     do: online
-    group: fs1
+    role: fs1
     fails: true
     expect:
       - { resource: fs1/name, is: failed, within: 120s }
@@ -84,17 +84,17 @@ scenario:
     do: heal
   - name: comes-back
     do: online
-    group: fs1
+    role: fs1
     expect:
-      - { group: fs1, is: online, within: 60s }
+      - { role: fs1, is: online, within: 60s }
 
   - name: object-is-disabled
     fault: { directory: ad, do: disable, account: FS1 }
     expect:
-      - { group: fs1, is: online, within: 5s }
+      - { role: fs1, is: online, within: 5s }
   - name: fails-where-it-goes
     do: move
-    group: fs1
+    role: fs1
     fails: true
     expect:
       - { resource: fs1/name, is: failed, within: 120s }
@@ -103,15 +103,15 @@ scenario:
     do: heal
   - name: back-again
     do: online
-    group: fs1
+    role: fs1
     expect:
-      - { group: fs1, is: online, within: 60s }
+      - { role: fs1, is: online, within: 60s }
 
   - name: controller-is-down
     fault: { node: dc, do: power-off, for: 10m }
   - name: nobody-answers
     do: move
-    group: fs1
+    role: fs1
     fails: true
     expect:
       - { resource: fs1/name, is: failed, within: 120s }

@@ -30,14 +30,14 @@ directory:
 
 cluster:
   name: CLU6
-  generation: 2012
+  release: 2012
   members: ["n[1-2]"]
   address: 10.60.1.100
   service-restart: 2s
   witness: { disk: san/quorum }
   heartbeat:
     same-subnet: { every: 100ms, missed: 5 }
-  groups:
+  roles:
     fs1:
       resources:
         ip:    { type: ip-address, address: 10.60.1.101 }
@@ -63,8 +63,8 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 30s }
-      - { group: "*", is: online, within: 30s }
-      - { group: fs1, owners: { at-most: 1 }, always: true }
+      - { role: "*", is: online, within: 30s }
+      - { role: fs1, owners: { at-most: 1 }, always: true }
 
   # Somebody removes the share: LooksAlive finds that, and the resource is started again.
   - name: the-share-goes
@@ -75,6 +75,6 @@ scenario:
 
   - name: the-owner-dies
     fault: { node: owner-of(fs1), do: power-off }
-  - expect: { group: fs1, is: online, node: changed, within: 30s }
+  - expect: { role: fs1, is: online, node: changed, within: 30s }
   - do: heal
   - expect: { node: "n*", is: up, within: 60s }

@@ -11,15 +11,15 @@ nodes:
 cluster:
   name: CLU2012R2
   address: 10.10.1.100
-  generation: 2012r2
-  groups:
+  release: 2012r2
+  roles:
     app:
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
         prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - expect:
-      - { group: app, is: online, within: 60s }
+      - { role: app, is: online, within: 60s }
       - { votes: { total: 5, have: 5, need: 3 }, within: 60s }
   - name: one-by-one
     serial:
@@ -33,4 +33,4 @@ scenario:
       - run: 30s
       - expect: { votes: { total: 1, need: 1 } }
       - expect: { cluster: quorate, for: 60s }
-      - expect: { group: app, is: online, within: 2m }
+      - expect: { role: app, is: online, within: 2m }

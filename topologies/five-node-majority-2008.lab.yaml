@@ -11,15 +11,15 @@ nodes:
 cluster:
   name: CLU2008
   address: 10.10.1.100
-  generation: 2008
-  groups:
+  release: 2008
+  roles:
     app:
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
         prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - expect:
-      - { group: app, is: online, within: 60s }
+      - { role: app, is: online, within: 60s }
       - { votes: { total: 5, have: 5, need: 3 }, within: 60s }
   - name: two-are-lost
     serial:
@@ -36,4 +36,4 @@ scenario:
     expect:
       - { event: 1177, within: 30s }
       - { cluster: not-quorate, within: 30s }
-      - { group: app, is: offline, within: 60s }
+      - { role: app, is: offline, within: 60s }

@@ -16,16 +16,16 @@ storage:
 cluster:
   name: CLU1
   address: 10.10.1.100
-  generation: 2003
+  release: 2003
   witness: { disk: san/quorum }
-  groups:
+  roles:
     app:
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
         prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - name: form
-    expect: [{ cluster: quorate, within: 60s }, { group: app, is: online, within: 60s }]
+    expect: [{ cluster: quorate, within: 60s }, { role: app, is: online, within: 60s }]
   - name: lose the quorum disk
     fault: { lun: san/quorum, do: offline }
     expect: { cluster: not-quorate, within: 2m }
@@ -40,10 +40,10 @@ scenario:
     then:
       - expect: { cluster: quorate, where: n1, within: 2m }
       - run: 2m
-      - expect: { group: app, is: offline }
+      - expect: { role: app, is: offline }
     ask:
       text: n1 is started with /fixquorum. Is the group of the program online after a while?
-      answer: { group: app, is: online }
+      answer: { role: app, is: online }
     explain: Only the cluster's own address and name come online; the rest is left to people.
   - name: name another disk
     do: quorum
@@ -52,8 +52,8 @@ scenario:
       - expect: { lun: san/spare, holder: n1, within: 1m }
   - name: bring the program back
     do: online
-    group: app
-    expect: { group: app, is: online, within: 1m }
+    role: app
+    expect: { role: app, is: online, within: 1m }
   - name: the new disk counts
     fault: { node: n1, do: power-off }
-    expect: { group: app, is: online, node: changed, within: 3m }
+    expect: { role: app, is: online, node: changed, within: 3m }

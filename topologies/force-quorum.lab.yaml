@@ -15,14 +15,14 @@ cluster:
   name: CLU1
   address: 10.10.1.100
   quorum: { dynamic: false, dynamic-witness: false }
-  groups:
+  roles:
     app:
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
         prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - name: form
-    expect: [{ cluster: quorate, within: 60s }, { group: app, is: online, within: 60s }]
+    expect: [{ cluster: quorate, within: 60s }, { role: app, is: online, within: 60s }]
   - name: lose the majority
     fault: { partition: { between: [[n1, n2, n3], [n4, n5]] }, for: 10m }
     expect:
@@ -44,7 +44,7 @@ scenario:
     then:
       - expect:
           - { cluster: quorate, where: [n4, n5], within: 60s }
-          - { group: app, is: online, within: 2m }
+          - { role: app, is: online, within: 2m }
           - { votes: { total: 5, have: 2, need: 3 }, within: 60s }
           - { log: "quorum by an administrator's word", within: 60s }
     ask:
@@ -56,4 +56,4 @@ scenario:
     expect:
       - { node: all, is: up, within: 5m }
       - { votes: { total: 5, have: 5, need: 3 } }
-      - { group: app, is: online, within: 2m }
+      - { role: app, is: online, within: 2m }

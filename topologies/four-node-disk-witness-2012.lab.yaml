@@ -13,21 +13,21 @@ storage:
 cluster:
   name: CLU2012
   address: 10.10.1.100
-  generation: 2012
+  release: 2012
   witness: { disk: san/quorum }
-  groups:
+  roles:
     app:
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
         prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - expect:
-      - { group: app, is: online, within: 60s }
+      - { role: app, is: online, within: 60s }
       - { witness: online, within: 60s }
       - { votes: { total: 5, have: 5, need: 3 }, within: 60s }
   - name: half-is-lost
     fault: { node: [owner-of(app), n4], do: power-off }
     expect:
       - { cluster: quorate, for: 60s, within: 60s }
-      - { group: app, is: online, node: changed, within: 2m }
+      - { role: app, is: online, node: changed, within: 2m }
       - { witness: online, within: 2m }

@@ -36,7 +36,7 @@ cluster:
   name: CLU4
   address: 10.30.1.100
   witness: { share: fsw }
-  groups:
+  roles:
     fs1:
       owners: { preferred: [a1, a2, b1, b2] }
       resources:
@@ -50,7 +50,7 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: fs1, is: online, within: 60s }
+      - { role: fs1, is: online, within: 60s }
       - { witness: online, within: 60s }
 
   - name: rooms-apart
@@ -59,8 +59,8 @@ scenario:
       for: 3m
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: fs1, owners: { at-most: 1 }, always: true }
-      - { group: fs1, is: online, within: 90s }
+      - { role: fs1, owners: { at-most: 1 }, always: true }
+      - { role: fs1, is: online, within: 90s }
     explain: Two votes against two. The witness can be locked by one side only.
 
   # The losing side has stopped its service; it joins again once the rooms see each other.
@@ -75,4 +75,4 @@ scenario:
     run: 30s
     expect:
       - { cluster: quorate }
-      - { group: fs1, is: online }
+      - { role: fs1, is: online }

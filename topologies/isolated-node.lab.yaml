@@ -16,7 +16,7 @@ cluster:
   address: 10.10.1.100
   witness: none
   resiliency: { level: always, period: 4m }
-  groups:
+  roles:
     vm1:
       owners: { preferred: [n3] }
       resources:
@@ -28,31 +28,31 @@ cluster:
 scenario:
   - name: form
     expect:
-      - { group: vm1, is: online, node: n3, within: 60s }
-      - { group: app, is: online, node: n3, within: 60s }
+      - { role: vm1, is: online, node: n3, within: 60s }
+      - { role: app, is: online, node: n3, within: 60s }
   - name: a short loss
     fault: { partition: { between: [[n1, n2], n3] }, for: 2m }
     expect:
       - { node: n3, is: isolated, within: 60s }
-      - { group: app, is: online, node: changed, within: 60s }
-      - { group: vm1, is: online, node: n3, for: 90s }
+      - { role: app, is: online, node: changed, within: 60s }
+      - { role: vm1, is: online, node: n3, for: 90s }
       - { event: 1673, node: n1, within: 60s }
       - { event: 1681, node: n1, within: 60s }
   - name: it comes back
     run: 2m
     expect:
       - { node: n3, is: up, within: 2m }
-      - { group: vm1, is: online, node: n3, within: 60s }
+      - { role: vm1, is: online, node: n3, within: 60s }
       - { event: 1680, node: n1 }
       - { event: 1682, node: n1 }
   - name: a long loss
     fault: { partition: { between: [[n1, n2], n3] }, for: 20m }
     then:
       - run: 4m
-      - expect: { group: vm1, is: online, node: n3 }
-      - expect: { group: vm1, is: online, node: changed, within: 60s }
+      - expect: { role: vm1, is: online, node: n3 }
+      - expect: { role: vm1, is: online, node: changed, within: 60s }
   - name: the end
     run: 20m
     expect:
       - { node: all, is: up, within: 2m }
-      - { group: vm1, is: online, owners: { at-most: 1 } }
+      - { role: vm1, is: online, owners: { at-most: 1 } }

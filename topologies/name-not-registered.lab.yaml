@@ -22,7 +22,7 @@ directory:
 cluster:
   name: CLU8
   address: 10.80.1.100
-  groups:
+  roles:
     fs1:
       resources:
         ip: { type: ip-address, address: 10.80.1.101 }
@@ -36,16 +36,16 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: fs1, is: online, within: 60s }
+      - { role: fs1, is: online, within: 60s }
       - { dns: fs1.corp.example, resolves: 10.80.1.101, within: 60s }
 
   - name: refuse
     fault: { directory: dns, do: refuse-updates }
   - name: fail-over-meanwhile
     do: move
-    group: fs1
+    role: fs1
     expect:
-      - { group: fs1, is: online, within: 60s }
+      - { role: fs1, is: online, within: 60s }
       - { event: 1257, within: 60s }
       - { dns: FS1, resolves: 10.80.1.101, within: 60s }
   - name: heal
@@ -57,9 +57,9 @@ scenario:
       - { dns: FS1, resolves: none }
   - name: fail-over-again
     do: move
-    group: fs1
+    role: fs1
     expect:
-      - { group: fs1, is: online, within: 60s }
+      - { role: fs1, is: online, within: 60s }
       - { event: 1258, within: 60s }
   - name: back
     do: heal

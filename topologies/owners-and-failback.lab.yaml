@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
 #
-# Preferred owners say where a group should run, possible owners where it may run. Failback sends it
-# home when its best preferred owner is up again; without it a group stays where it failed over to.
+# Preferred owners say where a role should run, possible owners where it may run. Failback sends it
+# home when its best preferred owner is up again; without it a role stays where it failed over to.
 lab: 3
 name: owners-and-failback
 about:
@@ -21,7 +21,7 @@ storage:
 cluster:
   name: CLU8
   address: 10.70.1.100
-  groups:
+  roles:
     # Goes home as soon as n1 is back, and is never brought online on n3.
     db:
       priority: high
@@ -45,28 +45,28 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: db, is: online, node: n1, within: 60s }
-      - { group: web, is: online, node: n1, within: 60s }
+      - { role: db, is: online, node: n1, within: 60s }
+      - { role: web, is: online, node: n1, within: 60s }
 
   - name: lose-n1
     fault: { node: n1, do: power-off }
     expect:
-      - { group: db, is: online, node: n2, within: 60s }
-      - { group: web, is: online, node: n3, within: 60s }
+      - { role: db, is: online, node: n2, within: 60s }
+      - { role: web, is: online, node: n3, within: 60s }
     explain: Each group goes to the next owner below n1 in its own list.
 
   - name: n1-returns
     do: heal
     then:
       - expect: { node: n1, is: up, within: 5m }
-      - expect: { group: db, is: online, node: n1, within: 2m }
-      - expect: { group: web, is: online, node: n3, for: 30s }
+      - expect: { role: db, is: online, node: n1, within: 2m }
+      - expect: { role: web, is: online, node: n3, for: 30s }
 
   # n3 cannot take db, however much an administrator drains.
   - name: only-possible-owners
     steps:
       - do: drain
         node: n1
-      - expect: { group: db, is: online, node: n2, within: 60s }
+      - expect: { role: db, is: online, node: n2, within: 60s }
       - do: resume
         node: n1

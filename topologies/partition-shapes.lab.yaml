@@ -35,8 +35,8 @@ invariants:
     run: 60s
     expect:
       - { cluster: quorate }
-      - { group: fs1, is: online, within: 60s }
-      - { group: fs1, owners: { at-most: 1 }, always: true }
+      - { role: fs1, is: online, within: 60s }
+      - { role: fs1, owners: { at-most: 1 }, always: true }
     then: { expect: { node: all, is: up, within: 5m, for: 30s } }
     explain: >-
       The node in between reaches everybody, but a view has only members that all reach each other:
@@ -53,7 +53,7 @@ invariants:
   - name: owner-alone
     fault: { partition: { between: [owner-of(fs1), any 4] }, for: 60s }
     expect:
-      - { group: fs1, is: online, node: changed, within: 60s }
+      - { role: fs1, is: online, node: changed, within: 60s }
     explain: >-
       This time it is certainly the owner of fs1 that is alone, so the limit for failovers has one to
       measure.

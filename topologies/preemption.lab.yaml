@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
 #
-# Nodes with little memory. A group of a high priority that finds no room makes one of a low
+# Nodes with little memory. A role of a high priority that finds no room makes one of a low
 # priority leave, and never the other way round: where the low one finds no room it waits until
 # there is some. A move to a paused node waits until the node is resumed.
 lab: 3
@@ -23,7 +23,7 @@ cluster:
   name: CLU9
   address: 10.30.1.100
   witness: { disk: san/quorum }
-  groups:
+  roles:
     low:
       priority: low
       owners: { preferred: [n1, n2] }
@@ -38,29 +38,29 @@ cluster:
 
 scenario:
   - name: the low one has the node for itself
-    expect: { group: low, is: online, node: n1, within: 60s }
+    expect: { role: low, is: online, node: n1, within: 60s }
   - name: it makes room
     do: online
-    group: high
+    role: high
     then:
-      - expect: { group: high, is: online, node: n1, within: 30s }
+      - expect: { role: high, is: online, node: n1, within: 30s }
       - expect: { event: 1251 }
-      - expect: { group: low, is: online, node: n2, within: 30s }
+      - expect: { role: low, is: online, node: n2, within: 30s }
   - name: with one node left there is room for one group
     steps:
       - do: drain
         node: n2
         fails: 1450
-      - expect: { group: low, is: offline, within: 30s, for: 10s }
-      - expect: { group: high, is: online }
+      - expect: { role: low, is: offline, within: 30s, for: 10s }
+      - expect: { role: high, is: online }
   - name: a move that has to wait
     steps:
       - do: move
-        group: high
+        role: high
         to: n2
         queue: true
-      - expect: { group: high, is: online, node: n1, for: 10s, within: 1s }
+      - expect: { role: high, is: online, node: n1, for: 10s, within: 1s }
       - do: resume
         node: n2
-      - expect: { group: high, is: online, node: n2, within: 30s }
-      - expect: { group: low, is: online, node: n1, within: 30s }
+      - expect: { role: high, is: online, node: n2, within: 30s }
+      - expect: { role: low, is: online, node: n1, within: 30s }

@@ -15,7 +15,7 @@ cluster:
   name: CLU1
   address: 10.10.1.100
   resiliency: { quarantine: { after: 3, for: 2h } }
-  groups:
+  roles:
     app:
       owners: { preferred: [n1] }
       resources:
@@ -23,7 +23,7 @@ cluster:
         prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - name: form
-    expect: [{ node: all, is: up, within: 60s }, { group: app, is: online, within: 60s }]
+    expect: [{ node: all, is: up, within: 60s }, { role: app, is: online, within: 60s }]
   - name: a planned stop does not count
     steps:
       - { do: stop, node: n5 }
@@ -45,7 +45,7 @@ scenario:
           - { node: n5, is: quarantined }
           - { event: 1672, node: n1 }
           - { event: 1676, node: n5 }
-          - { group: app, is: online }
+          - { role: app, is: online }
       - run: 1h
       - expect: { node: n5, is: quarantined }
   - name: an administrator lets it in

@@ -29,7 +29,7 @@ cluster:
   # Addresses and programs of a lost node wait until it has certainly stopped.
   regroup: { tick: 100ms, opening: 1s, halt: 500ms }
   disk-arbitration: { every: 1s }
-  groups:
+  roles:
     app:
       resources:
         ip:   { type: ip-address, address: 10.90.1.101 }
@@ -49,21 +49,21 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 20s }
-      - { group: "*", is: online, within: 20s }
-      - { group: app, owners: { at-most: 1 }, always: true }
+      - { role: "*", is: online, within: 20s }
+      - { role: app, owners: { at-most: 1 }, always: true }
 
   # Without one of two networks nothing happens but that the other carries everything.
   - name: lose-a-network
     fault: { network: heart, do: down, for: 2s }
-  - expect: { group: app, is: online, for: 2s, node: unchanged }
+  - expect: { role: app, is: online, for: 2s, node: unchanged }
 
   - name: a-program-dies
     fault: { resource: app/prog, do: fail }
   - expect: { resource: app/prog, is: failed, within: 5s }
-  - expect: { group: app, is: online, node: unchanged, within: 10s }
+  - expect: { role: app, is: online, node: unchanged, within: 10s }
 
   - name: a-node-dies
     fault: { node: owner-of(app), do: power-off, for: 5s }
-  - expect: { group: app, is: online, node: changed, within: 10s }
-  - expect: { group: fs1, is: online, within: 20s }
+  - expect: { role: app, is: online, node: changed, within: 10s }
+  - expect: { role: fs1, is: online, within: 20s }
   - expect: { node: all, is: up, within: 60s }

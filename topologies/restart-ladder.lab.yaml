@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
 #
 # What happens to a resource that keeps failing: it is restarted where it is, as often as its policy
-# allows within the window; one failure more and the group fails over to another node. The group
+# allows within the window; one failure more and the role fails over to another node. The role
 # counts its failovers as well, and stays failed when it has used them up.
 lab: 3
 name: restart-ladder
@@ -19,7 +19,7 @@ nodes:
 cluster:
   name: CLU7
   address: 10.60.1.100
-  groups:
+  roles:
     app:
       owners: { preferred: [n1, n2, n3] }
       failover: { limit: 2, within: 6h }
@@ -33,7 +33,7 @@ cluster:
           policy:
             restart: { on-failure: restart-then-failover, limit: 2, within: 15m, delay: 500ms, retry-after: 1h }
             poll: { looks-alive: 5s, is-alive: 60s }
-    # This one never takes its group along: after its restarts it stays failed.
+    # This one never takes its role along: after its restarts it stays failed.
     batch:
       resources:
         job:
@@ -46,8 +46,8 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: all, is: online, within: 60s }
-      - { group: app, node: n1, within: 60s }
+      - { role: all, is: online, within: 60s }
+      - { role: app, node: n1, within: 60s }
 
   # LooksAlive asks every 5 s; a false answer leads to IsAlive at once, and that one decides.
   - name: first-and-second-failure-restart-in-place
@@ -57,11 +57,11 @@ scenario:
         - fault: { resource: app/work, do: fail }
         - run: 10s
         - expect: { resource: app/work, is: online, within: 30s }
-        - expect: { group: app, is: online, node: n1 }
+        - expect: { role: app, is: online, node: n1 }
 
   - name: third-failure-moves-the-group
     fault: { resource: app/work, do: fail }
-    expect: { group: app, is: online, node: n2, within: 60s }
+    expect: { role: app, is: online, node: n2, within: 60s }
     explain: The window of 15 minutes allows two restarts; the third failure fails the group over.
 
   - name: a-failure-that-stays-where-it-is
@@ -72,4 +72,4 @@ scenario:
       - do: fail
         resource: batch/job
       - expect: { resource: batch/job, is: failed, within: 30s }
-      - expect: { group: app, is: online, node: n2 }
+      - expect: { role: app, is: online, node: n2 }

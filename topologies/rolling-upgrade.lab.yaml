@@ -22,8 +22,8 @@ nodes:
 cluster:
   name: CLU1
   address: 10.30.1.100
-  generation: 2016
-  groups:
+  release: 2016
+  roles:
     app:
       resources:
         ip:   { type: ip-address, address: 10.30.1.101 }
@@ -33,13 +33,13 @@ scenario:
   - name: form
     expect:
       - { node: all, is: up, within: 60s }
-      - { group: app, is: online, within: 60s }
+      - { role: app, is: online, within: 60s }
       - { cluster: mixed-version, is: false, within: 60s }
 
   - name: the first node
     steps:
       - { do: drain, node: n1 }
-      - expect: { group: app, is: online, node: [n2, n3], within: 60s }
+      - expect: { role: app, is: online, node: [n2, n3], within: 60s }
       - { do: upgrade, node: n1, to: 2019 }
       - run: 15s
       - expect: { node: n1, is: paused, within: 2m }
@@ -55,7 +55,7 @@ scenario:
       - { do: drain, node: n2 }
       - { do: upgrade, node: n2, to: 2022, wait: false }
       - run: 2m
-      - expect: [{ event: 1547 }, { node: n2, is: joining }, { group: app, is: online }]
+      - expect: [{ event: 1547 }, { node: n2, is: joining }, { role: app, is: online }]
     ask:
       text: n2 gets Windows Server 2022 instead. Does it become a member again?
       answer: { node: n2, is: paused }
@@ -68,7 +68,7 @@ scenario:
       - expect: { node: n2, is: paused, within: 2m }
       - { do: resume, node: n2 }
       - { do: drain, node: n3 }
-      - expect: { group: app, is: online, node: [n1, n2], within: 60s }
+      - expect: { role: app, is: online, node: [n1, n2], within: 60s }
       - { do: upgrade, node: n3, to: 2019 }
       - run: 15s
       - expect: { node: n3, is: paused, within: 2m }
@@ -78,7 +78,7 @@ scenario:
   - name: the functional level
     do: update-functional-level
     then:
-      expect: [{ event: 1594, within: 10s }, { group: app, is: online }]
+      expect: [{ event: 1594, within: 10s }, { role: app, is: online }]
 
   - name: no way back
     steps:

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
 #
-# Sixteen nodes on two networks and eight groups that are spread over them. The number of nodes is
+# Sixteen nodes on two networks and eight roles that are spread over them. The number of nodes is
 # even, so a disk witness breaks ties. Half of the nodes are lost at once, which is the most that
 # eight votes and a witness survive.
 lab: 3
@@ -34,8 +34,8 @@ cluster:
   name: CLU16
   address: 10.80.1.100
   witness: { disk: san/quorum }
-  groups:
-    # `{i}` is the number of the group, `{200+i}` counts on from 200.
+  roles:
+    # `{i}` is the number of the role, `{200+i}` counts on from 200.
     "fs[1-${var.groups}]":
       anti-affinity: file-servers
       resources:
@@ -48,7 +48,7 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 2m }
-      - { group: all, is: online, within: 3m }
+      - { role: all, is: online, within: 3m }
       - { node: all, is: up, within: 2m }
 
   - name: lose-half
@@ -56,8 +56,8 @@ scenario:
     expect:
       - { node: "n[9-16]", is: down, within: 60s }
       - { cluster: quorate, within: 60s }
-      - { group: all, is: online, within: 3m }
-      - { group: all, owners: { at-most: 1 }, always: true }
+      - { role: all, is: online, within: 3m }
+      - { role: all, owners: { at-most: 1 }, always: true }
     explain: Eight votes and the witness are nine of seventeen.
 
   - name: everyone-back
@@ -68,6 +68,6 @@ scenario:
   - name: move-one
     steps:
       - do: move
-        group: fs1
+        role: fs1
         to: n16
-      - expect: { group: fs1, is: online, node: n16, within: 60s }
+      - expect: { role: fs1, is: online, node: n16, within: 60s }

@@ -23,14 +23,14 @@ cluster:
   name: CLU1
   address: 10.10.1.100
   witness: { share: fsw }
-  groups:
+  roles:
     safe:  { resources: { csv: { type: cluster-shared-volume, lun: pool/safe } } }
     cheap: { resources: { csv: { type: cluster-shared-volume, lun: pool/cheap } } }
 scenario:
   - name: the pool is healthy
     expect:
       - { node: all, is: up, within: 2m }
-      - { group: [safe, cheap], is: online, within: 2m }
+      - { role: [safe, cheap], is: online, within: 2m }
       - { pool: pool, is: healthy, within: 10s }
   - name: after a node's restart the next one cannot be paused until the repair has ended
     steps:
@@ -51,4 +51,4 @@ scenario:
     steps:
       - fault: { array: pool, do: fail-drives, on: n2, count: 1 }
       - expect: [{ pool: pool, is: read-only, within: 10s }, { cluster: quorate }]
-      - expect: { group: safe, is: failed, within: 3m }
+      - expect: { role: safe, is: failed, within: 3m }

@@ -79,7 +79,7 @@ cluster:
   members: [a1, a2, b1, b2, b3]
   access-point: ad-and-dns
   addresses: { any-of: [10.1.0.100, 10.2.0.100] }
-  generation: 2019
+  release: 2019
   witness: { cloud: blob }
   quorum: { dynamic: true, dynamic-witness: true, lower-priority-node: b2 }
   heartbeat:
@@ -88,7 +88,7 @@ cluster:
     cross-site:   { every: 1s, missed: 20 }
   resiliency: { level: always, period: 4m, quarantine: { after: 3, within: 1h, for: 2h } }
   security: { intra-cluster: encrypt }
-  groups:
+  roles:
     fs[1-${var.fs_count}]:
       kind: file-server
       priority: medium
@@ -109,7 +109,7 @@ cluster:
         name: { type: distributed-network-name, name: SOFS }
     app:
       priority: low
-      after: [{ group: fs1, delay: 20s }]
+      after: [{ role: fs1, delay: 20s }]
       resources:
         svc:
           type: generic-service
@@ -134,11 +134,11 @@ invariants:
 
 scenario:
   - name: form
-    expect: [{ cluster: quorate, within: 90s }, { group: "*", is: online, within: 120s }, { witness: online, within: 60s }]
+    expect: [{ cluster: quorate, within: 90s }, { role: "*", is: online, within: 120s }, { witness: online, within: 60s }]
   - name: lose-a-node
     parallel:
       - fault:  { node: owner-of(fs1), do: power-off, for: 3m }
-      - expect: { group: fs1, is: online, within: 60s }
+      - expect: { role: fs1, is: online, within: 60s }
       # The client remembers the old address for up to the five minutes of its DNS record.
       - expect: { workload: steady-io, pause: { at-most: 6m } }
     then: { expect: { node: all, is: up, within: 5m } }
@@ -148,7 +148,7 @@ scenario:
     fault: { partition: { between: [site(east), site(west)], networks: [client-a, client-b, hb-a, hb-b] }, for: 4m }
     expect:
       - { cluster: quorate, where: site(east), within: 60s }
-      - { group: fs1, is: online, within: 2m }
+      - { role: fs1, is: online, within: 2m }
     then: { expect: { node: all, is: up, within: 10m } }
     explain: "East keeps the witness lease, so it holds the majority; west members stop their groups."
     ask: { text: "Which site keeps running, and why?", answer: site(east) }
@@ -158,15 +158,15 @@ scenario:
       - fault: { lun: array-a/data1, do: preempt-reservation, by: a2 }
       - fault: { lun: array-a/csv1, do: slow, latency: 900ms, for: 30s }
       - expect: { log: "lost", within: 10s }
-      - expect: { group: fs1, is: online, within: 60s }
+      - expect: { role: fs1, is: online, within: 60s }
   - name: directory-trouble
-    when: { group: fs1, is: online, for: 30s }
+    when: { role: fs1, is: online, for: 30s }
     fault: { directory: dns, do: refuse-updates, for: 2m }
     # The name registers its record when it comes online.
     steps:
-      - { do: offline, group: fs1, expect: { group: fs1, is: offline, within: 60s } }
+      - { do: offline, role: fs1, expect: { role: fs1, is: offline, within: 60s } }
       - do: online
-        group: fs1
+        role: fs1
         expect: { resource: fs1/name, is: online, status-contains: dns, within: 90s }
   - name: rolling-upgrade
     steps:
@@ -181,9 +181,9 @@ scenario:
       for: 15m
       seed: inherit
       every: { between: [20s, 5m] }
-      pick: { crash: 4, pause: 2, partition: 4, one-way-partition: 2, clog: 2, clock-jump: 1, lun-offline: 1, witness-unreachable: 2, monitor-kill: 2, swizzle-clog: 1 }
+      pick: { crash: 4, freeze: 2, partition: 4, one-way-partition: 2, clog: 2, clock-jump: 1, lun-offline: 1, witness-unreachable: 2, monitor-kill: 2, swizzle-clog: 1 }
       keep: { site: 1, members: 3 }
-      heal: { all: true, then: { expect: [{ cluster: quorate, within: 10m }, { group: "*", is: online, within: 10m }] } }
+      heal: { all: true, then: { expect: [{ cluster: quorate, within: 10m }, { role: "*", is: online, within: 10m }] } }
   # The calls of `admin` are verified only if it has an answer at the end.
   - expect: { node: a2, is: up, within: 10m, for: 5s }
 

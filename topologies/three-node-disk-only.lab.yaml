@@ -24,7 +24,7 @@ cluster:
   address: 10.40.1.100
   witness: { disk: san/quorum }
   quorum: { model: disk-only }
-  groups:
+  roles:
     fs1:
       owners: { preferred: [n1, n2, n3] }
       resources:
@@ -37,14 +37,14 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: fs1, is: online, node: n1, within: 60s }
+      - { role: fs1, is: online, node: n1, within: 60s }
 
   # With node majority one vote of three would be the end. Here the disk is all that counts.
   - name: lose-two-at-once
     fault: { node: [n1, n2], do: power-off }
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: fs1, is: online, node: n3, within: 90s }
+      - { role: fs1, is: online, node: n3, within: 90s }
 
   - name: both-back
     do: heal

@@ -19,7 +19,7 @@ nodes:
 cluster:
   name: CLU3
   address: 10.20.1.100
-  groups:
+  roles:
     app:
       owners: { preferred: [n1, n2, n3] }
       resources:
@@ -31,7 +31,7 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: app, is: online, node: n1, within: 60s }
+      - { role: app, is: online, node: n1, within: 60s }
       - { node: all, is: up, within: 60s }
 
   - name: lose-one
@@ -39,7 +39,7 @@ scenario:
     expect:
       - { node: n1, is: down, within: 60s }
       - { cluster: quorate }
-      - { group: app, is: online, node: n2, within: 60s }
+      - { role: app, is: online, node: n2, within: 60s }
     ask: { text: Which node runs app afterwards?, answer: owner-of(app) }
     explain: Two of three votes are left. The next preferred owner below n1 is n2.
 
@@ -55,7 +55,7 @@ scenario:
     steps:
       - do: drain
         node: n2
-      - expect: { group: app, is: online, node: n3, within: 60s }
+      - expect: { role: app, is: online, node: n3, within: 60s }
       - expect: { node: n2, is: paused, within: 30s }
       - do: resume
         node: n2

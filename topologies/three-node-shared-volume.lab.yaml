@@ -18,7 +18,7 @@ cluster:
   name: CLU1
   address: 10.10.1.100
   witness: { disk: san/quorum }
-  groups:
+  roles:
     vol:
       owners: { preferred: [n1, n2, n3] }
       resources:
@@ -26,7 +26,7 @@ cluster:
 scenario:
   - name: every node reaches the volume
     expect:
-      - { group: vol, is: online, within: 60s }
+      - { role: vol, is: online, within: 60s }
       - { volume: vol/csv, is: direct, within: 30s }
   - name: what one node writes another one reads
     steps:
@@ -55,7 +55,7 @@ scenario:
       - expect: { volume: vol/csv, is: direct, within: 10s }
   - name: another node coordinates, and nothing is lost on the way
     steps:
-      - { do: move, group: vol, to: n2 }
+      - { do: move, role: vol, to: n2 }
       - { do: write-volume, node: n1, resource: vol/csv, value: "while it moves" }
       - expect: { volume: vol/csv, is: direct, within: 30s }
       - { do: read-volume, node: n3, resource: vol/csv, value: "while it moves" }
@@ -63,6 +63,6 @@ scenario:
     steps:
       - fault: { node: owner-of(vol), do: power-off, for: 2m }
       - expect: { event: 5120, node: n1, within: 40s }
-      - expect: { group: vol, is: online, node: changed, within: 60s }
+      - expect: { role: vol, is: online, node: changed, within: 60s }
       - { do: read-volume, node: n3, resource: vol/csv, value: "while it moves" }
       - expect: { volume: vol/csv, is: direct, within: 5m }

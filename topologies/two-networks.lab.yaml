@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
 #
 # Heartbeats run on every network that the cluster may use. While one of them carries them nobody is
-# lost, so a cut cable between the nodes moves nothing. The addresses of groups live on the network
+# lost, so a cut cable between the nodes moves nothing. The addresses of roles live on the network
 # for clients; the other one is for the cluster alone.
 lab: 3
 name: two-networks
@@ -24,7 +24,7 @@ cluster:
   name: CLU6
   address: 10.50.1.100
   witness: { disk: san/quorum }
-  groups:
+  roles:
     fs1:
       resources:
         ip:   { type: ip-address, address: 10.50.1.101 }
@@ -36,7 +36,7 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: fs1, is: online, within: 60s }
+      - { role: fs1, is: online, within: 60s }
 
   - name: cut-the-heartbeat-network
     fault: { network: heartbeat, do: down, for: 90s }
@@ -44,7 +44,7 @@ scenario:
     run: 60s
     expect:
       - { node: all, is: up }
-      - { group: fs1, is: online, node: unchanged }
+      - { role: fs1, is: online, node: unchanged }
     explain: The clients network still carries heartbeats.
 
   - name: it-comes-back
@@ -58,4 +58,4 @@ scenario:
     run: 60s
     expect:
       - { node: all, is: up }
-      - { group: fs1, is: online, node: unchanged }
+      - { role: fs1, is: online, node: unchanged }

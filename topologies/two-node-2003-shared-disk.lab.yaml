@@ -26,10 +26,10 @@ storage:
 cluster:
   name: CLU2003
   address: 10.50.1.100
-  generation: 2003
+  release: 2003
   witness: { disk: san/quorum }
   quorum: { model: shared-disk }
-  groups:
+  roles:
     fs1:
       resources:
         ip:    { type: ip-address, address: 10.50.1.101 }
@@ -41,14 +41,14 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: fs1, is: online, within: 60s }
+      - { role: fs1, is: online, within: 60s }
       - { lun: san/quorum, holder: coordinator, within: 60s }
 
   # Nothing but the disk is left between the nodes: the owner defends, the other one stops.
   - name: lose-each-other
     fault: { network: lan, do: down }
     expect:
-      - { group: fs1, owners: { at-most: 1 }, for: 60s }
+      - { role: fs1, owners: { at-most: 1 }, for: 60s }
       - { cluster: quorate }
   - name: meet-again
     do: heal
@@ -60,7 +60,7 @@ scenario:
   - name: lose-the-owner
     fault: { node: owner-of(fs1), do: power-off }
     expect:
-      - { group: fs1, is: online, node: changed, within: 90s }
+      - { role: fs1, is: online, node: changed, within: 90s }
       - { cluster: quorate }
   - name: back
     do: heal

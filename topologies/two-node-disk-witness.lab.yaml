@@ -23,7 +23,7 @@ cluster:
   name: CLU1
   address: 10.10.1.100
   witness: { disk: san/quorum }
-  groups:
+  roles:
     fs1:
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
@@ -35,7 +35,7 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: fs1, is: online, within: 60s }
+      - { role: fs1, is: online, within: 60s }
       - { witness: online, within: 60s }
 
   # The survivor notices after 20 missed heartbeats (20 s), takes the witness disk away from the
@@ -43,12 +43,12 @@ scenario:
   - name: lose-the-owner
     fault: { node: owner-of(fs1), do: power-off }
     expect:
-      - { group: fs1, is: online, node: changed, within: 60s }
+      - { role: fs1, is: online, node: changed, within: 60s }
       - { cluster: quorate, within: 60s }
-      - { group: fs1, owners: { at-most: 1 }, always: true }
+      - { role: fs1, owners: { at-most: 1 }, always: true }
     explain: The survivor has its own vote and the witness, two of three.
 
-  # Both nodes back: nothing moves, because failback is `never` unless a group says otherwise.
+  # Both nodes back: nothing moves, because failback is `never` unless a role says otherwise.
   - name: repair
     do: heal
     then:

@@ -31,7 +31,7 @@ cluster:
   members: ["e[1-2]", "w[1-2]"]
   addresses: { any-of: [10.1.0.100, 10.2.0.100] }
   witness: { share: share }
-  groups:
+  roles:
     app:
       owners: { preferred: ["e[1-2]", "w[1-2]"] }
       resources:
@@ -43,7 +43,7 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: app, is: online, site: east, within: 60s }
+      - { role: app, is: online, site: east, within: 60s }
       - { dns: APP, resolves: 10.1.0.110, within: 60s }
       - { votes: { total: 5, have: 5, need: 3 }, within: 60s }
   - name: cut-the-wan
@@ -51,9 +51,9 @@ scenario:
     expect:
       - { cluster: quorate, where: site(west), within: 90s }
       - { cluster: not-quorate, where: site(east), within: 90s }
-      - { group: app, is: online, site: west, within: 2m }
+      - { role: app, is: online, site: west, within: 2m }
       - { dns: APP, resolves: 10.2.0.110, within: 2m }
-      - { group: app, owners: { at-most: 1 }, always: true }
+      - { role: app, owners: { at-most: 1 }, always: true }
     ask:
       text: East is the preferred site. The witness share stays with west. Which site keeps running?
       answer: site(west)

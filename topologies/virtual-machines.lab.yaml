@@ -17,7 +17,7 @@ storage:
 cluster:
   name: CLU1
   address: 10.10.1.100
-  groups:
+  roles:
     vol:
       resources: { csv: { type: cluster-shared-volume, lun: san/vms } }
     big:
@@ -28,22 +28,22 @@ cluster:
 scenario:
   - name: all machines run
     steps:
-      - expect: [{ node: all, is: up, within: 2m }, { group: [big, web], is: online, within: 2m }]
-      - { do: migrate, group: big, to: n2, type: quick }
-      - expect: { group: big, is: online, node: n2, within: 30s }
+      - expect: [{ node: all, is: up, within: 2m }, { role: [big, web], is: online, within: 2m }]
+      - { do: migrate, role: big, to: n2, type: quick }
+      - expect: { role: big, is: online, node: n2, within: 30s }
   - name: a live migration does not boot the guest
     steps:
-      - { do: migrate, group: web, to: n3 }
-      - expect: { group: web, is: online, node: n3, within: 30s }
+      - { do: migrate, role: web, to: n3 }
+      - expect: { role: web, is: online, node: n3, within: 30s }
       - expect: { vm: web/vm, is: running, boots: 1 }
   - name: a migration to a node without room fails, and the guest runs on
     steps:
-      - { do: migrate, group: web, to: n2, refused: 1450 }
-      - expect: [{ event: 21502 }, { group: web, is: online, node: n3, for: 5s }]
+      - { do: migrate, role: web, to: n2, refused: 1450 }
+      - expect: [{ event: 21502 }, { role: web, is: online, node: n3, for: 5s }]
   - name: a drain picks the node with free memory
     steps:
       - { do: drain, node: n3 }
-      - expect: { group: web, is: online, node: n1, within: 1m }
+      - expect: { role: web, is: online, node: n1, within: 1m }
       - expect: { vm: web/vm, is: running, boots: 1 }
       - { do: resume, node: n3 }
   - name: without its volume a guest freezes, and goes on where it was
@@ -51,11 +51,11 @@ scenario:
       - fault: { array: san, do: power-off, for: 100s }
       - expect: { vm: web/vm, is: paused-critical, within: 100s }
       - run: 40s
-      - { do: online, group: vol }
+      - { do: online, role: vol }
       - expect: { vm: web/vm, is: running, boots: 1, within: 2m }
   - name: after the loss of its node it boots elsewhere
     steps:
       - { do: set, property: ResiliencyDefaultPeriod, value: 0 }
       - fault: { node: n1, do: power-off }
-      - expect: { group: web, is: online, node: n3, within: 3m }
+      - expect: { role: web, is: online, node: n3, within: 3m }
       - expect: { vm: web/vm, is: running, boots: 2 }

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
 #
 # Machines with adapters of their own. On backend `local`, as root, each is a network namespace with
-# TAP devices and the cluster's virtual adapter; addresses of groups can be pinged from the client:
+# TAP devices and the cluster's virtual adapter; addresses of roles can be pinged from the client:
 # `looksalive exec cli -- ping 10.70.1.101`. The scenario takes about ten seconds of real time.
 lab: 3
 name: virtual-nics
@@ -30,7 +30,7 @@ cluster:
     same-subnet: { every: 100ms, missed: 5 }
   # Addresses and programs of a lost node wait until it has certainly stopped.
   regroup: { tick: 100ms, opening: 1s, halt: 500ms }
-  groups:
+  roles:
     app:
       resources:
         ip:
@@ -49,18 +49,18 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 20s }
-      - { group: "*", is: online, within: 20s }
-      - { group: app, owners: { at-most: 1 }, always: true }
+      - { role: "*", is: online, within: 20s }
+      - { role: app, owners: { at-most: 1 }, always: true }
 
   # What goes through the virtual adapter takes the other network.
   - name: lose-a-network
     fault: { network: heart, do: down, for: 2s }
-  - expect: { group: app, is: online, for: 2s, node: unchanged }
+  - expect: { role: app, is: online, for: 2s, node: unchanged }
   - expect: { workload: pings, pause: { at-most: 500ms } }
 
   - name: a-node-dies
     fault: { node: owner-of(app), do: power-off, for: 5s }
-  - expect: { group: app, is: online, node: changed, within: 15s }
+  - expect: { role: app, is: online, node: changed, within: 15s }
   - expect: { node: "n*", is: up, within: 60s }
   # Detection, regroup, and what survivors wait before they take over what nobody fences.
   - expect: { workload: pings, pause: { at-most: 12s } }

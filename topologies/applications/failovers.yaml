@@ -33,7 +33,7 @@ cluster:
   disk-arbitration: { every: 1s }
   service-restart: 2s
   resiliency: { quarantine: { after: 1000 } }
-  groups:
+  roles:
     db:
       failover: { limit: 1000 }
       resources:
@@ -42,27 +42,27 @@ cluster:
         disk: { type: physical-disk, lun: san/data, mount: /srv/data }
 
 scenario:
-  - { expect: { group: db, is: online, within: 2m }, then: { run: 3s } }
+  - { expect: { role: db, is: online, within: 2m }, then: { run: 3s } }
   - repeat:
       times: "${var.rounds}"
       steps:
         - name: power-off
           fault: { node: owner-of(db), do: power-off }
-          expect: { group: db, is: online, node: changed, within: 2m }
+          expect: { role: db, is: online, node: changed, within: 2m }
           then: &recover
             - { run: 2s }
             - { do: heal, run: 3s, expect: { node: "n*", is: up, within: 2m } }
         # Clients still reach the old owner.
         - name: partition
           fault: { partition: { between: [owner-of(db), any 2] } }
-          expect: { group: db, is: online, node: changed, within: 2m }
+          expect: { role: db, is: online, node: changed, within: 2m }
           then: *recover
         - name: freeze
-          fault: { node: owner-of(db), do: pause }
-          expect: { group: db, is: online, node: changed, within: 2m }
+          fault: { node: owner-of(db), do: freeze }
+          expect: { role: db, is: online, node: changed, within: 2m }
           then: *recover
         - name: move
           do: move
-          group: db
-          expect: { group: db, is: online, node: changed, within: 2m }
+          role: db
+          expect: { role: db, is: online, node: changed, within: 2m }
           then: { run: 3s }

@@ -12,7 +12,7 @@ vars:
   options: { default: --synchronous_commit=on }
 
 cluster:
-  groups:
+  roles:
     db:
       resources:
         postgres:

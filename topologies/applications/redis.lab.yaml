@@ -12,7 +12,7 @@ vars:
   appendfsync: { default: always, enum: [always, everysec, "no"] }
 
 cluster:
-  groups:
+  roles:
     db:
       resources:
         redis:

@@ -33,7 +33,7 @@ cluster:
   disk-arbitration: { every: 1s }
   service-restart: 2s
   resiliency: { quarantine: { after: 1000 } }
-  groups:
+  roles:
     volume:
       owners: { possible: [n1, n2] }
       failover: { limit: 1000 }
@@ -75,7 +75,7 @@ workload:
     timeout: 1m
 
 scenario:
-  - expect: { group: [volume, busy, steady], is: online, within: 2m }
+  - expect: { role: [volume, busy, steady], is: online, within: 2m }
   - expect: { exec: curl -fs --noproxy '*' 10.10.1.101:8001, node: cli, within: 1m }
   - expect: { exec: curl -fs --noproxy '*' 10.10.1.102:8002, node: cli, within: 1m }
   - run: 3s
@@ -86,10 +86,10 @@ scenario:
   - repeat:
       times: "${var.rounds}"
       steps:
-        - { do: move, group: volume, to: owner-of(busy), then: *writing }
+        - { do: move, role: volume, to: owner-of(busy), then: *writing }
         - name: power-off
           fault: { node: owner-of(volume), do: power-off }
-          expect: &moved { group: [volume, busy], is: online, node: changed, within: 2m }
+          expect: &moved { role: [volume, busy], is: online, node: changed, within: 2m }
           then: &recover
             - { do: heal, run: 3s, expect: { node: "n*", is: up, within: 2m }, then: *writing }
         - name: partition
@@ -97,11 +97,11 @@ scenario:
           expect: *moved
           then: *recover
         - name: freeze
-          fault: { node: owner-of(volume), do: pause }
+          fault: { node: owner-of(volume), do: freeze }
           expect: *moved
           then: *recover
         - name: move
           do: move
-          group: volume
-          expect: { group: volume, is: online, node: changed, within: 2m }
+          role: volume
+          expect: { role: volume, is: online, node: changed, within: 2m }
           then: *writing

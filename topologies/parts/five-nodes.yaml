@@ -10,7 +10,7 @@ storage:
 cluster:
   name: CLU5
   address: 10.50.1.100
-  groups:
+  roles:
     fs1:
       kind: file-server
       resources:
@@ -22,5 +22,5 @@ scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 60s }
-      - { group: fs1, is: online, within: 60s }
+      - { role: fs1, is: online, within: 60s }
       - { node: all, is: up, within: 60s }

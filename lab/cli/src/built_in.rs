@@ -18,7 +18,7 @@ macro_rules! files {
 }
 
 /// The files by their paths below `topologies`; those in folders are parts of others.
-const FILES: [(&str, &str); 33] = files![
+const FILES: [(&str, &str); 34] = files![
     "array-power-loss.lab.yaml",
     "availability-group.lab.yaml",
     "domain-troubles.lab.yaml",
@@ -35,6 +35,7 @@ const FILES: [(&str, &str); 33] = files![
     "partition-shapes.lab.yaml",
     "parts/five-nodes.yaml",
     "parts/limits.yaml",
+    "patching.lab.yaml",
     "preemption.lab.yaml",
     "quarantine.lab.yaml",
     "real-time.lab.yaml",
@@ -111,9 +112,13 @@ fn find(path: &Path) -> Option<&'static str> {
 
 /// The names of the built-in labs.
 pub(crate) fn names() -> Vec<String> {
-    let names = FILES
-        .iter()
-        .filter_map(|(file, _)| file.strip_suffix(ENDING));
+    names_with(|_| true)
+}
+
+/// Those whose text is wanted.
+pub(crate) fn names_with(is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
+    let wanted = FILES.iter().filter(|(_, text)| is_wanted(text));
+    let names = wanted.filter_map(|(file, _)| file.strip_suffix(ENDING));
     names.map(str::to_owned).collect()
 }
 

@@ -83,7 +83,7 @@ impl Model {
             .unwrap_or_else(|| {
                 let usual = Generation::default();
                 notes.assume(
-                    &format!("the release is {usual}; `--generation` names another"),
+                    &format!("the release is {usual}; `--release` names another"),
                     "",
                 );
                 usual

@@ -96,7 +96,7 @@ impl Model {
         Problem::new(
             place,
             message,
-            "check that the listings are whole and of one cluster, and `--generation` \
+            "check that the listings are whole and of one cluster, and `--release` \
              if you gave it",
         )
     }
@@ -129,7 +129,7 @@ impl Model {
             map(snapshot.networks.iter().map(|network| {
                 let mut keys = map(Subnet::of(network).map(|it| ("subnet", raw(it))));
                 setter.write(
-                    (&NETWORK, keys::NETWORK),
+                    (&NETWORK, file::properties::NETWORK),
                     Some(("network", &network.name)),
                     &network.properties,
                     &mut keys,
@@ -220,7 +220,7 @@ impl Model {
             .for_each(|(key, it)| keys.put(key, raw(it)));
         keys.put("memory", self.memory_of(&node.name));
         setter.write(
-            (&NODE, keys::NODE),
+            (&NODE, file::properties::NODE),
             Some(("node", &node.name)),
             &node.properties,
             &mut keys,
@@ -311,7 +311,7 @@ impl Model {
         let mut properties = snapshot.cluster.properties.clone();
         properties.remove("LowerQuorumPriorityNodeID");
         setter.write(
-            (&Object::Cluster, keys::CLUSTER),
+            (&Object::Cluster, file::properties::CLUSTER),
             None,
             &properties,
             &mut keys,

@@ -8,7 +8,7 @@ use base::Feature;
 use base::property::{InLab, Property};
 use base::restype::{Hosted, ResourceKind, keyword};
 
-use super::keys::{self, Setter};
+use super::keys::Setter;
 use super::yaml::{Yaml, list, map, raw, text};
 use crate::model::properties::{GROUP, RESOURCE, default_of};
 use crate::model::{Model, kind_of};
@@ -31,7 +31,7 @@ impl Model {
         // The core group is not declared, so all its properties are set by steps.
         for group in core {
             setter.write(
-                (&GROUP, &[]),
+                (&GROUP, file::properties::Table::EMPTY),
                 Some(("group", &group.name)),
                 &group.properties,
                 &mut Yaml::EMPTY.clone(),
@@ -79,7 +79,7 @@ impl Model {
         );
         keys.put("failback", failback(&mut properties));
         setter.write(
-            (&GROUP, keys::GROUP),
+            (&GROUP, file::properties::GROUP),
             Some(("group", &group.name)),
             &properties,
             &mut keys,
@@ -121,7 +121,7 @@ pub(super) fn path_of(resource: &ResourceInfo) -> String {
 fn set_core_resource(resource: &ResourceInfo, setter: &mut Setter) {
     let path = path_of(resource);
     setter.write(
-        (&RESOURCE, &[]),
+        (&RESOURCE, file::properties::Table::EMPTY),
         Some(("resource", &path)),
         &resource.properties,
         &mut Yaml::EMPTY.clone(),
@@ -170,7 +170,7 @@ fn resource(resource: &ResourceInfo, setter: &mut Setter) -> Yaml {
         keys.put("depends", text(&expression(&resource.depends)));
     }
     setter.write(
-        (&RESOURCE, keys::RESOURCE),
+        (&RESOURCE, file::properties::RESOURCE),
         Some(("resource", &path_of(resource))),
         &resource.properties,
         &mut keys,

@@ -97,6 +97,7 @@ struct Includer<'s> {
 impl Includer<'_> {
     /// Lays a file over everything that it includes.
     fn with_included(&mut self, mut root: Node, at: &Place) -> Node {
+        crate::spelling::unify(&mut root);
         let Value::Map(entries) = &mut root.value else {
             return root;
         };

@@ -12,6 +12,7 @@ mod include;
 pub mod model;
 mod nearest;
 pub mod position;
+pub mod properties;
 mod read;
 pub mod render;
 mod resolve;
@@ -19,6 +20,7 @@ mod rule;
 pub mod schema;
 pub mod settings;
 mod source;
+mod spelling;
 mod subject;
 mod syntax;
 mod template;
@@ -31,6 +33,7 @@ use std::io;
 use std::path::Path;
 
 pub use diagnostic::{Diagnostic, Severity};
+pub use nearest::nearest;
 pub use position::Position;
 pub use read::{FILE_BYTES_MAX, read};
 pub use resolve::version::{OldDefaults, SCHEMA_VERSION};
@@ -210,9 +213,33 @@ pub fn check_path_with(path: &Path, overrides: &Overrides) -> io::Result<Checked
 }
 
 fn check_tree(source: Source, whole: &yaml::Node, is_changed: bool) -> Checked {
+    let drops_zeros = resolve::version::drops_zeros(whole);
+    let checked = check_tree_with(source, whole, (is_changed, drops_zeros));
+    let is_about_zeros =
+        |it: &Diagnostic| it.rule == Rule::BadRange && it.severity == Severity::Warning;
+    if checked.is_good() || !checked.diagnostics.iter().any(is_about_zeros) {
+        return checked;
+    }
+    // An old file that is valid only with the zeros has never run without them.
+    let with_zeros = check_tree_with(checked.source.clone(), whole, (is_changed, false));
+    if with_zeros.is_good() {
+        with_zeros
+    } else {
+        checked
+    }
+}
+
+fn check_tree_with(
+    source: Source,
+    whole: &yaml::Node,
+    (is_changed, drops_zeros): (bool, bool),
+) -> Checked {
     let mut decoder = Decoder::new(&source);
     decoder.has_available_storage = whole.names_group(AVAILABLE_STORAGE);
-    let root = variables::fill(whole, &mut decoder);
+    let mut root = variables::fill(whole, &mut decoder);
+    decoder.drops_zeros = drops_zeros;
+    spelling::use_keys(&mut root, &mut decoder.sink);
+    spelling::declare_share(&mut root, &mut decoder);
     let file = LabFile::decode(&root, &mut decoder);
     let mut old_defaults = OldDefaults::default();
     let lab = file.map(|mut file| {

@@ -1,10 +1,7 @@
 //! The known word that an unknown one was probably meant to be.
 
 /// The candidate that is a few slips of the keyboard away, if one is.
-pub(crate) fn nearest<'c>(
-    word: &str,
-    candidates: impl IntoIterator<Item = &'c str>,
-) -> Option<&'c str> {
+pub fn nearest<'c>(word: &str, candidates: impl IntoIterator<Item = &'c str>) -> Option<&'c str> {
     let slips_max = 1 + word.chars().count() / 4;
     candidates
         .into_iter()

@@ -32,7 +32,8 @@ pub(crate) fn expand<'n>(
     objects: bool,
     decoder: &mut Decoder<'_>,
 ) -> Vec<(String, Cow<'n, Node>)> {
-    let range = match parse_range(&key.text) {
+    let text = as_version_reads(&key.text, key.span, decoder);
+    let range = match parse_range(&text) {
         Ok(Some(range)) => range,
         Ok(None) => {
             check_name(&key.text, key.span, objects, decoder);
@@ -59,6 +60,27 @@ pub(crate) fn expand<'n>(
         .collect()
 }
 
+/// A word as the file's version reads it; warns where that takes the zeros out of its range.
+pub(crate) fn as_version_reads<'t>(
+    word: &'t str,
+    span: Span,
+    decoder: &mut Decoder<'_>,
+) -> Cow<'t, str> {
+    let Some(plain) = without_zeros(word).filter(|_| decoder.drops_zeros) else {
+        return Cow::Borrowed(word);
+    };
+    let message = format!("`{word}` stands for `{plain}`, without leading zeros");
+    let warning = Diagnostic::warning(Rule::BadRange, span, message);
+    decoder.sink.report(warning.hint("`lab: 3` keeps them"));
+    Cow::Owned(plain)
+}
+
+/// The same range without leading zeros, if it has any.
+pub(crate) fn without_zeros(word: &str) -> Option<String> {
+    let range = parse_range(word).ok()?.filter(|it| it.digits > 0)?;
+    Some(Range { digits: 0, ..range }.text(range.first, range.last))
+}
+
 /// The names that a word in a list stands for: itself, or the members of a range.
 pub(crate) fn expand_word(word: &str) -> Result<Vec<String>, (Rule, String)> {
     match parse_range(word)? {
@@ -76,10 +98,10 @@ pub(crate) fn value_for(key: &str, node: &Node, name: &str) -> Option<Node> {
 /// An entry with a range key as up to three, of which one is for `name` alone.
 pub(crate) fn split(key: &str, node: &Node, name: &str) -> Option<Vec<(String, Node)>> {
     let range = parse_range(key).ok()??;
-    let (index, Range { before, after, .. }) = (range.index_of(name)?, &range);
+    let index = range.index_of(name)?;
     let part = |first: u32, last: u32| match first == last {
-        true => (format!("{before}{first}{after}"), with_index(node, first)),
-        false => (format!("{before}[{first}-{last}]{after}"), node.clone()),
+        true => (range.name(first), with_index(node, first)),
+        false => (range.text(first, last), node.clone()),
     };
     let lower = (index > range.first).then(|| part(range.first, index - 1));
     let upper = (index < range.last).then(|| part(index + 1, range.last));
@@ -120,7 +142,7 @@ fn check_name(name: &str, span: Span, objects: bool, decoder: &mut Decoder<'_>) 
 const NAMES: &str = "names start with a letter and go on with letters, digits, `-` and `_`, 63 \
                      characters at most";
 /// What may be in the name of a group or resource.
-pub(crate) const OBJECT_NAMES: &str = "the name of a group or resource has none of `/ [ ] { } * ?` \
+pub(crate) const OBJECT_NAMES: &str = "the name of a role or resource has none of `/ [ ] { } * ?` \
                                        and quotes, and 255 characters at most";
 
 fn affordable(span: Span, node: &Node, range: &Range<'_>, decoder: &mut Decoder<'_>) -> bool {
@@ -147,22 +169,46 @@ fn nested_values(node: &Node) -> usize {
     entries.iter().map(values).fold(0, usize::saturating_add)
 }
 
+#[derive(Clone, Copy)]
 struct Range<'t> {
     before: &'t str,
     first: u32,
     last: u32,
+    /// Numbers are padded with zeros to so many digits.
+    digits: usize,
     after: &'t str,
 }
 
 impl Range<'_> {
     fn names(&self) -> impl Iterator<Item = (String, u32)> + '_ {
-        (self.first..=self.last).map(|i| (format!("{}{i}{}", self.before, self.after), i))
+        (self.first..=self.last).map(|i| (self.name(i), i))
+    }
+
+    fn name(&self, index: u32) -> String {
+        let Self {
+            before,
+            digits,
+            after,
+            ..
+        } = *self;
+        format!("{before}{index:0digits$}{after}")
+    }
+
+    /// A part of it, as it is written.
+    fn text(&self, first: u32, last: u32) -> String {
+        let Self {
+            before,
+            digits,
+            after,
+            ..
+        } = *self;
+        format!("{before}[{first:0digits$}-{last:0digits$}]{after}")
     }
 
     fn index_of(&self, name: &str) -> Option<u32> {
         let digits = name.strip_prefix(self.before)?.strip_suffix(self.after)?;
         let index: u32 = digits.parse().ok()?;
-        ((self.first..=self.last).contains(&index) && index.to_string() == digits).then_some(index)
+        ((self.first..=self.last).contains(&index) && self.name(index) == name).then_some(index)
     }
 
     fn width(&self) -> usize {
@@ -183,6 +229,8 @@ fn parse_range(text: &str) -> Result<Option<Range<'_>>, (Rule, String)> {
     let malformed = || (Rule::BadRange, format!("`{text}` is not a name range"));
     let (inside, after) = rest.split_once(']').ok_or_else(malformed)?;
     let (first, last) = inside.split_once('-').ok_or_else(malformed)?;
+    let is_padded = first.trim().len() > 1 && first.trim().starts_with('0');
+    let digits = if is_padded { first.trim().len() } else { 0 };
     let first: u32 = first.trim().parse().map_err(|_| malformed())?;
     let last: u32 = last.trim().parse().map_err(|_| malformed())?;
     if after.contains(['[', ']']) {
@@ -202,6 +250,7 @@ fn parse_range(text: &str) -> Result<Option<Range<'_>>, (Rule, String)> {
         before,
         first,
         last,
+        digits,
         after,
     }))
 }

@@ -202,7 +202,7 @@ fn a_step_of_several_parts_becomes_a_list_in_their_order() {
     );
     assert_eq!(
         claims[0].text,
-        "{ group: fs1, is: online, node: changed, within: 60s }"
+        "{ role: fs1, is: online, node: changed, within: 60s }"
     );
 }
 

@@ -6,9 +6,11 @@ mod text;
 
 use std::borrow::Cow;
 
+use crate::diagnostic::Sink;
+use crate::resolve::version::drops_zeros;
 use crate::source::{Source, Span};
-use crate::template;
 use crate::yaml::{self, Key, Node, Value};
+use crate::{spelling, template};
 
 /// A lab file that is being changed.
 ///
@@ -32,6 +34,16 @@ impl Document {
         let line = |at: Span| source.position(at.start).line;
         let root = root.map_err(|why| format!("line {}: {}", line(why.span), why.message))?;
         let original = root.clone();
+        let mut root = root;
+        // The keys that a change may touch have one place; mistakes are for `check` to report.
+        let (mut plain, mut sink) = (root.clone(), Sink::default());
+        spelling::use_keys(&mut plain, &mut sink);
+        if !sink.has_errors() {
+            root = plain;
+        }
+        if drops_zeros(&root) {
+            drop_zeros(&mut root);
+        }
         Ok(Self {
             source,
             original,
@@ -45,23 +57,34 @@ impl Document {
         text::rewritten(self.source.text(), &self.original, &self.root)
     }
 
+    /// A path with the word that this file has for a key of the cluster, such as `roles`.
+    fn spelled<'p>(&self, path: &[&'p str]) -> Vec<&'p str> {
+        let mut path = path.to_vec();
+        if let ["cluster", key, ..] = path.as_mut_slice()
+            && find(&self.root, &["cluster", spelling::preferred(key)]).is_some()
+        {
+            *key = spelling::preferred(key);
+        }
+        path
+    }
+
     /// Whether there is anything at a path.
     #[must_use]
     pub fn has(&self, path: &[&str]) -> bool {
-        find(&self.root, path).is_some()
+        find(&self.root, &self.spelled(path)).is_some()
     }
 
     /// The single value at a path.
     #[must_use]
     pub fn get(&self, path: &[&str]) -> Option<String> {
-        scalar(find(&self.root, path)?.as_ref()).map(str::to_owned)
+        scalar(find(&self.root, &self.spelled(path))?.as_ref()).map(str::to_owned)
     }
 
     /// The keys of a mapping, the items of a list, or a single value, with ranges expanded; the
     /// first [`crate::VALUES_MAX`] of them.
     #[must_use]
     pub fn names(&self, path: &[&str]) -> Vec<String> {
-        let Some(node) = find(&self.root, path) else {
+        let Some(node) = find(&self.root, &self.spelled(path)) else {
             return Vec::new();
         };
         let words: Vec<&str> = match &node.value {
@@ -80,13 +103,15 @@ impl Document {
     /// The value is not valid YAML.
     pub fn set(&mut self, path: &[&str], value: &str) -> Result<(), String> {
         let value = yaml::parse(&Source::new("", value)).map_err(|why| why.message)?;
+        let path = self.spelled(path);
         *path.iter().fold(&mut self.root, |it, key| entry(it, key)) = value;
         Ok(())
     }
 
     /// Removes the entry at a path, if there is one.
     pub fn remove(&mut self, path: &[&str]) {
-        if let Some((name, above)) = path.split_last().filter(|_| self.has(path)) {
+        let path = self.spelled(path);
+        if let Some((name, above)) = path.split_last().filter(|_| self.has(&path)) {
             let parent = above.iter().fold(&mut self.root, |it, key| entry(it, key));
             entries_with(parent, name).retain(|it| it.0.text != *name);
         }
@@ -97,6 +122,16 @@ impl Document {
 #[must_use]
 pub fn quote(text: &str) -> String {
     crate::write::word(&key(text))
+}
+
+/// Writes the ranges among the keys as an old version reads them.
+fn drop_zeros(node: &mut Node) {
+    if let Value::Map(entries) = &mut node.value {
+        for (key, child) in entries {
+            key.text = template::without_zeros(&key.text).unwrap_or(key.text.clone());
+            drop_zeros(child);
+        }
+    }
 }
 
 fn key(text: &str) -> Key {
@@ -153,7 +188,8 @@ fn entry<'n>(node: &'n mut Node, name: &str) -> &'n mut Node {
     let at = entries.iter().position(|it| it.0.text == name);
     let at = at.unwrap_or_else(|| {
         // The scenario, and in the cluster its groups, are long and read best at the end.
-        let is_long = |it: &(Key, Node)| matches!(it.0.text.as_str(), "scenario" | "groups");
+        let is_long =
+            |it: &(Key, Node)| matches!(it.0.text.as_str(), "scenario" | "groups" | "roles");
         let at = entries.len() - usize::from(entries.last().is_some_and(is_long));
         entries.insert(at, (key(name), Node::nothing(Span::default())));
         at

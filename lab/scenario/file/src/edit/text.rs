@@ -98,7 +98,7 @@ fn entry(key: &Key, node: &Node, indent: usize) -> String {
     let is_map = |it: &Node| matches!(it.value, Value::Map(_));
     let is_block = match &node.value {
         Value::Map(entries) if entries.iter().any(|it| is_map(&it.1)) => {
-            indent == 0 || key.text == "groups" || indent + line.len() > COLUMNS
+            indent == 0 || matches!(&*key.text, "groups" | "roles") || indent + line.len() > COLUMNS
         }
         Value::List(items) => items.iter().any(is_map),
         _ => false,

@@ -364,7 +364,7 @@ forms! {
             let of_cluster = || Some(Action::Operation(set(Kind::Cluster, None)));
             let action = owners.next().unwrap_or_else(of_cluster)?;
             if owners.next().is_some() {
-                let message = "a property has one owner: a group, a resource, a type, nodes, \
+                let message = "a property has one owner: a role, a resource, a type, nodes, \
                                networks or the cluster";
                 decoder.sink.error(Rule::BadStep, rest.keyword_span(), message);
             }

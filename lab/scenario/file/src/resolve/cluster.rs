@@ -141,7 +141,10 @@ fn members(spec: &ClusterSpec, lab: &Lab, scope: &Scope, decoder: &mut Decoder<'
     match &spec.members {
         None => {
             let members = lab.nodes.iter().filter(|it| it.kind == NodeKind::Member);
-            members.map(|node| node.name.clone()).collect()
+            let names = members.map(|node| node.name.clone());
+            names
+                .filter(|it| decoder.witness_server.as_ref() != Some(it))
+                .collect()
         }
         Some(list) => {
             if list.items.is_empty() {
@@ -349,8 +352,9 @@ fn check_witness_host(endpoint: &str, span: Span, lab: &Lab, decoder: &mut Decod
     {
         let message = format!("the witness lives on member `{node}`");
         decoder.sink.report(
-            Diagnostic::error(Rule::WitnessOnMember, span, message)
-                .hint("it would be lost together with that node's vote; use another machine"),
+            Diagnostic::error(Rule::WitnessOnMember, span, message).hint(
+                "it would be lost with that node's vote; use a machine that `members` leaves out",
+            ),
         );
     }
 }

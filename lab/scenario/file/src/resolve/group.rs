@@ -37,7 +37,7 @@ pub(crate) fn groups(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_
     }
     if groups.len() > base::limits::GROUPS_MAX || resources > base::limits::RESOURCES_MAX {
         let message = format!(
-            "a cluster has at most {} groups and {} resources",
+            "a cluster has at most {} roles and {} resources",
             base::limits::GROUPS_MAX,
             base::limits::RESOURCES_MAX
         );
@@ -187,7 +187,7 @@ fn check_kind(entry: &Entry<GroupSpec>, decoder: &mut Decoder<'_>) {
         of_type.is_none_or(|of_type| of_type.value == kind.value)
     };
     if !resources.any(of_kind) {
-        let message = format!("group `{}` has no resource of this type", entry.name);
+        let message = format!("role `{}` has no resource of this type", entry.name);
         decoder.sink.error(Rule::MissingKey, kind.span, message);
     }
 }
@@ -201,7 +201,7 @@ fn after(spec: &AfterSpec) -> Option<(String, Duration)> {
 /// Groups that start one after the other exist, and do not wait for each other in a circle.
 fn check_order(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
     let entries = || spec.groups.iter().flat_map(|named| &named.entries);
-    let names = Names::of("group", entries().map(|entry| entry.name.clone()));
+    let names = Names::of("role", entries().map(|entry| entry.name.clone()));
     for after in entries().flat_map(|entry| entry.value.after.iter().flatten()) {
         since(Generation::V2016, "`after`", after.span, lab, decoder);
         if let Some(group) = &after.group {
@@ -210,7 +210,7 @@ fn check_order(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
     }
     let placed = startable(entries().map(|it| (it.name.as_str(), providers(it, &names))));
     if let Some(stuck) = entries().find(|entry| !placed.contains(entry.name.as_str())) {
-        let message = format!("group `{}` waits for itself to be online", stuck.name);
+        let message = format!("role `{}` waits for itself to be online", stuck.name);
         decoder
             .sink
             .error(Rule::DependencyCycle, stuck.span, message);
@@ -242,7 +242,7 @@ fn owners(spec: &GroupSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Owners {
     {
         decoder
             .sink
-            .error(Rule::Owners, list.span, "a group needs a possible owner");
+            .error(Rule::Owners, list.span, "a role needs a possible owner");
     }
     let names = |list: Vec<(String, Span)>| list.into_iter().map(|(name, _)| name).collect();
     Owners {

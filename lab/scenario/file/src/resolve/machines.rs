@@ -370,8 +370,7 @@ impl Places<'_> {
         };
         let release = version.value;
         if !release.fits(level) {
-            let message =
-                format!("a node of {release} cannot be in a cluster of generation {level}");
+            let message = format!("a node of {release} cannot be in a cluster of release {level}");
             let fitting = Generation::ALL.into_iter().filter(|it| it.fits(level));
             let fitting: Vec<&str> = fitting.map(Generation::label).collect();
             decoder.sink.report(

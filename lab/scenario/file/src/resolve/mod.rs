@@ -165,7 +165,7 @@ impl Scope {
             nodes: Names::declared("node", file.nodes.as_ref()),
             arrays: Names::declared("array", file.storage.as_ref()),
             endpoints: Names::declared("endpoint", file.endpoints.as_ref()),
-            groups: Names::declared("group", groups),
+            groups: Names::declared("role", groups),
             added_disks: Vec::new(),
             resources: groups
                 .iter()
@@ -218,11 +218,11 @@ impl Scope {
         let whole: Vec<String> = having.iter().map(|it| format!("{it}/{resource}")).collect();
         let (message, hint) = match whole.as_slice() {
             [] => (
-                format!("no group has a resource `{resource}`"),
+                format!("no role has a resource `{resource}`"),
                 "a resource is named as `group/resource`".to_owned(),
             ),
             whole => (
-                format!("several groups have a resource `{resource}`"),
+                format!("several roles have a resource `{resource}`"),
                 format!("write one of {}", whole.join(", ")),
             ),
         };

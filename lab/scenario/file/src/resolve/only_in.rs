@@ -9,7 +9,7 @@ pub(crate) fn leave_out(file: &mut LabFile, decoder: &mut Decoder<'_>) {
     let Some(groups) = cluster.and_then(|it| it.groups.as_mut()) else {
         return;
     };
-    let names = Names::of("group", groups.entries.iter().map(|it| it.name.clone()));
+    let names = Names::of("role", groups.entries.iter().map(|it| it.name.clone()));
     for group in &mut groups.entries {
         let left_out = leave_out_of(&group.name, &mut group.value, &names, decoder);
         if !left_out.is_empty() {

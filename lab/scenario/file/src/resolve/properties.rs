@@ -44,9 +44,9 @@ fn problem(
                 .hint(format!("write `{key}:` in the resource instead"))
         }
         _ if is_only_2003(property) && !property.is_in(generation) => {
-            let message = format!("`{name}` belongs to generation 2003");
+            let message = format!("`{name}` belongs to release 2003");
             Diagnostic::error(Rule::Generation, span, message)
-                .hint(format!("the cluster is of generation {generation}"))
+                .hint(format!("the cluster is of release {generation}"))
         }
         InLab::Applied => {
             let message = invalid(property, &pair.value.value.0)?;

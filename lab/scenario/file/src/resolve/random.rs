@@ -129,7 +129,7 @@ fn missing(fault: RandomFault, lab: &Lab) -> Option<&'static str> {
                     ResourceKind::PhysicalDisk { .. } | ResourceKind::ClusterSharedVolume { .. }
                 )
             };
-            (!resources.any(disk)).then_some("a disk of a group")
+            (!resources.any(disk)).then_some("a disk of a role")
         }
         _ => None,
     }

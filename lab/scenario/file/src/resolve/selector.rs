@@ -28,7 +28,7 @@ pub(super) fn refuse_words(file: &LabFile, decoder: &mut Decoder<'_>) {
     let groups = cluster.and_then(|cluster| cluster.groups.as_ref());
     let all = named("node", file.nodes.as_ref())
         .chain(named("network", file.networks.as_ref()))
-        .chain(named("group", groups));
+        .chain(named("role", groups));
     for (what, name, span) in all {
         refuse_word(what, name, span, decoder);
     }

@@ -141,7 +141,7 @@ pub(super) fn new_group(
         span: name.span,
         value,
     };
-    refuse_word("group", &entry.name, entry.span, decoder);
+    refuse_word("role", &entry.name, entry.span, decoder);
     let group = group::later(&entry, lab, decoder);
     for entry in entry.value.resources.iter().flat_map(|it| &it.entries) {
         refuse_memory(entry.value.memory.is_some(), entry.span, decoder);

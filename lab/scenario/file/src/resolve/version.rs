@@ -11,6 +11,7 @@ use crate::model::{Keep, Lab, Skipped, WorkingDirectory};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{Decoder, LabFile};
+use crate::yaml::Node;
 
 /// The newest schema version, which new files should use.
 pub const SCHEMA_VERSION: u32 = 3;
@@ -76,6 +77,13 @@ pub(super) fn defaults(file: &LabFile) -> Defaults {
         Some(2) => VERSION_2,
         _ => VERSION_3,
     }
+}
+
+/// Whether `n[01-03]` stands for n1 to n3, as it does before version 3. It is asked before the file
+/// is decoded.
+pub(crate) fn drops_zeros(root: &Node) -> bool {
+    root.child("lab")
+        .is_some_and(|it| it.is_text("1") || it.is_text("2"))
 }
 
 /// Reports a version that this program does not read.

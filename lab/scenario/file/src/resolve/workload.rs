@@ -133,7 +133,7 @@ fn target(
     }
     let disk = lab.group(&found.0).and_then(|it| it.disk_of(&found.1));
     if kind == WorkloadKind::SmbIo && disk.is_none() {
-        let message = format!("`{}/{}` is on no disk of its group", found.0, found.1);
+        let message = format!("`{}/{}` is on no disk of its role", found.0, found.1);
         decoder.sink.error(Rule::BadValue, target.span, message);
     }
     Some(Some(found))

@@ -3,6 +3,8 @@
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value as Json, json};
 
+use crate::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE};
+use crate::spelling::{UNC_PATTERN, private_names};
 use crate::syntax::LabFile;
 
 /// The schema as JSON text, with a line break at the end. It is committed with the project, and
@@ -11,9 +13,47 @@ use crate::syntax::LabFile;
 pub fn json_schema() -> String {
     let generator = SchemaSettings::draft2020_12().into_generator();
     let schema = generator.into_root_schema_for::<LabFile>();
-    let schema = with_parts(schema.to_value());
+    let schema = with_parts(with_properties(schema.to_value()));
     let text = serde_json::to_string_pretty(&sorted(schema)).unwrap_or_default();
     text + "\n"
+}
+
+/// Adds the names of properties, and the UNC path of a witness.
+fn with_properties(mut schema: Json) -> Json {
+    let definitions = &mut schema["$defs"];
+    for name in private_names() {
+        let about = "A private property of some types.";
+        definitions["ResourceSpec"]["properties"][name] = json!({ "description": about });
+    }
+    let tables = [
+        ("ClusterSpec", CLUSTER),
+        ("NodeSpec", NODE),
+        ("NetworkSpec", NETWORK),
+        ("GroupSpec", GROUP),
+        ("ResourceSpec", RESOURCE),
+    ];
+    for (record, table) in tables {
+        let record = &mut definitions[record];
+        for (name, key, _) in table.rows() {
+            let about = format!("The same as `{key}`, with the values of Windows.");
+            record["properties"][name] = json!({ "description": about });
+            let required = record["required"].as_array_mut();
+            if let Some(required) = required.filter(|it| it.contains(&json!(key))) {
+                required.retain(|it| it != key);
+                record["anyOf"] = json!([{ "required": [key] }, { "required": [name] }]);
+            }
+        }
+        if record["required"].is_null() {
+            take(record, "required");
+        }
+    }
+    let path = json!({ "type": "string", "pattern": UNC_PATTERN });
+    if let Some(options) = definitions["Witness"]["anyOf"].as_array_mut() {
+        options.push(path.clone());
+    }
+    let share = &mut definitions["WitnessMap"]["properties"]["share"];
+    *share = json!({ "description": take(share, "description"), "anyOf": [share, path] });
+    schema
 }
 
 /// What is required of a lab may stand in other files when it includes some, and files that are
@@ -39,7 +79,7 @@ fn with_parts(mut whole: Json) -> Json {
     let registers = json!({ "type": "object", "required": ["resource-types"] });
     json!({
         "$schema": dialect,
-        "title": "looksalive lab file, schema versions 1 and 2",
+        "title": "looksalive lab file, schema versions 1 to 3",
         "if": {
             "required": ["lab"],
             "not": { "required": ["include"] },

@@ -75,7 +75,7 @@ record! {
     WitnessMap {
         /// A logical unit as `array/lun`, at least 512 MiB.
         optional disk: At<LunName>,
-        /// A file share: the name of an endpoint.
+        /// A file share: the name of an endpoint, or a UNC path, which declares its server.
         optional share: At<Name>,
         /// A blob in a cloud, 2016 and later: the name of an endpoint.
         optional cloud: At<Name>,

@@ -6,13 +6,11 @@ use std::collections::BTreeSet;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value as Json, json};
 
-use super::forms::Rest;
 use crate::diagnostic::{Diagnostic, Sink};
 use crate::nearest::nearest;
-use crate::position::Position;
 use crate::rule::Rule;
 use crate::source::{Source, Span};
-use crate::yaml::{Key, Node, Value};
+use crate::yaml::{Node, Value};
 
 /// Collects what is wrong while values are decoded.
 pub(crate) struct Decoder<'s> {
@@ -26,6 +24,10 @@ pub(crate) struct Decoder<'s> {
     pub(crate) has_available_storage: bool,
     /// The names of the resource types that the lab registers.
     pub(crate) resource_types: Vec<String>,
+    /// The file's version takes the leading zeros out of name ranges.
+    pub(crate) drops_zeros: bool,
+    /// The machine that the UNC path of the witness has added.
+    pub(crate) witness_server: Option<String>,
 }
 
 impl<'s> Decoder<'s> {
@@ -37,6 +39,8 @@ impl<'s> Decoder<'s> {
             networks_incomplete: false,
             has_available_storage: false,
             resource_types: Vec::new(),
+            drops_zeros: false,
+            witness_server: None,
         }
     }
 }
@@ -109,6 +113,10 @@ pub(crate) trait Plain: Sized + Clone + 'static {
     /// Its JSON Schema, without the allowance for variables.
     fn schema() -> Json;
     fn read(scalar: &Scalar<'_>) -> Result<Self, Problem>;
+    /// Whether it may be a name range.
+    fn takes_ranges() -> bool {
+        false
+    }
     /// What to write where a list or a mapping stands by mistake.
     fn instead_of_structure() -> Option<&'static str> {
         None
@@ -141,6 +149,10 @@ impl<T: Plain> Decode for At<T> {
             decoder.sink.note_repetition();
             return None;
         }
+        let text = match T::takes_ranges() {
+            true => &crate::template::as_version_reads(text, node.span, decoder),
+            false => text.as_str(),
+        };
         match T::read(&Scalar {
             text,
             quoted: *quoted,
@@ -288,164 +300,6 @@ impl<T: JsonSchema, const OBJECTS: bool> JsonSchema for Named<T, OBJECTS> {
             "propertyNames": { "pattern": pattern },
             "additionalProperties": generator.subschema_for::<T>(),
         }))
-    }
-}
-
-/// Whether a key of a mapping must be there.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[expect(non_camel_case_types, reason = "the words of the record macro")]
-pub(crate) enum Need {
-    required,
-    optional,
-    Later,
-}
-
-/// A key that a mapping knows.
-#[derive(Debug)]
-pub(crate) struct KeySpec {
-    pub(crate) field: &'static str,
-    /// The key, when it is not the field's name in kebab-case.
-    pub(crate) renamed: &'static [&'static str],
-    pub(crate) need: Need,
-    pub(crate) doc: &'static str,
-}
-
-impl KeySpec {
-    pub(crate) fn key(&self) -> String {
-        match self.renamed.first() {
-            Some(name) => (*name).to_owned(),
-            None => self.field.replace('_', "-"),
-        }
-    }
-}
-
-/// The entries of a mapping, taken out one by one.
-pub(crate) struct Fields<'n> {
-    keys: &'static [KeySpec],
-    entries: Vec<(String, &'n Node)>,
-}
-
-impl Fields<'_> {
-    /// Decodes the value of a field if the mapping has it.
-    pub(crate) fn take<T: Decode>(&mut self, field: &str, decoder: &mut Decoder<'_>) -> Option<T> {
-        let key = self.keys.iter().find(|spec| spec.field == field)?.key();
-        let index = self.entries.iter().position(|(name, _)| *name == key)?;
-        let (_, node) = self.entries.swap_remove(index);
-        T::decode(node, decoder)
-    }
-}
-
-impl Decoder<'_> {
-    /// The entries of a mapping; reports anything that is none.
-    pub(super) fn entries<'n>(&mut self, node: &'n Node, what: &str) -> Option<&'n [(Key, Node)]> {
-        match &node.value {
-            Value::Map(entries) => Some(entries),
-            Value::Scalar { .. } | Value::List(_) => {
-                self.wrong_type(node, what);
-                None
-            }
-        }
-    }
-
-    /// The entries of a mapping with known keys, and what has one of the `others`; reports unknown,
-    /// repeated and missing ones.
-    pub(crate) fn fields<'n>(
-        &mut self,
-        node: &'n Node,
-        keys: &'static [KeySpec],
-        others: &[String],
-    ) -> Option<(Fields<'n>, Rest)> {
-        let mut taken: Vec<(String, &Node)> = Vec::new();
-        let mut meant: Vec<String> = Vec::new();
-        let mut rest = Rest {
-            span: node.span,
-            entries: Vec::new(),
-        };
-        for (key, value) in self.entries(node, "a mapping")? {
-            match keys.iter().find(|spec| spec.key() == key.text) {
-                None if rest.get(&key.text).is_some() => self.duplicate_key(&key.text, key.span),
-                None if others.contains(&key.text) => {
-                    rest.entries.push((key.clone(), value.clone()));
-                }
-                None => meant.extend(self.unknown_key(key, keys, others)),
-                Some(spec) if spec.need == Need::Later => self.later_key(key),
-                Some(_) if taken.iter().any(|(name, _)| *name == key.text) => {
-                    self.duplicate_key(&key.text, key.span);
-                }
-                Some(_) => taken.push((key.text.clone(), value)),
-            }
-        }
-        let seen = taken
-            .iter()
-            .map(|(name, _)| name.clone())
-            .chain(meant)
-            .collect::<Vec<_>>();
-        self.missing_keys(node, keys, &seen);
-        let fields = Fields {
-            keys,
-            entries: taken,
-        };
-        Some((fields, rest))
-    }
-
-    fn missing_keys(&mut self, node: &Node, keys: &[KeySpec], seen: &[String]) {
-        let missing: Vec<String> = keys
-            .iter()
-            .filter(|spec| spec.need == Need::required)
-            .map(KeySpec::key)
-            .filter(|key| !seen.contains(key))
-            .collect();
-        if !missing.is_empty() {
-            let keys = missing.join("`, `");
-            let message = format!("missing here: `{keys}`");
-            self.sink.error(Rule::MissingKey, node.span, message);
-        }
-    }
-
-    /// Reports an unknown key; returns the known one that was probably meant.
-    fn unknown_key(&mut self, key: &Key, keys: &[KeySpec], others: &[String]) -> Option<String> {
-        let known = keys.iter().filter(|spec| spec.need != Need::Later);
-        let names = known.map(KeySpec::key).chain(others.iter().cloned());
-        let names: Vec<String> = names.collect();
-        let near = nearest(&key.text, names.iter().map(String::as_str));
-        let allowed = names.join(", ");
-        let hint = match near {
-            _ if key.text == "<<" => {
-                "YAML 1.2 has no merge keys; use `defaults` and `profiles`, or repeat it".to_owned()
-            }
-            Some(near) => format!("did you mean `{near}`? known here: {allowed}"),
-            None => format!("known here: {allowed}"),
-        };
-        let message = format!("unknown key `{}`", key.text);
-        self.sink
-            .report(Diagnostic::error(Rule::UnknownKey, key.span, message).hint(hint));
-        near.map(str::to_owned)
-    }
-
-    fn later_key(&mut self, key: &Key) {
-        let text = &key.text;
-        let message = format!("`{text}` is not supported yet by any backend of this version");
-        self.sink.error(Rule::NotSupported, key.span, message);
-    }
-
-    pub(super) fn duplicate_key(&mut self, name: &str, span: Span) {
-        let message = format!("`{name}` stands twice in this mapping");
-        self.sink.error(Rule::DuplicateKey, span, message);
-    }
-
-    /// Line and column of a place.
-    pub(crate) fn position(&self, span: Span) -> Position {
-        self.source.position(span.start)
-    }
-
-    pub(crate) fn wrong_type(&mut self, node: &Node, what: &str) {
-        self.wrong_structure(node, what, None);
-    }
-
-    fn wrong_structure(&mut self, node: &Node, what: &str, hint: Option<&str>) {
-        let message = format!("expected {what}, found {}", node.describe());
-        let found = Diagnostic::error(Rule::WrongType, node.span, message);
-        self.sink.report(found.maybe_hint(hint.map(str::to_owned)));
     }
 }
 

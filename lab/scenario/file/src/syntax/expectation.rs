@@ -96,7 +96,7 @@ keywords! {
     NodeClaim {
         "up" => Self::State(NodeState::Up), "An active member.";
         "down" => Self::State(NodeState::Down), "No member at the moment.";
-        "paused" => Self::State(NodeState::Paused), "An active member that takes no groups.";
+        "paused" => Self::State(NodeState::Paused), "An active member that takes no roles.";
         "joining" => Self::State(NodeState::Joining), "On its way in.";
         "isolated" => Self::Standing(NodeStanding::Isolated),
             "Lost, and its virtual machines are left to it (2016 and later).";

@@ -7,11 +7,13 @@
 use schemars::SchemaGenerator;
 use serde_json::{Map, Value as Json, json};
 
-use super::decode::{At, Decode, Decoder, KeySpec, Need, Plain, Problem};
+use super::decode::{At, Decode, Decoder, Plain, Problem};
+use super::fields::{KeySpec, Need};
 use crate::diagnostic::Diagnostic;
 use crate::nearest::nearest;
 use crate::rule::Rule;
 use crate::source::Span;
+use crate::spelling::{instead_of_cmdlet, preferred};
 use crate::yaml::{Key, Node, Value};
 
 /// The keys of a mapping that go with its `do`.
@@ -99,9 +101,21 @@ impl Form {
     /// What it is known by: its word, or the key that needs none.
     fn name(&self) -> String {
         match (self.keyword, self.keys) {
-            ("", [first, ..]) => format!("`{}`", first.key()),
+            ("", [first, ..]) => format!("`{}`", preferred(&first.key())),
             (keyword, _) => format!("`do: {keyword}`"),
         }
+    }
+
+    /// Its word and the keys that it needs, as in a step.
+    pub(crate) fn example(&self) -> String {
+        let keys = self.keys_that(Need::required).into_iter();
+        let keys = keys.chain(
+            self.keys_that(Need::optional)
+                .into_iter()
+                .filter(|it| it == "to"),
+        );
+        let keys = keys.map(|key| format!(", {}: …", preferred(&key)));
+        format!("do: {}{}", self.keyword, keys.collect::<String>())
     }
 
     /// How it is written.
@@ -111,7 +125,7 @@ impl Form {
             let keys = self
                 .keys_that(need)
                 .into_iter()
-                .map(|key| format!("`{key}`"));
+                .map(|key| format!("`{}`", preferred(&key)));
             let keys = keys.filter(|key| *key != text);
             keys.collect::<Vec<_>>().join(", ")
         });
@@ -173,6 +187,7 @@ pub(crate) fn choose(
     }
     let missing = form.missing(rest);
     if !missing.is_empty() {
+        let missing: Vec<&str> = missing.iter().map(|it| preferred(it)).collect();
         let message = format!("{} needs `{}`", form.name(), missing.join("` and `"));
         report(rest.keyword_span(), message, &hint);
     }
@@ -193,6 +208,7 @@ fn keyword(
     }
     let allowed = words.join(", ");
     let hint = match nearest(&keyword, words.iter().copied()) {
+        _ if let Some(step) = instead_of_cmdlet(&keyword) => step,
         Some(near) => format!("did you mean `{near}`? allowed: {allowed}"),
         None => format!("allowed: {allowed}"),
     };
@@ -339,10 +355,10 @@ macro_rules! forms {
                     keyword: $keyword,
                     about: concat!($($doc,)+),
                     keys: &[
-                        $(crate::syntax::decode::KeySpec {
+                        $(crate::syntax::fields::KeySpec {
                             field: stringify!($field),
                             renamed: &[$($key)?],
-                            need: crate::syntax::decode::Need::$need,
+                            need: crate::syntax::fields::Need::$need,
                             doc: concat!($($key_doc,)+),
                         },)*
                     ],

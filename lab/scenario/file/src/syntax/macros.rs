@@ -32,17 +32,17 @@ macro_rules! record {
         }
 
         impl $record {
-            const KEYS: &'static [crate::syntax::decode::KeySpec] = &[
-                $(crate::syntax::decode::KeySpec {
+            const KEYS: &'static [crate::syntax::fields::KeySpec] = &[
+                $(crate::syntax::fields::KeySpec {
                     field: stringify!($field),
                     renamed: &[$($key)?],
-                    need: crate::syntax::decode::Need::$need,
+                    need: crate::syntax::fields::Need::$need,
                     doc: concat!($($doc,)+),
                 },)+
-                $(crate::syntax::decode::KeySpec {
+                $(crate::syntax::fields::KeySpec {
                     field: $later,
                     renamed: &[$later],
-                    need: crate::syntax::decode::Need::Later,
+                    need: crate::syntax::fields::Need::Later,
                     doc: "",
                 },)*
             ];
@@ -149,11 +149,14 @@ macro_rules! keywords {
 
 /// Implements [`Plain`](super::decode::Plain) for text with a pattern.
 macro_rules! text_form {
-    ($type:ty, $id:literal, $what:literal, $pattern:literal, $read:expr) => {
+    ($type:ty, $id:literal, $what:literal, $pattern:literal, $read:expr $(, ranges: $ranges:literal)?) => {
         impl crate::syntax::decode::Plain for $type {
             fn what() -> String {
                 $what.to_owned()
             }
+            $(fn takes_ranges() -> bool {
+                $ranges
+            })?
             fn schema_id() -> std::borrow::Cow<'static, str> {
                 $id.into()
             }

@@ -11,6 +11,7 @@ pub(crate) mod decode;
 mod directory;
 mod drift;
 mod expectation;
+pub(crate) mod fields;
 pub(crate) mod forms;
 mod lab;
 mod machines;

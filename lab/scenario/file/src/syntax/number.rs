@@ -205,7 +205,7 @@ impl Plain for Generation {
                 .filter_map(|word| word.parse().ok())
                 .map(|number: u32| Json::from(number)),
         );
-        json!({ "enum": words, "description": "A generation of Windows Server." })
+        json!({ "enum": words, "description": "A release of Windows Server." })
     }
     fn read(scalar: &Scalar<'_>) -> Result<Self, Problem> {
         let year = whole(scalar.text).filter(|_| !scalar.quoted);

@@ -73,7 +73,8 @@ text_form!(
                     .hint("names start with a letter and go on with letters, digits, `-` and `_`"),
             ),
         }
-    }
+    },
+    ranges: true
 );
 
 /// The name of a group or resource, as administrators give them.
@@ -83,7 +84,7 @@ pub(crate) struct ObjectName(pub(crate) String);
 text_form!(
     ObjectName,
     "ObjectName",
-    "the name of a group or resource",
+    "the name of a role or resource",
     r#"^[^/{}*?"]+$"#,
     |text| {
         let member = expand_word(text).map_err(|(rule, message)| Problem::new(rule, message))?;
@@ -94,7 +95,8 @@ text_form!(
                 Err(Problem::new(Rule::BadName, message).hint(OBJECT_NAMES))
             }
         }
-    }
+    },
+    ranges: true
 );
 
 impl AsRef<str> for Name {

@@ -185,7 +185,7 @@ text_form!(
         let bits = u128::from(number) * u128::from(thousand_bits) / 1_000;
         let bits = u64::try_from(bits).ok().filter(|bits| *bits <= BITS_MAX);
         let bits = bits.ok_or_else(|| bad("the fastest line has 1000Gbit"))?;
-        let bits = NonZeroU64::new(bits).ok_or_else(|| bad("a line that carries nothing is down"));
+        let bits = NonZeroU64::new(bits).ok_or_else(|| bad("a link without bandwidth is down"));
         bits.map(Self)
     }
 );

@@ -3,8 +3,10 @@
 use schemars::Schema;
 use serde_json::{Value as Json, json};
 
-use super::decode::{KeySpec, Need, to_schema};
+use super::decode::to_schema;
+use super::fields::{KeySpec, Need};
 use super::forms::{Described, add_properties};
+use crate::spelling::{SYNONYMS, preferred};
 
 /// The schema of one field: its type with the field's own description.
 pub(crate) fn field_schema(of_type: &Schema, description: &str) -> Json {
@@ -30,10 +32,22 @@ pub(crate) fn record_schema(
     if !rest.is_empty() {
         add_properties(&mut properties, rest);
     }
+    for (word, key) in SYNONYMS {
+        if let Some(same) = properties.get(key).cloned() {
+            let own = properties.remove(word);
+            let schema = own.map_or(
+                same.clone(),
+                |own| json!({ "description": own["description"], "anyOf": [own, same] }),
+            );
+            properties.insert(word.to_owned(), schema);
+        }
+    }
     let required: Vec<String> = keys
         .iter()
         .filter(|spec| spec.need == Need::required)
         .map(KeySpec::key)
+        // What has a second name cannot be required by one.
+        .filter(|key| preferred(key) == key)
         .collect();
     let mut schema = json!({
         "description": about.trim(),

@@ -62,7 +62,7 @@ impl<const OBJECTS: bool> JsonSchema for SelectorSpec<OBJECTS> {
 }
 
 const WHAT: &str = "a name, a pattern with `*`, all, any N, minority, majority, coordinator, \
-                    owner-of(group), site(name) or kind(member)";
+                    owner-of(role), site(name) or kind(member)";
 
 /// The same as a regular expression.
 const PATTERN: &str = concat!(
@@ -79,6 +79,9 @@ pub(crate) struct Single<const OBJECTS: bool>(Selector);
 impl<const OBJECTS: bool> Plain for Single<OBJECTS> {
     fn what() -> String {
         WHAT.to_owned()
+    }
+    fn takes_ranges() -> bool {
+        true
     }
     fn schema_id() -> Cow<'static, str> {
         let id = if OBJECTS {

@@ -49,7 +49,7 @@ keywords! {
     /// What may be done to a real cluster.
     May {
         "read" => Self::Read, "Read states, properties and events.";
-        "own-groups" => Self::OwnGroups, "Make, move, fail and delete groups named la-….";
+        "own-groups" => Self::OwnGroups, "Make, move, fail and delete roles named la-….";
         "settings" => Self::Settings, "Set properties of the cluster, its nodes and its types.";
         "stop-service" => Self::StopService, "Pause and drain nodes, stop their cluster service.";
         "kill-service" => Self::KillService, "End the process of the cluster service.";

@@ -16,7 +16,7 @@ keywords! {
         "none" => Self::None, "Role 0: not used by the cluster (storage traffic, for example).";
         "cluster" => Self::Cluster, "Role 1: heartbeats and cluster messages only.";
         "cluster-and-client" => Self::ClusterAndClient,
-            "Role 3: cluster messages and client access; addresses of groups live here.";
+            "Role 3: cluster messages and client access; addresses of roles live here.";
     }
     later {}
 }
@@ -93,9 +93,9 @@ keywords! {
     /// What happens when a resource fails. Windows: RestartAction.
     OnFailure {
         "do-nothing" => Self::DoNothing, "RestartAction 0: stays failed.";
-        "restart" => Self::Restart, "RestartAction 1: restarts, never fails its group over.";
+        "restart" => Self::Restart, "RestartAction 1: restarts, never fails its role over.";
         "restart-then-failover" => Self::RestartThenFailover,
-            "RestartAction 2, the default: restarts, then fails its group over.";
+            "RestartAction 2, the default: restarts, then fails its role over.";
     }
     later {}
 }
@@ -181,7 +181,7 @@ keywords! {
 keywords! {
     /// A rule that must hold all the time.
     Invariant {
-        "single-owner" => Self::SingleOwner, "At most one node owns a group.";
+        "single-owner" => Self::SingleOwner, "At most one node owns a role.";
         "one-reservation-holder" => Self::OneReservationHolder,
             "At most one node holds the reservation of a disk.";
         "no-split-brain" => Self::NoSplitBrain,
@@ -276,7 +276,7 @@ keywords! {
 keywords! {
     /// What a disk is formatted with. A FAT volume stands in for ntfs and csvfs.
     LunFormat {
-        "ntfs" => Self::Ntfs, "A disk of one group, the default.";
+        "ntfs" => Self::Ntfs, "A disk of one role, the default.";
         "csvfs" => Self::Csvfs, "A cluster shared volume; for resources of that type alone.";
         "ext4" => Self::Ext4, "For a physical-disk with `mount`, where it is the default.";
     }

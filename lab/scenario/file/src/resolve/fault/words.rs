@@ -26,12 +26,15 @@ forms! {
         /// Node: stops at once and boots again.
         "crash" {} => Some(NodeFault::Crash);
         /// Node: nothing runs on it, `for` ends that.
+        "freeze" {} => Some(NodeFault::Pause);
+        /// Node: the same as `freeze`.
         "pause" {} => Some(NodeFault::Pause);
-        /// Node: shuts down gracefully and boots again.
+        /// Node: shuts down gracefully and boots again. Windows: Restart-Computer.
         "reboot" {} => Some(NodeFault::Reboot);
-        /// Node: shuts down gracefully and stays off; `for` switches it on again.
+        /// Node: shuts down gracefully and stays off; `for` switches it on again. Windows:
+        /// Stop-Computer.
         "shut-down" {} => Some(NodeFault::ShutDown);
-        /// Node: the cluster service is stopped; `for` starts it again.
+        /// Node: the cluster service is stopped; `for` starts it again. Windows: Stop-Service.
         "stop-service" {} => Some(NodeFault::StopService);
         /// Node: the process of the cluster service dies; it is started again.
         "kill-service" {} => Some(NodeFault::KillService);

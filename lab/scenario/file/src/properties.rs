@@ -1,0 +1,174 @@
+//! The common properties of Windows that have a key in lab files.
+//!
+//! Lab files accept either name, and the import and the page's builder write the key. Private
+//! properties name their keys in [`base::restype`].
+
+use std::time::Duration;
+
+use base::property::NONE;
+
+use crate::span_text;
+
+/// Largest count that a lab file takes.
+const COUNT_MAX: u64 = 1_000_000;
+
+/// How the value of a property is written under its key.
+#[derive(Debug, Clone, Copy)]
+pub enum Unit {
+    /// The same number.
+    Count,
+    /// A duration of so many milliseconds for each unit.
+    Time(u64),
+    /// A word for each of these numbers.
+    Labels(&'static [(u32, &'static str)]),
+    /// The same name or names.
+    Names,
+}
+
+impl Unit {
+    /// The value of the key for a number of the property; `None` if the key cannot have it.
+    #[must_use]
+    pub fn text(self, number: u64) -> Option<String> {
+        match self {
+            Self::Count => (number <= COUNT_MAX).then(|| number.to_string()),
+            Self::Time(millis) => (1..u64::from(NONE))
+                .contains(&number)
+                .then(|| span_text(Duration::from_millis(number * millis))),
+            Self::Labels(labels) => labels
+                .iter()
+                .find(|it| u64::from(it.0) == number)
+                .map(|it| it.1.to_owned()),
+            Self::Names => None,
+        }
+    }
+}
+
+/// A property, the path of its key with dots between the parts, and its unit.
+pub type Row = (&'static str, &'static str, Unit);
+
+/// The properties of one kind of object.
+#[derive(Debug, Clone, Copy)]
+pub struct Table {
+    /// Those whose key has the same effect as setting the property on the running cluster.
+    pub equivalent: &'static [Row],
+    /// Those whose key also acts when the lab starts, or has other bounds.
+    pub initial: &'static [Row],
+}
+
+impl Table {
+    /// Of an object that has no keys.
+    pub const EMPTY: Self = Self {
+        equivalent: &[],
+        initial: &[],
+    };
+
+    /// All rows; a property has several if its values have different units.
+    pub fn rows(&self) -> impl Iterator<Item = &'static Row> + use<> {
+        self.equivalent.iter().chain(self.initial)
+    }
+
+    /// The rows of one property, whose name is compared without case.
+    pub fn of<'n>(&self, name: &'n str) -> impl Iterator<Item = &'static Row> + use<'n> {
+        self.rows()
+            .filter(move |it| it.0.eq_ignore_ascii_case(name))
+    }
+}
+
+const MILLIS: Unit = Unit::Time(1);
+const SECONDS: Unit = Unit::Time(1_000);
+const BOOLEAN: Unit = Unit::Labels(&[(0, "false"), (1, "true")]);
+
+/// Of the cluster.
+#[rustfmt::skip]
+pub const CLUSTER: Table = Table {
+    equivalent: &[
+        ("SameSubnetDelay", "heartbeat.same-subnet.every", MILLIS),
+        ("SameSubnetThreshold", "heartbeat.same-subnet.missed", Unit::Count),
+        ("CrossSubnetDelay", "heartbeat.cross-subnet.every", MILLIS),
+        ("CrossSubnetThreshold", "heartbeat.cross-subnet.missed", Unit::Count),
+        ("CrossSiteDelay", "heartbeat.cross-site.every", MILLIS),
+        ("CrossSiteThreshold", "heartbeat.cross-site.missed", Unit::Count),
+        ("DynamicQuorum", "quorum.dynamic", BOOLEAN),
+        ("ResiliencyLevel", "resiliency.level",
+            Unit::Labels(&[(1, "special-heartbeat"), (2, "always")])),
+        ("ResiliencyDefaultPeriod", "resiliency.period", SECONDS),
+        ("ClusterEnforcedAntiaffinity", "enforced-anti-affinity", BOOLEAN),
+    ],
+    initial: &[
+        ("ClusterName", "name", Unit::Names),
+        ("ClusterFunctionalLevel", "generation",
+            Unit::Labels(&[(8, "2012r2"), (9, "2016"), (10, "2019"), (11, "2022"), (12, "2025")])),
+        ("QuarantineThreshold", "resiliency.quarantine.after", Unit::Count),
+        ("QuarantineDuration", "resiliency.quarantine.for", SECONDS),
+        ("SecurityLevel", "security.intra-cluster",
+            Unit::Labels(&[(0, "clear"), (1, "sign"), (2, "encrypt")])),
+        ("ClusSvcRegroupTickInMilliseconds", "regroup.tick", MILLIS),
+        ("ClusSvcRegroupOpeningTimeout", "regroup.opening", SECONDS),
+        ("ClusSvcRegroupStageTimeout", "regroup.stage", SECONDS),
+    ],
+};
+
+/// Of a node.
+pub const NODE: Table = Table {
+    equivalent: &[("NodeWeight", "votes", Unit::Count)],
+    initial: &[],
+};
+
+/// Of a network.
+#[rustfmt::skip]
+pub const NETWORK: Table = Table {
+    equivalent: &[
+        ("Role", "role", Unit::Labels(&[(0, "none"), (1, "cluster"), (3, "cluster-and-client")])),
+        ("Metric", "metric", Unit::Count),
+    ],
+    initial: &[],
+};
+
+/// Of a group.
+#[rustfmt::skip]
+pub const GROUP: Table = Table {
+    equivalent: &[
+        ("Priority", "priority", Unit::Labels(&[
+            (0, "no-auto-start"), (1_000, "low"), (2_000, "medium"), (3_000, "high"),
+        ])),
+        ("AntiAffinityClassNames", "anti-affinity", Unit::Names),
+        ("FailoverThreshold", "failover.limit", Unit::Count),
+        ("FailoverPeriod", "failover.within", Unit::Time(3_600_000)),
+        ("LockedFromMoving", "locked", BOOLEAN),
+    ],
+    initial: &[
+        ("PersistentState", "start", BOOLEAN),
+        ("PreferredOwners", "owners.preferred", Unit::Names),
+        ("PossibleOwners", "owners.possible", Unit::Names),
+        ("DefaultOwner", "owners.last", Unit::Names),
+        ("ColdStartSetting", "cold-start",
+            Unit::Labels(&[(0, "always"), (1, "do-not-start"), (2, "allowed")])),
+        ("AutoFailbackType", "failback.mode", Unit::Labels(&[(0, "never"), (1, "immediate")])),
+        ("FailbackWindowStart", "failback.from", Unit::Count),
+        ("FailbackWindowEnd", "failback.to", Unit::Count),
+    ],
+};
+
+/// Of a resource.
+#[rustfmt::skip]
+pub const RESOURCE: Table = Table {
+    equivalent: &[
+        ("RestartAction", "policy.restart.on-failure",
+            Unit::Labels(&[(0, "do-nothing"), (1, "restart"), (2, "restart-then-failover")])),
+        ("RestartThreshold", "policy.restart.limit", Unit::Count),
+        ("RestartPeriod", "policy.restart.within", MILLIS),
+        ("RestartDelay", "policy.restart.delay", MILLIS),
+        ("RetryPeriodOnFailure", "policy.restart.retry-after", Unit::Labels(&[(NONE, "never")])),
+        ("RetryPeriodOnFailure", "policy.restart.retry-after", MILLIS),
+        ("LooksAlivePollInterval", "policy.poll.looks-alive", MILLIS),
+        ("IsAlivePollInterval", "policy.poll.is-alive", MILLIS),
+        ("PendingTimeout", "policy.pending", MILLIS),
+        ("DeadlockTimeout", "policy.deadlock", MILLIS),
+        ("SeparateMonitor", "policy.monitor", Unit::Labels(&[(0, "shared"), (1, "separate")])),
+    ],
+    initial: &[
+        ("ResourceType", "type", Unit::Names),
+        ("HostRecordTTL", "ttl", SECONDS),
+        ("RegisterAllProvidersIP", "register-all-ips", BOOLEAN),
+    ],
+};

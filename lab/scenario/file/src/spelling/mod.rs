@@ -1,0 +1,109 @@
+//! Other ways to write a lab file, which become the keys of [`crate::syntax`] before it is decoded.
+//!
+//! Administrators type the words of Windows: `roles`, names of properties, a UNC path, cmdlets.
+
+mod cmdlets;
+mod properties;
+mod share;
+
+pub(crate) use cmdlets::instead_of_cmdlet;
+pub(crate) use properties::{private_names, use_keys};
+pub(crate) use share::{UNC_PATTERN, declare_share};
+
+use crate::source::Span;
+use crate::yaml::{Key, Node, Value};
+
+/// The word of the manual, and a key that it stands for wherever that key is known.
+pub(crate) const SYNONYMS: [(&str, &str); 5] = [
+    ("roles", "groups"),
+    ("role", "group"),
+    ("release", "generation"),
+    ("release", "version"),
+    ("freeze", "pause"),
+];
+
+/// The key that a word stands for in a mapping that knows these keys.
+pub(crate) fn key_for<'w>(word: &'w str, mapping: &Node, knows: impl Fn(&str) -> bool) -> &'w str {
+    let mut meanings = SYNONYMS.iter().filter(|it| it.0 == word);
+    // A replica has a role of its own, primary or secondary.
+    let meaning = meanings.find(|it| knows(it.1) && mapping.child("replica").is_none());
+    meaning.map_or(word, |it| it.1)
+}
+
+/// How the manual spells a key.
+pub(crate) fn preferred(key: &str) -> &str {
+    SYNONYMS
+        .iter()
+        .find(|it| it.1 == key)
+        .map_or(key, |it| it.0)
+}
+
+/// Gives the cluster of one file its keys, so that it can be laid over files that spell otherwise.
+pub(crate) fn unify(root: &mut Node) {
+    let Some(cluster) = root.child_mut("cluster") else {
+        return;
+    };
+    for (key, _) in cluster.entries_mut() {
+        let is_known = |it: &&(&str, &str)| matches!(it.1, "groups" | "generation");
+        if let Some((_, known)) = SYNONYMS.iter().filter(is_known).find(|it| it.0 == key.text) {
+            (*known).clone_into(&mut key.text);
+        }
+    }
+}
+
+impl Node {
+    /// The value of a key, if this is a mapping that has it.
+    pub(crate) fn child(&self, key: &str) -> Option<&Self> {
+        let Value::Map(entries) = &self.value else {
+            return None;
+        };
+        entries.iter().find(|it| it.0.text == key).map(|it| &it.1)
+    }
+
+    fn child_mut(&mut self, key: &str) -> Option<&mut Self> {
+        let found = self.entries_mut().find(|it| it.0.text == key);
+        found.map(|it| &mut it.1)
+    }
+
+    fn entries_mut(&mut self) -> impl Iterator<Item = &mut (Key, Self)> {
+        match &mut self.value {
+            Value::Map(entries) => entries.iter_mut(),
+            _ => [].iter_mut(),
+        }
+    }
+
+    /// The text of a single value.
+    fn text(&self) -> Option<&str> {
+        match &self.value {
+            Value::Scalar { text, .. } => Some(text),
+            _ => None,
+        }
+    }
+
+    /// A single value that stands where this one does.
+    fn instead(&self, text: &str) -> Self {
+        let (text, quoted) = (text.to_owned(), false);
+        let value = Value::Scalar { text, quoted };
+        Self { value, ..*self }
+    }
+
+    /// Adds a value below these keys, with the mappings on the way; false if the place is taken.
+    fn add(&mut self, path: &[&str], at: Span, value: Self) -> bool {
+        let (Value::Map(entries), [name, rest @ ..]) = (&mut self.value, path) else {
+            return false;
+        };
+        if let Some((_, child)) = entries.iter_mut().find(|it| it.0.text == *name) {
+            return child.add(rest, at, value);
+        }
+        let key = |text: &str| Key {
+            text: text.to_owned(),
+            span: at,
+        };
+        let nest = |inner: Self, name: &&str| Self {
+            span: inner.span,
+            value: Value::Map(vec![(key(name), inner)]),
+        };
+        entries.push((key(name), rest.iter().rev().fold(value, nest)));
+        true
+    }
+}

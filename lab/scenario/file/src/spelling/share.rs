@@ -1,0 +1,135 @@
+//! A share witness as a UNC path, which declares its endpoint and its server.
+
+use std::net::Ipv4Addr;
+
+use crate::diagnostic::Diagnostic;
+use crate::model::Subnet;
+use crate::rule::Rule;
+use crate::syntax::{At, Decode, Decoder};
+use crate::template::{expand_word, is_name};
+use crate::yaml::{Node, Value};
+
+/// What a UNC path looks like, as a regular expression.
+pub(crate) const UNC_PATTERN: &str = r"^(\\|//)";
+/// The name of the endpoint.
+const ENDPOINT: &str = "witness-share";
+
+/// Replaces the path in `witness: PATH` or `witness: { share: PATH }` by an endpoint.
+pub(crate) fn declare_share(root: &mut Node, decoder: &mut Decoder<'_>) {
+    let Some(witness) = witness_of(root) else {
+        return;
+    };
+    let path = witness.child("share").unwrap_or(witness).clone();
+    let Some(text) = path.text().filter(|it| it.starts_with(['\\', '/'])) else {
+        return;
+    };
+    // A path that is wrong leaves no witness, and so causes no second message.
+    let mut given = std::mem::replace(witness, path.instead("none"));
+    if let Some(share) = given.child_mut("share") {
+        *share = path.instead(ENDPOINT);
+    } else {
+        given.value = Value::Map(Vec::new());
+        given.add(&["share"], path.span, path.instead(ENDPOINT));
+    }
+    let mut parts = text.split(['\\', '/']).filter(|it| !it.is_empty());
+    let (server, share) = (parts.next().unwrap_or_default(), parts.next());
+    let host = match (server.parse(), share) {
+        (_, None) => Err(format!("`{text}` names no share")),
+        (Ok(address), _) => at_address(root, address, decoder),
+        (Err(_), _) => on_machine(root, &path, server, decoder),
+    };
+    let is_taken = root
+        .child("endpoints")
+        .is_some_and(|it| it.child(ENDPOINT).is_some());
+    let taken = format!("a path declares the endpoint `{ENDPOINT}`, and the lab has one already");
+    let host = match if is_taken { Err(taken) } else { host } {
+        Ok(host) => host,
+        Err(message) => {
+            let problem = Diagnostic::error(Rule::BadValue, path.span, message);
+            let hint = r"write `\\SERVER\SHARE`, or the name of an endpoint";
+            return decoder.sink.report(problem.hint(hint));
+        }
+    };
+    let own = [("kind", "smb-share"), ("path", share.unwrap_or_default())];
+    for (key, value) in own
+        .into_iter()
+        .chain(host.iter().map(|it| (it.0, it.1.as_str())))
+    {
+        root.add(
+            &["endpoints", ENDPOINT, key],
+            path.span,
+            path.instead(value),
+        );
+    }
+    if let Some(witness) = witness_of(root) {
+        *witness = given;
+    }
+}
+
+fn witness_of(root: &mut Node) -> Option<&mut Node> {
+    root.child_mut("cluster")?.child_mut("witness")
+}
+
+/// The keys of an endpoint that say where it lives.
+type Host = Vec<(&'static str, String)>;
+
+/// The names in a section, each with what is written of it.
+fn named<'n>(root: &'n Node, section: &str) -> impl Iterator<Item = (String, &'n Node)> + use<'n> {
+    let entries = match root.child(section).map(|it| &it.value) {
+        Some(Value::Map(entries)) => entries.as_slice(),
+        _ => &[],
+    };
+    let all = entries.iter().flat_map(|(key, node)| {
+        let names = expand_word(&key.text).unwrap_or_default();
+        names.into_iter().map(move |name| (name, node))
+    });
+    all.take(crate::VALUES_MAX)
+}
+
+fn at_address(root: &Node, address: Ipv4Addr, decoder: &Decoder<'_>) -> Result<Host, String> {
+    let has_it = |network: &Node| {
+        // What is wrong with a subnet is reported when its network is read.
+        let subnet =
+            At::<Subnet>::decode(network.child("subnet")?, &mut Decoder::new(decoder.source));
+        subnet.filter(|it| it.value.contains(address))
+    };
+    let found = named(root, "networks").find(|it| has_it(it.1).is_some());
+    let (network, _) = found.ok_or(format!("{address} is in no network of the lab"))?;
+    Ok(vec![("network", network), ("address", address.to_string())])
+}
+
+/// A machine that the lab lacks is added to the first network of clients, and is no member.
+fn on_machine(
+    root: &mut Node,
+    path: &Node,
+    server: &str,
+    decoder: &mut Decoder<'_>,
+) -> Result<Host, String> {
+    let name = server.split('.').next().unwrap_or_default();
+    if let Some((known, _)) = named(root, "nodes").find(|it| it.0.eq_ignore_ascii_case(name)) {
+        return Ok(vec![("node", known)]);
+    }
+    if !is_name(name) {
+        return Err(format!("`{server}` cannot be the name of a server"));
+    }
+    let has_clients = |it: &Node| {
+        it.child("role")
+            .is_none_or(|it| it.is_text("cluster-and-client"))
+    };
+    let network = named(root, "networks").min_by_key(|it| !has_clients(it.1));
+    let (network, _) = network.ok_or(format!("there is no network for `{name}`"))?;
+    if root.child("sites").is_some() {
+        let message = format!("`{name}` is not among the nodes, so it fails with no site");
+        let hint = format!("it is on `{network}`; list it under `nodes` to say where it stands");
+        decoder
+            .sink
+            .report(Diagnostic::warning(Rule::NoEffect, path.span, message).hint(hint));
+    }
+    root.add(
+        &["nodes", name, "networks"],
+        path.span,
+        path.instead(&network),
+    );
+    decoder.witness_server = Some(name.to_owned());
+    Ok(vec![("node", name.to_owned())])
+}

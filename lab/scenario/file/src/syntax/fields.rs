@@ -1,0 +1,194 @@
+//! The keys of a mapping: which it knows, and what is said of unknown, repeated and missing ones.
+
+use super::decode::{Decode, Decoder};
+use super::forms::Rest;
+use crate::diagnostic::Diagnostic;
+use crate::nearest::nearest;
+use crate::position::Position;
+use crate::rule::Rule;
+use crate::source::Span;
+use crate::spelling::{instead_of_cmdlet, key_for, preferred};
+use crate::yaml::{Key, Node, Value};
+
+/// Whether a key of a mapping must be there.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[expect(non_camel_case_types, reason = "the words of the record macro")]
+pub(crate) enum Need {
+    required,
+    optional,
+    Later,
+}
+
+/// A key that a mapping knows.
+#[derive(Debug)]
+pub(crate) struct KeySpec {
+    pub(crate) field: &'static str,
+    /// The key, when it is not the field's name in kebab-case.
+    pub(crate) renamed: &'static [&'static str],
+    pub(crate) need: Need,
+    pub(crate) doc: &'static str,
+}
+
+impl KeySpec {
+    pub(crate) fn key(&self) -> String {
+        match self.renamed.first() {
+            Some(name) => (*name).to_owned(),
+            None => self.field.replace('_', "-"),
+        }
+    }
+}
+
+/// The entries of a mapping, taken out one by one.
+pub(crate) struct Fields<'n> {
+    keys: &'static [KeySpec],
+    entries: Vec<(String, &'n Node)>,
+}
+
+impl Fields<'_> {
+    /// Decodes the value of a field if the mapping has it.
+    pub(crate) fn take<T: Decode>(&mut self, field: &str, decoder: &mut Decoder<'_>) -> Option<T> {
+        let key = self.keys.iter().find(|spec| spec.field == field)?.key();
+        let index = self.entries.iter().position(|(name, _)| *name == key)?;
+        let (_, node) = self.entries.swap_remove(index);
+        T::decode(node, decoder)
+    }
+}
+
+impl Decoder<'_> {
+    /// The entries of a mapping; reports anything that is none.
+    pub(super) fn entries<'n>(&mut self, node: &'n Node, what: &str) -> Option<&'n [(Key, Node)]> {
+        match &node.value {
+            Value::Map(entries) => Some(entries),
+            Value::Scalar { .. } | Value::List(_) => {
+                self.wrong_type(node, what);
+                None
+            }
+        }
+    }
+
+    /// The entries of a mapping with known keys, and what has one of the `others`; reports unknown,
+    /// repeated and missing ones.
+    pub(crate) fn fields<'n>(
+        &mut self,
+        node: &'n Node,
+        keys: &'static [KeySpec],
+        others: &[String],
+    ) -> Option<(Fields<'n>, Rest)> {
+        let mut taken: Vec<(String, &Node)> = Vec::new();
+        let mut meant: Vec<String> = Vec::new();
+        let mut rest = Rest {
+            span: node.span,
+            entries: Vec::new(),
+        };
+        let knows =
+            |key: &str| keys.iter().any(|it| it.key() == key) || others.iter().any(|it| it == key);
+        for (key, value) in self.entries(node, "a mapping")? {
+            let text = key_for(&key.text, node, knows).to_owned();
+            let key = &Key { text, ..*key };
+            match keys.iter().find(|spec| spec.key() == key.text) {
+                None if rest.get(&key.text).is_some() => self.duplicate_key(&key.text, key.span),
+                None if others.contains(&key.text) => {
+                    rest.entries.push((key.clone(), value.clone()));
+                }
+                None => meant.extend(self.unknown_key(key, keys, others)),
+                Some(spec) if spec.need == Need::Later => self.later_key(key),
+                Some(_) if taken.iter().any(|(name, _)| *name == key.text) => {
+                    self.duplicate_key(&key.text, key.span);
+                }
+                Some(_) => taken.push((key.text.clone(), value)),
+            }
+        }
+        let seen = taken
+            .iter()
+            .map(|(name, _)| name.clone())
+            .chain(meant)
+            .collect::<Vec<_>>();
+        self.missing_keys(node, keys, &seen);
+        let fields = Fields {
+            keys,
+            entries: taken,
+        };
+        Some((fields, rest))
+    }
+
+    fn missing_keys(&mut self, node: &Node, keys: &[KeySpec], seen: &[String]) {
+        let missing: Vec<String> = keys
+            .iter()
+            .filter(|spec| spec.need == Need::required)
+            .map(KeySpec::key)
+            .filter(|key| !seen.contains(key))
+            .map(|key| preferred(&key).to_owned())
+            .collect();
+        if !missing.is_empty() {
+            let keys = missing.join("`, `");
+            let message = format!("missing here: `{keys}`");
+            self.sink.error(Rule::MissingKey, node.span, message);
+        }
+    }
+
+    /// Reports an unknown key; returns the known one that was probably meant.
+    fn unknown_key(&mut self, key: &Key, keys: &[KeySpec], others: &[String]) -> Option<String> {
+        let known = keys.iter().filter(|spec| spec.need != Need::Later);
+        let names = known.map(KeySpec::key).chain(others.iter().cloned());
+        let names: Vec<String> = names.collect();
+        let mut words: Vec<&str> = Vec::new();
+        for word in names.iter().map(|it| preferred(it)) {
+            words.extend((!words.contains(&word)).then_some(word));
+        }
+        let near = nearest(
+            &key.text,
+            words
+                .iter()
+                .copied()
+                .chain(names.iter().map(String::as_str)),
+        );
+        let allowed = words.join(", ");
+        let hint = match near {
+            _ if let Some(step) = instead_of_cmdlet(&key.text) => step,
+            _ if key.text == "<<" => {
+                "YAML 1.2 has no merge keys; use `defaults` and `profiles`, or repeat it".to_owned()
+            }
+            Some(near) => format!("did you mean `{near}`? known here: {allowed}"),
+            None => format!("known here: {allowed}"),
+        };
+        let message = format!("unknown key `{}`", key.text);
+        self.sink
+            .report(Diagnostic::error(Rule::UnknownKey, key.span, message).hint(hint));
+        near.and_then(|near| {
+            names
+                .iter()
+                .find(|it| *it == near || preferred(it) == near)
+                .cloned()
+        })
+    }
+
+    fn later_key(&mut self, key: &Key) {
+        let text = &key.text;
+        let message = format!("`{text}` is not supported yet by any backend of this version");
+        self.sink.error(Rule::NotSupported, key.span, message);
+    }
+
+    pub(super) fn duplicate_key(&mut self, name: &str, span: Span) {
+        let message = format!("`{name}` stands twice in this mapping");
+        self.sink.error(Rule::DuplicateKey, span, message);
+    }
+
+    /// Line and column of a place.
+    pub(crate) fn position(&self, span: Span) -> Position {
+        self.source.position(span.start)
+    }
+
+    pub(crate) fn wrong_type(&mut self, node: &Node, what: &str) {
+        let step = match &node.value {
+            Value::Scalar { text, .. } => instead_of_cmdlet(text),
+            _ => None,
+        };
+        self.wrong_structure(node, what, step.as_deref());
+    }
+
+    pub(super) fn wrong_structure(&mut self, node: &Node, what: &str, hint: Option<&str>) {
+        let message = format!("expected {what}, found {}", node.describe());
+        let found = Diagnostic::error(Rule::WrongType, node.span, message);
+        self.sink.report(found.maybe_hint(hint.map(str::to_owned)));
+    }
+}
