@@ -26,8 +26,8 @@ scenario:
     expect:
       - { group: web, is: online, node: n1 }
       - { group: web, failovers: 0 }
-      - { log: LooksAlive of web/prog says no, node: n1 }
-      - { log: IsAlive of web/prog says no, node: n1 }
+      - { log: LooksAlive of web/prog fails, node: n1 }
+      - { log: IsAlive of web/prog fails, node: n1 }
     ask:
       text: The program of the role web crashes on n1. Which node owns web half a minute later?
       answer: owner-of(web)

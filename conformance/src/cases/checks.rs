@@ -291,7 +291,7 @@ fn notices(trial: &mut Trial<'_>, looked: &Looked) -> Result<(), Stop> {
     let looks = Notice::LooksAliveFailed { resource };
     let looks = trial.events(mark, |it| *it == looks).len();
     let is = Notice::IsAliveFailed { resource };
-    let found = trial.first(mark, "an IsAlive that says no", |it| *it == is)?;
+    let found = trial.first(mark, "an IsAlive that fails", |it| *it == is)?;
     let (expected, longest) = match looked.by {
         By::Both => (1, secs(6)),
         By::IsAlive => (0, secs(61)),

@@ -194,7 +194,7 @@ fn an_address_fails_at_the_next_looks_alive() -> Case {
             let failed = super::enters(resource, ResourceState::Failed);
             let failed = trial.first(mark, "the failure of the address", failed)?;
             let asked = Notice::LooksAliveFailed { resource };
-            let asked = trial.first(mark, "a LooksAlive that says no", |it| *it == asked)?;
+            let asked = trial.first(mark, "a LooksAlive that fails", |it| *it == asked)?;
             trial.check("LooksAlive comes before the failure", asked <= failed)?;
             trial.within(EVENTUALLY, "the group is online elsewhere", |seen| {
                 seen.online("fs") && seen.owner("fs") != Some(owner.as_str())

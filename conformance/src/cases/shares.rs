@@ -58,11 +58,11 @@ fn a_share_that_cannot_be_seen_fails_both_checks_and_comes_back() -> Case {
             let early = trial.events(0, failed).len();
             trial.equal("checks that said no of a share that is there", early, 0)?;
             let mark = remove(trial)?;
-            trial.within(secs(30), "LooksAlive says no", |seen| {
+            trial.within(secs(30), "LooksAlive fails", |seen| {
                 seen.since(mark)
                     .any(|logged| matches!(logged.notice, Notice::LooksAliveFailed { .. }))
             })?;
-            trial.within(secs(30), "IsAlive says no", |seen| {
+            trial.within(secs(30), "IsAlive fails", |seen| {
                 seen.since(mark)
                     .any(|logged| matches!(logged.notice, Notice::IsAliveFailed { .. }))
             })?;

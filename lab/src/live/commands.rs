@@ -80,7 +80,7 @@ impl Live {
         let place = usize::from(machine.0);
         match self.state.machines.get(place) {
             Some(state) if !state.powered => return Err("the machine has no power".to_owned()),
-            Some(state) if !state.is_awake() => return Err("the machine is paused".to_owned()),
+            Some(state) if !state.is_awake() => return Err("the machine is frozen".to_owned()),
             None if !self.state.networks.is_running(machine) => {
                 return Err("the machine is off or paused".to_owned());
             }

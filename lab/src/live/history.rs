@@ -26,7 +26,7 @@ pub(super) enum Event {
     Halted(NodeId),
     /// The process of a cluster service has ended, and with it its resource hosts.
     Ended(NodeId),
-    /// A machine is paused; with `hung`, only its cluster service.
+    /// A machine is frozen; with `hung`, only its cluster service.
     Paused { node: NodeId, hung: bool },
     /// It resumes.
     Resumed(NodeId),

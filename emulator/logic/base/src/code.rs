@@ -4,13 +4,23 @@
 //! sheet, section 3. Deliberately not done here: events of the event log, which have numbers of
 //! their own.
 
+/// A number, its name, and when this cluster answers with it; empty where the name says it all.
+pub type Row = (u32, &'static str, &'static str);
+
+/// The vendor's list.
+pub const DOCUMENT: &str =
+    "https://learn.microsoft.com/en-us/windows/win32/debug/system-error-codes";
+
 macro_rules! codes {
-    ($($(#[$meaning:meta])* $name:ident = $number:literal $product:ident;)*) => {
+    ($($(#[doc = $meaning:literal])* $name:ident = $number:literal $product:ident;)*) => {
         $(
             #[doc = concat!(stringify!($product), ".")]
-            $(#[$meaning])*
+            $(#[doc = $meaning])*
             pub const $name: u32 = $number;
         )*
+
+        /// All of them.
+        pub const ALL: &[Row] = &[$(($name, stringify!($product), concat!($($meaning),*)),)*];
 
         /// Windows Server's name of an error number.
         #[must_use]

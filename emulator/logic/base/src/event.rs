@@ -47,6 +47,19 @@ macro_rules! events {
     };
 }
 
+/// What happened, if one of these tables has the event.
+#[must_use]
+pub fn event_label(id: u16) -> Option<String> {
+    let resources = ResourceEvent::ALL.iter().map(|it| (it.id(), it.label()));
+    let services = ServiceEvent::ALL.iter().map(|it| (it.id(), it.label()));
+    let products = ProductEvent::ALL.iter().map(|it| (it.id(), it.label()));
+    let mut all = resources.chain(services).chain(products);
+    let label = all
+        .find(|it| it.0 == id && id != 0)
+        .map(|it| it.1.to_owned());
+    label.or_else(|| crate::name_event::name_event_label(id))
+}
+
 events! {
     /// What happened to one resource.
     ResourceEvent {

@@ -34,7 +34,7 @@ mod witness_log;
 
 pub use defaults::{Defaults, DiskFence};
 pub use entry_point::{EntryName, EntryResult, EntryScript, EntryScripts};
-pub use event::{ProductEvent, ResourceEvent, ServiceEvent};
+pub use event::{ProductEvent, ResourceEvent, ServiceEvent, event_label};
 pub use feature::Feature;
 pub use generation::{Generation, UnknownGeneration};
 pub use held_calls::{HeldCall, HeldCalls};

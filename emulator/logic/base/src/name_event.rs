@@ -3,10 +3,16 @@
 
 use crate::code;
 
-/// What happened to the network name `name`; `status` is the error number that the event carries.
-#[must_use]
-pub fn name_event_text(name: &str, event: u16, status: u32) -> String {
-    let what = match event {
+const NOT_DISABLED: &str = "the computer object could not be disabled";
+
+/// What an event says of any network name, if it is about one.
+pub(crate) fn name_event_label(event: u16) -> Option<String> {
+    let of_name = of_name(event).map(|it| format!("a network name {it}"));
+    of_name.or(of_object(event.into()).map(str::to_owned))
+}
+
+fn of_name(event: u16) -> Option<&'static str> {
+    Some(match event {
         1052 => "cannot be added to the system",
         1078 => "is not registered with the NetBIOS name server",
         1149 => "leaves all its records in DNS: they could not be removed",
@@ -22,14 +28,35 @@ pub fn name_event_text(name: &str, event: u16, status: u32) -> String {
         1261 => "keeps its old records in DNS: they could not be changed",
         1262 => "has no pointer records: they could not be published",
         1589 => "resolves to addresses that are not its own",
-        1636 => return format!("{name} has a new password in the domain"),
+        1636 => "has a new password in the domain",
         1683 => "finds no domain controller",
         1684 | 1686 => "has no computer object any more",
         1685 | 1687 => "has a disabled computer object",
-        _ => return format!("{name}: {}", object_event_text(event.into(), status)),
+        _ => return None,
+    })
+}
+
+fn of_object(event: u32) -> Option<&'static str> {
+    Some(match event {
+        1192 => "the computer object could not be deleted",
+        1194 => "the computer object could not be created",
+        1207 => "the computer object could not be brought up to date",
+        1212 => "no writable domain controller answers",
+        1213 => "the computer object could not be renamed",
+        1231 => "the network name could not log on to the domain",
+        1197 => NOT_DISABLED,
+        _ => return None,
+    })
+}
+
+/// What happened to the network name `name`; `status` is the error number that the event carries.
+#[must_use]
+pub fn name_event_text(name: &str, event: u16, status: u32) -> String {
+    let Some(what) = of_name(event) else {
+        return format!("{name}: {}", object_event_text(event.into(), status));
     };
     match status {
-        code::SUCCESS => format!("{name} {what}"),
+        _ if status == code::SUCCESS || event == 1636 => format!("{name} {what}"),
         _ => format!("{name} {what} (status {status})"),
     }
 }
@@ -37,15 +64,7 @@ pub fn name_event_text(name: &str, event: u16, status: u32) -> String {
 /// What happened to the computer object of a network name, and what helps.
 #[must_use]
 pub fn object_event_text(event: u32, status: u32) -> String {
-    let what = match event {
-        1192 => "the computer object could not be deleted",
-        1194 => "the computer object could not be created",
-        1207 => "the computer object could not be brought up to date",
-        1212 => "no writable domain controller answers",
-        1213 => "the computer object could not be renamed",
-        1231 => "the network name could not log on to the domain",
-        _ => "the computer object could not be disabled",
-    };
+    let what = of_object(event).unwrap_or(NOT_DISABLED);
     let why = match status {
         code::ACCESS_DENIED => "access is denied; give the cluster name object full control",
         code::LOGON_FAILURE => "the stored password is not the directory's; repair the object",

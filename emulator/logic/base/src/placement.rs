@@ -11,6 +11,8 @@ pub struct Placement {
     pub preferred: Vec<NodeId>,
     /// Nodes that have a group which this one avoids.
     pub avoided: NodeSet,
+    /// Nodes that were ruled out because they lack the memory for it.
+    pub full: NodeSet,
     /// What decided among those that are left.
     pub rule: PlacementRule,
 }

@@ -26,7 +26,7 @@ codec!(enum PlacementRule {
     5 = LastOwner, 6 = Leader, 7 = WitnessHolder, 8 = Failback, 9 = Random, 10 = SameSite,
     11 = PreferredSite, 12 = FreeMemory, 13 = FewestVolumes, 14 = StorageSite,
 });
-codec!(struct Placement { possible, preferred, avoided, rule });
+codec!(struct Placement { possible, preferred, avoided, full, rule });
 codec!(enum VolumeState {
     0 = Offline, 1 = Direct, 2 = FileSystemRedirected, 3 = BlockRedirected,
     4 = Paused { expected }, 5 = Maintenance, 6 = Inaccessible, 7 = DiskFailed,

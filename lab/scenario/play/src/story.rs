@@ -3,6 +3,7 @@
 //! Made from what nodes and the world say, not from their words. What several nodes say at once is
 //! told once, and most of what they say is not told at all: the timeline has it.
 
+mod placement;
 mod products;
 mod votes;
 
@@ -10,8 +11,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{
-    GroupId, GroupState, HaltReason, NodeId, Notice, Placement, PlacementRule, ResourceId,
-    StateChangeCause, Timestamp,
+    GroupId, GroupState, HaltReason, NodeId, Notice, Placement, ResourceId, StateChangeCause,
+    Timestamp,
 };
 use plan::{Names, Plan};
 use serde::Serialize;
@@ -90,7 +91,12 @@ impl Story {
             What::World(event) => self.of_world(entry.at, event, plan)?,
             What::Notice(node, notice) => self.of_node(entry.at, *node, notice, plan)?,
         };
-        let before = self.told.insert(say.clone(), entry.at);
+        let news = match &entry.what {
+            // The first node to miss a peer speaks for the others.
+            What::Notice(_, Notice::PeerLost { peer, .. }) => format!("lost {peer}"),
+            _ => say.clone(),
+        };
+        let before = self.told.insert(news, entry.at);
         let is_echo = before.is_some_and(|before| entry.at.since(before) < ECHO);
         (!is_echo).then_some(Sentence { topic, say, why })
     }
@@ -286,7 +292,9 @@ impl Story {
                         format!("{} {verb} from {from} to {to_name}.", name(group))
                     }
                 };
-                Some((say, self.why_there(*group, *to, plan)))
+                let chosen = self.chosen.remove(group).filter(|it| it.0 == *to);
+                let why = chosen.map(|it| placement::why_there(&it.1, (*from, *to), &plan.names));
+                Some((say, why))
             }
             Notice::GroupState { group, state } => {
                 let (group_name, node) = (name(group), plan.names.of_node(node));
@@ -309,43 +317,6 @@ impl Story {
             }
             _ => None,
         }
-    }
-
-    /// Why a group went where it went, by what decided about it.
-    fn why_there(&mut self, group: GroupId, to: NodeId, plan: &Plan) -> Option<String> {
-        let (_, placement) = self.chosen.remove(&group).filter(|(node, _)| *node == to)?;
-        let to = plan.names.of_node(to);
-        let preferred = placement.preferred.iter().map(|it| plan.names.of_node(*it));
-        let preferred = preferred.collect::<Vec<_>>().join(", ");
-        let why = match placement.rule {
-            PlacementRule::OnlyOne => format!("{to} is the only node left that may own it."),
-            PlacementRule::FirstPreferred => {
-                format!("{to} is the first of its preferred owners that is up ({preferred}).")
-            }
-            PlacementRule::NextPreferred => {
-                format!("{to} is the next of its preferred owners that is up ({preferred}).")
-            }
-            PlacementRule::NextByNumber => {
-                format!("No preferred owner is left, so the next node by number gets it: {to}.")
-            }
-            PlacementRule::FirstByNumber => {
-                format!("No preferred owner is left, so the first node by number gets it: {to}.")
-            }
-            PlacementRule::LastOwner => format!("{to} had it last."),
-            PlacementRule::Leader => format!("{to} leads the cluster."),
-            PlacementRule::WitnessHolder => format!("{to} holds the witness."),
-            PlacementRule::Failback => format!("{to} is a better preferred owner, and is back."),
-            PlacementRule::SameSite => format!("{to} is at the same site."),
-            PlacementRule::StorageSite => format!("{to} is at the site of its volume."),
-            PlacementRule::PreferredSite => format!("{to} is at the preferred site."),
-            PlacementRule::FreeMemory => format!("{to} has the most free memory."),
-            PlacementRule::FewestVolumes => format!("{to} has the fewest shared volumes."),
-            PlacementRule::Random => {
-                "It has no preferred owner, so one of the nodes that are up is picked at random."
-                    .to_owned()
-            }
-        };
-        Some(format!("Why there? {why}"))
     }
 }
 
@@ -377,7 +348,7 @@ fn of_resource(notice: &Notice, plan: &Plan) -> Option<Wording> {
         ),
         Notice::RestartsExhausted { resource } => because(
             format!("{} has used up its restarts.", name(resource)),
-            "Now the whole role fails over.",
+            "Now the whole role fails over, unless its policy forbids that.",
         ),
         _ => None,
     }
@@ -460,8 +431,8 @@ fn of_member(at: Timestamp, node: NodeId, notice: &Notice, plan: &Plan) -> Optio
         ),
         Notice::PeerLost { peer, last_heard } => {
             let silence = seconds(at.since(*last_heard));
-            let why = format!("It has not answered a heartbeat for {silence}.");
-            because(format!("{} is detected as down.", name(peer)), &why)
+            let why = format!("{me} has had no answer to its heartbeats for {silence}.");
+            because(format!("{} is detected as down by {me}.", name(peer)), &why)
         }
         Notice::Joined { formed: true } => plainly("The cluster is formed.".to_owned()),
         Notice::Joined { formed: false } => because(

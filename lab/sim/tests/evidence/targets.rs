@@ -71,7 +71,7 @@ const MISSES: &[(&str, &str, &str)] = &[
     (OFF, "node: [n2, n3], do: crash", "n3 was not hit: it has no power"),
     (OFF, "node: n3, do: pause", "it has no power"),
     (OFF, "node: any 3, do: power-off", "has only 2 members"),
-    (PAUSED, "node: n3, do: kill-service", "it is paused"),
+    (PAUSED, "node: n3, do: kill-service", "it is frozen"),
     (PAUSED, "node: n3, do: stop-service", "its cluster service still runs"),
     (NOTHING, "node: [n3, nas], do: stop-service", "nas was not hit: it is not a node"),
     (NOTHING, "node: n2, do: monitor-kill", "no resource host"),

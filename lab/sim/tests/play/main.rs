@@ -10,6 +10,7 @@ mod operations;
 mod quarantine;
 mod secondaries;
 mod sides;
+mod spelling;
 mod state_dump;
 mod steps;
 mod types;

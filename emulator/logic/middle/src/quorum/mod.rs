@@ -315,8 +315,15 @@ impl Quorum {
         held: bool,
         out: &mut Outbox<Output>,
     ) {
+        // The decision counts the witness only if it was needed; one that a member holds votes too.
+        let is_held = held && !self.holders.is_empty();
+        let committed = Configuration::of(&cx.facts.settings);
+        let whole = Self::view(cx)
+            .filter(|_| is_held)
+            .map(|view| committed.tally(view.members, true));
+        let told = whole.filter(|it| it.total == tally.total && it.have > tally.have);
         self.tally = Some(tally);
-        out.push(Output::Notice(self.counted(tally, held)));
+        out.push(Output::Notice(self.counted(told.unwrap_or(tally), held)));
         if held {
             self.state = State::Held;
             self.publish(cx, out);

@@ -38,7 +38,7 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
     let resource = |id: &ResourceId| names.resource(*id);
     match notice {
         Notice::ServiceStarted { incarnation } => {
-            format!("cluster service starts, life {incarnation}")
+            format!("cluster service starts, incarnation {incarnation}")
         }
         Notice::Halted { reason } => format!("cluster service ends: {reason}"),
         Notice::InterfaceChanged { network: on, up } => {
@@ -236,9 +236,9 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             ..
         } => format!("{}: {entry} {}", resource(id), result_text(*result)),
         Notice::LooksAliveFailed { resource: id } => {
-            format!("LooksAlive of {} says no", resource(id))
+            format!("LooksAlive of {} fails", resource(id))
         }
-        Notice::IsAliveFailed { resource: id } => format!("IsAlive of {} says no", resource(id)),
+        Notice::IsAliveFailed { resource: id } => format!("IsAlive of {} fails", resource(id)),
         Notice::IsAliveAsked { resource: id, .. } => {
             format!("IsAlive of {} is asked", resource(id))
         }
@@ -365,6 +365,7 @@ fn placement_text(placement: &Placement, names: &dyn Naming) -> String {
         possible,
         preferred,
         avoided,
+        full,
         rule,
     } = placement;
     let mut text = format!("{}; possible: {}", rule.label(), names.nodes(*possible));
@@ -373,9 +374,10 @@ fn placement_text(placement: &Placement, names: &dyn Naming) -> String {
         text.push_str("; preferred: ");
         text.push_str(&preferred.join(", "));
     }
-    if !avoided.is_empty() {
-        text.push_str("; avoided: ");
-        text.push_str(&names.nodes(*avoided));
+    for (why, nodes) in [("avoided", avoided), ("without the memory", full)] {
+        if !nodes.is_empty() {
+            text += &format!("; {why}: {}", names.nodes(*nodes));
+        }
     }
     text
 }

@@ -107,7 +107,7 @@ fn machine_text(fault: MachineFault) -> &'static str {
     match fault {
         MachineFault::PowerOff => "power-off",
         MachineFault::Crash => "crash",
-        MachineFault::Freeze => "pause",
+        MachineFault::Freeze => "freeze",
         MachineFault::Reboot => "reboot",
         MachineFault::ShutDown => "shutdown",
         MachineFault::StopService => "stop-service",
@@ -248,13 +248,10 @@ fn rule_text(rule: &Rule, names: &Names) -> String {
             format!("{station}/{} is down", names.of_network(*network))
         }
         Rule::Off(station) => format!("{} has no power", station_name(*station, names)),
-        Rule::Paused(station) => format!("{} is paused", station_name(*station, names)),
+        Rule::Paused(station) => format!("{} is frozen", station_name(*station, names)),
         Rule::Cut { from, to, network } => {
             let (from, to) = (stations_text(*from, names), stations_text(*to, names));
-            format!(
-                "{} carries nothing from {from} to {to}",
-                names.of_network(*network)
-            )
+            format!("{} is cut from {from} to {to}", names.of_network(*network))
         }
         Rule::Impair {
             from,

@@ -2,7 +2,9 @@
 
 mod command;
 mod fault;
+mod property;
 
+use base::Notice;
 use plan::Names;
 
 use crate::log::{Entry, What, WorldEvent};
@@ -11,7 +13,28 @@ use crate::report::Event;
 pub use command::command_text;
 pub use fault::fault_text;
 pub(crate) use fault::stations_text;
+pub use property::{PropertyText, properties};
 pub use top::eventlog::notice_text;
+
+/// The text of a notice, and that of earlier versions, which their lab files may expect.
+pub(crate) fn notice_texts(notice: &Notice, names: &Names) -> impl Iterator<Item = String> {
+    let text = notice_text(notice, names);
+    let earlier = match notice {
+        Notice::ServiceStarted { .. } => Some(text.replace("incarnation", "life")),
+        Notice::LooksAliveFailed { .. } | Notice::IsAliveFailed { .. } => {
+            text.strip_suffix("fails").map(|it| format!("{it}says no"))
+        }
+        _ => None,
+    };
+    earlier.into_iter().chain([text])
+}
+
+/// The level of an event of the cluster service; those of other products have none here.
+#[must_use]
+pub fn event_level(id: u16) -> Option<String> {
+    let is_of_product = base::ProductEvent::ALL.iter().any(|it| it.id() == id);
+    (!is_of_product).then(|| format!("{:?}", top::eventlog::level(id)))
+}
 
 /// An entry of the log as a line of the timeline.
 #[must_use]

@@ -160,6 +160,7 @@ impl Rcm {
             possible: self.available(turn, group).without(turn.me()),
             preferred: Vec::new(),
             avoided: self.avoided(turn, group),
+            full: base::NodeSet::EMPTY,
             rule: PlacementRule::FewestVolumes,
         };
         tell_choice(turn, group, (to, placement));

@@ -88,6 +88,7 @@ impl Rcm {
                 possible: self.available(turn, id).without(turn.me()),
                 preferred,
                 avoided: NodeSet::EMPTY,
+                full: NodeSet::EMPTY,
                 rule: PlacementRule::Failback,
             };
             let home = tell_choice(turn, id, (home, placement));

@@ -139,6 +139,7 @@ impl Rcm {
             possible,
             preferred: Vec::new(),
             avoided: NodeSet::EMPTY,
+            full: NodeSet::EMPTY,
             rule,
         };
         Some(tell_choice(turn, CORE_GROUP, (node, placement)))

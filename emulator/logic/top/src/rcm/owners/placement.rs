@@ -84,6 +84,11 @@ pub(crate) fn choose(question: &Question<'_>, rng: &mut Rng) -> Option<(NodeId, 
         possible,
         preferred: question.preferred.to_vec(),
         avoided: question.avoided,
+        // Where every node lacks it, memory rules out none.
+        full: match question.full.contains(node) {
+            true => NodeSet::EMPTY,
+            false => candidates.intersection(question.full),
+        },
         rule: match candidates.len() {
             1 => PlacementRule::OnlyOne,
             _ => preference.unwrap_or(rule),

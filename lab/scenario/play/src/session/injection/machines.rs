@@ -42,7 +42,7 @@ fn known(fault: MachineFault, before: &MachineSeen) -> Option<Finding> {
         F::KillService | F::ServiceHangs if !has_service => {
             Finding::missed("its cluster service does not run")
         }
-        F::KillService | F::ServiceHangs if before.is_paused => Finding::missed("it is paused"),
+        F::KillService | F::ServiceHangs if before.is_paused => Finding::missed("it is frozen"),
         F::KillService | F::Freeze if before.is_hung => {
             Finding::missed("its cluster service hangs")
         }

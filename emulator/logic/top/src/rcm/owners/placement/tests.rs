@@ -136,6 +136,7 @@ fn a_choice_says_what_it_was_made_from_and_what_decided() {
         possible: set(&[2, 3, 4]),
         preferred: nodes(&[1, 4]),
         avoided: set(&[4]),
+        full: NodeSet::EMPTY,
         rule: PlacementRule::NextByNumber,
     };
     assert_eq!(placement, expected);

@@ -1,0 +1,202 @@
+//! The words of Windows in lab files mean what the cluster means by them.
+
+use file::model::{Failback, Lab};
+use file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Unit};
+use play::report::Verdict;
+use sim::{Options, play};
+
+const PATCHING: &str = include_str!("../../../../topologies/patching.lab.yaml");
+const LAB: &str = "lab: 3
+name: words
+networks: { lan: { subnet: 10.0.0.0/24 }, heart: { subnet: 10.0.1.0/24 #network } }
+nodes: { 'n[1-2]': { networks: [lan, heart] }, n3: { networks: [lan, heart] #node } }
+cluster: { name: C1, address: 10.0.0.100 #cluster, roles: { web: { resources: {
+  prog: { type: Generic Application, CommandLine: sleep 9 #resource } } #role } } }
+";
+
+/// The lab with these entries at the marks.
+fn text(entries: &[(&str, &str)]) -> String {
+    let marks = ["network", "node", "cluster", "resource", "role"];
+    marks.iter().fold(LAB.to_owned(), |text, mark| {
+        let own = entries.iter().filter(|it| it.0 == *mark);
+        text.replace(
+            &format!(" #{mark}"),
+            &own.map(|it| format!(", {}", it.1)).collect::<String>(),
+        )
+    })
+}
+
+fn checked(text: &str) -> (Option<Lab>, String) {
+    let checked = file::check("words.lab.yaml", text.as_bytes());
+    let lines = checked
+        .diagnostics
+        .iter()
+        .map(|it| format!("{} {:?}\n", it.message, it.hint));
+    (checked.lab.clone(), lines.collect())
+}
+
+fn lab(text: &str) -> Lab {
+    let (lab, found) = checked(text);
+    lab.unwrap_or_else(|| panic!("{found}{text}"))
+}
+
+fn verdict(text: &str) -> Verdict {
+    play(&lab(text), Options::new(1)).unwrap().verdict
+}
+
+#[test]
+fn the_cluster_has_each_property_as_the_file_gives_it() {
+    use play::session::{Of, Told};
+    let objects = [
+        ("cluster", CLUSTER, Of::Cluster),
+        ("node", NODE, Of::Node("n3".into())),
+        ("network", NETWORK, Of::Network("heart".into())),
+        ("role", GROUP, Of::Group("web".into())),
+        (
+            "resource",
+            RESOURCE,
+            Of::Resource("web".into(), "prog".into()),
+        ),
+    ];
+    for (mark, table, of) in objects {
+        for (name, _, unit) in table.rows() {
+            let value = match (*name, unit) {
+                // These have tests of their own below, or are no property of this object.
+                (
+                    "ClusterName" | "ResourceType" | "HostRecordTTL" | "RegisterAllProvidersIP",
+                    _,
+                ) => continue,
+                (_, Unit::Names) => continue,
+                (name, _) if name.contains("Failback") => continue,
+                ("NodeWeight", _) => 0,
+                ("ClusterFunctionalLevel", _) => 10,
+                ("RetryPeriodOnFailure", Unit::Time(_)) => 700_000,
+                ("PendingTimeout" | "DeadlockTimeout" | "RestartPeriod", _) => 200_000,
+                (_, Unit::Time(1)) => 750,
+                (_, Unit::Time(_) | Unit::Count) => 7,
+                (_, Unit::Labels(labels)) => labels[usize::from(labels.len() > 2)].0,
+            };
+            let entry = format!("{name}: {value}");
+            let mut session = sim::open(lab(&text(&[(mark, &entry)])), Options::new(1)).unwrap();
+            session.run_until(std::time::Duration::from_secs(5), |_| false);
+            let told = session.property(None, &of, name).unwrap();
+            assert_eq!(told, Told::Value(value.to_string()), "{entry}");
+        }
+    }
+}
+
+#[test]
+fn owners_and_the_window_of_failback_are_taken() {
+    let entries = "PreferredOwners: [n2], AutoFailbackType: 1, FailbackWindowStart: 22, \
+                   failbackwindowend: 3";
+    let (_, found) = checked(&text(&[("role", entries)]));
+    assert!(found.contains("unknown key `failbackwindowend`"), "{found}");
+    let lab = lab(&text(&[(
+        "role",
+        &entries.replace("failbackw", "FailbackW"),
+    )]));
+    let group = &lab.cluster.groups[0];
+    assert_eq!(group.owners.preferred, ["n2"]);
+    let (from_hour, to_hour) = (22, 3);
+    assert_eq!(group.failback, Failback::Window { from_hour, to_hour });
+}
+
+#[test]
+fn mistakes_get_what_to_write() {
+    let in_lab = [
+        (
+            "cluster",
+            "SameSubnetTreshold: 9",
+            "did you mean `SameSubnetThreshold`",
+        ),
+        (
+            "cluster",
+            "DrainOnShutdown: 0",
+            "do: set, property: DrainOnShutdown",
+        ),
+        ("role", "RestartThreshold: 2", "a property of a resource"),
+        ("role", "Priority: 1500", "3000 (high)"),
+        (
+            "node",
+            "votes: 1, NodeWeight: 0",
+            "`votes`, which is set already",
+        ),
+        ("cluster", r"witness: \\FS01", "names no share"),
+        ("cluster", r"witness: \\192.0.2.1\w", "in no network"),
+        (
+            "cluster",
+            r"witness: \\N1.corp.example\w",
+            "lives on member `n1`",
+        ),
+    ];
+    let steps = [
+        (
+            "{ do: Move-ClusterGroup, role: web }",
+            "`{ do: move, role: …, to: … }`",
+        ),
+        ("suspend-clusternode n1 -Drain", "`{ do: drain, node: … }`"),
+        ("Restart-Computer: n1", "do: reboot"),
+    ];
+    let in_lab = in_lab.map(|(mark, entry, hint)| (text(&[(mark, entry)]), hint));
+    let steps = steps.map(|(step, hint)| (format!("{}scenario:\n  - {step}", text(&[])), hint));
+    for (text, hint) in in_lab.into_iter().chain(steps) {
+        let (lab, found) = checked(&text);
+        assert!(lab.is_none() && found.contains(hint), "{hint}: {found}");
+    }
+}
+
+#[test]
+fn a_unc_path_declares_a_server_that_is_no_member() {
+    let steps = "scenario:
+  - expect: { witness: online, within: 2m }
+  - fault: { node: FS01, do: power-off }
+  - expect: { witness: failed, within: 5m }";
+    for witness in [
+        r"witness: \\FS01\votes",
+        r"witness: { share: '\\FS01.corp.example\w$' }",
+    ] {
+        let text = text(&[("cluster", witness)]) + steps;
+        assert_eq!(lab(&text).cluster.members, ["n1", "n2", "n3"]);
+        assert_eq!(verdict(&text), Verdict::Passed);
+    }
+    let at_address = text(&[("cluster", r"witness: \\10.0.0.50\votes")]);
+    assert_eq!(lab(&at_address).nodes.len(), 3);
+}
+
+#[test]
+fn ranges_keep_their_zeros_from_version_3_and_warn_before() {
+    let new = text(&[("cluster", "members: 'n[08-10]'")]).replace("n[1-2]", "n[08-10]");
+    assert_eq!(lab(&new).cluster.members, ["n08", "n09", "n10"]);
+    let (old, found) = checked(&new.replace("lab: 3", "lab: 2"));
+    assert_eq!(old.unwrap().cluster.members, ["n8", "n9", "n10"]);
+    assert!(found.contains("`n[08-10]` stands for `n[8-10]`"), "{found}");
+    let by_name = new
+        .replace("lab: 3", "lab: 2")
+        .replace("members: 'n[08-10]'", "members: n08");
+    assert_eq!(lab(&by_name).cluster.members, ["n08"]);
+}
+
+#[test]
+fn a_log_line_is_found_by_its_earlier_words() {
+    let steps = "scenario:
+  - expect: { role: web, is: online, within: 2m }
+  - fault: { resource: web/prog, do: fail }
+  - expect: { log: IsAlive of web/prog WORDS, within: 2m }";
+    let of = |words| verdict(&(text(&[]) + &steps.replace("WORDS", words)));
+    assert_eq!(
+        ["says no", "fails", "says yes"].map(of),
+        [Verdict::Passed, Verdict::Passed, Verdict::Failed]
+    );
+}
+
+#[test]
+fn the_patching_lab_is_short_and_fails_with_a_drain() {
+    assert!(PATCHING.lines().count() <= 30);
+    assert_eq!(verdict(PATCHING), Verdict::Passed);
+    let drain = "  - { do: drain, node: SQL01 }";
+    let broken =
+        format!("  - fault: {{ resource: AG1/ip, do: fail, entry: online, on: SQL02 }}\n{drain}");
+    let report = play(&lab(&PATCHING.replace(drain, &broken)), Options::new(1)).unwrap();
+    let failed = report.steps.iter().find(|it| it.verdict == Verdict::Failed);
+    assert!(failed.unwrap().text.contains("drain"), "{failed:?}");
+}
