@@ -19,6 +19,7 @@ mod register;
 mod report;
 mod selection;
 mod shape;
+mod sources;
 pub mod storage;
 mod subject;
 mod suite;
@@ -45,6 +46,7 @@ pub use register::{Clause, Register, Scope, Status};
 pub use report::{Html, Report, Row, Summary};
 pub use selection::Selection;
 pub use shape::{Corosync, Shape, Stack};
+pub use sources::document;
 pub use subject::{
     BackendSubject, Check, Database, Factory, Health, Of, Refusal, Shaped, Simulator, Subject,
     Told, Violation,

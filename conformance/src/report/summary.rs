@@ -8,6 +8,7 @@ use std::fmt;
 use super::{Report, Row};
 use crate::case::Verdict;
 use crate::measurement::Measurement;
+use crate::sources::API;
 
 /// The most rows of a topic, and the most runs that are shown of those that did not pass.
 const ROWS_MAX: usize = 6;
@@ -48,7 +49,6 @@ const LEADING: [&str; 16] = [
     "failover-timing/a-split-is-decided-in-time",
 ];
 
-const API: &str = "https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/";
 const DOCS: &str = "https://learn.microsoft.com/en-us/";
 
 /// The main document of a section of the reference (docs/sources.md).

@@ -56,7 +56,12 @@ pub(crate) struct Audit {
     exhaustive: bool,
 
     /// The release of the cluster, if the listings do not show it; default: 2022
-    #[arg(long, value_name = "GENERATION")]
+    #[arg(
+        long = "release",
+        alias = "generation",
+        value_name = "RELEASE",
+        value_name = "GENERATION"
+    )]
     generation: Option<Generation>,
 
     /// Write a matrix of failures by roles to this file, and their replays into a folder beside it

@@ -214,7 +214,7 @@ fn summary(checked: &Checked) -> String {
     };
     let parts = [
         plural(lab.nodes.len(), "node"),
-        plural(lab.cluster.groups.len(), "group"),
+        plural(lab.cluster.groups.len(), "role"),
         plural(lab.scenario.len(), "step"),
     ];
     let good = format!("good ({})", parts.join(", "));

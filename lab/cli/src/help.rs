@@ -6,7 +6,7 @@ use clap::Command;
 const TASKS: [(&str, &[&str]); 6] = [
     (
         "Write and run labs",
-        &["run", "new", "check", "open", "lessons"],
+        &["run", "new", "check", "open", "lessons", "explain"],
     ),
     (
         "Work with a running lab",

@@ -34,7 +34,12 @@ pub(crate) struct Import {
     lose: Option<String>,
 
     /// The release of the cluster, if the listings do not show it; default: 2022
-    #[arg(long, value_name = "GENERATION")]
+    #[arg(
+        long = "release",
+        alias = "generation",
+        value_name = "RELEASE",
+        value_name = "GENERATION"
+    )]
     generation: Option<Generation>,
 }
 

@@ -17,6 +17,7 @@ mod logging;
 mod manual;
 #[cfg(not(feature = "real"))]
 mod missing;
+mod mistyped;
 mod new;
 mod open;
 mod output;
@@ -115,7 +116,7 @@ fn run() -> Exit {
     let matches = help::grouped(Arguments::command()).try_get_matches();
     let arguments = match matches.and_then(|it| Arguments::from_arg_matches(&it)) {
         Ok(arguments) => arguments,
-        Err(error) => return usage(&error),
+        Err(error) => return usage(error),
     };
     logging::start(arguments.verbose);
     arguments.command.end_on_interrupt();
@@ -168,7 +169,8 @@ impl Command {
 }
 
 /// Help and version are answers, everything else that the parser says is bad usage.
-fn usage(error: &clap::Error) -> Exit {
+fn usage(mut error: clap::Error) -> Exit {
+    mistyped::advise(&mut error, &Arguments::command());
     if error.use_stderr() {
         let mut text = error.render().to_string();
         // The message may quote an argument, and an iSCSI address may hold a CHAP secret.

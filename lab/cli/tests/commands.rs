@@ -2,6 +2,8 @@
 
 #[path = "commands/dlls.rs"]
 mod dlls;
+#[path = "commands/explain.rs"]
+mod explain;
 #[path = "commands/gc.rs"]
 mod gc;
 #[path = "commands/lessons.rs"]
@@ -63,7 +65,7 @@ fn a_good_lab_ends_in_zero_with_one_line() {
     assert_eq!(output.status.code(), Some(0));
     assert_eq!(
         text(&output.stdout),
-        format!("{GOOD}: good (2 nodes, 1 group, 3 steps)\n")
+        format!("{GOOD}: good (2 nodes, 1 role, 3 steps)\n")
     );
     assert_eq!(text(&output.stderr), "");
 }

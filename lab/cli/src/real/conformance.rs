@@ -186,13 +186,18 @@ struct Choice {
     #[arg(long, value_enum)]
     profile: Option<Profile>,
     /// Only this release of Windows Server
-    #[arg(long, value_name = "GENERATION")]
+    #[arg(
+        long = "release",
+        alias = "generation",
+        value_name = "RELEASE",
+        value_name = "GENERATION"
+    )]
     generation: Option<Generation>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Profile {
-    /// For the first run on a cluster: health checks, restarts, moves and properties of groups of
+    /// For the first run on a cluster: health checks, restarts, moves and properties of roles of
     /// its own, in at most 15 minutes
     Safe,
     /// For a disk array: only what Windows needs. Fit (exit code 0), not fit (1) or not judged (2).

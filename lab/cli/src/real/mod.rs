@@ -14,6 +14,7 @@ mod doctor;
 mod down;
 mod events;
 mod expect;
+mod explain;
 mod fault;
 mod image;
 mod job;
@@ -68,6 +69,7 @@ pub(crate) enum Command {
     Fault(fault::Fault),
     Heal(fault::Heal),
     Expect(expect::Expect),
+    Explain(explain::Explain),
     Down(down::Down),
     Gc(down::Gc),
     Doctor(doctor::Doctor),
@@ -102,6 +104,7 @@ impl Command {
             Self::Fault(command) => command.run(),
             Self::Heal(command) => command.run(),
             Self::Expect(command) => command.run(),
+            Self::Explain(command) => command.run(),
             Self::Down(command) => command.run(),
             Self::Gc(command) => command.run(),
             Self::Doctor(command) => command.run(),

@@ -24,7 +24,7 @@ pub(crate) struct Ps {
     format: Format,
 }
 
-/// Show the nodes, groups, disks and faults of a running lab
+/// Show the nodes, roles, disks and faults of a running lab
 #[derive(Debug, Args)]
 pub(crate) struct Inspect {
     /// The lab; optional if only one lab is running
@@ -182,7 +182,7 @@ fn inspect(Inspected { status, chap }: &Inspected) -> String {
         ..
     } = status;
     let mut out =
-        format!("{lab} {uid}\nbackend {backend}, generation {generation}, folder {folder}\n");
+        format!("{lab} {uid}\nbackend {backend}, release {generation}, folder {folder}\n");
     out += &format!("\n{}\ndisks\n", cluster(status));
     out.extend(status.disks.iter().map(disk));
     if let Some(Chap { user, secret }) = chap {
@@ -203,11 +203,11 @@ fn disk(disk: &DiskStatus) -> String {
     format!("  {name:<16} {held:<16} iscsi://{portal}/{target}/{lun}{chap}\n")
 }
 
-/// Quorum, nodes, groups and resources.
+/// Quorum, nodes, roles and resources.
 pub(crate) fn cluster(status: &Status) -> String {
     let nodes: String = status.nodes.iter().map(node).collect();
     let groups: String = status.groups.iter().map(group).collect();
-    format!("{}\nnodes\n{nodes}\ngroups\n{groups}", quorum(status))
+    format!("{}\nnodes\n{nodes}\nroles\n{groups}", quorum(status))
 }
 
 fn node(node: &NodeStatus) -> String {

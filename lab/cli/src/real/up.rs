@@ -32,7 +32,7 @@ pub(crate) struct Up {
     file: PathBuf,
     #[command(flatten)]
     variables: Variables,
-    /// Also wait until all nodes are up and the groups that start with the cluster are online
+    /// Also wait until all nodes are up and the roles that start with the cluster are online
     #[arg(long)]
     wait: bool,
     /// Take the lab down and fail if it is not ready after this time

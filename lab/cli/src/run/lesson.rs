@@ -210,7 +210,7 @@ pub(crate) fn score(run: &RunReport) -> String {
     let right = asked().filter(|it| it.right == Some(true)).count();
     let verdict = run.verdict.label();
     format!(
-        "\nscore: {right} of {}\nlab: {verdict}, generation {}, seed {}\n",
+        "\nscore: {right} of {}\nlab: {verdict}, release {}, seed {}\n",
         asked().count(),
         run.generation,
         run.seed

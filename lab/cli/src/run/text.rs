@@ -10,7 +10,7 @@ const CAUSES_MAX: usize = 4;
 /// The whole report; the exempted overlaps are summarised unless `all_overlaps`.
 pub(super) fn render(run: &RunReport, all_overlaps: bool) -> String {
     let mut text = format!(
-        "{} (generation {}, seed {}, backend {})\n\n",
+        "{} (release {}, seed {}, backend {})\n\n",
         run.lab, run.generation, run.seed, run.backend
     );
     let virtual_ = if run.backend == "sim" { "virtual " } else { "" };

@@ -5,7 +5,7 @@ use clap::{Args, Subcommand, ValueEnum};
 
 #[derive(Clone, Debug, Subcommand)]
 pub(super) enum Action {
-    /// Show nodes, groups and resources
+    /// Show nodes, roles and resources
     Get,
     /// Show votes and who holds the witness
     Quorum,
@@ -22,31 +22,31 @@ pub(super) enum Action {
         #[arg(long, value_name = "DIR")]
         destination: Option<std::path::PathBuf>,
     },
-    /// Move a group to a node, or to the best one; or a resource to another group
+    /// Move a role to a node, or to the best one; or a resource to another role
     Move {
-        /// The group, or the resource as GROUP/RESOURCE
+        /// The role, or the resource as ROLE/RESOURCE
         group: String,
-        /// The node, or the other group
+        /// The node, or the other role
         to: Option<String>,
-        /// Queue the move if the node cannot take the group now
+        /// Queue the move if the node cannot take the role now
         #[arg(
             long,
             conflicts_with_all = ["ignore_lock", "return_on_error", "ignore_anti_affinity"]
         )]
         queue: bool,
-        /// Move a group that is locked from moving
+        /// Move a role that is locked from moving
         #[arg(long)]
         ignore_lock: bool,
-        /// Move the group back if it does not come online there
+        /// Move the role back if it does not come online there
         #[arg(long)]
         return_on_error: bool,
         /// Ignore enforced anti-affinity
         #[arg(long)]
         ignore_anti_affinity: bool,
     },
-    /// Migrate the virtual machine of a group to a node, or to the best one
+    /// Migrate the virtual machine of a role to a node, or to the best one
     Migrate {
-        /// The group
+        /// The role
         group: String,
         /// The node
         to: Option<String>,
@@ -56,7 +56,7 @@ pub(super) enum Action {
     },
     /// Make the replica on a node the primary of an availability group
     Failover {
-        /// The group
+        /// The role
         group: String,
         /// The node
         to: String,
@@ -66,7 +66,7 @@ pub(super) enum Action {
     },
     /// Resume a replica that a forced failover has suspended
     ResumeReplica {
-        /// The group
+        /// The role
         group: String,
         /// The node of the replica
         node: String,
@@ -82,7 +82,7 @@ pub(super) enum Action {
         /// The kind of object
         #[arg(value_enum)]
         kind: Kind,
-        /// Its name: GROUP/RESOURCE of a resource, NODE/NETWORK of an interface
+        /// Its name: ROLE/RESOURCE of a resource, NODE/NETWORK of an interface
         name: Option<String>,
         /// Only this property
         #[arg(long)]
@@ -100,7 +100,7 @@ pub(super) enum Action {
     },
     /// Turn maintenance mode of a disk on or off
     Maintenance {
-        /// The disk, as GROUP/RESOURCE
+        /// The disk, as ROLE/RESOURCE
         resource: String,
         /// On or off
         #[arg(value_enum)]
@@ -108,7 +108,7 @@ pub(super) enum Action {
     },
     /// Read a page of a cluster shared volume on a node, or write it
     Volume {
-        /// The volume's disk, as GROUP/RESOURCE
+        /// The volume's disk, as ROLE/RESOURCE
         resource: String,
         /// The node that does the I/O
         node: String,
@@ -119,23 +119,23 @@ pub(super) enum Action {
         #[arg(long)]
         write: Option<String>,
     },
-    /// Bring a group, or one resource as GROUP/RESOURCE, online
+    /// Bring a role, or one resource as ROLE/RESOURCE, online
     Online {
-        /// The group, or the resource as GROUP/RESOURCE
+        /// The role, or the resource as ROLE/RESOURCE
         #[arg(value_name = "NAME")]
         what: String,
     },
-    /// Take a group, or one resource as GROUP/RESOURCE, offline
+    /// Take a role, or one resource as ROLE/RESOURCE, offline
     Offline {
-        /// The group, or the resource as GROUP/RESOURCE
+        /// The role, or the resource as ROLE/RESOURCE
         #[arg(value_name = "NAME")]
         what: String,
     },
-    /// Pause a node, so that no group moves to it
+    /// Pause a node, so that no role moves to it
     Pause {
         /// The node
         node: String,
-        /// Move its groups away as well
+        /// Move its roles away as well
         #[arg(long)]
         drain: bool,
         /// Move them all to this node
@@ -146,7 +146,7 @@ pub(super) enum Action {
     Resume {
         /// The node
         node: String,
-        /// Bring the groups back that its drain has moved away
+        /// Bring the roles back that its drain has moved away
         #[arg(long)]
         failback: bool,
         /// Only those whose failback policy allows it at this hour
@@ -175,27 +175,27 @@ pub(super) enum Action {
         #[arg(required = true)]
         nodes: Vec<String>,
     },
-    /// Create a group or a resource; it stays offline until it is brought online
+    /// Create a role or a resource; it stays offline until it is brought online
     Create {
-        /// The group, or the resource as GROUP/RESOURCE
+        /// The role, or the resource as ROLE/RESOURCE
         #[arg(value_name = "NAME")]
         what: String,
         /// The resource's definition, as in a lab file: '{ type: ip-address, address: 10.1.0.9 }';
-        /// for a group, its resources by name
+        /// for a role, its resources by name
         r#as: Option<String>,
     },
-    /// Delete a group or a resource that is offline
+    /// Delete a role or a resource that is offline
     Delete {
-        /// The group, or the resource as GROUP/RESOURCE
+        /// The role, or the resource as ROLE/RESOURCE
         #[arg(value_name = "NAME")]
         what: String,
-        /// Delete the group's resources too
+        /// Delete the role's resources too
         #[arg(long)]
         with_resources: bool,
     },
-    /// Add a dependency on another resource of the same group
+    /// Add a dependency on another resource of the same role
     Depend {
-        /// The resource, as GROUP/RESOURCE
+        /// The resource, as ROLE/RESOURCE
         resource: String,
         /// The resource that has to be online first
         provider: String,
@@ -205,7 +205,7 @@ pub(super) enum Action {
     },
     /// Add nodes to a resource's possible owners
     Own {
-        /// The resource, as GROUP/RESOURCE
+        /// The resource, as ROLE/RESOURCE
         resource: String,
         /// The nodes
         #[arg(required = true)]
@@ -256,7 +256,7 @@ pub(super) enum Action {
     },
     /// Return a Cluster Shared Volume to Available Storage
     RemoveVolume {
-        /// The volume, as GROUP/RESOURCE
+        /// The volume, as ROLE/RESOURCE
         resource: String,
     },
     /// Create, change or delete a site, rack or chassis; `snapshot` lists them
@@ -264,12 +264,12 @@ pub(super) enum Action {
     FaultDomain(FaultDomainAction),
     /// Repair the computer object of a network name
     Repair {
-        /// The network name, as GROUP/RESOURCE
+        /// The network name, as ROLE/RESOURCE
         resource: String,
     },
     /// Simulate the failure of a resource
     Fail {
-        /// The resource, as GROUP/RESOURCE
+        /// The resource, as ROLE/RESOURCE
         resource: String,
     },
 }
@@ -351,6 +351,7 @@ pub(super) enum Kind {
     Node,
     Network,
     Interface,
+    #[value(name = "role", alias = "group")]
     Group,
     Resource,
     Type,

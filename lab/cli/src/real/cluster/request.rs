@@ -54,7 +54,7 @@ fn operation(action: Action) -> Result<Operation, &'static str> {
             ignore_anti_affinity: false,
         } if is_resource(&resource) => Operation::MoveResource { resource, group },
         Action::Move { group, .. } if is_resource(&group) => {
-            return Err("a resource moves to another group: name that group, and no flags");
+            return Err("a resource moves to another role: name that role, and no flags");
         }
         Action::Move {
             group,
@@ -227,7 +227,7 @@ fn set(kind: Kind, mut arguments: Vec<String>) -> Result<Operation, &'static str
 
 fn delete(what: String, with_resources: bool) -> Result<Operation, &'static str> {
     match (is_resource(&what), with_resources) {
-        (true, true) => Err("--with-resources is for groups"),
+        (true, true) => Err("--with-resources is for roles"),
         (true, false) => Ok(Operation::DeleteResource { resource: what }),
         (false, _) => Ok(Operation::DeleteGroup {
             group: what,

@@ -80,7 +80,7 @@ impl Run {
             ("--shard", self.shard.is_some()),
             ("--report", self.report.is_some()),
             ("--profile", choice.profile.is_some()),
-            ("--generation", choice.generation.is_some()),
+            ("--release", choice.generation.is_some()),
             ("--jobs", suite.jobs.is_some()),
             ("--speed", suite.speed != 1),
             ("--timeout 0", suite.timeout == Some(0)),

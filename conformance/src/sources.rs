@@ -1,0 +1,27 @@
+//! The documents behind the sections of the reference, read from the manual's table of them.
+
+const SOURCES: &str = include_str!("../../docs/sources.md");
+/// Where the pages of the Failover Cluster API reference are.
+pub(crate) const API: &str =
+    "https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/";
+
+/// The address of the document of a section that is about `topic`, an event or a property; else of
+/// the first one. With it comes whether it is about the topic. `None`
+/// for a section without links.
+#[must_use]
+pub fn document(section: &str, topic: &str) -> Option<(String, bool)> {
+    let start = format!("| {section} |");
+    let row = SOURCES.lines().find(|it| it.starts_with(&start))?;
+    let address = |title: &str| {
+        let definition = format!("[{title}]: ");
+        let address = SOURCES.lines().find_map(|it| it.strip_prefix(&definition));
+        address.map(str::to_owned)
+    };
+    let titles = row.split('[').skip(1).filter_map(|it| it.split(']').next());
+    let titled = titles.filter_map(|title| Some((title, address(title)?)));
+    let pages = row.split('`').skip(1).step_by(2);
+    let all = titled.chain(pages.map(|page| (page, format!("{API}{page}"))));
+    let topic = topic.to_lowercase();
+    let all = all.map(|(title, address)| (address, title.to_lowercase().ends_with(&topic)));
+    all.min_by_key(|it| !it.1)
+}

@@ -1,0 +1,76 @@
+//! What somebody probably meant by a command that does not exist.
+
+use clap::Command;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+
+/// Words that other tools have, and the command that does the same here.
+const HABITS: [(&[&str], &str); 8] = [
+    (&["help", "/?", "-?", "?", "/h", "/help"], "--help"),
+    (&["version"], "--version"),
+    (&["status", "state", "stat", "show", "info"], "inspect"),
+    (&["list", "ls"], "ps"),
+    (&["start"], "up"),
+    (&["stop", "destroy"], "down"),
+    (&["validate", "lint"], "check"),
+    (&["init", "create"], "new"),
+];
+
+/// Replaces the parser's guess at an unknown command, which goes by letters alone.
+pub(crate) fn advise(error: &mut clap::Error, program: &Command) {
+    let word = match error
+        .get(ContextKind::InvalidSubcommand)
+        .or(error.get(ContextKind::InvalidArg))
+    {
+        Some(ContextValue::String(word)) if word == "-?" => word.clone(),
+        Some(ContextValue::String(word)) if error.kind() == ErrorKind::InvalidSubcommand => {
+            word.clone()
+        }
+        _ => return,
+    };
+    let arguments = std::env::args_os()
+        .skip(1)
+        .filter_map(|it| it.into_string().ok());
+    let understood: Vec<String> = arguments.take_while(|it| *it != word).collect();
+    if let Some(meant) = instead(program, &understood, &word) {
+        let tip = format!("did you mean `looksalive {meant}`?");
+        error.remove(ContextKind::SuggestedSubcommand);
+        error.insert(
+            ContextKind::Suggested,
+            ContextValue::StyledStrs(vec![tip.into()]),
+        );
+    }
+}
+
+/// The arguments that were probably meant by `word` after those that were understood.
+fn instead(program: &Command, understood: &[String], word: &str) -> Option<String> {
+    let command = understood
+        .iter()
+        .fold(program, |it, name| it.find_subcommand(name).unwrap_or(it));
+    let is_top = std::ptr::eq(command, program);
+    let prefix = if is_top {
+        String::new()
+    } else {
+        format!("{} ", command.get_name())
+    };
+    let lower = word.to_lowercase();
+    let names = command.get_subcommands().filter(|it| !it.is_hide_set());
+    let names = names.map(Command::get_name);
+    let habit = HABITS
+        .iter()
+        .find(|it| it.0.contains(&lower.as_str()))
+        .map(|it| it.1);
+    let is_cmdlet = lower.contains("-cluster") || lower.starts_with("get-");
+    let cluster = program.find_subcommand("cluster").filter(|_| is_top);
+    Some(match habit {
+        Some("--help") => format!("{prefix}--help"),
+        Some(habit) if is_top || habit == "inspect" && prefix == "cluster " => habit.to_owned(),
+        _ if is_cmdlet => format!("pwsh -- -Command {word}"),
+        _ if lower.ends_with(".yaml") || lower.ends_with(".yml") => format!("run {word}"),
+        _ if word.parse::<u32>().is_ok() => format!("explain {word}"),
+        _ if cluster.is_some_and(|it| it.find_subcommand(&lower).is_some()) => {
+            format!("cluster {lower}")
+        }
+        _ if crate::built_in::names().contains(&lower) => format!("run {lower}"),
+        _ => format!("{prefix}{}", file::nearest(&lower, names)?),
+    })
+}

@@ -1,0 +1,279 @@
+//! `looksalive explain`: an event, an error number or a property, from the tables that the emulator
+//! and the conformance suite go by.
+
+use base::code;
+use clap::Args;
+use conformance::{Fact, REFERENCE, Reference};
+use play::words::{PropertyText, properties};
+use serde::Serialize;
+
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::{built_in, output};
+
+/// Cases and facts that the text shows of one topic; JSON has all.
+const SHOWN_MAX: usize = 6;
+
+/// Explain an event, an error number or a property
+///
+/// Says what it means, when a lab logs it, its source, and what reproduces it. Exits with 1 if
+/// nothing is known of it.
+#[derive(Debug, Args)]
+pub(crate) struct Explain {
+    /// Such as 1135, 0x1394, ERROR_GROUP_NOT_AVAILABLE or SameSubnetThreshold; a leading `event` or
+    /// `error` leaves out the other meaning of a number
+    #[arg(required = true)]
+    topic: Vec<String>,
+    /// How to print it
+    #[arg(long, value_enum, default_value = "text")]
+    format: Format,
+}
+
+#[derive(Debug, Default, Serialize)]
+struct Explanation {
+    /// `event`, `error` or `property`.
+    kind: &'static str,
+    name: String,
+    /// The level of an event, or the symbol of an error.
+    label: Option<String>,
+    meaning: Vec<String>,
+    properties: Vec<PropertyText>,
+    /// When this cluster logs or answers it, where the tables say so.
+    when: Option<String>,
+    sources: Vec<String>,
+    /// Built-in labs that expect or set it.
+    labs: Vec<String>,
+    cases: Vec<String>,
+    /// Cases about the same family of events.
+    related: Vec<String>,
+}
+
+impl Explain {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let topic = self.topic.join(" ");
+        let found = explain(&topic, &Reference::parse(REFERENCE)?);
+        match self.format {
+            Format::Json => output::print(&output::json(&found)?)?,
+            Format::Text => output::print(&found.iter().map(text).collect::<Vec<_>>().join("\n"))?,
+        }
+        if !found.is_empty() {
+            return Ok(Exit::Good);
+        }
+        let names = properties().into_iter().map(|it| it.name);
+        let hint = match file::nearest(&topic, names.chain(code::ALL.iter().map(|it| it.1))) {
+            Some(near) => format!("did you mean `{near}`?"),
+            None => "try 1135 or SameSubnetThreshold".to_owned(),
+        };
+        output::error(&format!(
+            "`{topic}` is no event, error or property that is known here; {hint}"
+        ));
+        Ok(Exit::Failed)
+    }
+}
+
+fn explain(topic: &str, reference: &Reference) -> Vec<Explanation> {
+    let topic = topic.to_lowercase();
+    let (kind, word) = topic.trim().rsplit_once(' ').unwrap_or(("", topic.trim()));
+    let decimal = word.parse::<u32>().ok();
+    // An HRESULT of the facility Win32 carries the error in its low half.
+    let hexadecimal = word
+        .strip_prefix("0x")
+        .and_then(|it| u32::from_str_radix(it, 16).ok());
+    let error = decimal
+        .or(hexadecimal)
+        .map(|it| if it >> 16 == 0x8007 { it & 0xffff } else { it });
+    let mut errors = code::ALL.iter();
+    let error = errors.find(|it| Some(it.0) == error || it.1.eq_ignore_ascii_case(word));
+    let all = [
+        decimal.and_then(|it| event(it.try_into().ok()?, reference)),
+        error.map(|it| of_error(*it, reference)),
+        property(word, reference),
+    ];
+    let found = all.into_iter().flatten();
+    found
+        .filter(|it| !matches!(kind, "event" | "event id" | "error") || kind.starts_with(it.kind))
+        .collect()
+}
+
+fn has_word(text: &str, word: &str) -> bool {
+    text.split(|it: char| !it.is_alphanumeric() && it != '_')
+        .any(|it| it == word)
+}
+
+/// What these rows of the reference say, their documents and their cases.
+fn from_rows<'r>(name: &str, rows: impl Iterator<Item = &'r Fact>) -> Explanation {
+    let mut found = Explanation {
+        name: name.to_owned(),
+        ..Explanation::default()
+    };
+    let add = |list: &mut Vec<String>, new: Option<String>| {
+        let new = new.filter(|it| !list.contains(it));
+        list.extend(new);
+    };
+    for row in rows {
+        let not_emulated = row.later.as_ref().or(row.not_here.as_ref());
+        found
+            .meaning
+            .push(match not_emulated.filter(|_| row.cases.is_empty()) {
+                Some(why) => format!("{} (not emulated: {why})", row.text),
+                None => row.text.clone(),
+            });
+        let (address, is_about_it) = conformance::document(row.section(), name).unzip();
+        // The main document of a later row's section may be about something else.
+        let is_wanted = found.sources.is_empty() || is_about_it == Some(true);
+        add(&mut found.sources, address.filter(|_| is_wanted));
+        for case in &row.cases {
+            add(&mut found.cases, Some(case.clone()));
+        }
+    }
+    found
+}
+
+/// The built-in labs whose text has one of these keys with this value.
+fn labs_with(keys: &[&str], value: &str) -> Vec<String> {
+    built_in::names_with(|text| {
+        let mut after = keys.iter().flat_map(|key| text.split(key).skip(1));
+        after.any(|it| it.split([',', '}', ' ', '\n']).next() == Some(value))
+    })
+}
+
+/// The events of a row that begins like `1039 to 1042:`.
+fn span_of(text: &str) -> Option<std::ops::RangeInclusive<u16>> {
+    let (first, last) = text.split_once(':')?.0.split_once(" to ")?;
+    Some(first.parse().ok()?..=last.parse().ok()?)
+}
+
+fn event(id: u16, reference: &Reference) -> Option<Explanation> {
+    let name = id.to_string();
+    // Elsewhere a number may be anything: a time, a port, an error.
+    let is_about = |row: &&Fact| {
+        if span_of(&row.text).is_some() {
+            return false;
+        }
+        let listed = row.text.split_once(": ").filter(|_| row.section() == "9");
+        let text = row.text.to_lowercase();
+        let is_in_text = ["event", "log"].iter().any(|it| text.contains(it)) && id >= 1_000;
+        listed.is_some_and(|it| has_word(it.0, &name)) || is_in_text && has_word(&text, &name)
+    };
+    let mut rows: Vec<&Fact> = reference.row.iter().filter(is_about).collect();
+    rows.sort_by_key(|it| it.section() != "9");
+    let mut found = from_rows(&name, rows.into_iter());
+    // The cases of a row about many events need not show this one.
+    let mut spans = reference.row.iter().filter(|it| it.section() == "9");
+    if let Some(row) = spans.find(|it| span_of(&it.text).is_some_and(|it| it.contains(&id))) {
+        let about = from_rows(&name, [row].into_iter());
+        (found.meaning, found.sources) = ([about.meaning, found.meaning].concat(), about.sources);
+        found.related = about.cases;
+    }
+    let own = conformance::all_cases()
+        .into_iter()
+        .find(|it| it.id == format!("events/{id}"));
+    if let Some(own) = own {
+        found.cases.retain(|it| *it != own.id);
+        found.cases.insert(0, own.id);
+        let when = own.title.split_once(" when ").map(|it| it.1);
+        found.when = when.map(|it| it.trim_end_matches(", and not before").to_owned());
+    }
+    found.when = found.when.or(base::event_label(id));
+    found.labs = labs_with(&["event: "], &name);
+    found
+        .related
+        .retain(|it| !found.cases.contains(it) && !it.starts_with("events/"));
+    let label = play::words::event_level(id);
+    if found.sources.is_empty() {
+        // Section 9 has the list of all events of the cluster, 16 SQL Server and Hyper-V.
+        let section = if label.is_some() { "9" } else { "16" };
+        found
+            .sources
+            .extend(conformance::document(section, &name).map(|it| it.0));
+    }
+    let is_known = !(found.meaning.is_empty() && found.when.is_none() && found.labs.is_empty());
+    is_known.then_some(Explanation {
+        kind: "event",
+        label,
+        ..found
+    })
+}
+
+fn of_error((number, symbol, when): code::Row, reference: &Reference) -> Explanation {
+    let name = number.to_string();
+    let is_about = |row: &&Fact| {
+        let as_error = ["error", "refused", "status"]
+            .iter()
+            .any(|it| row.text.contains(it));
+        has_word(&row.text, symbol) || as_error && number >= 1_000 && has_word(&row.text, &name)
+    };
+    let mut found = from_rows(&name, reference.row.iter().filter(is_about));
+    found.sources.push(code::DOCUMENT.to_owned());
+    Explanation {
+        kind: "error",
+        label: Some(symbol.to_owned()),
+        when: Some(when.trim().to_owned()).filter(|it| !it.is_empty()),
+        labs: labs_with(&["refused: ", "fails: "], &name),
+        ..found
+    }
+}
+
+fn property(word: &str, reference: &Reference) -> Option<Explanation> {
+    let mut properties = properties();
+    properties.retain(|it| it.name.eq_ignore_ascii_case(word));
+    let name = properties.first()?.name;
+    let rows = reference.row.iter().filter(|it| has_word(&it.text, name));
+    Some(Explanation {
+        kind: "property",
+        labs: built_in::names_with(|text| has_word(text, name)),
+        properties,
+        ..from_rows(name, rows)
+    })
+}
+
+fn text(found: &Explanation) -> String {
+    let label = found.label.as_ref().map(|it| format!(" ({it})"));
+    let mut text = format!(
+        "{} {}{}\n",
+        found.kind,
+        found.name,
+        label.unwrap_or_default()
+    );
+    let mut part = |title: &str, lines: Vec<String>| {
+        let more = lines.len().checked_sub(SHOWN_MAX).filter(|it| *it > 0);
+        let more = more.map(|it| format!("and {it} more: --format json"));
+        for (at, line) in lines.into_iter().take(SHOWN_MAX).chain(more).enumerate() {
+            text += &format!("  {:<10} {line}\n", if at == 0 { title } else { "" });
+        }
+    };
+    part("means", found.meaning.clone());
+    for it in &found.properties {
+        let key = it.key.map(|key| format!("; in lab files also `{key}`"));
+        let stored = if it.is_only_stored {
+            "; labs store it, without effect"
+        } else {
+            ""
+        };
+        part(
+            "of",
+            vec![format!("{}{}{stored}", it.of, key.unwrap_or_default())],
+        );
+        part("", it.values.iter().map(|it| format!("  {it}")).collect());
+    }
+    part("here when", found.when.iter().cloned().collect());
+    part("source", found.sources.clone());
+    part(
+        "labs",
+        found
+            .labs
+            .iter()
+            .map(|it| format!("looksalive run {it}"))
+            .collect(),
+    );
+    for (title, cases) in [("cases", &found.cases), ("related", &found.related)] {
+        part(
+            title,
+            cases
+                .iter()
+                .map(|it| format!("looksalive conformance run {it}"))
+                .collect(),
+        );
+    }
+    text
+}

@@ -1,0 +1,110 @@
+//! `explain`, and what is said to a command that does not exist.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value as Json;
+
+use super::{looksalive, root, text};
+
+fn explained(topic: &str) -> Json {
+    let output = looksalive(&["explain", topic, "--format", "json"]);
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+#[test]
+fn an_event_an_error_and_a_property_are_explained() {
+    let expected = [
+        (
+            "1135",
+            ["(Critical)", "https://", "conformance run events/1135"],
+        ),
+        (
+            "0x800713ae",
+            ["error 5038", "ERROR_RESOURCE_FAILED", "https://"],
+        ),
+        (
+            "samesubnetthreshold",
+            [
+                "2019 to 2025: 3 to 120 or 0xFFFFFFFF, default 20",
+                "same-subnet.missed",
+                "https://",
+            ],
+        ),
+    ];
+    for (topic, parts) in expected {
+        let printed = text(&looksalive(&["explain", topic]).stdout);
+        assert!(parts.iter().all(|it| printed.contains(it)), "{printed}");
+    }
+    let unknown = looksalive(&["explain", "SameSubnetTreshold"]);
+    assert_eq!(unknown.status.code(), Some(1));
+    assert!(text(&unknown.stderr).contains("`SameSubnetThreshold`"));
+    assert_eq!(explained("event 3343"), Json::Array(Vec::new()));
+}
+
+/// The numbers in the functions and tables that give notices their events.
+fn logged_events() -> BTreeSet<u16> {
+    let files = [
+        "event",
+        "name_event",
+        "notice/event_id",
+        "notice/reason",
+        "shared_volume",
+    ];
+    let read =
+        |name| std::fs::read_to_string(root().join(format!("emulator/logic/base/src/{name}.rs")));
+    let sources = files.map(|it| read(it).unwrap());
+    let code = sources
+        .iter()
+        .flat_map(|it| it.lines())
+        .filter(|it| !it.contains("//"));
+    let words = code.flat_map(|it| it.split(|c: char| !c.is_alphanumeric() && c != '_'));
+    words
+        .filter_map(|it| it.parse().ok())
+        .filter(|it| *it >= 1_000)
+        .collect()
+}
+
+#[test]
+fn every_logged_event_is_explained_and_the_manual_lists_those_without_a_lab_or_case() {
+    let events = logged_events();
+    assert!(events.len() > 100 && events.contains(&1177), "{events:?}");
+    let mut lacking = Vec::new();
+    for id in events {
+        let found = &explained(&format!("event {id}"))[0];
+        let has = |key: &str| found[key].as_array().is_some_and(|it| !it.is_empty());
+        assert!(
+            has("sources") && (has("meaning") || found["when"].is_string()),
+            "{id}"
+        );
+        lacking.extend((!has("labs") && !has("cases")).then(|| id.to_string()));
+    }
+    let manual = std::fs::read_to_string(root().join("docs/coverage.md")).unwrap();
+    let manual = manual.split_whitespace().collect::<Vec<_>>().join(" ");
+    let sentence = format!(
+        "names no lab or case of its own for the events {}.",
+        lacking.join(", ")
+    );
+    assert!(manual.contains(&sentence), "{sentence}");
+}
+
+#[test]
+fn a_mistyped_command_gets_the_one_that_was_meant() {
+    let habits = [
+        ("status", "inspect"),
+        ("/?", "--help"),
+        ("rn", "run"),
+        ("cluster mvoe", "cluster move"),
+        ("evict", "cluster evict"),
+        ("mine.lab.yaml", "run mine.lab.yaml"),
+        ("Get-ClusterNode", "pwsh -- -Command Get-ClusterNode"),
+    ];
+    for (typed, meant) in habits {
+        let output = looksalive(&typed.split(' ').collect::<Vec<_>>());
+        let printed = text(&output.stderr);
+        assert_eq!(output.status.code(), Some(64));
+        assert!(
+            printed.contains(&format!("`looksalive {meant}`")),
+            "{printed}"
+        );
+    }
+}
