@@ -74,7 +74,7 @@ pub struct Txlog {
     serial: u64,
     next_io: u64,
     flights: BTreeMap<IoId, Purpose>,
-    /// Inputs that came while a checkpoint was being taken.
+    /// Inputs that came while a checkpoint was being taken or a record written.
     waiting: VecDeque<Input>,
 }
 
@@ -209,9 +209,16 @@ impl Txlog {
         self.waiting.clear();
     }
 
+    /// Whether the next record waits for the one before it. The disk may refuse one write and take
+    /// the next, and a log that lacks a record in the middle cannot be replayed.
+    fn awaits_append(&self) -> bool {
+        matches!(self.waiting.front(), Some(Input::Append { .. }))
+            && self.flights.values().any(|it| *it == Purpose::Append)
+    }
+
     /// Does what came in, unless a checkpoint is being taken.
     fn work(&mut self, out: &mut Outbox<Output>) {
-        while matches!(self.state, State::Ready) {
+        while matches!(self.state, State::Ready) && !self.awaits_append() {
             match self.waiting.pop_front() {
                 Some(Input::Append { record }) => self.append(&record, out),
                 Some(Input::Checkpoint { content }) => self.checkpoint(&content, out),

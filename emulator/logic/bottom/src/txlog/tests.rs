@@ -105,6 +105,18 @@ fn nothing_is_durable_before_its_sync_has_ended() {
 }
 
 #[test]
+fn no_record_is_written_behind_one_that_the_disk_has_refused() {
+    let mut rig = Rig::boot(DiskModel::default());
+    rig.append(b"one");
+    rig.append(b"two");
+    rig.disk.refuses = true;
+    rig.run(1);
+    rig.disk.refuses = false;
+    rig.run(usize::MAX);
+    assert_eq!(Rig::boot(rig.disk).recovered(), (None, vec![]));
+}
+
+#[test]
 fn a_checkpoint_voids_the_records_before_it() {
     let mut rig = Rig::boot(DiskModel::default());
     rig.append(b"old");
