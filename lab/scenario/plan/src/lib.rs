@@ -15,6 +15,7 @@ mod programs;
 mod stations;
 mod storage;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -293,6 +294,16 @@ impl Plan {
             self.model = model;
             self.follow_settings(&Settings::read(hive));
         }
+    }
+
+    /// Groups and resources as a node with this database has them. It may be behind the others, or
+    /// on another side of a forced quorum.
+    #[must_use]
+    pub fn model_of(&self, hive: &Hive, tag: PaxosTag) -> Cow<'_, Model> {
+        let source = self.model_source.as_ref();
+        let other = source.filter(|_| self.followed != Some(tag));
+        let own = other.and_then(|source| self.model.reread(source, hive).ok());
+        own.map_or(Cow::Borrowed(&self.model), Cow::Owned)
     }
 
     /// The witness and the roles of networks may be others, a spare server a member, and detection

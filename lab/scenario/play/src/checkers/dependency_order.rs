@@ -1,5 +1,6 @@
 //! A resource comes online after what it depends on, and what it depends on goes offline after it
 //! (RCM-10, RCM-11). A provider that fails is gone at once; its dependents follow in their order.
+//! Each node is held to the dependencies of its own database.
 
 use std::collections::BTreeSet;
 
@@ -37,14 +38,18 @@ impl Checker for DependencyOrder {
 
 fn check(plan: &Plan, old: &States, new: &NodeSnapshot) -> Result<(), String> {
     use ResourceState::{Failed, Offline, OfflinePending, Online, OnlinePending};
+    if *old == new.running {
+        return Ok(());
+    }
+    let model = plan.model_of(&new.hive, new.tag);
     let was = |id: ResourceId| old.get(&id).copied().unwrap_or_default();
     let is = |id: ResourceId| new.running.get(&id).copied().unwrap_or_default();
     // Not gone in an orderly way; what had failed before may go offline at any time.
     let stays = |id: ResourceId| was(id) != Online || !matches!(is(id), OfflinePending | Offline);
     // Dependencies stay within a group, and one in which nothing changes breaks no order.
-    let group = |(id, ..): (&ResourceId, _, _)| Some(plan.model.resources.get(id)?.group);
+    let group = |(id, ..): (&ResourceId, _, _)| Some(model.resources.get(id)?.group);
     let groups: BTreeSet<GroupId> = old.diff(&new.running).filter_map(group).collect();
-    for (resource, settings) in groups.into_iter().flat_map(|it| plan.model.of_group(it)) {
+    for (resource, settings) in groups.into_iter().flat_map(|it| model.of_group(it)) {
         let now = is(resource);
         let needs = &settings.dependencies;
         let fine = match (was(resource), now) {
