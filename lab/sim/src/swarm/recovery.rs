@@ -38,6 +38,7 @@ impl Run<'_> {
         }
         let nodes: Vec<_> = self.world.plan.all().iter().collect();
         for node in nodes {
+            self.forget_start_to_join(node);
             match self.world.run_state(node) {
                 RunState::Off => machines::power_on(&mut self.world, node),
                 RunState::Frozen => {
@@ -140,6 +141,14 @@ impl Run<'_> {
     fn is_half_added(&self, node: NodeId) -> bool {
         let snapshot = self.world.snapshot(node);
         snapshot.is_some_and(|it| !it.hive.keys().contains_key(&*NodeSettings::key(node)))
+    }
+
+    /// The option stays with a machine whose service could not start yet.
+    fn forget_start_to_join(&mut self, node: NodeId) {
+        let machine = self.world.state_mut().machine_mut(node);
+        if let Some(machine) = machine.filter(|it| it.start == StartMode::PreventQuorum) {
+            machine.start = StartMode::Normal;
+        }
     }
 
     /// A node that was told to join only would wait for ever where all were.
