@@ -145,6 +145,31 @@ fn a_role_has_an_address_at_each_site_with_nodes() {
 }
 
 #[test]
+fn names_that_lab_files_accept_are_accepted() {
+    let mut changes = vec![json!({ "do": "add-node", "name": "SQL[1-3]" })];
+    let roles = [
+        "SQL Server (MSSQLSERVER)",
+        "SQL Server (MSSQLSERVER2)",
+        "2024: Büro's #1, a.b",
+        "文件",
+        "sql1",
+    ];
+    let add = |name| json!({ "do": "add-role", "type": "file-server", "name": name });
+    changes.extend(roles.map(add));
+    changes.push(set("role", roles[2], "Preferred owners", "SQL2"));
+    let lab = built(&changes);
+    let objects = edit(&lab, &Value::Null)["objects"].take();
+    for name in roles.iter().chain(&["SQL1", "SQL3"]) {
+        let mut all = objects.as_array().unwrap().iter();
+        assert!(all.any(|it| it["name"] == *name), "{name}: {lab}");
+    }
+    assert_runs(&lab);
+    for name in ["a/b", "all", "vm[1-999]"] {
+        assert!(edit(&lab, &add(name))["error"].is_string(), "{name}");
+    }
+}
+
+#[test]
 fn what_is_typed_stays_one_value() {
     let lab = built(&[
         json!({ "do": "add-node" }),

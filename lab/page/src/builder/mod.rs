@@ -10,7 +10,7 @@ use file::edit::{Document, quote};
 use file::{Checked, Severity};
 use serde::{Deserialize, Serialize};
 
-use properties::Object;
+use properties::{OBJECTS_MAX, Object};
 pub use roles::RoleType;
 
 /// The lab that "start empty" begins with.
@@ -37,7 +37,8 @@ pub struct Request {
     pub change: Option<Change>,
 }
 
-/// One click of the builder. An empty `name` of a new object stands for the next free one.
+/// One click of the builder. An empty `name` of a new object stands for the next free one, and a
+/// range such as `n[1-4]` for several objects.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Change {
@@ -196,10 +197,10 @@ impl Draft {
     fn change(&mut self, change: &Change) -> Done {
         let before = self.client_networks();
         match change {
-            Change::AddNode { name, site } => self.add_node(name, site.as_deref()),
-            Change::AddSite { name } => self.add_site(name),
-            Change::AddNetwork { name } => self.add_network(name),
-            Change::AddRole { name, r#type } => self.add_role(name, *r#type),
+            Change::AddNode { name, site } => each(name, |it| self.add_node(it, site.as_deref())),
+            Change::AddSite { name } => each(name, |it| self.add_site(it)),
+            Change::AddNetwork { name } => each(name, |it| self.add_network(it)),
+            Change::AddRole { name, r#type } => each(name, |it| self.add_role(it, *r#type)),
             Change::Remove { kind, name } => self.remove(*kind, name),
             Change::Set {
                 kind,
@@ -243,13 +244,16 @@ impl Draft {
         let taken = self.0.names(kind.section());
         let is_free = |name: &str| !taken.iter().any(|it| it.eq_ignore_ascii_case(name));
         let mut numbered = (1..=taken.len() + 1).map(|it| format!("{stem}{it}"));
+        let (is_valid, rule): (fn(&str) -> bool, _) = match kind {
+            Kind::Role => (file::is_object_name, "none of `/ [ ] { } * ? \"`"),
+            _ => (file::is_name, "a letter, then letters, digits, `-` and `_`"),
+        };
         match typed.trim() {
             "" => Ok(numbered.find(|it| is_free(it)).unwrap_or_default()),
             name if !is_free(name) => Err(format!("the name `{name}` is taken")),
-            name if file::is_name(name) && !file::is_selector(name) => Ok(name.to_owned()),
+            name if is_valid(name) && !file::is_selector(name) => Ok(name.to_owned()),
             name => Err(format!(
-                "`{name}` is not a valid name: use a letter, then letters, digits, `-` and `_`, \
-                 and no selector such as `all`"
+                "`{name}` is not a valid name: use {rule}, and no selector such as `all`"
             )),
         }
     }
@@ -300,6 +304,16 @@ impl Kind {
     fn path<'a>(self, name: &'a str, keys: &[&'a str]) -> Vec<&'a str> {
         let name = (self != Self::Cluster).then_some(name);
         [self.section(), name.as_slice(), keys].concat()
+    }
+}
+
+/// Adds an object for each name that a typed one stands for in a lab file.
+fn each(typed: &str, mut add: impl FnMut(&str) -> Done) -> Done {
+    let names = Document::parse(&format!("names: {}", quote(typed.trim())))?.names(&["names"]);
+    match names.len() {
+        0 => add(typed),
+        1..=OBJECTS_MAX => names.iter().try_for_each(|it| add(it)),
+        _ => Err(format!("add at most {OBJECTS_MAX} at once")),
     }
 }
 

@@ -49,10 +49,11 @@ impl Draft {
         let (stem, keys) = kind.parts();
         let role = self.new_name(Kind::Role, name, stem)?;
         if kind != RoleType::VirtualMachine {
-            self.add_access_point(&role)?;
+            self.add_access_point(&role, stem)?;
         }
         if matches!(kind, RoleType::FileServer | RoleType::SqlServer) {
-            let lun = self.add_lun(&role, "10GiB")?;
+            let luns = self.0.names(&["storage", "san", "luns"]);
+            let lun = self.add_lun(&derived_name(&role, stem, &luns), "10GiB")?;
             self.set_resource(&role, "disk", &format!("type: physical-disk, lun: {lun}"))?;
         }
         self.set_resource(&role, stem, keys)
@@ -63,17 +64,30 @@ impl Draft {
         self.0.set(&path, &format!("{{ {keys} }}"))
     }
 
-    fn add_access_point(&mut self, role: &str) -> Done {
+    fn add_access_point(&mut self, role: &str, stem: &str) -> Done {
         let networks = self.client_networks();
         if networks.is_empty() {
             return Err("add a node first, on a network that serves clients".to_owned());
         }
         let addresses = networks.iter().map(|it| self.add_address(role, it));
         let depends = addresses.collect::<Result<Vec<_>, _>>()?.join(" or ");
-        let name = role.to_uppercase().replace('_', "-");
-        let name: String = name.chars().take(NETWORK_NAME_MAX).collect();
+        let name = derived_name(role, stem, &self.network_names()).to_uppercase();
         let keys = format!("type: network-name, name: {name}, depends: {depends}");
         self.set_resource(role, "name", &keys)
+    }
+
+    /// The names that machines, the cluster and its roles have in the network.
+    fn network_names(&self) -> Vec<String> {
+        let mut names = self.0.names(Kind::Node.section());
+        names.extend(self.0.get(&["cluster", "name"]));
+        for role in self.0.names(Kind::Role.section()) {
+            let name = |it: &String| {
+                self.0
+                    .get(&Kind::Role.path(&role, &["resources", it, "name"]))
+            };
+            names.extend(self.resources(&role).iter().filter_map(name));
+        }
+        names
     }
 
     /// Creates a LUN in the array `san`; returns it as `array/lun`.
@@ -127,6 +141,26 @@ impl Draft {
         }
         Ok(())
     }
+}
+
+/// A free name for the LUN or the network name of a role, whose own name may have any characters.
+fn derived_name(role: &str, stem: &str, taken: &[String]) -> String {
+    let words = role.split(|it: char| !it.is_ascii_alphanumeric());
+    let mut name = words
+        .filter(|it| !it.is_empty())
+        .collect::<Vec<_>>()
+        .join("-");
+    if !name.starts_with(|it: char| it.is_ascii_alphabetic()) {
+        name.insert_str(0, stem);
+    }
+    let with_end = |end: &str| {
+        let start: String = name.chars().take(NETWORK_NAME_MAX - end.len()).collect();
+        format!("{}{end}", start.trim_end_matches('-'))
+    };
+    let numbered = (2..=taken.len() + 1).map(|it| with_end(&format!("-{it}")));
+    let mut names = std::iter::once(with_end("")).chain(numbered);
+    let is_free = |name: &String| !taken.iter().any(|it| it.eq_ignore_ascii_case(name));
+    names.find(is_free).unwrap_or_default()
 }
 
 /// A dependency expression with `new` in place of `old`; `None` if it does not name `old`.
