@@ -33,8 +33,8 @@ scenario:
       answer: owner-of(web)
       hint: What is quicker, a restart or a failover?
     explain: >-
-      Still n1. LooksAlive, the quick check, only suspects. IsAlive, the thorough one,
-      decides. Then the resource is restarted where it was, which is quicker than a failover. https://learn.microsoft.com/en-us/archive/blogs/roplatforms/looksaliveisalive-pending-timeout
+      Still n1. Here a poll finds the failure: LooksAlive, the quick check, suspects it, and IsAlive,
+      the thorough one, decides. Then the resource is restarted where it was, which is quicker than a failover. https://learn.microsoft.com/en-us/archive/blogs/roplatforms/looksaliveisalive-pending-timeout
   - name: it fails again
     fault: { resource: web/prog, do: fail }
     run: 30s

@@ -53,17 +53,13 @@ scenario:
       try:
         - { name: the witness disk fails as well, fault: { lun: san/quorum, do: offline } }
     explain: >-
-      Yes, after six seconds. n2 challenges the reservation of the disk witness and waits: a live owner
-      would defend it by then, so two nodes never both have its vote. https://learn.microsoft.com/en-us/windows-server/failover-clustering/what-is-quorum-witness
+      Yes. n2 challenges the reservation of the disk witness and waits for a live owner to defend it, so
+      two nodes never both have its vote. The six seconds of that wait are a setting of looksalive. https://learn.microsoft.com/en-us/windows-server/failover-clustering/what-is-quorum-witness
   - name: online again
     expect: [{ group: files, is: online, node: n2, within: 60s }, { lun: san/data, holder: n2, within: 10s }]
-    ask:
-      text: n2 challenges for the data disk too. Why does looksalive also hold the IP address back?
-      answer: n1 may still answer for it
-      options: [n1 may still answer for it, the disk is slow, DNS needs time]
-      hint: A disk has a reservation that says who owns it. What has an address?
     explain: >-
-      If only the network were broken, n1 would answer for the address until it stops. This wait is a
+      n2 challenges for the data disk too. looksalive also holds the IP address back: if only the
+      network were broken, n1 would answer for it until it stops. This wait is a
       safety measure of looksalive with no source in Windows, and the time predicted for Windows leaves it
       out. The disk challenge is Windows' own: https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/cluster-service-reserves-brings-disk
   - run: 10s

@@ -4,7 +4,7 @@ name: why-there
 about:
   title: "5. Why did it go there?"
   level: intermediate
-  objectives: [preferred owners, what comes after them, failback]
+  objectives: [preferred owners, possible owners, failback]
 networks: { lan: { subnet: 10.30.5.0/24 } }
 nodes: { "n[1-5]": { networks: [lan] } }
 cluster:
@@ -12,7 +12,7 @@ cluster:
   address: 10.30.5.100
   groups:
     web:
-      owners: { preferred: [n3, n1] }
+      owners: { preferred: [n3, n1], possible: [n1, n2, n3] }
       resources:
         ip:   { type: ip-address, address: 10.30.5.101 }
         prog: { type: generic-application, command: sleep 1000000, depends: ip }
@@ -39,17 +39,17 @@ scenario:
       - fault: { node: n1, do: power-off }
       - expect: { group: web, is: online, node: n2, within: 60s }
     ask:
-      text: Now n1 fails as well. n2, n4 and n5 are up, and none is a preferred owner. Where does web go?
+      text: Now n1 fails as well, so no preferred owner is up. The possible owners of web are n1, n2 and n3. Where does web go?
       answer: owner-of(web)
-      hint: A preference is no restriction. Below the list all other nodes follow by their number.
+      hint: One of the two lists is a preference, the other a restriction.
     explain: >-
-      To n2, the next node by number. Preferred owners say where a role should run. Where it may run at
-      all is set by the possible owners of its resources, by default every node. https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/groups-fail-logic-three-more-cluster-node-members
+      To n2, the only possible owner that is up. Preferred owners say where a role should run. Where it
+      may run at all is set by the possible owners of its resources, by default every node. https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/groups-fail-logic-three-more-cluster-node-members
   - name: everybody is back
-    do: heal
-    then:
-      - run: 2m
-      - expect: [{ node: all, is: up, within: 5m }, { group: web, is: online, node: n2 }]
+    steps: [{ run: 10s }, { do: heal }, { expect: { node: all, is: up, within: 5m } }, { run: 10s }]
+  - name: no failback
+    run: 2m
+    expect: [{ node: all, is: up }, { group: web, is: online, node: n2 }]
     ask:
       text: All nodes are up again. Does web fail back to n3 by itself?
       answer: { group: web, node: n3 }

@@ -10,6 +10,7 @@ nodes: { "n[1-4]": { networks: [lan] } }
 cluster:
   name: CLU1
   address: 10.30.7.100
+  quorum: { lower-priority-node: n4 }
   groups:
     web:
       owners: { preferred: [n1, n2, n3, n4] }
@@ -18,9 +19,8 @@ cluster:
         prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - name: form
-    expect:
-      - { node: all, is: up, within: 60s }
-      - { group: web, is: online, node: n1, within: 60s }
+    expect: [{ node: all, is: up, within: 60s },
+             { group: web, is: online, node: n1, within: 60s }]
   - run: 10s
   - name: an odd number
     run: 30s
@@ -32,7 +32,7 @@ scenario:
       hint: With four votes, two against two would stop both partitions.
     explain: >-
       Three. Dynamic quorum takes one node's vote (DynamicWeight 0), so that an even split still leaves
-      one partition with a majority. https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum
+      one partition with a majority. Here LowerQuorumPriorityNodeID names n4. https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum
   - name: one and then another
     fault: { node: n1, do: power-off }
     run: 60s

@@ -31,7 +31,7 @@ pub const LESSONS: [&str; 12] = lessons![
 
 /// Lesson, line and text of each question in format 1 of links and hand-ins, in their order.
 /// Hand-ins of that release have the text, and its links the line. So a lesson may be reworded, but
-/// it keeps the numbers of its questions.
+/// it keeps the numbers of its questions. Further columns are later wordings with the same answer.
 const RELEASED: &str = include_str!("released-questions.tsv");
 
 /// A question of a lesson, for links and stored answers.
@@ -39,19 +39,19 @@ const RELEASED: &str = include_str!("released-questions.tsv");
 pub struct Question {
     line: u32,
     text: String,
-    /// Its line and text in format 1, if it existed then.
-    released: Option<(u32, &'static str)>,
+    /// Its line in format 1 and its former texts, if it existed then.
+    released: Option<(u32, Vec<&'static str>)>,
 }
 
-/// The line and text that a question had in format 1; `number` counts from one.
+/// The line that a question had in format 1, and its former texts; `number` counts from one.
 #[must_use]
-pub fn released_question(lesson: &str, number: usize) -> Option<(u32, &'static str)> {
+pub fn released_question(lesson: &str, number: usize) -> Option<(u32, Vec<&'static str>)> {
     let rows = RELEASED.lines().filter_map(|it| it.split_once('\t'));
     let (_, row) = rows
         .filter(|it| it.0 == lesson)
         .nth(number.checked_sub(1)?)?;
-    let (line, text) = row.split_once('\t')?;
-    Some((line.parse().ok()?, text))
+    let (line, texts) = row.split_once('\t')?;
+    Some((line.parse().ok()?, texts.split('\t').collect()))
 }
 
 /// The questions of each lesson, by its name.

@@ -60,9 +60,6 @@ fn found(recording: &Value, question: &str, (from, to): (f64, f64)) -> Option<St
     } else if question.starts_with("n1 loses power. How many seconds") {
         let after = (told(recording, from, "n1 is detected as down")? - from) / 1e3;
         Some(format!("{after:.0}"))
-    } else if question.starts_with("n2 challenges for the data disk") {
-        let waits = told(recording, 0.0, "looksalive holds files back");
-        seen(waits.is_some(), "n1 may still answer for it")
     } else if question.starts_with("The network is repaired. Who") {
         seen(running(recording, before, 5) == 5, "all five together")
     } else if question.starts_with("Four nodes are up") {
@@ -160,10 +157,21 @@ fn every_explanation_has_a_source_and_an_expectation() {
 }
 
 #[test]
-fn every_question_of_the_release_is_still_asked() {
+fn every_question_of_the_release_about_windows_is_still_asked() {
     let questions = serde_json::to_value(page::course::questions()).unwrap();
     let all = questions.as_object().unwrap().values().flat_map(list);
-    assert_eq!(all.filter(|it| !it["released"].is_null()).count(), 26);
+    assert_eq!(all.filter(|it| !it["released"].is_null()).count(), 25);
+}
+
+#[test]
+fn no_question_is_about_looksalive_itself() {
+    let questions = serde_json::to_value(page::course::questions()).unwrap();
+    for question in questions.as_object().unwrap().values().flat_map(list) {
+        assert!(
+            !text(&question["text"]).contains("looksalive"),
+            "{question}"
+        );
+    }
 }
 
 #[test]

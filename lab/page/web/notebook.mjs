@@ -41,7 +41,8 @@ export const lessonRun = () => (state.request.deed && state.undo[0] ? state.undo
 export function answerTo({ line, text }) {
   const lab = state.run?.lab.name ?? "";
   const released = data.questions[lab]?.find((it) => it.text === text)?.released;
-  return answersTo(lab).find((it) => (it.line === line && it.question === text) || it.question === released?.[1]);
+  return answersTo(lab).find((it) =>
+    (it.line === line && it.question === text) || released?.[1].includes(it.question));
 }
 
 /** The question that has to be answered before the run goes on. */

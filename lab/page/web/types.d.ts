@@ -21,7 +21,7 @@ export interface PageData {
   api: boolean;
   live: boolean;
   collector: string;
-  questions: ByName<{ line: number; text: string; released?: [number, string] }[]>;
+  questions: ByName<{ line: number; text: string; released?: [number, string[]] }[]>;
 }
 
 export interface Machine {

@@ -83,6 +83,21 @@ fn a_hand_in_of_the_release_is_graded_though_its_questions_are_worded_otherwise_
 }
 
 #[test]
+fn a_withdrawn_question_costs_no_point_and_a_reworded_one_keeps_its_answer() {
+    let hand_in = r#"[{ "version": 1, "name": "Ada", "lab": "a-node-dies", "answers": [
+      { "question": "1", "given": "10" }, { "question": "2", "given": "yes" },
+      { "given": "the disk is slow", "question":
+        "n2 challenges for the data disk too. Why does looksalive also hold the IP address back?" }
+    ] }, { "version": 1, "name": "Ada", "lab": "why-there", "answers": [
+      { "given": "n2", "question":
+    "Now n1 fails as well. n2, n4 and n5 are up, and none is a preferred owner. Where does web go?"
+    }] }]"#;
+    let output = grade(hand_in.as_bytes(), &[]);
+    assert_eq!(marks(&output), "+++");
+    assert!(text(&output.stderr).contains("a-node-dies: 2 of 2"));
+}
+
+#[test]
 fn titles_spelling_and_bad_rows_cost_no_other_answer() {
     let table = "sep=;\nClass of May, room 2\n\nNAME;Lesson;Question;Given\nAda  Bo;6;1;n3\n\
                  ;6;1;n3\nCy;66;1;n3\nCy;6;1;\"n3\nada bo;Majority;Q2;\"all five\"\nCy;6;3;a;b\n\
