@@ -17,6 +17,7 @@ mod logged;
 mod mechanism;
 #[cfg(target_family = "wasm")]
 pub mod module;
+mod properties;
 pub mod recording;
 pub mod run_request;
 pub mod scene;

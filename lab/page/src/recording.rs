@@ -13,6 +13,7 @@ use serde::Serialize;
 use crate::ask::{self, Ask};
 use crate::logged::{News, as_it_stands};
 use crate::mechanism::{Polls, Wait};
+use crate::properties::{Properties, Values};
 use crate::scene::{Changes, Scenery};
 use crate::task::Outcome;
 use crate::topology::Topology;
@@ -141,6 +142,9 @@ pub struct Frame {
     /// What is not as it was at the moment before.
     #[serde(flatten)]
     pub changes: Changes,
+    /// The properties of each object that has other values than before.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    properties: BTreeMap<String, Values>,
     /// It ends with a question, whose step begins in the next frame at the same time.
     #[serde(skip)]
     pub(crate) asks: bool,
@@ -178,6 +182,7 @@ impl Frame {
         (self.at, self.asks) = (next.at, next.asks);
         self.events.extend(next.events);
         self.changes.extend(next.changes);
+        self.properties.extend(next.properties);
     }
 }
 
@@ -231,6 +236,7 @@ pub struct Recorder {
     heard: usize,
     seen: Option<u64>,
     scenery: Scenery,
+    properties: Properties,
     story: Story,
 }
 
@@ -263,6 +269,8 @@ impl Recorder {
             at,
             events,
             changes,
+            // They make no frame of their own: links refer to frames by number.
+            properties: self.properties.changes(world),
             asks,
         };
         let is_coarse = !self.is_live && world.plan.members.len() > FINE_NODES_MAX;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use base::{NetworkId, NetworkState};
-use file::model::{Lab, NetworkRole, Witness};
+use file::model::{EndpointHost, Lab, NetworkRole, Witness};
 use middle::settings;
 use plan::Plan;
 use play::observation::authority;
@@ -22,6 +22,7 @@ pub struct Topology {
     witness: Option<WitnessPlace>,
     /// Disks as `array/lun`, but for that of the witness.
     disks: Vec<String>,
+    arrays: Vec<Array>,
     groups: Vec<Group>,
     /// The capacity of every disk in bytes.
     capacities: BTreeMap<String, u64>,
@@ -61,6 +62,18 @@ struct Machine {
     kind: &'static str,
     /// NodeWeight, as the lab file has it.
     votes: u8,
+    /// Its address on each of its networks.
+    addresses: Vec<String>,
+    /// Bytes of memory for its roles, if that is limited.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    memory: Option<u64>,
+}
+
+#[derive(Debug, Serialize)]
+struct Array {
+    name: String,
+    /// Those of its portals; without any, every node has a path that crosses no network.
+    networks: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -71,6 +84,9 @@ struct WitnessPlace {
     name: String,
     /// The machine that a share is on, if it is one of the lab.
     machine: Option<String>,
+    /// The networks of any other server of a share or cloud witness.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    networks: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -80,6 +96,8 @@ struct Group {
     core: bool,
     /// The property Priority.
     priority: u32,
+    /// Bytes of memory that it needs on its node.
+    memory: u64,
     resources: Vec<Resource>,
 }
 
@@ -100,6 +118,9 @@ pub(crate) struct Configuration {
     witness: Option<WitnessPlace>,
     /// The state of each network; none while no node has quorum.
     networks: BTreeMap<String, &'static str>,
+    /// By array, the nodes that reach none of its disks while other nodes do.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pathless: BTreeMap<String, Vec<String>>,
 }
 
 impl Configuration {
@@ -119,8 +140,26 @@ impl Configuration {
                 .collect(),
             witness: current_witness(plan),
             networks: networks.filter_map(state).collect(),
+            pathless: pathless(world),
         }
     }
+}
+
+fn pathless(world: &dyn Backend) -> BTreeMap<String, Vec<String>> {
+    let plan = &world.plan;
+    let of_array = |(place, array): (usize, &plan::Array)| {
+        let disks = || plan.disks.iter().filter(|it| it.array == place);
+        let nodes = plan.settings.nodes.keys();
+        let without = nodes.filter(|node| !disks().any(|it| world.serves(**node, it.id)));
+        let without: Vec<String> = without.map(|it| plan.names.of_node(*it)).collect();
+        let is_some = (1..plan.settings.nodes.len()).contains(&without.len());
+        is_some.then(|| (array.name.clone(), without))
+    };
+    plan.arrays
+        .iter()
+        .enumerate()
+        .filter_map(of_array)
+        .collect()
 }
 
 fn current_witness(plan: &Plan) -> Option<WitnessPlace> {
@@ -131,14 +170,14 @@ fn current_witness(plan: &Plan) -> Option<WitnessPlace> {
         settings::Witness::Share => ("share", share?.endpoint.clone()),
         settings::Witness::Cloud => ("cloud", share?.endpoint.clone()),
     };
-    let machine = share
-        .filter(|_| kind != "disk")
-        .and_then(|it| plan.machine_name(it.station))
-        .map(str::to_owned);
+    let share = share.filter(|_| kind != "disk");
+    let machine = share.and_then(|it| plan.machine_name(it.station));
+    let networks = share.iter().flat_map(|it| &it.own_networks);
     Some(WitnessPlace {
         kind,
         name,
-        machine,
+        machine: machine.map(str::to_owned),
+        networks: networks.map(|it| plan.names.of_network(*it)).collect(),
     })
 }
 
@@ -156,6 +195,7 @@ impl Topology {
             machines: machines(lab),
             disks: disks.filter(|disk| Some(disk) != voting.as_ref()).collect(),
             witness,
+            arrays: lab.storage.iter().map(array).collect(),
             groups: groups(world),
             capacities: capacities(&world.plan),
         }
@@ -168,6 +208,13 @@ fn capacities(plan: &Plan) -> BTreeMap<String, u64> {
         .iter()
         .map(|it| (plan.names.of_disk(it.id), bytes(it)))
         .collect()
+}
+
+fn array(array: &file::model::Array) -> Array {
+    Array {
+        name: array.name.clone(),
+        networks: array.portals.iter().map(|it| it.network.clone()).collect(),
+    }
 }
 
 fn site(site: &file::model::Site) -> Site {
@@ -215,6 +262,12 @@ fn machines(lab: &Lab) -> Vec<Machine> {
         member: is_member(node),
         kind: node.kind.label(),
         votes: node.votes,
+        addresses: node
+            .adapters
+            .iter()
+            .map(|it| it.address.to_string())
+            .collect(),
+        memory: node.memory_bytes,
     };
     members.chain(others).map(machine).collect()
 }
@@ -226,14 +279,16 @@ fn witness(lab: &Lab) -> Option<WitnessPlace> {
         Witness::Share(endpoint) => ("share", endpoint.clone()),
         Witness::Cloud(endpoint) => ("cloud", endpoint.clone()),
     };
-    let machine = lab.endpoint(&name).and_then(|it| match &it.host {
-        file::model::EndpointHost::Node(node) => Some(node.clone()),
-        _ => None,
-    });
+    let (machine, network) = match lab.endpoint(&name).map(|it| &it.host) {
+        Some(EndpointHost::Node(node)) => (Some(node.clone()), None),
+        Some(EndpointHost::Address { network, .. }) => (None, Some(network.clone())),
+        None => (None, None),
+    };
     Some(WitnessPlace {
         kind,
         name,
         machine,
+        networks: network.into_iter().collect(),
     })
 }
 
@@ -258,6 +313,10 @@ fn groups(world: &dyn Backend) -> Vec<Group> {
         name: settings.name.clone(),
         core: *id == CORE_GROUP,
         priority: settings.priority.number(),
+        memory: model
+            .of_group(*id)
+            .filter_map(|it| world.plan.memory.get(&it.0))
+            .sum(),
         resources: resources(*id),
     });
     groups.collect()
@@ -279,7 +338,7 @@ pub struct NetworkFaults {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 struct NetworkFault {
-    /// It carries nothing at all.
+    /// No packet gets through.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     down: bool,
     /// Packets on it are late or get lost.

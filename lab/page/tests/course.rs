@@ -175,6 +175,27 @@ fn no_question_is_about_looksalive_itself() {
 }
 
 #[test]
+fn properties_have_the_values_that_are_in_effect() {
+    let recording = recording(LESSONS[4]);
+    for (object, property, value) in [
+        ("cluster", "SameSubnetThreshold", "20"),
+        ("node n1", "NodeWeight", "1"),
+        ("group web", "PreferredOwners", "n3, n1"),
+        ("group web", "FailoverThreshold", "4 (nodes − 1)"),
+        ("resource web/ip", "PossibleOwners", "n1, n2, n3"),
+        ("resource web/ip", "Address", "10.30.5.101"),
+        (
+            "resource web/ip",
+            "IsAlivePollInterval",
+            "60000 (of its type)",
+        ),
+    ] {
+        let values = at(&recording, 10_000.0, "properties", object);
+        assert_eq!(values[property], value, "{object}: {values}");
+    }
+}
+
+#[test]
 fn a_run_that_notes_its_polls_is_the_same_run() {
     let (recording, lab) = (recording(LESSONS[1]), page::course::lesson("2").unwrap());
     let mut session = sim::open(lab, sim::Options::new(1)).unwrap();
