@@ -9,6 +9,7 @@ import zlib
 
 import page_building
 import page_lessons
+import page_picture
 from page_driver import Suite, check
 
 LAB = "topologies/two-node-disk-witness.lab.yaml"
@@ -196,7 +197,7 @@ def a_failed_run_shows_its_verdict_first(suite):
 def every_node_has_its_cable(suite):
     with suite.served("topologies/sixteen-nodes.lab.yaml") as address:
         page = suite.open(address)
-        tops = "[...document.querySelectorAll('.card')].map(it => it.offsetTop)"
+        tops = "[...document.querySelectorAll('.card')].map(it => it.getBBox().y)"
         check(len(set(page.run(tops))) > 1, "the nodes stand in one row")
         cables = "[...document.querySelectorAll('[data-cable]')].map(it => it.dataset.cable)"
         check(len(set(page.run(cables))) == 16, page.run(cables))
@@ -223,5 +224,5 @@ Suite(*sys.argv[1:5]).run([
     the_mechanism_is_shown, what_a_scenario_adds_is_drawn, a_link_of_the_first_version_opens,
     a_running_lab_is_watched_and_broken, a_file_alone_is_enough,
     a_failed_run_shows_its_verdict_first, every_node_has_its_cable, a_lab_is_built_and_exported,
-    the_lab_file_is_edited, a_listing_is_audited, *page_lessons.CASES,
+    the_lab_file_is_edited, a_listing_is_audited, *page_lessons.CASES, *page_picture.CASES,
 ])

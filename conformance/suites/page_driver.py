@@ -10,9 +10,14 @@ import traceback
 
 from browser import Browser, Failure
 
-IDLE = "document.querySelector('#map') && !document.body.ariaBusy"
+IDLE = "document.querySelector('#lab, #map .empty') && !document.body.ariaBusy"
 SIZES = {"720p": (1280, 720), "xga": (1024, 768), "phone": (390, 844)}
 AXE = "target/tools/node/node_modules/axe-core/axe.min.js"
+# What does not lie wholly on the screen, or is cut off by the panel that it is in.
+OFF_SCREEN = """[...document.querySelectorAll(%r)].filter(it => {
+  const [box, panel] = [it, it.closest('section')].map(one => one.getBoundingClientRect());
+  return box.top < 0 || box.right > innerWidth || box.bottom > Math.min(innerHeight, panel.bottom);
+}).map(it => it.textContent)"""
 
 
 def check(holds, what):
@@ -94,6 +99,12 @@ class Tab:
 
     def wait(self):
         self.until(f"Boolean({IDLE})")
+
+    def settle(self):
+        """Waits until the drawings have followed a change of their size."""
+        self.run("""(async () => {
+          for (let frame = 0; frame < 3; frame += 1) await new Promise(requestAnimationFrame);
+        })()""")
 
     def call(self, module, expression):
         """An expression with a module of the page as `it`, and the page's `state` and `data`."""

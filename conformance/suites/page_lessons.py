@@ -5,16 +5,10 @@ import json
 import os
 import urllib.request
 
-from page_driver import SIZES, check
+from page_driver import OFF_SCREEN, SIZES, check
 
 with open(os.path.join(os.path.dirname(__file__), "page-story.js"), encoding="utf-8") as script:
     CONTRADICTIONS = script.read()
-
-# What does not lie wholly on the screen, or is cut off by the panel that it is in.
-OFF_SCREEN = """[...document.querySelectorAll(%r)].filter(it => {
-  const [box, panel] = [it, it.closest('section')].map(one => one.getBoundingClientRect());
-  return box.top < 0 || box.right > innerWidth || box.bottom > Math.min(innerHeight, panel.bottom);
-}).map(it => it.textContent)"""
 
 
 def a_lesson_is_taken_by_keyboard(suite):
@@ -109,15 +103,18 @@ def is_whole(page, name, selector):
 
 
 def lesson_fits(page, number, screen):
-    """Each question with its answers, and on a projector its explanation and every node too."""
+    """Each question with its answers, and on a projector its explanation, nodes and votes too."""
     page.call("runs", f"it.openLab(data.labs[{number - 1}].text)")
-    more = "" if screen == "phone" else ", .card, .thing, #story .say, #transport button"
+    more = "" if screen == "phone" else ", .card, .thing, .side, #story .say, #transport button"
     for at in range(page.call("store", "state.run.asks.length")):
         name = f"{screen}-{number:02}-{at + 1}"
         page.call("lesson", "it.nextQuestion()")
         is_whole(page, name, f"#ask h2, #ask .option{more}")
         page.call("notebook", f"it.record(state.run.asks[{at}], 'something', false)")
         is_whole(page, f"{name}-answered", f"#ask h2{more and ', #ask button'}{more}")
+        if more:
+            page.call("player", f"it.goToTime(state.run.asks[{at}].at + 25000)")
+            is_whole(page, f"{name}-later", ".card, .side")
 
 
 def every_lesson_fits_projectors_and_a_phone(suite):

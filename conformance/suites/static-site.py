@@ -16,7 +16,8 @@ REPLAY = """(async () => {
   const { go } = await import('page/player.mjs');
   await it.openLab(data.labs[%d].text, { teach: false });
   await go(Infinity);
-  await document.querySelector('.card .name').click();
+  await document.querySelector('.card .name')
+    .dispatchEvent(new MouseEvent('click', { bubbles: true }));
   const [before, start] = [state.run, performance.now()];
   document.querySelector('dialog .act').click();
   while (state.run === before) await new Promise(done => setTimeout(done));

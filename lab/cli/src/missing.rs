@@ -57,6 +57,18 @@ pub(crate) fn play(
     bail!("this build plays labs in the simulator, not on backend `{backend}`; {WHOLE}")
 }
 
+/// This build has no JavaScript engine.
+pub(crate) mod svg {
+    use std::time::Duration;
+
+    pub(crate) fn draw(_: &page::Recording, _: Option<Duration>) -> anyhow::Result<String> {
+        anyhow::bail!(
+            "this build writes SVG only from the page of --html; {}",
+            super::WHOLE
+        )
+    }
+}
+
 /// This build sees no lab that is up.
 pub(crate) mod live {
     pub(crate) fn watched(_: Option<&str>) -> anyhow::Result<crate::open::Watched> {

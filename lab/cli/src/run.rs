@@ -29,7 +29,7 @@ use crate::backend::{Backend, Expose};
 use crate::exit::Exit;
 use crate::format::{Format, VerdictFormat};
 use crate::variables::{self, Variables};
-use crate::{check, output, real};
+use crate::{check, output, real, units};
 
 /// Seed of a run where neither the command line nor the lab file names one.
 const DEFAULT_SEED: u64 = 1;
@@ -63,6 +63,13 @@ pub(crate) struct Run {
     /// Also write the run as a self-contained web page
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
+    /// Also draw the cluster, and its nodes and roles over time, into an SVG file
+    #[arg(long, value_name = "FILE")]
+    svg: Option<PathBuf>,
+    /// The time at which --svg draws the cluster, such as 25s; by default the first failure, or
+    /// else the end of the scenario
+    #[arg(long, value_name = "TIME", requires = "svg", value_parser = units::duration)]
+    svg_at: Option<Duration>,
     /// Print the whole timeline on a terminal too, instead of a summary, and every exempted overlap
     #[arg(long)]
     timeline: bool,
@@ -116,13 +123,14 @@ impl Run {
             output::error("questions are asked on backend `sim`, whose time waits for answers");
             return Ok(Exit::Usage);
         }
-        if let Some(path) = &self.html {
+        for (what, path) in [("page", &self.html), ("picture", &self.svg)] {
+            let Some(path) = path else { continue };
             // A run may take long, and then it is too late.
             let room = OpenOptions::new().append(true).create(true).open(path);
-            room.with_context(|| format!("cannot write the page to {}", path.display()))?;
+            room.with_context(|| format!("cannot write the {what} to {}", path.display()))?;
         }
         let in_folder = folder.is_some() && lab.report.formats.contains(&ReportFormat::Html);
-        let recorded = self.html.is_some() || in_folder;
+        let recorded = self.html.is_some() || self.svg.is_some() || in_folder;
         let mut wanted = folder::Wanted::of(&lab, self.windows_logs);
         let seed = seed(&lab, self.seed);
         let (report, recording) = match backend {
@@ -149,6 +157,10 @@ impl Run {
         if let (Some(path), Some(page)) = (&self.html, &wanted.page) {
             let written = std::fs::write(path, page);
             written.with_context(|| format!("cannot write the page to {}", path.display()))?;
+        }
+        if let (Some(path), Some(recording)) = (&self.svg, &recording) {
+            let written = std::fs::write(path, real::svg::draw(recording, self.svg_at)?);
+            written.with_context(|| format!("cannot write the picture to {}", path.display()))?;
         }
         if format == VerdictFormat::Github {
             annotated::tell(file, &report)?;

@@ -10,7 +10,8 @@ use crate::course::{self, Question};
 use crate::recording::{Card, Recording};
 
 const PAGE: &str = include_str!("../web/page.html");
-const STYLE: &str = concat!(
+/// The style sheet, which also has the colours of SVG files.
+pub const STYLE: &str = concat!(
     include_str!("../web/base.css"),
     include_str!("../web/map.css"),
     include_str!("../web/panels.css"),
@@ -26,9 +27,10 @@ macro_rules! modules {
 /// Our ES modules, by the names of their files.
 #[rustfmt::skip]
 const MODULES: &[(&str, &str)] = modules![
-    "actions", "audit", "backend", "builder", "cables", "dialogs", "editing", "editor", "header",
-    "keys", "lanes", "latency", "lesson", "link", "live", "main", "map", "mechanism", "menu",
-    "notebook", "player", "question", "recording", "report", "runs", "store", "story", "tables",
+    "actions", "audit", "axis", "backend", "builder", "cables", "cards", "dialogs", "editing",
+    "editor", "header", "health", "keys", "lanes", "latency", "layout", "lesson", "link", "live",
+    "main", "map", "mechanism", "menu", "notebook", "picture", "player", "properties", "question",
+    "recording", "report", "runs", "scrubber", "shapes", "sheet", "store", "story", "tables",
     "text", "timeline", "ui", "votes",
 ];
 
@@ -82,19 +84,25 @@ struct Data<'c> {
     collector: &'static str,
 }
 
-/// An import map that holds the modules themselves: a page that is opened as a file cannot load
-/// others. A `data:` URL has no folder, so `./name.mjs` becomes `page/name.mjs`.
-fn import_map() -> String {
+/// The source of every module, by the name that it is imported with. A `data:` URL has no folder,
+/// so `./name.mjs` becomes `page/name.mjs`.
+pub fn modules() -> impl Iterator<Item = (String, String)> {
     let own = MODULES.iter().map(|(name, source)| {
         let source = source.replace("from \"./", "from \"page/");
         (format!("page/{name}.mjs"), source)
     });
     let libraries = LIBRARIES.map(|(name, source)| (name.to_owned(), source.to_owned()));
+    own.chain(libraries)
+}
+
+/// An import map that holds the modules themselves: a page that is opened as a file cannot load
+/// others.
+fn import_map() -> String {
     let entry = |(name, source): (String, String)| {
         let code = STANDARD.encode(format!("{source}\n//# sourceURL={name}\n"));
         (name, format!("data:text/javascript;base64,{code}"))
     };
-    let imports: BTreeMap<String, String> = own.chain(libraries).map(entry).collect();
+    let imports: BTreeMap<String, String> = modules().map(entry).collect();
     serde_json::json!({ "imports": imports }).to_string()
 }
 

@@ -38,6 +38,11 @@ function nodeActions(run, now, name) {
 }
 
 /** @type {Menu} */
+const machineActions = (_, now, name) => [now.wounds.stopped?.[name] === "off"
+  ? fault("Power it on", `node: ${name}, do: power-on`, `Start-VM ${name}`)
+  : fault("Cut its power", `node: ${name}, do: power-off`, `Stop-VM ${name} -TurnOff`)];
+
+/** @type {Menu} */
 function nodeFaults(run, _, name) {
   const networks = run.topology.machines.find((it) => it.name === name)?.networks ?? [];
   const remote = (/** @type {string} */ script) => `Invoke-Command ${name} { ${script} }`;
@@ -101,7 +106,7 @@ function networkActions(run, _, name) {
   const half = Math.ceil(attached.length / 2);
   const [one, other] = [attached.slice(0, half), attached.slice(half)];
   return [
-    fault("It carries nothing any more", `network: ${name}, do: down`),
+    fault("Take the network down", `network: ${name}, do: down`),
     other.length > 0 && fault(`Cut it between ${listed(one)} and ${listed(other)}`,
       `partition: { between: [[${one.join(", ")}], [${other.join(", ")}]], networks: ${name} }`),
     attached.length > 0 && fault("It loses a third of all packets", `network: ${name}, impair: { loss: 33% }`),
@@ -117,18 +122,20 @@ function routerActions({ topology }) {
 
 /** @type {Menu} */
 const diskActions = (_, __, name) => [
-  fault("It answers nothing any more", `lun: ${name}, do: offline`),
-  fault("It forgets all reservations", `lun: ${name}, do: clear-reservations`),
+  fault("Take the disk offline", `lun: ${name}, do: offline`),
+  fault("Clear its reservations", `lun: ${name}, do: clear-reservations`),
 ];
 
 /** @type {Menu} */
 const witnessActions = (run, now, name) => (now.cluster.witness?.kind === "disk"
   ? diskActions(run, now, name)
-  : [fault("No node reaches it any more", "witness: all, do: unreachable")]);
+  : [fault("Make it unreachable", "witness: all, do: unreachable")]);
 
 /** @type {Record<string, Menu>} */
 const MENUS = {
+  cluster: () => [],
   node: nodeActions,
+  machine: machineActions,
   group: roleActions,
   network: networkActions,
   router: routerActions,

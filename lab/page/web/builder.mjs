@@ -17,17 +17,45 @@ const ROLE_TYPES = {
 /** @type {Record<string, string>} */
 const WITNESSES = { none: "None", disk: "Disk witness", share: "File share witness", cloud: "Cloud witness" };
 
+/**
+ * How the cluster has what a form sets.
+ * @type {Record<string, [stored: string, words?: Record<string, string>]>}
+ */
+const STORED = {
+  DynamicQuorum: ["DynamicQuorum", { 0: "false", 1: "true" }],
+  Role: ["Role", { 0: "none", 1: "cluster", 3: "cluster-and-client" }],
+  Priority: ["Priority", { 3000: "high", 2000: "medium", 1000: "low", 0: "no-auto-start" }],
+  Failback: ["AutoFailbackType", { 0: "never", 1: "immediate" }],
+  "Preferred owners": ["PreferredOwners"],
+};
+
+/**
+ * The value in the run of a property that the lab file does not set.
+ * @type {(object: LabObject, property: string) => string}
+ */
+function valueInEffect({ kind, name }, property) {
+  if (property === "Preferred") return "false";
+  if (property === "Release") return state.run?.report?.generation ?? "not set";
+  const [stored, words] = STORED[property] ?? [property];
+  const object = kind === "cluster" ? kind : `${kind === "role" ? "group" : kind} ${name}`;
+  const value = state.run?.snapshots[0].properties[object]?.[stored];
+  return value === undefined ? "not set" : words?.[value] ?? (value || "none");
+}
+
 /** @param {{ of: LabObject, property: Property }} props */
-function Field({ of: { kind, name }, property: { name: property, value, choices } }) {
+function Field({ of, property: { name: property, value, choices } }) {
+  const { kind, name } = of;
+  const unset = value ? "reset" : valueInEffect(of, property);
   const onChange = (/** @type {Event} */ event) => applyChange({ do: "set", kind, name, property, value: valueOf(event) });
   const common = { "aria-label": `${property} of ${name}`, name: property, onChange };
   const isWitness = property === "Witness";
   const options = [...new Set([...(isWitness ? [] : [""]), ...choices, value])];
-  const text = (/** @type {string} */ it) => (isWitness ? WITNESSES[it] : it || "default");
+  const text = (/** @type {string} */ it) => (isWitness ? WITNESSES[it] : it || `(${unset})`);
   // A typed value stays while the page is drawn again, and goes when the file has another one.
   return html`<label><small>${property}</small>${choices.length
     ? html`<select ...${common} value=${value}>${options.map((it) => html`<option value=${it}>${text(it)}</option>`)}</select>`
-    : html`<input ...${common} key=${value} defaultValue=${value} placeholder="default" size="9" />`}</label>`;
+    : html`<input ...${common} key=${value} defaultValue=${value}
+      placeholder=${unset} size="9" />`}</label>`;
 }
 
 /** @param {{ object: LabObject }} props */

@@ -1,138 +1,207 @@
-// The lines of the picture: cables, the heartbeats on them, and who holds each disk.
+// The lines of the picture: networks, cables, the heartbeats on them, and who holds each disk.
 
-/** @import { Run, Snapshot } from "./types.js" */
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { tint } from "./recording.mjs";
-import { data, state } from "./store.mjs";
+/** @import { Bar, Cable, Layout, Line, Scene, Status, View } from "./types.js" */
+import { diskStatus, networkStatus, routerStatus } from "./health.mjs";
+import { icon, ink, label, path, rectangle, selectable, textWidth } from "./shapes.mjs";
 import { html } from "./ui.mjs";
 
-/** @typedef {{ left: number, right: number, top: number, bottom: number }} Box */
-/** @typedef {Record<string, Box>} Boxes */
-/** @typedef {{ node: Boxes, network: Boxes, router: Boxes, held: [string, Box][] }} Layout */
-/** @typedef {[number, number][]} Line */
-/** @typedef {{ node: string, network: string, line: Line }} Cable A line from the node to the bar. */
+/** @type {Record<string, string>} */
+export const CLUSTER_USE = { clients: "Cluster and Client", cluster: "Cluster Only", none: "None" };
 
-/** @type {(line: Line) => string} */
-const path = (line) => `M${line.map((it) => it.join(" ")).join(" L")}`;
+const SOFT = "var(--soft)";
+
+/** @type {(line: Line, attributes?: Record<string, unknown>) => View} */
+const wire = (line, attributes) =>
+  html`<path d=${path(line)} fill="none" stroke=${SOFT} stroke-width="2" ...${attributes} />`;
+
+/** @type {(line: Line) => View} */
+const plug = (
+  line,
+) => html`<circle cx=${line[line.length - 1][0].toFixed(1)} cy=${line[line.length - 1][1]}
+  r="3.5" fill=${SOFT} />`;
+
+/** @type {(scene: Scene, cable: Cable) => boolean} */
+const isUnplugged = ({ now }, { from, to }) =>
+  Boolean(now.wounds.networks?.[to]?.unplugged?.includes(from));
+
+/** @type {(bar: Bar, status?: Status) => View} */
+const barLine = ({ x, y, width }, { health } = { health: "good", word: "" }) =>
+  wire(
+    [
+      [x, y],
+      [x + width, y],
+    ],
+    {
+      class: "bar",
+      stroke: health === "good" ? SOFT : ink(health),
+      "stroke-width": health === "warning" ? 1.5 : 4,
+      "stroke-dasharray": health === "bad" ? "9 5" : undefined,
+    },
+  );
 
 /**
- * Where the browser has put what the lines connect.
- * @type {(lab: HTMLElement) => Layout}
+ * The title of a bar, above the cables that cross it. A fault takes the place of the details.
+ * @type {(kind: string, bar: Bar, details: string[], status: Status) => View}
  */
-function measure(lab) {
-  const origin = lab.getBoundingClientRect();
-  /** @type {(key: string) => [string, Box][]} */
-  const all = (key) => [...lab.querySelectorAll(`[data-${key}]`)].map((it) => {
-    const { left, right, top, bottom } = it.getBoundingClientRect();
-    const [x, y] = [origin.left, origin.top];
-    const box = { left: Math.round(left - x), right: Math.round(right - x), top: Math.round(top - y), bottom: Math.round(bottom - y) };
-    return [it.getAttribute(`data-${key}`) ?? "", box];
-  });
-  const [node, network, router] = ["node", "network", "router"].map((it) => Object.fromEntries(all(it)));
-  return { node, network, router, held: all("holder") };
+function barTitle(kind, { name, x, y, width }, details, status) {
+  const isHurt = status.health !== "good";
+  const nameWidth = Math.min(textWidth(name, 13, true) + 6, width * 0.6);
+  const room = width - nameWidth - 28;
+  const fitting = details
+    .map((_, at) => details.slice(0, at + 1).join(" · "))
+    .findLast((it) => textWidth(it, 11) < room);
+  const text = isHurt ? status.word : (fitting ?? "");
+  const box = {
+    x,
+    y: y - 21,
+    width: 19 + nameWidth + Math.min(room, textWidth(text, isHurt ? 12 : 11, isHurt)),
+    height: 16,
+  };
+  return html`<g key=${name} class="network ${kind} ${status.health === "bad" ? "hurt" : ""}"
+    ...${selectable(kind, name)}>
+    ${rectangle({ ...box, width, height: 25 }, { fill: "none", "pointer-events": "all" })}
+    ${rectangle(box, { fill: "var(--card)", "fill-opacity": 0.85 })}
+    ${icon(status.health, x + 1, y - 13, 12)}
+      ${label(name, x + 17, y - 13, { bold: true, room: nameWidth })}
+    ${label(
+      text,
+      x + 17 + nameWidth,
+      y - 13,
+      isHurt ? { size: 12, bold: true, room, fill: ink(status.health) } : { size: 11, fill: SOFT },
+    )}</g>`;
 }
 
-/** @type {(layout: Layout, x: number, from: number, to: number) => boolean} */
-const crossesNode = (layout, x, from, to) =>
-  Object.values(layout.node).some((it) => it.left <= x && x <= it.right && it.top >= from - 1 && it.bottom <= to + 1);
-
-/** @type {(run: Run, layout: Layout) => Cable[]} */
-const cablesOf = (run, layout) => run.topology.machines.flatMap(({ name, networks }) =>
-  networks.filter((it) => layout.node[name] && layout.network[it]).map((network, at) => {
-    const [card, y] = [layout.node[name], layout.network[network].bottom - 2];
-    const x = Math.round(card.left + ((card.right - card.left) * (at + 1)) / (networks.length + 1));
-    // A node of a later row is reached through the gap beside the nodes above it.
-    const [gap, entry] = [card.left - 3 - 3 * at, card.top + 14 + 8 * at];
-    /** @type {Line} */
-    const line = crossesNode(layout, x, y, card.top) ? [[card.left, entry], [gap, entry], [gap, y]] : [[x, card.top], [x, y]];
-    return { node: name, network, line };
-  }));
+/** @type {(scene: Scene, layout: Layout) => View} */
+export function networkTitles({ run: { topology }, now }, { networks, routers }) {
+  return [
+    topology.routers.map(({ delay }, at) =>
+      barTitle(
+        "router",
+        routers[at],
+        ["router", ...(delay ? [`${delay} ms`] : [])],
+        routerStatus(now),
+      ),
+    ),
+    topology.networks.map(({ name, subnet, role }, at) =>
+      barTitle("network", networks[at], [subnet, CLUSTER_USE[role]], networkStatus(now, name)),
+    ),
+  ];
+}
 
 /**
- * The line from the bar of a network up to its router.
- * @type {(run: Run, layout: Layout, network: string) => Line | undefined}
+ * The way from each disk to its holder, where that crosses no network.
+ * @type {(scene: Scene, layout: Layout) => View}
  */
-function uplink({ topology }, layout, network) {
-  const router = layout.router[topology.routers.find((it) => it.joins.includes(network))?.name ?? ""];
-  const { right, bottom } = layout.network[network];
-  // Beside the nodes, since on a phone one site stands above the other.
-  const x = Math.min(right + 5, router?.right);
-  return router && [[right, bottom - 2], [x, bottom - 2], [x, router.bottom - 2]];
+const holdLines = ({ now }, { disks, paths }) =>
+  disks.map(({ name, line }) => {
+    const { holder, health } = diskStatus(now, name);
+    const cable = paths.find((it) => it.from === holder && name.startsWith(`${it.to}/`));
+    return (
+      cable &&
+      !now.cluster.pathless?.[cable.to]?.includes(cable.from) &&
+      wire([...cable.line, ...line.toReversed()], {
+        class: "hold",
+        stroke: ink(health),
+        "stroke-width": 5,
+      })
+    );
+  });
+
+/**
+ * All lines but the heartbeats; `isShown` says whether a station is there at this moment.
+ * @type {(scene: Scene, layout: Layout, isShown: (kind: string, name: string) => boolean) => View}
+ */
+export function wiring(scene, layout, isShown) {
+  const { now } = scene;
+  const cables = layout.cables.filter((it) => isShown(it.kind, it.from));
+  const hasNoPath = (/** @type {Cable} */ it) =>
+    now.nodes[it.from]?.life !== "off" && now.cluster.pathless?.[it.to]?.includes(it.from);
+  const cut = [...cables.filter((it) => isUnplugged(scene, it)), ...layout.paths.filter(hasNoPath)];
+  const whole = [...cables, ...layout.uplinks, ...layout.paths].filter((it) => !cut.includes(it));
+  const named = (/** @type {Cable} */ it) => ({ "data-cable": it.from, "data-to": it.to });
+  const shares = layout.stations.flatMap(({ name, shares, below }) =>
+    below.map(
+      ({ x, y, width }, at) =>
+        isShown("witness", shares[at]) &&
+        wire(
+          [
+            [x + width / 2, y],
+            [x + width / 2, y - 12],
+          ],
+          { "data-cable": shares[at], "data-to": name },
+        ),
+    ),
+  );
+  return html`<g>
+    ${cut.map((it) =>
+      wire(it.line, { ...named(it), class: "cut", stroke: ink("bad"), "stroke-dasharray": "3 4" }))}
+    ${whole.map((it) => [wire(it.line, named(it)), plug(it.line)])}
+    ${layout.disks.map((it) => [wire(it.line), plug(it.line)])}${shares}
+    ${layout.routers.map((it) => barLine(it, routerStatus(now)))}
+    ${layout.networks.map((it) => barLine(it, networkStatus(now, it.name)))}
+    ${layout.arrays.map((it) => [
+      barLine(it),
+      label(`${it.name}${it.more > 0 ? `, ${it.more} more disks` : ""}`, it.x, it.y + 10, {
+        size: 11,
+        fill: SOFT,
+      }),
+    ])}
+    ${holdLines(scene, layout)}
+    ${cut.map(({ line: [[x, y], [nextX, nextY]] }) =>
+      icon("bad", x + 6 * Math.sign(nextX - x) - 5, y + 9 * Math.sign(nextY - y), 10),
+    )}
+  </g>`;
 }
 
 /**
  * The way of a heartbeat: over a common network, or else through the router.
- * @type {(run: Run, layout: Layout, from: Cable[], to: Cable[]) => Line | undefined}
+ * @type {(layout: Layout, from: Cable[], to: Cable[]) => Line | undefined}
  */
-function route(run, layout, from, to) {
-  const one = from.find(({ network }) => to.some((it) => it.network === network)) ?? from[0];
-  const other = to.find((it) => it.network === one?.network) ?? to[0];
+function route({ uplinks }, from, to) {
+  const one = from.find((own) => to.some((it) => it.to === own.to)) ?? from[0];
+  const other = to.find((it) => it.to === one?.to) ?? to[0];
   if (!one || !other) return undefined;
-  if (one.network === other.network) return [...one.line, ...other.line.toReversed()];
-  const [up, down] = [one, other].map((it) => uplink(run, layout, it.network));
+  if (one.to === other.to) return [...one.line, ...other.line.toReversed()];
+  const [up, down] = [one, other].map((cable) => uplinks.find((it) => it.from === cable.to)?.line);
   return up && down && [...one.line, ...up, ...down.toReversed(), ...other.line.toReversed()];
 }
 
 /**
  * All members exchange heartbeats; those between neighbours in the picture are drawn.
- * @param {{ run: Run, now: Snapshot, layout: Layout, cables: Cable[] }} props
+ * @type {(scene: Scene, layout: Layout) => View}
  */
-function Heartbeats({ run, now, layout, cables }) {
-  const isUsed = (/** @type {Cable} */ { network }) => run.topology.networks.some((it) => it.name === network && it.role !== "none");
-  const of = (/** @type {string} */ node) => cables.filter((it) => it.node === node && isUsed(it));
+export function heartbeats(scene, layout) {
+  const {
+    run: { topology, members },
+    now,
+  } = scene;
+  const isUsed = (/** @type {Cable} */ { to }) =>
+    topology.networks.some((it) => it.name === to && it.role !== "none");
+  const of = (/** @type {string} */ node) => {
+    const own = layout.cables.filter((it) => it.kind === "node" && it.from === node && isUsed(it));
+    const working = own.filter(
+      (it) => !isUnplugged(scene, it) && !now.wounds.networks?.[it.to]?.down,
+    );
+    return working.length ? working : own;
+  };
   const expects = (/** @type {string} */ me, /** @type {string} */ peer) => {
     const { life, view, lost } = now.nodes[me] ?? {};
     return life === "running" && view.includes(peer) && !lost?.includes(peer);
   };
-  const pairs = run.members.slice(1).flatMap((it, at) => [[it, run.members[at]], [run.members[at], it]]);
-  return pairs.filter(([from, to]) => expects(to, from)).map(([from, to]) => {
-    const line = route(run, layout, of(from), of(to));
-    const isMissed = now.silences.some((it) => it.of.includes(from) && it.at.includes(to));
-    return line && html`<g key="${from} ${to}" class="beat ${isMissed ? "missed" : tint(run, from)}"
+  const pairs = members.slice(1).flatMap((it, at) => [
+    [it, members[at]],
+    [members[at], it],
+  ]);
+  return pairs
+    .filter(([from, to]) => expects(to, from))
+    .map(([from, to]) => {
+      const line = route(layout, of(from), of(to));
+      const isMissed = now.silences.some((it) => it.of.includes(from) && it.at.includes(to));
+      return (
+        line &&
+        html`<g key="${from} ${to}" class="beat ${isMissed ? "missed" : ""}"
       data-beat="${from} ${to}" style=${{ offsetPath: `path("${path(line)}")` }}>
-      ${isMissed ? html`<path d="M-5 -5 L5 5 M5 -5 L-5 5" />` : html`<circle r="5" />`}</g>`;
-  });
-}
-
-/** @type {(run: Run, layout: Layout, held: [string, Box]) => unknown} */
-function holdLine(run, layout, [holder, thing]) {
-  const card = layout.node[holder];
-  if (!card) return undefined;
-  const [from, to, y] = [(card.left + card.right) / 2, (thing.left + thing.right) / 2, (card.bottom + thing.top) / 2];
-  // Its label names the holder too, and a line across another node would mislead.
-  return !crossesNode(layout, from, card.bottom, thing.top) && html`<path class="hold ${tint(run, holder)}"
-    d="M${from} ${card.bottom} C${from} ${y} ${to} ${y} ${to} ${thing.top}" />`;
-}
-
-/** Measures after every drawing, and whenever the picture changes its size. */
-function useLayout() {
-  const ref = useRef(/** @type {SVGElement | null} */ (null));
-  const [json, setJson] = useState("");
-  const again = () => {
-    if (ref.current?.parentElement) setJson(JSON.stringify(measure(ref.current.parentElement)));
-  };
-  useLayoutEffect(again);
-  useLayoutEffect(() => {
-    const observer = new ResizeObserver(again);
-    if (ref.current?.parentElement) observer.observe(ref.current.parentElement);
-    return () => observer.disconnect();
-  }, []);
-  /** @type {Layout} */
-  const layout = json ? JSON.parse(json) : { node: {}, network: {}, router: {}, held: [] };
-  return { ref, layout };
-}
-
-/** @param {{ run: Run, now: Snapshot }} props */
-export function Cables({ run, now }) {
-  const { ref, layout } = useLayout();
-  const cables = cablesOf(run, layout);
-  const isCut = (/** @type {Cable} */ { node, network }) => now.wounds.networks?.[network]?.unplugged?.includes(node);
-  const uplinks = [...new Set(cables.map((it) => it.network))].map((it) => uplink(run, layout, it));
-  return html`<svg id="wires" ref=${ref} class=${state.playing || data.live ? "moving" : ""} aria-hidden="true">
-    ${uplinks.map((it) => it && html`<path class="wire" d=${path(it)} />`)}
-    ${cables.map((it) => html`<path class="wire ${isCut(it) ? "cut" : ""}" data-cable=${it.node} d=${path(it.line)} />`)}
-    ${cables.map(({ line }) => html`<circle class="plug" cx=${line.at(-1)?.[0]} cy=${line.at(-1)?.[1]} r="4" />`)}
-    ${layout.held.map((it) => holdLine(run, layout, it))}
-    <${Heartbeats} run=${run} now=${now} layout=${layout} cables=${cables} />
-  </svg>`;
+      ${isMissed ? html`<path d="M-5 -5 L5 5 M5 -5 L-5 5" />` : html`<circle r="4.5" />`}</g>`
+      );
+    });
 }

@@ -40,10 +40,10 @@ export function Dialog() {
 
 /**
  * A link that saves a text as a file.
- * @param {{ text: string, file: string }} props
+ * @param {{ text: string, file: string, type?: string }} props
  */
-export function Download({ text, file }) {
-  const url = useMemo(() => URL.createObjectURL(new Blob([text], { type: "text/plain" })), [text]);
+export function Download({ text, file, type = "text/plain" }) {
+  const url = useMemo(() => URL.createObjectURL(new Blob([text], { type })), [text]);
   useEffect(() => () => URL.revokeObjectURL(url), [url]);
   return html`<a class="button" href=${url} download=${file}>Save ${file}</a>`;
 }

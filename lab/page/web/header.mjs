@@ -3,14 +3,16 @@
 /** @import { Card, Run } from "./types.js" */
 import { openAuditForm } from "./audit.mjs";
 import { canSimulate } from "./backend.mjs";
-import { closeDialog, exportText, openDialog } from "./dialogs.mjs";
+import { Download, closeDialog, exportText, openDialog } from "./dialogs.mjs";
 import { closeBuilder, openBuilder } from "./editing.mjs";
 import { showHelp, toggleProjector } from "./keys.mjs";
 import { currentLink } from "./link.mjs";
 import { answersTo, handIn, notebook } from "./notebook.mjs";
+import { hiddenTime } from "./player.mjs";
 import { openLab } from "./runs.mjs";
+import { sheet } from "./sheet.mjs";
 import { course, data, state } from "./store.mjs";
-import { OneLine, html } from "./ui.mjs";
+import { OneLine, find, html } from "./ui.mjs";
 
 const LABS = data.teach ? "Lessons" : "Labs";
 
@@ -32,6 +34,16 @@ function handInAnswers() {
     : html`<p>You have answered nothing yet.</p>`);
 }
 
+/** @param {Run} run */
+function saveDrawings(run) {
+  const moment = { frame: state.frame, time: state.time, hidden: hiddenTime() };
+  const link = (/** @type {string[]} */ parts) => html`<${Download} type="image/svg+xml"
+    file="${run.lab.name}${parts.length > 1 ? "" : `-${parts[0]}`}.svg"
+    text=${sheet(run, moment, parts, find("style")?.textContent ?? "")} />`;
+  openDialog("Save as SVG", html`<p>The picture of this moment and the lanes, together or apart.</p>
+    <div class="options">${[["picture", "lanes"], ["picture"], ["lanes"]].map(link)}</div>`);
+}
+
 /** @type {(run?: Run) => [isThere: unknown, text: string, run: () => unknown][]} */
 const tools = (run) => [
   [canSimulate && data.labs.length > 1, LABS, chooseLab],
@@ -40,6 +52,7 @@ const tools = (run) => [
   [canSimulate, "Audit a cluster", openAuditForm],
   [run?.report, "Link to this moment", async () => exportText("Link to this moment", await currentLink())],
   [run?.copy, "Copy as lab file", () => exportText("This run as a lab file", run?.copy ?? "", `${run?.lab.name}.lab.yaml`)],
+  [run, "Save as SVG", () => run && saveDrawings(run)],
   [data.teach, "Hand in answers", handInAnswers],
   [true, "Help", showHelp],
 ];

@@ -1,7 +1,8 @@
 // The keys of the page, and the help that lists them.
 
 import { closeDialog, openDialog } from "./dialogs.mjs";
-import { go, goToTime, step, toggle } from "./player.mjs";
+import { changeSpeed, go, goToTime, step, toggle } from "./player.mjs";
+import { statusText } from "./properties.mjs";
 import { undo } from "./runs.mjs";
 import { data, state, update } from "./store.mjs";
 import { find, html } from "./ui.mjs";
@@ -26,6 +27,8 @@ const TIME_KEYS = {
   ArrowLeft: ["←", "one sentence back", () => step(-1)],
   ".": [".", "one second on", () => goToTime(state.time + 1000)],
   ",": [",", "one second back", () => goToTime(state.time - 1000)],
+  "+": ["+", "play faster", () => changeSpeed(1)],
+  "-": ["-", "play slower", () => changeSpeed(-1)],
   Home: ["Home", "to the beginning", () => go(0)],
   End: ["End", "to the end", () => go(Infinity)],
   u: ["u", "undo the last action", undo],
@@ -45,17 +48,30 @@ const KEYS = {
 const REMOTE = { PageDown: "ArrowRight", PageUp: "ArrowLeft" };
 
 const TERMS = {
-  Node: "A server of the cluster: a box in the picture. Dashed is off, dotted is on its way.",
-  Role: "A program with its resources, in PowerShell a group. It stands in its owner node, filled when online.",
+  Node: "A server of the cluster: a box in the picture.",
+  Role: "A program with its resources, in PowerShell a group. It stands in its owner node.",
   "Cluster Group": "The cluster's own name and address.",
   Heartbeat: "A dot on the cables, and a ✕ where it is missed. Those between neighbours are drawn.",
   Quorum: "More than half of all votes. Only nodes that have it may run roles.",
   Witness: "A disk, a file share or a cloud blob that has one more vote.",
-  Lanes: "Each node and role over time. Long silences are drawn short.",
+  Lanes: "Each node and role over time. A zigzag marks idle time that is skipped.",
 };
 
+/** @type {import("./types.js").Status[]} */
+const LEGEND = [
+  { health: "good", word: "up or online" },
+  { health: "pending", word: "pending" },
+  { health: "paused", word: "paused" },
+  { health: "warning", word: "degraded or frozen" },
+  { health: "bad", word: "down or failed" },
+  { health: "offline", word: "offline or free" },
+];
+
 export function showHelp() {
-  const rows = [...Object.entries(TERMS), ...Object.values(KEYS).map(([key, does]) => [html`<kbd>${key}</kbd>`, does])];
+  const legend = html`<div class="options">${LEGEND.map((it) =>
+    html`<span>${statusText(it)}</span>`)}</div>`;
+  const rows = [["Health", legend], ...Object.entries(TERMS),
+    ...Object.values(KEYS).map(([key, does]) => [html`<kbd>${key}</kbd>`, does])];
   openDialog("Help", html`
     <table><tbody>${rows.map(([head, text]) => html`<tr><th scope="row">${head}</th><td>${text}</td></tr>`)}</tbody></table>
     <div class="options"><button onClick=${() => (closeDialog(), toggleProjector())}>Projector</button>

@@ -1,123 +1,232 @@
-// Nodes and roles over time; pale under each lane, what would have come without the last action.
+// Nodes and roles over time, as SVG elements for the page and for files. Thin under each lane is
+// what would have come without the last action.
 
-/** @import { Frame, Run, Snapshot } from "./types.js" */
-import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { goToTime, hiddenAfter } from "./player.mjs";
-import { axis, hasLiveOwner, periods, status, tint } from "./recording.mjs";
-import { state } from "./store.mjs";
-import { brief, grouped, listed, seconds } from "./text.mjs";
+/** @import { Axis } from "./axis.mjs" */
+/** @import { Frame, Health, Period, Run, Snapshot, View } from "./types.js" */
+import { axis } from "./axis.mjs";
+import { nodeSummary, roleStatus } from "./health.mjs";
+import { histories } from "./recording.mjs";
+import { background, icon, ink, label, path, rectangle, round, textWidth } from "./shapes.mjs";
+import { brief, clock, duration, grouped, listed } from "./text.mjs";
 import { html } from "./ui.mjs";
 
 /**
- * `of` gives `OWNER|`, `OWNER|waits` or `OWNERS|twice` for a moment, and nothing while there is no bar.
- * @typedef {{ name: string, isRole?: boolean, of: (now: Snapshot) => string }} Row
+ * A lane shows the history of `shown`, which stands for all of `names`. The value of a period is
+ * `HEALTH TEXT`.
+ * @typedef {{ kind: "nodes" | "groups", names: string[], shown: string }} Row
  */
-/** @typedef {(time: number) => number} Scale */
 
-/** Roles that get a lane. */
-const ROLES_MAX = 100;
+/** With more nodes, or more roles, those with the same history share a lane. */
+const SEPARATE_MAX = 8;
+const ROWS_MAX = 100;
+const SOFT = "var(--soft)";
 
-/** @type {(name: string) => Row} */
-const nodeRow = (name) => ({
-  name,
-  of: (now) => ({ up: `${name}|`, wait: `${name}|waits` })[status(now.nodes[name]).is] ?? "",
-});
-
-/** @type {(name: string) => Row} */
-const roleRow = (name) => ({
-  name,
-  isRole: true,
-  of(now) {
-    const { owner, owners, state, split_brain: runsTwice } = now.groups[name] ?? {};
-    if (runsTwice && owners) return `${listed(owners)}|twice`;
-    return hasLiveOwner(now, name) ? `${owner}|${state === "Online" ? "" : "waits"}` : "";
+const VALUES = {
+  nodes(/** @type {Snapshot} */ now, /** @type {string} */ name) {
+    const { health, word } = nodeSummary(now, name);
+    return now.cluster.members.includes(name) ? `${health} ${word}` : "";
   },
-});
+  groups(/** @type {Snapshot} */ now, /** @type {string} */ name) {
+    const [role, { health, word }] = [now.groups[name], roleStatus(now, name)];
+    if (!role) return "";
+    if (role.owners) return `${health} ${word}: ${listed(role.owners)}`;
+    return `${health} ${health === "good" ? role.owner : word}`;
+  },
+};
 
-/** @type {(run: Run) => Row[]} */
-function rowsOf(run) {
-  // Of many nodes, those that stop at about the same times share a lane.
-  const stops = (/** @type {string} */ name) => periods(run, nodeRow(name).of)
-    .filter((it) => !it.value && it.from > 2000).map((it) => Math.round(it.from / 5000)).join();
-  const nodes = grouped(run.members, run.members.length > 16 ? stops : (it) => it);
-  const roles = run.topology.groups.toSorted((a, b) => Number(a.core) - Number(b.core)).slice(0, ROLES_MAX);
-  return [...nodes.map((all) => ({ ...nodeRow(all[0]), name: listed(all) })), ...roles.map((it) => roleRow(it.name))];
+/** @type {(run: Run, row: Pick<Row, "kind" | "shown">) => Period[]} */
+const periodsOf = (run, { kind, shown }) => histories(run, kind, VALUES[kind]).get(shown) ?? [];
+
+/** @type {(run: Run, kind: Row["kind"], names: string[]) => Row[]} */
+function rowsOf(run, kind, names) {
+  if (names.length <= SEPARATE_MAX) return names.map((it) => ({ kind, names: [it], shown: it }));
+  const all = names.map((shown) => {
+    const periods = periodsOf(run, { kind, shown });
+    const start = periods.findIndex((it) => it.value.startsWith("good"));
+    const later = periods
+      .slice(start + 1)
+      .filter((it) => it.to - it.from >= 1000 || it.value.startsWith("good"));
+    const key = later.map((it) => `${it.value.split(" ")[0]} ${Math.round(it.from / 5000)}`).join();
+    return { shown, key, started: periods[start]?.from ?? 0 };
+  });
+  return grouped(all, (it) => it.key).map((alike) => ({
+    kind,
+    names: alike.map((it) => it.shown),
+    shown: alike.reduce((last, it) => (it.started > last.started ? it : last)).shown,
+  }));
 }
 
-/** @type {(run: Run, row: Row, x: Scale, box: { y: number, height: number, pale?: boolean }) => unknown} */
-const bars = (run, row, x, { y, height, pale }) => periods(run, row.of).filter((it) => it.value).map((it) => {
-  const [owner, kind] = it.value.split("|");
-  const [left, width] = [x(it.from), Math.max(1, x(it.to) - x(it.from))];
-  const hasLabel = row.isRole && kind !== "waits" && height >= 15 && width > owner.length * 9;
-  return html`<rect class="lane ${tint(run, owner)} ${kind} ${pale ? "pale" : ""}" x=${left} y=${y} width=${width}
-    height=${height} rx="3" />${hasLabel && html`<text class="owner" x=${left + 6} y=${y + 13}>${owner}</text>`}`;
-});
-
-/** @param {{ run: Run, previous?: Run, row: Row, x: Scale, y: number, height: number }} props */
-const Lane = ({ run, previous, row, x, y, height }) => html`<g><title>${row.name}</title>
-  <text x="0" y=${y + Math.min(height - 4, 15)}>${row.name.length > 14 ? `${row.name.slice(0, 13)}…` : row.name}</text>
-  ${bars(run, row, x, { y, height: Math.max(2, height - (previous ? 9 : 4)) })}
-  ${previous && bars(previous, row, x, { y: y + height - 7, height: 4, pale: true })}</g>`;
+/** @type {(period: Period, row: Row, times: Axis, y: number, height: number) => View} */
+function bar({ value, from, to }, row, { x, breaks }, y, height) {
+  const health = /** @type {Health} */ (value.slice(0, value.indexOf(" ")));
+  const isOwner = health === "good" && row.kind === "groups";
+  const text = isOwner && row.names.length > 1 ? "Online" : value.slice(health.length + 1);
+  const box = { x: x(from), y, width: Math.max(1, x(to) - x(from)), height };
+  if (height < 8) return rectangle(box, { class: "pale", fill: ink(health), opacity: 0.55 });
+  const edges = [
+    from,
+    ...breaks.filter((it) => from < it.from && it.to < to).flatMap((it) => [it.from, it.to]),
+    to,
+  ].map(x);
+  /**
+   * Where the first piece between breaks begins that is so wide.
+   * @type {(width: number) => number | undefined}
+   */
+  const piece = (width) => edges.find((it, at) => at % 2 === 0 && edges[at + 1] - it >= width);
+  const textAt = piece(textWidth(text, 12) + 22);
+  const iconAt = textAt ?? piece(18);
+  return html`<g class="lane" data-health=${health}><title>${text}, ${duration(to - from)}</title>
+    ${rectangle(box, {
+      rx: 2,
+      fill: box.width >= 18 || health === "good" ? background(health) : ink(health),
+      stroke: ink(health),
+      "stroke-dasharray": health === "bad" ? "4 3" : undefined,
+    })}
+    ${iconAt && icon(health, iconAt + 3, y + height / 2, 12)}
+    ${textAt && label(text, textAt + 19, y + height / 2, { size: 12 })}</g>`;
+}
 
 /**
  * Where something breaks or is healed, with as many labels as fit.
- * @type {(frames: Frame[], x: Scale, bottom: number, width: number) => unknown}
+ * @type {(frames: Frame[], x: Axis["x"], bottom: number, width: number) => View}
  */
 function faultMarks(frames, x, bottom, width) {
   let free = -Infinity;
   return frames.map(({ at, events = [] }) => {
     const faults = events.filter((it) => it.fault);
     if (!faults.length) return undefined;
-    const [kind, more] = [(faults[0].fault ?? 0) < 0 ? "heal" : "fault", new Set(faults.map((it) => it.fault)).size - 1];
+    const [isHealed, more] = [
+      (faults[0].fault ?? 0) < 0,
+      new Set(faults.map((it) => it.text)).size - 1,
+    ];
     const first = brief(faults[0].text).replace(/^fault \d+: /, "");
-    const text = kind === "heal" ? "✓ healed" : `✕ ${first}${more ? ` and ${more} more` : ""}`;
-    const left = Math.max(0, Math.min(x(at), width - text.length * 7));
+    const text = isHealed ? "✓ healed" : `✕ ${first}${more ? ` and ${more} more` : ""}`;
+    const [fill, room] = [ink(isHealed ? "good" : "bad"), Math.min(textWidth(text, 12), width)];
+    const left = Math.min(x(at) + 3, width - room);
     const fits = left >= free;
-    if (fits) free = left + text.length * 7 + 8;
-    return html`<line class=${kind} x1=${x(at)} x2=${x(at)} y1="0" y2=${bottom} />
-      ${fits && html`<text class=${kind} x=${left} y=${bottom + 19}>${text}</text>`}`;
+    if (fits) free = left + room + 8;
+    return html`<g class=${isHealed ? "heal" : "fault"}><title>${text}</title>
+      <path d=${path([
+        [x(at), 15],
+        [x(at), bottom],
+      ])} stroke=${fill} stroke-width="2"
+        stroke-dasharray=${isHealed ? "5 3" : undefined} />
+      ${fits && label(text, left, 8, { size: 12, fill, room })}</g>`;
   });
 }
 
-/** @type {(frames: Frame[], x: Scale, bottom: number) => unknown} */
-const gapLabels = (frames, x, bottom) => frames.slice(1).map(({ at }, index) => {
-  const before = frames[index].at;
-  return at - before >= 2000 && x(at) - x(before) >= 34 &&
-    html`<text class="small silence" x=${(x(before) + x(at)) / 2} y=${bottom + 34}>${seconds(at - before, 0)}</text>`;
-});
-
-/**
- * All that does not move with the clock.
- * @type {(run: Run, previous: Run | undefined, width: number, hidden: number) => { drawing: unknown, bottom: number, x: Scale, timeAt: Scale }}
- */
-function draw(run, previous, width, hidden) {
-  const [rows, times, labels] = [rowsOf(run), axis(previous ? [run, previous] : [run]), width < 600 ? 96 : 120];
-  const height = rows.length > 16 ? (previous ? 19 : 15) : 24;
-  const [span, bottom] = [width - labels - 10, rows.length * height + 6];
-  const x = (/** @type {number} */ time) => labels + times.place(time) * span;
-  const drawing = html`<g>
-    ${rows.map((row, at) => html`<${Lane} ...${{ run, previous, row, x, height }} y=${4 + at * height} />`)}
-    ${faultMarks(run.frames.filter((it) => it.at < hidden), x, bottom, width)}${gapLabels(run.frames, x, bottom)}
-    ${hidden < Infinity && html`<rect class="veil" x=${x(hidden)} y="0" width=${width - x(hidden)} height=${bottom + 40} />
-      <text class="small" x=${x(hidden) + 8} y="18">after your answer</text>`}</g>`;
-  return { drawing, bottom, x, timeAt: (place) => times.time((place - labels) / span) };
+/** @type {(times: Axis, top: number, bottom: number, width: number) => View} */
+function scale({ x, ticks, breaks, end }, top, bottom, width) {
+  /**
+   * Leaves out what would overlap.
+   * @type {(y: number) => (text: string, middle: number) => View}
+   */
+  const line = (y) => {
+    let free = -Infinity;
+    return (text, middle) => {
+      const half = textWidth(text, 11) / 2;
+      const at = Math.min(middle, width - half);
+      if (at - half < free) return undefined;
+      free = at + half + 6;
+      return label(text, at, y, { size: 11, anchor: "middle", fill: SOFT });
+    };
+  };
+  const [tickLabel, breakLabel] = [line(bottom + 14), line(bottom + 28)];
+  const zigzag = (/** @type {number} */ left) =>
+    path(
+      Array.from({ length: Math.ceil((bottom - top) / 6) + 2 }, (_, at) => [
+        left + (at % 2 ? 2 : -2),
+        top + at * 6,
+      ]),
+    );
+  return html`<g class="axis"><path d=${path([
+    [x(0), bottom],
+    [x(end), bottom],
+  ])} stroke=${SOFT} />
+    ${ticks.map(
+      (it) => html`<g class="tick" data-time=${it} data-x=${round(x(it))}>
+      <path d=${path([
+        [x(it), bottom],
+        [x(it), bottom + 6],
+      ])} stroke=${SOFT} />${tickLabel(clock(it, end), x(it))}</g>`,
+    )}
+    ${breaks.map(
+      ({ from, to }) => html`<g class="break" fill="none">
+      <path d=${zigzag((x(from) + x(to)) / 2)} stroke=${SOFT} stroke-width="8" />
+      <path d=${zigzag((x(from) + x(to)) / 2)} stroke="var(--card)" stroke-width="6" />
+      ${breakLabel(`${duration(to - from)} skipped`, (x(from) + x(to)) / 2)}</g>`,
+    )}</g>`;
 }
 
-/** @param {{ run: Run }} props */
-export function Lanes({ run }) {
-  const { previous, time } = state;
-  const ref = useRef(/** @type {SVGElement | null} */ (null));
-  const [width, setWidth] = useState(900);
-  useLayoutEffect(() => setWidth(ref.current?.clientWidth || width), [innerWidth, state.projector]);
-  const hidden = run.frames[hiddenAfter() ?? -1]?.at ?? Infinity;
-  const { drawing, bottom, x, timeAt } = useMemo(() => draw(run, previous, width, hidden), [run, previous, width, hidden]);
-  const drag = (/** @type {PointerEvent} */ event) =>
-    event.buttons && goToTime(timeAt(event.clientX - (ref.current?.getBoundingClientRect().left ?? 0)));
-  return html`<section id="time" aria-label="Lanes">
-    <svg id="lanes" ref=${ref} role="img" aria-label="Nodes and roles, at ${seconds(time)}" height=${bottom + 40}
-      viewBox="0 0 ${width} ${bottom + 40}" onPointerDown=${drag} onPointerMove=${drag}>${drawing}
-      <line class="now" x1=${x(time)} x2=${x(time)} y1="0" y2=${bottom} /><circle class="now" cx=${x(time)} cy=${bottom} r="7" />
-    </svg>
-    ${previous && html`<p class="small">Pale: what would have come without the last action.</p>`}
-  </section>`;
+/** @type {(row: Row, room: number) => string} */
+function rowTitle({ kind, names }, room) {
+  const fits = names.length === 1 || textWidth(listed(names), 13) * 0.8 <= room;
+  return fits ? listed(names) : `${names.length} ${kind === "nodes" ? "nodes" : "roles"}`;
+}
+
+/**
+ * All that does not move with the clock. What comes after the time `hidden` is covered.
+ * @type {(run: Run, width: number, more?: { previous?: Run, hidden?: number }) =>
+ *   { drawing: View, height: number, times: Axis, cursor: (time: number) => View }}
+ */
+export function lanes(run, width, { previous, hidden = Infinity } = {}) {
+  const [own, core] = [false, true].map((is) =>
+    run.topology.groups.filter((it) => it.core === is).map((it) => it.name),
+  );
+  const all = [
+    ...rowsOf(run, "nodes", run.members),
+    ...rowsOf(run, "groups", own),
+    ...rowsOf(run, "groups", core),
+  ];
+  const rows = all.slice(0, ROWS_MAX);
+  const [top, left, pitch] = [
+    20,
+    width < 600 ? 84 : 124,
+    (rows.length > 16 ? 18 : 23) + (previous ? 5 : 0),
+  ];
+  const [bottom, times] = [
+    top + rows.length * pitch + 2,
+    axis(previous ? [run, previous] : [run], left, width - 10),
+  ];
+  const { x } = times;
+  const height = bottom + (times.breaks.length || all.length > ROWS_MAX ? 36 : 22);
+  const bars = (
+    /** @type {Run} */ of,
+    /** @type {Row} */ row,
+    /** @type {number} */ y,
+    /** @type {number} */ size,
+  ) =>
+    periodsOf(of, row)
+      .filter((it) => it.value && it.from <= hidden)
+      .map((it) => bar({ ...it, to: Math.min(it.to, hidden) }, row, times, y, size));
+  const lane = (/** @type {Row} */ row, /** @type {number} */ at) => {
+    const [y, size] = [top + at * pitch, pitch - (previous ? 9 : 4)];
+    return html`<g class="row"><title>${listed(row.names)}</title>
+      ${label(rowTitle(row, left - 6), 0, y + size / 2, { room: left - 6 })}
+      ${bars(run, row, y, size)}${previous && bars(previous, row, y + size + 2, 3)}</g>`;
+  };
+  const veil = { x: x(hidden), y: top - 2, width: width - x(hidden), height: bottom - top };
+  const drawing = html`<g>${rows.map(lane)}${scale(times, top - 2, bottom, width)}
+    ${faultMarks(
+      run.frames.filter((it) => it.at < hidden),
+      x,
+      bottom,
+      width,
+    )}
+    ${all.length > ROWS_MAX &&
+      label(`${all.length - ROWS_MAX} more lanes`, 0, bottom + 28, { size: 11, fill: SOFT })}
+    ${
+      hidden < Infinity && [
+        rectangle(veil, { class: "veil", fill: "var(--glow)" }),
+        label("after your answer", veil.x + 10, top + 10, {
+          size: 12,
+          fill: SOFT,
+          room: veil.width - 10,
+        }),
+      ]
+    }</g>`;
+  const cursor = (/** @type {number} */ time) => html`<g class="now" fill="var(--text)">
+    ${rectangle({ x: x(time) - 1, y: top - 4, width: 2, height: bottom - top + 4 }, {})}
+    <circle cx=${round(x(time))} cy=${bottom} r="5" /></g>`;
+  return { drawing, height, times, cursor };
 }

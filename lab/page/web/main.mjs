@@ -10,7 +10,6 @@ import { isEmpty } from "./editing.mjs";
 import { Editor } from "./editor.mjs";
 import { Header, title } from "./header.mjs";
 import { onKey } from "./keys.mjs";
-import { Lanes } from "./lanes.mjs";
 import { shownQuestion } from "./lesson.mjs";
 import { currentLink, followLink } from "./link.mjs";
 import { watchLive } from "./live.mjs";
@@ -19,6 +18,7 @@ import { Mechanism } from "./mechanism.mjs";
 import { openQuestion } from "./notebook.mjs";
 import { QuestionBox } from "./question.mjs";
 import { RunReport, VerdictBanner } from "./report.mjs";
+import { Scrubber } from "./scrubber.mjs";
 import { data, state, subscribe, update } from "./store.mjs";
 import { Story, Transport } from "./story.mjs";
 import { Tables } from "./tables.mjs";
@@ -39,20 +39,22 @@ function Columns() {
   const draft = projector && run ? undefined : state.draft;
   const question = shownQuestion();
   const story = run && html`<${Story} run=${run} />`;
-  const votes = run && html`<${Votes} run=${run} frame=${frame} />`;
+  const votes = run && !projector && html`<${Votes} run=${run} frame=${frame} />`;
+  const mechanism = run && html`<${Mechanism} run=${run} frame=${frame} time=${time} />`;
   const isBesideTaken = Boolean(question || draft || audit);
-  return html`<div id="columns" class=${draft ? "building" : undefined}>
+  return html`<div id="columns" class=${draft ? "building" : isBesideTaken ? "taken" : undefined}>
     <div id="side">
       ${question && html`<${QuestionBox} question=${question} />`}
       ${audit && html`<${AuditResult} audit=${audit} />`}
       ${draft && html`<${Editor} draft=${draft} />`}
       ${!isBesideTaken && story}
       ${draft ? html`<${Builder} draft=${draft} />` : votes}
+      ${!isBesideTaken && mechanism}
     </div>
     <div id="stage">
       ${run ? html`<${LabMap} run=${run} now=${run.snapshots[frame]} />` : draft && html`<${EmptyMap} draft=${draft} />`}
       ${isBesideTaken && story}
-      ${run && html`<${Mechanism} run=${run} frame=${frame} time=${time} />`}
+      ${isBesideTaken && mechanism}
       ${draft && votes}
     </div>
   </div>`;
@@ -62,7 +64,7 @@ function Columns() {
 function Details({ run }) {
   const { frame, request, teach } = state;
   const givesAnswerAway = request.deed || (teach && openQuestion());
-  return html`<${Lanes} run=${run} />
+  return html`<${Scrubber} run=${run} />
     <${Tables} run=${run} now=${run.snapshots[frame]} />
     <${Timeline} run=${run} frame=${frame} />
     ${run.report && !givesAnswerAway && html`<${RunReport} report=${run.report} chapters=${run.chapters} />`}`;
@@ -77,6 +79,7 @@ function App() {
   return html`<${Header} /><main>
     ${hasVerdict && html`<${VerdictBanner} run=${run} />`}
     <${Columns} />
+    ${run && projector && html`<${Votes} run=${run} frame=${state.frame} />`}
     ${run && html`<${Transport} run=${run} />`}
     ${run && !projector && html`<${Details} run=${run} />`}
   </main><${Dialog} />`;

@@ -2,12 +2,15 @@
 
 /** @import { LogEvent, Role, Run, Silence, Snapshot, Workload } from "./types.js" */
 import { useMemo } from "preact/hooks";
-import { hasLiveOwner, lastIndex } from "./recording.mjs";
+import { roleStatus } from "./health.mjs";
+import { histories, lastIndex } from "./recording.mjs";
 import { grouped, listed, seconds } from "./text.mjs";
 import { html } from "./ui.mjs";
 
 /** Lines of each kind. */
 const LINES_MAX = 3;
+/** Characters of a list of roles. */
+const NAMES_LENGTH_MAX = 60;
 
 /** @param {{ kind: string, part: number, children: unknown }} props `part` is from 0 to 1 */
 const Countdown = ({ kind, part, children }) => html`
@@ -54,26 +57,79 @@ function Polls({ run, frame, role, time }) {
 }
 
 /**
- * Whether a client that reaches a role's owner node gets an answer.
- * @type {(run: Run, now: Snapshot, name: string) => boolean}
+ * The nodes from which a client that reaches a role's owner node gets an answer; empty if none.
+ * @type {(now: Snapshot, name: string, run: Run) => string}
  */
-function isServed({ topology }, now, name) {
-  const { state, owner = "", guest = "Running", split_brain: twice } = now.groups[name] ?? {};
+function servers(now, name, { topology }) {
+  const { owner = "", owners, split_brain: runsTwice } = now.groups[name] ?? {};
+  if (runsTwice) return listed(owners ?? [owner]);
   const isLinked = (/** @type {string} */ network) => {
     const { down, unplugged } = now.wounds.networks?.[network] ?? {};
     return !down && !unplugged?.includes(owner) && topology.networks.some((it) => it.name === network && it.role === "clients");
   };
-  const isReached = topology.machines.some((it) => it.name === owner && it.networks.some(isLinked));
-  return Boolean(twice) || (state === "Online" && guest === "Running" && hasLiveOwner(now, name) && isReached);
+  const isReached = () =>
+    topology.machines.some((it) => it.name === owner && it.networks.some(isLinked));
+  return roleStatus(now, name).health === "good" && isReached() ? owner : "";
 }
 
-/** @param {{ run: Run, frame: number, time: number, name: string }} props */
-function Client({ run, frame, time, name }) {
-  const last = useMemo(() => run.snapshots.findLastIndex((it, at) => at <= frame && isServed(run, it, name)), [run, frame, name]);
-  const { owner, owners } = run.snapshots[frame].groups[name] ?? {};
-  const what = last === frame ? html`<b class="good">is served</b> by ${listed(owners ?? [owner ?? ""])}`
-    : last < 0 ? "waits for it to start" : html`<b class="bad">waits</b>, for ${seconds(time - run.frames[last + 1].at, 0)}`;
-  return html`<li class="client">A client of ${name} ${what}</li>`;
+/**
+ * The clients of a role. They have been served, or have waited, `since` a time; `isAffected` if
+ * they were served by another node or not at all after the role's first start.
+ * @typedef {{ role: Role, by: string, since: number, isAffected: boolean }} Clients
+ */
+
+/**
+ * Those who wait first, then those who were affected last.
+ * @type {(run: Run, frame: number) => Clients[]}
+ */
+function clientsOf(run, frame) {
+  const all = histories(run, "groups", servers);
+  const roles = run.topology.groups
+    .filter((it) => !it.core && run.snapshots[frame].groups[it.name]);
+  const clients = roles.map((role) => {
+    const periods = all.get(role.name) ?? [];
+    const at = lastIndex(periods, (it) => it.frame <= frame);
+    const first = periods.findIndex((it) => it.value);
+    const { value: by, from: since } = periods[at];
+    return { role, by, since, isAffected: first >= 0 && first < at };
+  });
+  const rank = (/** @type {Clients} */ it) => (it.isAffected ? it.since : 0);
+  return clients.length <= LINES_MAX ? clients
+    : clients.sort((a, b) => Number(!b.by) - Number(!a.by) || rank(b) - rank(a));
+}
+
+/** @param {{ alike: Clients[], time: number, isRest?: boolean }} props */
+function ClientLine({ alike, time, isRest }) {
+  const [{ by, since, isAffected }, isOne] = [alike[0], alike.length === 1];
+  const names = alike.map((it) => it.role.name)
+    .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+  const roles = isRest && !isOne ? `${names.length} other roles`
+    : listed(names).length > NAMES_LENGTH_MAX ? `${names[0]} and ${names.length - 1} more roles`
+      : listed(names);
+  const nodes = [...new Set(alike.map((it) => it.by))];
+  const wait = isOne ? "waits" : "wait";
+  const what = by
+    ? html`<b class="good">${isOne ? "is" : "are"} served</b> by ${
+      nodes.length > 2 ? `${nodes.length} nodes` : listed(nodes)}`
+    : isRest ? html`<b class="bad">${wait}</b>`
+    : isAffected ? html`<b class="bad">${wait}</b>, for ${seconds(time - since, 0)}`
+    : `${wait} for ${isOne ? "it" : "them"} to start`;
+  return html`<li class="client">${isOne ? "A client" : "Clients"} of ${roles} ${what}</li>`;
+}
+
+/**
+ * A line for each of a few roles. Of many, those that fare alike share one.
+ * @type {(clients: Clients[], time: number) => unknown}
+ */
+function clientLines(clients, time) {
+  const line = (/** @type {Clients[]} */ alike, isRest = false) =>
+    html`<${ClientLine} alike=${alike} time=${time} isRest=${isRest} />`;
+  if (clients.length <= LINES_MAX) return clients.map((it) => line([it]));
+  const all = grouped(clients, (it) =>
+    `${!it.by} ${it.isAffected && Math.round(it.since / (it.by ? 10_000 : 1000))}`);
+  const named = all.filter(([it], at) => at === 0 || it.isAffected || !it.by).slice(0, LINES_MAX);
+  const rest = grouped(all.filter((it) => !named.includes(it)).flat(), (it) => !it.by);
+  return [named.map((it) => line(it)), rest.map((it) => line(it, true))];
 }
 
 /** @param {{ workload: Workload, time: number }} props a client of the lab file, as it was measured */
@@ -93,13 +149,14 @@ export function Mechanism({ run, frame, time }) {
     at <= frame && time < since + (wait?.length ?? 0) && now.nodes[node]?.life === "running" && now.disks[wait?.of ?? ""] !== node);
   const alike = grouped(open.map((it) => it.event), ({ at, node, wait }) =>
     `${wait?.kind === "challenge" && node} ${Math.round((at + (wait?.length ?? 0)) / 1000)}`);
-  const roles = run.topology.groups.filter((it) => !it.core && now.groups[it.name]).slice(0, LINES_MAX);
+  const clients = useMemo(() => clientsOf(run, frame), [run, frame]);
   const workloads = (run.report?.workloads ?? []).slice(0, LINES_MAX);
   return html`<section id="mechanism" aria-label="Countdowns, polls and clients"><ul>
     ${now.silences.slice(0, LINES_MAX).map((it) => html`<${Missed} silence=${it} time=${time} />`)}
     ${alike.slice(-LINES_MAX).map((it) => html`<${Waiting} events=${it} time=${time} />`)}
-    ${roles.map((it) => html`<${Client} run=${run} frame=${frame} time=${time} name=${it.name} />`)}
+    ${clientLines(clients, time)}
     ${workloads.map((it) => html`<${MeasuredClient} workload=${it} time=${time} />`)}
-    ${roles.map((it) => html`<${Polls} run=${run} frame=${frame} role=${it} time=${time} />`)}
+    ${clients.slice(0, LINES_MAX).map(({ role }) =>
+      html`<${Polls} run=${run} frame=${frame} role=${role} time=${time} />`)}
   </ul></section>`;
 }

@@ -1,4 +1,4 @@
-// The menu that a click on an object opens.
+// What selecting an object opens: its actions and its properties.
 
 /** @import { Action } from "./types.js" */
 import { useState } from "preact/hooks";
@@ -8,6 +8,7 @@ import { closeDialog, openDialog } from "./dialogs.mjs";
 import { openTask, tryCommand } from "./lesson.mjs";
 import { performLive } from "./live.mjs";
 import { pause } from "./player.mjs";
+import { Properties } from "./properties.mjs";
 import { actionTime, perform } from "./runs.mjs";
 import { data, state } from "./store.mjs";
 import { html } from "./ui.mjs";
@@ -37,24 +38,26 @@ function Entry({ action, onChoose }) {
     ${shell && html`<${Code} before="PS> " text=${shell} copied=${shell} />`}</li>`;
 }
 
-/** @type {(title: string, actions: Action[], when: string, onChoose?: (action: Action) => void) => void} */
-const showMenu = (title, actions, when, onChoose) => openDialog(title, html`
-  <p>${actions.length ? when : "Nothing can be done to it now. Try another node or role."}</p>
-  <ul class="acts">${actions.map((it) => html`<${Entry} action=${it} onChoose=${onChoose} />`)}</ul>`);
-
 /** @type {(kind: string, name: string) => void} */
 export function openMenu(kind, name) {
   const { run, frame } = state;
   if (!run) return;
-  const [actions, task] = [actionsFor(kind, run, run.snapshots[frame], name), openTask()];
-  if (data.live) return showMenu(name, actions, "It happens now, to the running lab.", performLive);
+  const now = run.snapshots[frame];
+  const [actions, task] = [actionsFor(kind, run, now, name), openTask()];
+  /** @type {(offered: Action[], when: string, onChoose?: (action: Action) => void) => void} */
+  const showMenu = (offered, when, onChoose) => openDialog(name, html`<div class="selected">
+    <div><h3>Actions</h3><p>${offered.length ? when : "Nothing can be done to it now."}</p>
+      <ul class="acts">${offered.map((it) =>
+        html`<${Entry} action=${it} onChoose=${onChoose} />`)}</ul></div>
+    <${Properties} run=${run} now=${now} kind=${kind} name=${name} /></div>`);
+  if (data.live) return showMenu(actions, "It happens now, to the running lab.", performLive);
   pause();
-  if (!canSimulate) return showMenu(name, actions, ONLY_A_RECORDING);
+  if (!canSimulate) return showMenu(actions, ONLY_A_RECORDING);
   if (task) {
     const allowed = actions.filter(({ step }) => step && (step !== "{ do: heal }" || task.ahead.includes("do: heal")));
-    return showMenu(name, allowed, task.text, (it) => tryCommand(task, it));
+    return showMenu(allowed, task.text, (it) => tryCommand(task, it));
   }
   const at = actionTime();
-  showMenu(name, actions, "It happens at the moment shown. What came before stays.",
+  showMenu(actions, "It happens at the moment shown. What came before stays.",
     ({ label, fault, step }) => perform({ at, fault, step }, label));
 }

@@ -10,10 +10,16 @@ const TICK = 80;
 const SPEED = 4;
 const SWEEP_MAX = 5000;
 
+/** The factors of the speed control. At the first one the clock runs in real time. */
+export const SPEEDS = [0.25, 0.5, 1, 2, 4, 8];
+
 let timer = 0;
 
 /** The last frame that may be seen while a question is open. */
 export const hiddenAfter = () => (state.teach && !state.request.deed ? openQuestion()?.frame : undefined);
+
+/** The time of that frame. */
+export const hiddenTime = () => state.run?.frames[hiddenAfter() ?? -1]?.at ?? Infinity;
 
 /**
  * Shows a frame, with the last sentence told until then unless an earlier one is given.
@@ -46,6 +52,10 @@ export function pause() {
   update({ playing: false });
 }
 
+/** @param {number} by places in `SPEEDS` */
+export const changeSpeed = (by) =>
+  update({ speed: SPEEDS[SPEEDS.indexOf(state.speed) + by] ?? state.speed });
+
 export function toggle() {
   if (state.playing) return pause();
   update({ playing: true });
@@ -54,7 +64,7 @@ export function toggle() {
 
 /**
  * Lets the clock run to the next sentence, so that countdowns can be watched.
- * @param {number} [stride] virtual milliseconds for each tick
+ * @param {number} [stride] virtual milliseconds for each tick, at normal speed
  */
 function sweep(stride) {
   const { run, time, sentence } = state;
@@ -62,8 +72,8 @@ function sweep(stride) {
   const next = Math.min(run.sentences[sentence + 1]?.frame ?? Infinity, hiddenAfter() ?? run.frames.length - 1);
   const left = run.frames[next].at - time;
   stride ??= TICK * Math.max(SPEED, left / SWEEP_MAX);
-  if (left <= stride) return tellNext();
-  goToTime(time + stride);
+  if (left <= stride * state.speed) return tellNext();
+  goToTime(time + stride * state.speed);
   timer = setTimeout(() => sweep(stride), TICK);
 }
 
@@ -72,5 +82,5 @@ function tellNext() {
   step(1);
   if (state.sentence === before) return pause();
   const { say = "", why = "" } = state.run?.sentences[state.sentence].event ?? {};
-  timer = setTimeout(sweep, 900 + 32 * (say.length + why.length));
+  timer = setTimeout(sweep, (900 + 32 * (say.length + why.length)) / state.speed);
 }

@@ -1,17 +1,17 @@
-// A recording as a snapshot of each moment, the sentences of its story, and its time axis.
+// A recording as a snapshot of each moment, and the sentences of its story.
 
-/** @import { Frame, LogEvent, NodeState, Recording, Run, Sentence, Snapshot } from "./types.js" */
+/** @import { Frame, LogEvent, NodeState, Period, Recording } from "./types.js" */
+/** @import { Role, Run, Sentence, Snapshot } from "./types.js" */
 
 /** @type {Snapshot} */
 const EMPTY = {
-  nodes: {}, groups: {}, disks: {}, dead: {}, wounds: {}, silences: [], faults: [],
+  nodes: {}, groups: {}, disks: {}, dead: {}, properties: {}, wounds: {}, silences: [], faults: [],
   cluster: { members: [], networks: {} },
 };
 /** What is said of several nodes within so many milliseconds is one sentence. */
 const SAME_TIME = 1500;
 /** Within so many milliseconds the other nodes have learned what one has announced. */
 const SETTLING = 100;
-const TINTS = 8;
 
 /**
  * @param {Recording} recording
@@ -26,8 +26,24 @@ export function replay(recording) {
   const snapshots = frames.map((frame) => (now = after(now, frame)));
   const ever = new Set(frames.flatMap((it) => it.cluster?.members ?? []));
   const members = recording.topology.machines.filter((it) => it.member || ever.has(it.name)).map((it) => it.name);
-  const run = { ...recording, frames, snapshots, members, sentences: sentencesOf(recording, members) };
+  const topology = { ...recording.topology, groups: everyRole(recording) };
+  const sentences = sentencesOf(recording, members);
+  const run = { ...recording, topology, frames, snapshots, members, sentences };
   return { ...run, sentences: run.sentences.map((it) => ({ ...it, frame: settled(run, it) })) };
+}
+
+/**
+ * The roles that are there at the end of a run, and those that were removed before.
+ * @type {(recording: Recording) => Role[]}
+ */
+function everyRole({ topology, frames }) {
+  const all = new Map(topology.groups.map((it) => [it.name, it]));
+  for (const [name, role] of frames.flatMap((it) => Object.entries(it.groups ?? {}))) {
+    if (!role || all.has(name)) continue;
+    const resources = Object.keys(role.resources).map((name) => ({ name, type: "resource" }));
+    all.set(name, { name, core: false, priority: 2000, memory: 0, resources });
+  }
+  return [...all.values()];
 }
 
 /**
@@ -43,6 +59,7 @@ function after(before, frame) {
     groups: merged(before.groups, frame.groups),
     disks: merged(before.disks, frame.disks),
     dead: merged(before.dead, frame.dead),
+    properties: merged(before.properties, frame.properties),
     wounds: frame.wounds ?? before.wounds,
     cluster: frame.cluster ?? before.cluster,
     silences: frame.silences ?? before.silences,
@@ -118,33 +135,6 @@ export function lastIndex(list, holds) {
 export const frameAt = (run, time) => Math.max(0, lastIndex(run.frames, (it) => it.at <= time));
 
 /**
- * Where times lie from 0 to 1 for all of these runs: silence shrinks, bursts stretch.
- * @param {Run[]} runs
- */
-export function axis(runs) {
-  /** @type {Map<number, number>} */
-  const weights = new Map();
-  for (const { at, events } of runs.flatMap((it) => it.frames)) {
-    weights.set(at, Math.max(weights.get(at) ?? 0, events?.some((it) => it.say) ? 0.3 : 0.002));
-  }
-  const times = [...weights.keys()].sort((a, b) => a - b);
-  let sum = 0;
-  const places = times.map((time, at) =>
-    (sum += at && Math.log1p((time - times[at - 1]) / 150) + (weights.get(time) ?? 0)));
-  return {
-    place: (/** @type {number} */ time) => interpolate(time, times, places) / (sum || 1),
-    time: (/** @type {number} */ place) => interpolate(place * sum, places, times),
-  };
-}
-
-/** @type {(value: number, from: number[], to: number[]) => number} */
-function interpolate(value, from, to) {
-  const at = lastIndex(from, (it) => it <= value);
-  if (at < 0 || at === from.length - 1) return to[Math.max(at, 0)];
-  return to[at] + ((value - from[at]) / (from[at + 1] - from[at])) * (to[at + 1] - to[at]);
-}
-
-/**
  * The first time after `from` at which two runs tell different things.
  * @type {(one: Run, other: Run, from: number) => number | undefined}
  */
@@ -155,23 +145,38 @@ export function firstDifference(one, other, from) {
   return mine.find((it, at) => it.say !== theirs[at]?.say)?.at ?? theirs[mine.length]?.at;
 }
 
-/**
- * The periods in which a value stays the same.
- * @param {Run} run
- * @param {(snapshot: Snapshot) => string} pick
- */
-export function periods({ frames, snapshots }, pick) {
-  const starts = snapshots.map((it, at) => ({ value: pick(it), from: frames[at].at }))
-    .filter((it, at, all) => it.value !== all[at - 1]?.value);
-  return starts.map((it, at) => ({ ...it, to: starts[at + 1]?.from ?? frames[frames.length - 1].at }));
-}
+/** @type {WeakMap<Run, Map<unknown, Map<string, Period[]>>>} */
+const knownHistories = new WeakMap();
 
 /**
- * The CSS class of a node's colour.
- * @type {(run: Run, name?: string | null) => string}
+ * For each node or each role, the periods in which a value stays the same. It is worked out again
+ * only for what a frame changes, and for all roles when a node or a network changes.
+ * @param {Run} run
+ * @param {"nodes" | "groups"} kind
+ * @param {(now: Snapshot, name: string, run: Run) => string} pick
  */
-export const tint = ({ members }, name) =>
-  (name && members.includes(name) ? `tint${members.indexOf(name) % TINTS}` : "");
+export function histories(run, kind, pick) {
+  const known = knownHistories.get(run) ?? new Map();
+  /** @type {Map<string, Period[]>} */
+  const all = known.get(pick) ?? new Map();
+  if (known.has(pick)) return all;
+  knownHistories.set(run, known.set(pick, all));
+  const end = run.frames.at(-1)?.at ?? 0;
+  run.frames.forEach(({ at, nodes = {}, wounds, cluster, [kind]: changed = {} }, frame) => {
+    const [before = EMPTY, now] = [run.snapshots[frame - 1], run.snapshots[frame]];
+    const touchesAll = wounds || cluster ||
+      Object.keys(nodes).some((it) => nodes[it].life !== before.nodes[it]?.life);
+    for (const name of Object.keys(touchesAll ? now[kind] : changed)) {
+      const [periods, value] = [all.get(name) ?? [], pick(now, name, run)];
+      const last = periods.at(-1);
+      if (last?.value === value) continue;
+      if (last) last.to = at;
+      periods.push({ value, frame, from: at, to: end });
+      all.set(name, periods);
+    }
+  });
+  return all;
+}
 
 /**
  * A node's state in a word, and whether it `is` up, off, or on its way.
@@ -220,3 +225,16 @@ export function hasLiveOwner({ groups, nodes }, role) {
 /** @param {Snapshot} snapshot */
 export const witnessHolder = ({ cluster: { witness }, disks }) =>
   (witness?.kind === "disk" ? disks[witness.name] : disks.witness);
+
+/**
+ * The first step that failed or invariant that did not hold.
+ * @param {Run} run
+ * @returns {{ at: number, text: string } | undefined}
+ */
+export function firstFailure({ report }) {
+  const steps = (report?.steps ?? []).filter((it) => it.verdict === "failed").map((it) =>
+    ({ at: it.until, text: `${it.file ?? ""} line ${it.line}, ${it.step} ${it.text}: ${it.detail ?? "failed"}` }));
+  const broken = (report?.violations ?? []).map((it) =>
+    ({ at: it.at_us / 1000, text: `invariant ${it.invariant}: ${it.what}` }));
+  return [...steps, ...broken].sort((a, b) => a.at - b.at)[0];
+}

@@ -4,7 +4,7 @@
 import { useMemo } from "preact/hooks";
 import { LatencyPlot } from "./latency.mjs";
 import { goToTime } from "./player.mjs";
-import { firstFailure } from "./runs.mjs";
+import { firstFailure } from "./recording.mjs";
 import { seconds } from "./text.mjs";
 import { Table, Verdict, find, html, linked } from "./ui.mjs";
 

@@ -5,7 +5,7 @@ import { request } from "./backend.mjs";
 import { showError } from "./dialogs.mjs";
 import { openQuestion } from "./notebook.mjs";
 import { go, goToTime, hiddenAfter, pause, toggle } from "./player.mjs";
-import { frameAt, replay } from "./recording.mjs";
+import { firstFailure, frameAt, replay } from "./recording.mjs";
 import { busy, currentVersion, data, state, update } from "./store.mjs";
 
 /** Milliseconds to a moment after everything that has happened at the one shown. */
@@ -123,17 +123,4 @@ function goToOpening(run) {
   if (question) go(question.frame);
   else if (failed !== undefined) goToTime(failed);
   else go(broken < 0 ? Infinity : broken);
-}
-
-/**
- * The first step that failed or invariant that did not hold.
- * @param {Run} run
- * @returns {{ at: number, text: string } | undefined}
- */
-export function firstFailure({ report }) {
-  const steps = (report?.steps ?? []).filter((it) => it.verdict === "failed").map((it) =>
-    ({ at: it.until, text: `${it.file ?? ""} line ${it.line}, ${it.step} ${it.text}: ${it.detail ?? "failed"}` }));
-  const broken = (report?.violations ?? []).map((it) =>
-    ({ at: it.at_us / 1000, text: `invariant ${it.invariant}: ${it.what}` }));
-  return [...steps, ...broken].sort((a, b) => a.at - b.at)[0];
 }

@@ -17,6 +17,7 @@ export const state = {
   teach: data.teach,
   undo: [],
   playing: false,
+  speed: 1,
   busy: 0,
   note: "",
   projector: false,

@@ -3,12 +3,12 @@
 /** @import { Run, Sentence } from "./types.js" */
 import { useMemo } from "preact/hooks";
 import { canSimulate } from "./backend.mjs";
-import { goToTime, hiddenAfter, step, toggle } from "./player.mjs";
+import { SPEEDS, goToTime, hiddenAfter, step, toggle } from "./player.mjs";
 import { firstDifference } from "./recording.mjs";
 import { canUndo, extend, openLab, undo } from "./runs.mjs";
-import { data, state } from "./store.mjs";
+import { data, state, update } from "./store.mjs";
 import { brief, listed, seconds } from "./text.mjs";
-import { find, html } from "./ui.mjs";
+import { find, html, valueOf } from "./ui.mjs";
 
 /** @param {{ run: Run }} props */
 export function Story({ run: { sentences, members } }) {
@@ -29,6 +29,11 @@ export function Story({ run: { sentences, members } }) {
 const button = (key, title, text, onClick, kind) =>
   html`<button key=${key} class=${kind} data-key=${key} title=${title} onClick=${() => onClick()}>${text}</button>`;
 
+const speedControl = () => html`<select key="speed" id="speed" aria-label="Speed of playing"
+  title="Speed of playing (+ and -)" value=${state.speed}
+  onChange=${(/** @type {Event} */ event) => update({ speed: Number(valueOf(event)) })}>
+  ${SPEEDS.map((it) => html`<option value=${it}>${it}×</option>`)}</select>`;
+
 /** @param {{ run: Run }} props */
 function Controls({ run }) {
   const { request, previous, teach, playing, time, frame, draft } = state;
@@ -39,6 +44,7 @@ function Controls({ run }) {
     button("play", "Play or stop (space)", playing ? "■ Stop" : "▶ Play", toggle, "main"),
     button("next", "One sentence on (→)", "Next", () => step(1)),
     button("second", "One second on (.)", "+ 1 s", () => goToTime(time + 1000)),
+    speedControl(),
     html`<span key="clock" class="clock">${seconds(time, 3)}</span>`,
     canSimulate && !teach && button("more", "Let another minute pass at the end", "+ 1 min", extend),
     canUndo() && button("undo", "Undo the last action (u)", "↶ Undo", undo),

@@ -2,10 +2,12 @@
 
 /** @import { Role, Run, Snapshot, View } from "./types.js" */
 import { useState } from "preact/hooks";
-import { CLUSTER_USE } from "./map.mjs";
+import { CLUSTER_USE } from "./cables.mjs";
+import * as health from "./health.mjs";
 import { openMenu } from "./menu.mjs";
+import { priorityName, statusText } from "./properties.mjs";
 import { hasLiveOwner } from "./recording.mjs";
-import { listed } from "./text.mjs";
+import { capacity, listed } from "./text.mjs";
 import { Table, html } from "./ui.mjs";
 
 /** @typedef {(run: Run, now: Snapshot) => View[][]} Rows */
@@ -13,10 +15,9 @@ import { Table, html } from "./ui.mjs";
 const ROWS_MAX = 500;
 /** Resources that a role has for the sake of another one. */
 const SUPPORTING = ["IP Address", "IPv6 Address", "Network Name", "Distributed Network Name", "Physical Disk"];
-/** @type {Record<number, string>} */
-const PRIORITIES = { 3000: "High", 2000: "Medium", 1000: "Low", 0: "No Auto Start" };
 /** @type {Record<string, string>} */
-const ROLE_STATUS = { Online: "Running", Offline: "Stopped", PartialOnline: "Partially Running" };
+const ROLE_STATUS =
+  { Online: "Running", Offline: "Stopped", "Partial Online": "Partially Running" };
 
 /** @type {(kind: string, name: string) => View} */
 const link = (kind, name) => html`<button class="link" onClick=${() => openMenu(kind, name)}>${name}</button>`;
@@ -36,7 +37,9 @@ function roleStatus(now, { name }) {
 const roles = ({ topology }, now) => topology.groups.filter((it) => !it.core && now.groups[it.name]).map((role) => {
   const { owner, owners } = now.groups[role.name] ?? {};
   const type = role.resources.findLast((it) => !SUPPORTING.includes(it.type))?.type ?? "Other";
-  return [link("group", role.name), roleStatus(now, role), type, owners ? listed(owners) : owner, PRIORITIES[role.priority]];
+  const status = statusText({ ...health.roleStatus(now, role.name), word: roleStatus(now, role) });
+  const priority = priorityName(now.properties[`group ${role.name}`]?.Priority ?? role.priority);
+  return [link("group", role.name), status, type, owners ? listed(owners) : owner, priority];
 });
 
 /** @type {Rows} */
@@ -44,12 +47,10 @@ const nodes = ({ topology }, now) => topology.machines.filter((it) => now.cluste
   const { state, life } = now.nodes[it.name];
   const voters = quorateNode(now)?.voters;
   const isUnnoticed = life !== "running" && state === "Up";
-  return [link("node", it.name), isUnnoticed ? "Up (its failure is not detected yet)" : state, it.votes,
+  const word = isUnnoticed ? "Up (its failure is not detected yet)" : state;
+  return [link("node", it.name), statusText({ ...health.nodeStatus(now, it.name), word }), it.votes,
     voters ? Number(voters.includes(it.name)) : "–", it.site];
 });
-
-/** @param {number} bytes */
-const capacity = (bytes) => (bytes < 2 ** 30 ? `${(bytes / 2 ** 20).toFixed(0)} MB` : `${(bytes / 2 ** 30).toFixed(2)} GB`);
 
 /** @type {Rows} */
 const disks = ({ topology }, now) => Object.entries(topology.capacities).map(([name, bytes]) => {

@@ -4,6 +4,37 @@
 export const seconds = (millis, digits = 1) => `${(millis / 1000).toFixed(digits)} s`;
 
 /**
+ * A length of time in its two largest units.
+ * @param {number} millis
+ */
+export function duration(millis) {
+  const all = Math.round(millis / 1000);
+  if (all < 120) return seconds(millis, millis < 10_000 ? 1 : 0);
+  const parts =
+    [[all / 86_400, "d"], [(all / 3600) % 24, "h"], [(all / 60) % 60, "min"], [all % 60, "s"]]
+    .map(([count, unit]) => (Number(count) >= 1 ? `${Math.floor(Number(count))} ${unit}` : ""));
+  const first = parts.findIndex(Boolean);
+  return parts.slice(first, first + 2).join(" ").trim();
+}
+
+/**
+ * A time on an axis that ends at `end`: in seconds, or as h:mm:ss if that is after an hour.
+ * @type {(millis: number, end: number) => string}
+ */
+export function clock(millis, end) {
+  if (end <= 3_600_000) return seconds(millis, Math.round(millis) % 1000 ? 1 : 0);
+  const two = (/** @type {number} */ count) => `${Math.floor(count) % 60}`.padStart(2, "0");
+  return `${Math.floor(millis / 3_600_000)}:${two(millis / 60_000)}:${two(millis / 1000)}`;
+}
+
+/** @param {number} bytes */
+export const gibibytes = (bytes) => Number((bytes / 2 ** 30).toFixed(1));
+
+/** @param {number} bytes */
+export const capacity = (bytes) =>
+  (bytes < 2 ** 30 ? `${(bytes / 2 ** 20).toFixed(0)} MB` : `${(bytes / 2 ** 30).toFixed(2)} GB`);
+
+/**
  * Names with their runs shortened: `n1–n8, n12`.
  * @param {string[]} names
  */

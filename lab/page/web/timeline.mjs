@@ -3,7 +3,7 @@
 /** @import { LogEvent, Run } from "./types.js" */
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { go, hiddenAfter } from "./player.mjs";
-import { lastIndex, tint } from "./recording.mjs";
+import { lastIndex } from "./recording.mjs";
 import { seconds } from "./text.mjs";
 import { find, html, valueOf } from "./ui.mjs";
 
@@ -31,14 +31,15 @@ function moveFocus(event) {
   next?.querySelector("button")?.focus();
 }
 
-/** @type {(run: Run, lines: Line[], shown: number) => unknown} */
-function drawLines(run, lines, shown) {
+/** @type {(lines: Line[], shown: number) => unknown} */
+function drawLines(lines, shown) {
   const current = Math.max(0, lastIndex(lines, (it) => it.frame <= shown));
   const first = Math.max(0, Math.min(current - LINES_MAX / 2, lines.length - LINES_MAX));
   return lines.slice(first, first + LINES_MAX).map(({ frame, event }, at) => html`
     <li key=${first + at} class=${frame > shown ? "later" : undefined}>
       <button aria-current=${frame === shown} tabindex=${first + at === current ? 0 : -1} onClick=${() => go(frame)}>
-        <span class="when">${seconds(event.at, 3)}</span><span class="who ${tint(run, event.node)}">${event.node ?? "–"}</span>
+        <span class="when">${seconds(event.at, 3)}</span>
+          <span class="who">${event.node ?? "–"}</span>
         <span class="id">${event.id}</span><span>${event.text}</span>
       </button></li>`);
 }
@@ -48,7 +49,7 @@ export function Timeline({ run, frame }) {
   const [filter, setFilter] = useState("");
   const last = hiddenAfter();
   const lines = useMemo(() => linesOf(run, filter, last), [run, filter, last]);
-  const drawn = useMemo(() => drawLines(run, lines, frame), [lines, frame]);
+  const drawn = useMemo(() => drawLines(lines, frame), [lines, frame]);
   useLayoutEffect(() => {
     const [list, current] = [find("#lines"), find("#lines [tabindex='0']")];
     if (list && current) list.scrollTop = current.offsetTop - list.clientHeight / 2;

@@ -31,17 +31,26 @@ export interface Machine {
   member: boolean;
   kind: string;
   votes: number;
+  addresses: string[];
+  memory?: number;
 }
 export interface Network { name: string; subnet: string; role: string; site?: string }
 export interface Router { name: string; joins: string[]; delay: number }
-export interface Witness { kind: string; name: string }
+export interface Witness { kind: string; name: string; machine?: string; networks?: string[] }
 export interface Resource { name: string; type: string; disk?: string }
-export interface Role { name: string; core: boolean; priority: number; resources: Resource[] }
+export interface Role {
+  name: string;
+  core: boolean;
+  priority: number;
+  memory: number;
+  resources: Resource[];
+}
 export interface Topology {
   sites: { name: string; preferred: boolean }[];
   networks: Network[];
   routers: Router[];
   machines: Machine[];
+  arrays: { name: string; networks: string[] }[];
   groups: Role[];
   capacities: ByName<number>;
 }
@@ -90,8 +99,15 @@ export interface Snapshot {
   groups: ByName<RoleState | null>;
   disks: ByName<string | null>;
   dead: ByName<boolean>;
+  /** By `cluster`, `node NAME`, `network NAME`, `group NAME` and `resource GROUP/NAME`. */
+  properties: ByName<ByName<string>>;
   wounds: { islands?: string[][]; networks?: ByName<NetworkFault>; stopped?: ByName<string> };
-  cluster: { members: string[]; witness?: Witness; networks: ByName<string> };
+  cluster: {
+    members: string[];
+    witness?: Witness;
+    networks: ByName<string>;
+    pathless?: ByName<string[]>;
+  };
   silences: Silence[];
   /** The numbers of the faults that are not healed. */
   faults: number[];
@@ -235,6 +251,68 @@ export interface Run extends Recording {
   sentences: Sentence[];
 }
 
+export interface Scene { run: Run; now: Snapshot }
+export type Health = "good" | "pending" | "paused" | "warning" | "bad" | "offline";
+export interface Status { health: Health; word: string }
+/** A time in which a value stays the same, and its first frame. */
+export interface Period { value: string; frame: number; from: number; to: number }
+
+export interface Box { x: number; y: number; width: number; height: number }
+export type Line = [number, number][];
+/** A network, a router or an array, as a horizontal line. */
+export interface Bar { name: string; x: number; y: number; width: number }
+/** A line from a station or network of some `kind` to a bar. */
+export interface Cable { from: string; kind: string; to: string; line: Line }
+/** Something with cables; `shares` are the witness shares that it serves. */
+export interface Station {
+  kind: "node" | "machine" | "witness" | "array";
+  name: string;
+  networks: string[];
+  site?: string;
+  shares: string[];
+}
+export interface Placed extends Station {
+  box: Box;
+  /** The boxes of its shares. */
+  below: Box[];
+  /** Nothing stands above it, and nothing below it. */
+  isFirst: boolean;
+  isLast: boolean;
+  /** The networks whose cables run in the gutter beside it. */
+  slots: string[];
+}
+export interface CardStyle {
+  font: number;
+  line: number;
+  /** The line of a node's box that tells its quorum, if there is room for that. */
+  quorumLine?: number;
+  hasResources: boolean;
+  hasMemory: boolean;
+  replicas: number;
+  /** The heights of each role, of what stands above the roles, and of the whole box. */
+  heights: Map<string, number>;
+  head: number;
+  height: number;
+}
+export interface Layout {
+  width: number;
+  height: number;
+  summaryLines: number;
+  style: CardStyle;
+  sites: { name: string; box: Box }[];
+  routers: Bar[];
+  networks: Bar[];
+  /** `more` counts the disks that are not drawn. */
+  arrays: (Bar & { more: number })[];
+  stations: Placed[];
+  disks: { name: string; box: Box; line: Line }[];
+  /** To networks, from those to routers, and to arrays. */
+  cables: Cable[];
+  uplinks: Cable[];
+  paths: Cable[];
+  unowned: Box;
+}
+
 /** A fault, a step, or a question's "what if", at a time. */
 export interface Act { at: number; fault?: string; step?: string; offer?: [number, number] }
 /** An entry of a menu. */
@@ -320,6 +398,8 @@ export interface Version {
 export interface State extends Version {
   undo: Version[];
   playing: boolean;
+  /** The factor of the speed control. */
+  speed: number;
   /** Requests that are under way. */
   busy: number;
   note: string;

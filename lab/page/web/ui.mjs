@@ -3,6 +3,7 @@
 /** @import { View } from "./types.js" */
 import htm from "htm";
 import { h } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 export const html = htm.bind(h);
 
@@ -66,3 +67,20 @@ export const OneLine = ({ label, button, onDone }) => html`
  * @returns {HTMLElement | null}
  */
 export const find = (selector) => document.querySelector(selector);
+
+/** The size of the element that gets `ref`; zero until it is in the page. */
+export function useSize() {
+  const ref = useRef(/** @type {HTMLElement | null} */ (null));
+  const [[width, setWidth], [height, setHeight]] = [useState(0), useState(0)];
+  useLayoutEffect(() => {
+    const measure = () => {
+      setWidth(ref.current?.clientWidth ?? 0);
+      setHeight(ref.current?.clientHeight ?? 0);
+    };
+    const observer = new ResizeObserver(() => requestAnimationFrame(measure));
+    if (ref.current) observer.observe(ref.current);
+    measure();
+    return () => observer.disconnect();
+  }, []);
+  return { ref, width, height };
+}

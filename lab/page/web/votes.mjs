@@ -1,7 +1,7 @@
 // The votes of each partition: who has one, how many are needed, and whether the count still holds.
 
 /** @import { Count, Run, Snapshot } from "./types.js" */
-import { goneFrom, partitionOf, tint, witnessHolder } from "./recording.mjs";
+import { goneFrom, partitionOf, witnessHolder } from "./recording.mjs";
 import { grouped, listed, seconds } from "./text.mjs";
 import { html } from "./ui.mjs";
 
@@ -51,20 +51,20 @@ function sidesOf({ members }, now) {
   return merged.sort((a, b) => b.names.length - a.names.length);
 }
 
-/** @param {{ run: Run, now: Snapshot, side: Side }} props */
-function Coins({ run, now, side: { votes, voters, view, gone, is } }) {
+/** @param {{ now: Snapshot, side: Side }} props */
+function Coins({ now, side: { votes, voters, view, gone, is } }) {
   const hasWitness = votes.have > voters.filter((it) => view.includes(it)).length;
   /** @type {(name: string) => string[]} Its class and its text. */
   const coin = (name) => {
     if (!voters.includes(name)) return ["none", "no vote"];
     if (gone.includes(name)) return ["doubt", "?"];
     if (name === "witness" ? hasWitness : view.includes(name)) return ["here", "✓"];
-    return ["away", name === "witness" && is === "asking" ? "… asked" : "✕"];
+    return name === "witness" && is === "asking" ? ["doubt", "… asked"] : ["away", "✕"];
   };
   const all = [...now.cluster.members, ...(now.cluster.witness ? ["witness"] : [])];
   const alike = grouped(all, (it) => (all.length > COINS_MAX && it !== "witness" ? coin(it)[0] : it));
   return html`<ul class="coins">${alike.map((names) => html`
-    <li class="coin ${coin(names[0])[0]} ${names.length > 1 ? "" : tint(run, names[0])}">
+    <li class="coin ${coin(names[0])[0]}">
       ${listed(names)} <small>${coin(names[0])[1]}</small></li>`)}</ul>`;
 }
 
@@ -96,7 +96,7 @@ export function Votes({ run, frame }) {
   return html`<section id="votes" aria-labelledby="votes-title" tabindex="0"><h2 id="votes-title">Votes</h2>
     ${sides.slice(0, SIDES_MAX).map((side) => html`<div class="side" data-nodes=${side.names.join(" ")}>
       ${sides.length > 1 && html`<h3>Counted by ${listed(side.names)}</h3>`}
-      <${Coins} run=${run} now=${now} side=${side} /><${Tally} side=${side} />
+      <${Coins} now=${now} side=${side} /><${Tally} side=${side} />
       ${remarks(run, frame, side).map((it) => html`<p class="belief">${it}</p>`)}
     </div>`)}
     ${rest.map((side) => html`<div class="side" data-nodes=${side.names.join(" ")}>

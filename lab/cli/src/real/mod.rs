@@ -1,5 +1,5 @@
 //! The commands that a build for the simulator alone leaves out: labs of processes and containers,
-//! servers for real clients, and the conformance suite.
+//! servers for real clients, the conformance suite, and the JavaScript engine of `run --svg`.
 //!
 //! `missing.rs` stands here where the feature `real` is off.
 
@@ -30,6 +30,7 @@ mod shares;
 mod show;
 mod subject;
 mod supervise;
+pub(crate) mod svg;
 mod target;
 mod up;
 

@@ -1,0 +1,123 @@
+// The health of each object, which decides its colour and its icon everywhere on the page.
+
+/** @import { Health, Run, Snapshot, Status } from "./types.js" */
+import { goneFrom, hasLiveOwner, status, witnessHolder } from "./recording.mjs";
+import { grouped, listed } from "./text.mjs";
+
+/** @type {Health[]} The worst first. */
+export const SEVERITY = ["bad", "warning", "pending", "paused", "offline", "good"];
+
+/** @type {Record<string, Health>} By the states of roles and resources. */
+const STATES = {
+  Online: "good",
+  Offline: "offline",
+  Failed: "bad",
+  "Partial Online": "warning",
+  "on several nodes": "bad",
+};
+
+/** @param {string} state */
+export const healthOfState = (state) => STATES[state] ?? "pending";
+
+/** @type {(now: Snapshot, name: string) => Status} */
+export function nodeStatus(now, name) {
+  const node = now.nodes[name];
+  const { word, is } = status(node);
+  if (is === "off") return { word, health: "bad" };
+  if (word === "starting" || word === "Joining") return { word, health: "pending" };
+  if (is === "wait" || node.quorum !== "held") return { word, health: "warning" };
+  return { word, health: word === "Paused" ? "paused" : "good" };
+}
+
+/** @type {(now: Snapshot, name: string) => Status | undefined} */
+export function quorumStatus(now, name) {
+  const node = now.nodes[name];
+  if (node?.failed_count) return { word: "no quorum", health: "bad" };
+  if (node?.life !== "running") return undefined;
+  if (node.quorum === "asking") return { word: "… asks the witness", health: "pending" };
+  if (node.quorum !== "held") return { word: "no quorum", health: "bad" };
+  if (node.forced) return { word: "⚠ forced quorum", health: "warning" };
+  if (goneFrom(now, name).length) return { word: "quorum in doubt", health: "warning" };
+  return { word: "✓ quorum", health: "good" };
+}
+
+/**
+ * A node's status where its quorum is not shown beside it.
+ * @type {(now: Snapshot, name: string) => Status}
+ */
+export function nodeSummary(now, name) {
+  const own = nodeStatus(now, name);
+  return own.word === "Up" && own.health !== "good" ? { ...own, word: "no quorum" } : own;
+}
+
+/** @type {(now: Snapshot, name: string) => Status} */
+export function roleStatus(now, name) {
+  const { state, owner, guest = "Running", split_brain: runsTwice } = now.groups[name] ?? {};
+  if (runsTwice) return { word: "split brain", health: "bad" };
+  if (!state) return { word: "on several nodes", health: "warning" };
+  if (!owner) return { word: state, health: "bad" };
+  if (!hasLiveOwner(now, name)) return { word: "node down", health: "bad" };
+  if (now.nodes[owner].life === "frozen") return { word: "frozen", health: "warning" };
+  if (state === "Online" && guest !== "Running") return { word: guest, health: "warning" };
+  return { word: state, health: healthOfState(state) };
+}
+
+/**
+ * Of a machine that is no node.
+ * @type {(now: Snapshot, name: string) => Status}
+ */
+export function machineStatus({ wounds }, name) {
+  const word = wounds.stopped?.[name];
+  if (!word) return { word: "running", health: "good" };
+  return { word, health: word === "off" ? "bad" : "warning" };
+}
+
+/** @type {(now: Snapshot, name: string) => Status & { holder?: string }} */
+export function diskStatus(now, name) {
+  const { witness } = now.cluster;
+  const isWitness = witness?.name === name;
+  const holder = (isWitness ? witnessHolder(now) : now.disks[name]) ?? undefined;
+  const isHostDown =
+    isWitness &&
+    witness.machine &&
+    (now.nodes[witness.machine]
+      ? now.nodes[witness.machine].life === "off"
+      : now.wounds.stopped?.[witness.machine]);
+  if (now.dead[name] || isHostDown) return { word: "not reachable", health: "bad", holder };
+  if (!holder) return { word: "free", health: "offline" };
+  const health = now.nodes[holder]?.life === "running" ? "good" : "warning";
+  return { word: `held by ${holder}`, health, holder };
+}
+
+/** @param {string[][]} partitions */
+const cut = (partitions) => `cut: ${partitions.map(listed).join(" ✕ ")}`;
+
+/** @type {(now: Snapshot, name: string) => Status} */
+export function networkStatus({ wounds }, name) {
+  const { down, slow, islands, cut: hasCuts } = wounds.networks?.[name] ?? {};
+  if (down) return { word: "down", health: "bad" };
+  if (islands) return { word: cut(islands), health: "bad" };
+  // Where the router's bar says who is cut off from whom, that is enough.
+  if (hasCuts && !wounds.islands) return { word: "some links are cut", health: "bad" };
+  return slow ? { word: "slow or lossy", health: "warning" } : { word: "Up", health: "good" };
+}
+
+/** @type {(now: Snapshot) => Status} */
+export const routerStatus = ({ wounds: { islands } }) =>
+  islands ? { word: cut(islands), health: "bad" } : { word: "Up", health: "good" };
+
+/**
+ * How many nodes and how many roles have each status, the worst first.
+ * @type {(run: Run, now: Snapshot) => [string, (Status & { count: number })[]][]}
+ */
+export function summary({ topology }, now) {
+  const counted = (/** @type {Status[]} */ all) =>
+    grouped(all, (it) => it.health + it.word)
+      .map((alike) => ({ ...alike[0], count: alike.length }))
+      .sort((a, b) => SEVERITY.indexOf(a.health) - SEVERITY.indexOf(b.health));
+  const roles = topology.groups.filter((it) => !it.core && now.groups[it.name]);
+  return [
+    ["Nodes", counted(now.cluster.members.map((it) => nodeSummary(now, it)))],
+    ["Roles", counted(roles.map((it) => roleStatus(now, it.name)))],
+  ];
+}
