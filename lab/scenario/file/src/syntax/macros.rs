@@ -149,7 +149,10 @@ macro_rules! keywords {
 
 /// Implements [`Plain`](super::decode::Plain) for text with a pattern.
 macro_rules! text_form {
-    ($type:ty, $id:literal, $what:literal, $pattern:literal, $read:expr $(, ranges: $ranges:literal)?) => {
+    (
+        $type:ty, $id:literal, $what:literal, $pattern:literal, $read:expr
+        $(, ranges: $ranges:literal)?
+    ) => {
         impl crate::syntax::decode::Plain for $type {
             fn what() -> String {
                 $what.to_owned()
