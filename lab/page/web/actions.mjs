@@ -47,7 +47,7 @@ function nodeFaults(run, _, name) {
   const networks = run.topology.machines.find((it) => it.name === name)?.networks ?? [];
   const remote = (/** @type {string} */ script) => `Invoke-Command ${name} { ${script} }`;
   return [
-    fault("Freeze it for 30 s", `node: ${name}, do: pause, for: 30s`, `Suspend-VM ${name}`),
+    fault("Freeze it for 30 s", `node: ${name}, do: freeze, for: 30s`, `Suspend-VM ${name}`),
     fault("Kill its cluster service", `node: ${name}, do: kill-service`, remote("Stop-Process -Name clussvc -Force")),
     ...networks.map((it) =>
       fault(`Unplug it from ${it}`, `nic: ${name}/${it}, do: down`, remote(`Disable-NetAdapter ${it} -Confirm:$false`))),

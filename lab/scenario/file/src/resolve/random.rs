@@ -77,9 +77,13 @@ fn between(spec: &BetweenSpec, decoder: &mut Decoder<'_>) -> Option<(Duration, D
 }
 
 fn picks(spec: &PickSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<(RandomFault, u32)> {
+    let freeze = match spec.freeze {
+        Some(_) => &spec.freeze,
+        None => &spec.pause,
+    };
     let given = [
         (RandomFault::Crash, &spec.crash),
-        (RandomFault::Pause, &spec.pause),
+        (RandomFault::Pause, freeze),
         (RandomFault::KillService, &spec.kill_service),
         (RandomFault::KillMonitors, &spec.monitor_kill),
         (RandomFault::ClockJump, &spec.clock_jump),

@@ -14,12 +14,11 @@ use crate::source::Span;
 use crate::yaml::{Key, Node, Value};
 
 /// The word of the manual, and a key that it stands for wherever that key is known.
-pub(crate) const SYNONYMS: [(&str, &str); 5] = [
+pub(crate) const SYNONYMS: [(&str, &str); 4] = [
     ("roles", "groups"),
     ("role", "group"),
     ("release", "generation"),
     ("release", "version"),
-    ("freeze", "pause"),
 ];
 
 /// The key that a word stands for in a mapping that knows these keys.

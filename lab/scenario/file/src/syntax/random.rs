@@ -54,6 +54,8 @@ record! {
         /// A node stops at once, and boots when the fault ends.
         optional crash: At<Natural>,
         /// Nothing runs on a node until the fault ends.
+        optional freeze: At<Natural>,
+        /// The same as `freeze`.
         optional pause: At<Natural>,
         /// The process of a node's cluster service dies; it is started again.
         optional kill_service: At<Natural>,
