@@ -4,7 +4,7 @@ name: products
 networks:
   lan: { subnet: 10.91.1.0/24 }
 nodes:
-  n[1-3]: { networks: [lan] }
+  n[1-3]: { networks: [lan], memory: 8GiB }
 storage:
   pool: { kind: spaces-direct, repair-time: 5s, luns: { data: 64MiB } }
 cluster:
@@ -17,7 +17,7 @@ cluster:
       owners: { preferred: [n1] }
       resources: { csv: { type: cluster-shared-volume, lun: pool/data } }
     web:
-      resources: { vm: { type: virtual-machine, volume: vol/csv } }
+      resources: { vm: { type: virtual-machine, volume: vol/csv, memory: 2GiB } }
     orders:
       resources:
         ag:

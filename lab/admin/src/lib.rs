@@ -29,7 +29,7 @@ pub use operation::{
 };
 pub use request::Request;
 pub use response::{
-    Event, ExpectationResult, LoggedEvent, ObjectEntry, Outcome, Refusal, Response,
+    Event, ExpectationResult, LoggedEvent, ObjectEntry, Outcome, ProcessInfo, Refusal, Response,
 };
 pub use snapshot::Snapshot;
 pub use states::{

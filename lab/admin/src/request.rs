@@ -39,6 +39,23 @@ api! {
             /// The node.
             node: String,
         },
+        /// Begins or ends storage maintenance mode for drives of Storage Spaces Direct. It is
+        /// refused if it would take the last copy of a virtual disk away.
+        StorageMaintenance {
+            /// The pool.
+            pool: String,
+            /// The drives, each by its `number`.
+            drives: Vec<u32>,
+            /// Whether it begins.
+            on: bool,
+            /// Virtual disks that are detached already are no reason to refuse.
+            #[serde(default)]
+            ignore_detached: bool,
+        },
+        /// The addresses of the lab's machines and network names. Answered by `hosts`.
+        Hosts,
+        /// The processes of this computer that belong to nodes. Answered by `processes`.
+        Processes,
         /// The lab's timeline. Answered by one `event` for each entry.
         Events {
             /// Keep the connection open and send new entries.

@@ -36,6 +36,15 @@ api! {
         EventLog { events: Vec<LoggedEvent> },
         /// The text of the cluster log, by node.
         ClusterLog { logs: BTreeMap<String, String> },
+        /// What names resolve to in the lab.
+        Hosts {
+            /// The addresses of each name, which is without its domain.
+            hosts: BTreeMap<String, Vec<String>>,
+            /// The DNS domain of all names, if the lab has one.
+            domain: Option<String>,
+        },
+        /// The processes of nodes.
+        Processes { processes: Vec<ProcessInfo> },
         /// The result of `expect`.
         Verdict {
             /// The worst of the expectations; `failed` if there are violations.
@@ -91,6 +100,18 @@ api! {
         pub state: String,
         /// The number of the node that owns it.
         pub owner: Option<u32>,
+    }
+
+    /// A process of a node.
+    pub struct ProcessInfo {
+        /// Its process id on the computer of the lab.
+        pub id: u32,
+        /// Its command line.
+        pub arguments: Vec<String>,
+        /// Its node.
+        pub node: String,
+        /// The resource host that it is, or that has started it.
+        pub host: Option<String>,
     }
 
     /// An entry of a lab's timeline.

@@ -67,6 +67,23 @@ api! {
         pub state: PoolState,
         /// Its virtual disks.
         pub virtual_disks: Vec<VirtualDiskInfo>,
+        /// Its drives.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub drives: Vec<DriveInfo>,
+    }
+
+    /// A drive of a pool.
+    pub struct DriveInfo {
+        /// Its number in the pool.
+        pub number: u32,
+        /// The node that it is in.
+        pub node: String,
+        /// Whether that node is a member of the cluster.
+        pub connected: bool,
+        /// Whether it has failed.
+        pub failed: bool,
+        /// Whether it is in storage maintenance mode.
+        pub maintenance: bool,
     }
 
     /// A virtual disk of a pool.
@@ -102,6 +119,9 @@ api! {
         /// `ARRAY/LUN` of the shared volume with its files.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub volume: Option<String>,
+        /// The bytes of memory that it takes, if the lab file says so.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub memory: Option<u64>,
     }
 
     /// A site, rack, chassis or node in the tree of fault domains.

@@ -88,6 +88,9 @@ api! {
         pub tag: Option<String>,
         /// Its network adapters.
         pub adapters: Vec<AdapterStatus>,
+        /// Its bytes of memory, if the lab file says so.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub memory: Option<u64>,
     }
 
     /// A network adapter.

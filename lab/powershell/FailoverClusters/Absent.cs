@@ -48,7 +48,8 @@ public abstract class Absent : PSCmdlet, IDynamicParameters
 internal static class Lacks
 {
     internal const string AcceleratedNetworking = "accelerated networking";
-    internal const string StorageSpacesDirect = "Storage Spaces Direct";
+    internal const string StorageSpacesDirect = "cmdlets that set Storage Spaces Direct up; "
+        + "declare a pool in the lab file";
     internal const string Affinity = "affinity rules; AntiAffinityClassNames keeps groups apart";
     internal const string GroupSets = "group sets";
     internal const string GuestMonitoring = "monitoring inside virtual machines";

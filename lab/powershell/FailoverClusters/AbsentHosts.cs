@@ -102,15 +102,6 @@ public class EnableClusterStorageSpacesDirectCommand : Absent
           + "CacheState CimSession PoolFriendlyName SkipEligibilityChecks? ThrottleLimit XML") { }
 }
 
-[Cmdlet("Get", "ClusterStorageSpacesDirect")]
-[Alias("Get-ClusterS2D")]
-public class GetClusterStorageSpacesDirectCommand : Absent
-{
-    public GetClusterStorageSpacesDirectCommand() : base(
-        Lacks.StorageSpacesDirect,
-        "AsJob? CimSession Node ThrottleLimit") { }
-}
-
 [Cmdlet("Repair", "ClusterStorageSpacesDirect", SupportsShouldProcess = true)]
 [Alias("Repair-ClusterS2D")]
 public class RepairClusterStorageSpacesDirectCommand : Absent

@@ -44,7 +44,11 @@ public class UpdateClusterNetworkNameResourceCommand : ClusterCommand
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var resource = seen.Resource(name);
-            seen.Lab.Run(Operation.RepairResource(resource.Path));
+            if (seen.Cluster.Domain == null && resource.Info.Type.EndsWith("Network Name"))
+            {
+                WriteVerbose($"The lab has no domain in which '{resource}' could register.");
+            }
+            else { seen.Lab.Run(Operation.RepairResource(resource.Path)); }
             WriteObject(resource.In(seen.Lab.Look()));
         });
     }

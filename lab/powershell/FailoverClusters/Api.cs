@@ -8,7 +8,7 @@ namespace Microsoft.FailoverClusters.PowerShell.Api;
 
 internal static class Wire
 {
-    internal static List<T> List<T>(JsonNode json, Func<JsonNode, T> read) =>
+    internal static IReadOnlyList<T> List<T>(JsonNode json, Func<JsonNode, T> read) =>
         json?.AsArray().Select(read).ToList();
 
     internal static Dictionary<string, T> Map<T>(JsonNode json, Func<JsonNode, T> read) =>
@@ -107,6 +107,17 @@ internal sealed class DiskStatus(JsonNode json)
     internal string Holder => (string)Json["holder"];
     internal string Portal => (string)Json["portal"];
     internal string Target => (string)Json["target"];
+}
+
+internal sealed class DriveInfo(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static DriveInfo Read(JsonNode json) => json is null ? null : new(json);
+    internal uint Number => (uint)Json["number"];
+    internal string Node => (string)Json["node"];
+    internal bool Connected => (bool?)Json["connected"] ?? false;
+    internal bool Failed => (bool?)Json["failed"] ?? false;
+    internal bool Maintenance => (bool?)Json["maintenance"] ?? false;
 }
 
 internal sealed class EndpointInfo(JsonNode json)
@@ -293,6 +304,7 @@ internal sealed class GuestInfo(JsonNode json)
     internal static GuestInfo Read(JsonNode json) => json is null ? null : new(json);
     internal GuestState State => GuestStateLabels.Read(Json["state"]).Value;
     internal uint Boots => (uint)Json["boots"];
+    internal ulong? Memory => (ulong?)Json["memory"];
     internal string Volume => (string)Json["volume"];
 }
 
@@ -590,6 +602,7 @@ internal sealed class NodeStatus(JsonNode json)
     internal bool Quorate => (bool?)Json["quorate"] ?? false;
     internal IReadOnlyList<AdapterStatus> Adapters => Wire.List(Json["adapters"], it0 => Api.AdapterStatus.Read(it0));
     internal string Container => (string)Json["container"];
+    internal ulong? Memory => (ulong?)Json["memory"];
     internal uint? Process => (uint?)Json["process"];
     internal NodeState? State => NodeStateLabels.Read(Json["state"]);
     internal string Tag => (string)Json["tag"];
@@ -994,6 +1007,7 @@ internal sealed class PoolInfo(JsonNode json)
     internal string Name => (string)Json["name"];
     internal PoolState State => PoolStateLabels.Read(Json["state"]).Value;
     internal IReadOnlyList<VirtualDiskInfo> VirtualDisks => Wire.List(Json["virtual-disks"], it0 => Api.VirtualDiskInfo.Read(it0));
+    internal IReadOnlyList<DriveInfo> Drives => Wire.List(Json["drives"], it0 => Api.DriveInfo.Read(it0));
 }
 
 internal enum PoolState
@@ -1023,6 +1037,16 @@ internal static class PoolStateLabels
         PoolState.Unknown => "Unknown",
         _ => null,
     };
+}
+
+internal sealed class ProcessInfo(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static ProcessInfo Read(JsonNode json) => json is null ? null : new(json);
+    internal uint Id => (uint)Json["id"];
+    internal IReadOnlyList<string> Arguments => Wire.List(Json["arguments"], it0 => (string)it0);
+    internal string Node => (string)Json["node"];
+    internal string Host => (string)Json["host"];
 }
 
 internal sealed class Refusal(JsonNode json)
@@ -1164,6 +1188,28 @@ internal sealed class Request(JsonNode json)
             ["node"] = node,
         });
 
+    internal static Request StorageMaintenance(string pool, IReadOnlyList<uint> drives, bool on, bool ignoreDetached = default) =>
+        new(new JsonObject
+        {
+            ["do"] = "storage-maintenance",
+            ["pool"] = pool,
+            ["drives"] = Wire.Array(drives, it0 => it0),
+            ["on"] = on,
+            ["ignore-detached"] = ignoreDetached,
+        });
+
+    internal static Request Hosts() =>
+        new(new JsonObject
+        {
+            ["do"] = "hosts",
+        });
+
+    internal static Request Processes() =>
+        new(new JsonObject
+        {
+            ["do"] = "processes",
+        });
+
     internal static Request Events(bool follow = default) =>
         new(new JsonObject
         {
@@ -1282,6 +1328,9 @@ internal sealed class Response(JsonNode json)
     internal Event Event => Api.Event.Read(Json["event"]);
     internal IReadOnlyList<LoggedEvent> Events => Wire.List(Json["events"], it0 => Api.LoggedEvent.Read(it0));
     internal Dictionary<string, string> Logs => Wire.Map(Json["logs"], it0 => (string)it0);
+    internal Dictionary<string, IReadOnlyList<string>> Hosts => Wire.Map(Json["hosts"], it0 => Wire.List(it0, it1 => (string)it1));
+    internal string Domain => (string)Json["domain"];
+    internal IReadOnlyList<ProcessInfo> Processes => Wire.List(Json["processes"], it0 => Api.ProcessInfo.Read(it0));
     internal Outcome Verdict => OutcomeLabels.Read(Json["verdict"]).Value;
     internal IReadOnlyList<ExpectationResult> Expectations => Wire.List(Json["expectations"], it0 => Api.ExpectationResult.Read(it0));
     internal IReadOnlyList<string> Violations => Wire.List(Json["violations"], it0 => (string)it0);

@@ -1,4 +1,4 @@
-// CIM classes and instances. The classes are in CimCluster.cs and CimMachine.cs.
+// CIM classes and instances. The classes are in CimCluster.cs, CimMachine.cs and CimStorage.cs.
 using System;
 using System.Collections.Generic;
 using System.Collections.Specialized;
@@ -11,9 +11,21 @@ namespace Microsoft.FailoverClusters.PowerShell;
 /// A class, the property that is its key, and how its instances are listed.
 sealed record CimClass(string Name, string Key, Func<Computer, IEnumerable<Row>> List)
 {
-    internal string Namespace => Name.StartsWith("MSCluster") ? "root/MSCluster"
+    internal string Namespace { get; init; } = Name.StartsWith("MSCluster") ? "root/MSCluster"
         : Name.StartsWith("MSFT_Net") ? "root/StandardCimv2"
         : Name.StartsWith("MSFT") ? "root/Microsoft/Windows/Storage" : "root/cimv2";
+
+    /// The instances that fit what follows WHERE. A property that none of them has is an error:
+    /// to find nothing would look like an answer.
+    internal IEnumerable<Row> Where(Computer computer, string condition)
+    {
+        var (fits, properties) = Condition.Parse(condition);
+        var rows = Rows(computer);
+        var unknown = properties.FirstOrDefault(name =>
+            rows.Count > 0 && !rows.Any(it => it.ContainsKey(name.Split('.')[0])));
+        return unknown == null ? rows.Where(fits)
+            : throw Cim.InvalidQuery($"{Name} has no property '{unknown}' in a lab.");
+    }
 
     internal List<Row> Rows(Computer computer)
     {
@@ -49,8 +61,21 @@ sealed record Association(
 
 static class Cim
 {
-    internal static IEnumerable<CimClass> Classes => CimMachine.Classes
-        .Concat(CimCluster.Classes).Concat(CimCluster.Associations.Select(it => it.Class));
+    static readonly CimClass[] Classes = WithNamespaces(
+    [
+        .. CimMachine.Classes, .. CimStorage.Classes, .. CimCluster.Classes,
+        .. CimCluster.Associations.Select(it => it.Class),
+    ]);
+
+    /// Adds the class __NAMESPACE, which lists the namespaces below, to those that have any.
+    static CimClass[] WithNamespaces(CimClass[] classes) =>
+    [
+        .. classes, .. classes.Select(it => it.Namespace.Split('/'))
+            .SelectMany(path => path.Skip(1).Select(
+                (name, at) => (Parent: string.Join("/", path[..(at + 1)]), Name: name)))
+            .Distinct().GroupBy(it => it.Parent).Select(below => new CimClass("__NAMESPACE", "Name",
+                _ => below.Select(it => new Row(new { it.Name }))) { Namespace = below.Key }),
+    ];
 
     /// Without a namespace, a class is found in any.
     internal static CimClass Class(string name, string space = null)
@@ -93,8 +118,8 @@ static class Cim
     {
         var parts = Regex.Match(path, @"^(?:[^=]*:)?(\w+)\.(\w+\s*=.+)$").Groups;
         if (!parts[0].Success) { throw InvalidQuery(path); }
-        return Class(parts[1].Value, space).Rows(computer)
-            .FirstOrDefault(Condition.Parse(parts[2].Value)) ?? throw NotFound(path);
+        return Class(parts[1].Value, space).Where(computer, parts[2].Value)
+            .FirstOrDefault() ?? throw NotFound(path);
     }
 
     /// Runs SELECT or ASSOCIATORS OF.
@@ -106,8 +131,8 @@ static class Cim
             && select[0].Success)
         {
             var names = select[1].Value.Split(',', StringSplitOptions.TrimEntries);
-            return Class(select[2].Value, space).Rows(computer)
-                .Where(Condition.Parse(select[3].Value)).Select(it => it.Only(names));
+            return Class(select[2].Value, space).Where(computer, select[3].Value)
+                .Select(it => it.Only(names));
         }
         var of = Match(@"^\s*associators\s+of\s*\{(.+)\}\s*"
             + @"(?:where(?:\s+(?:assocclass\s*=\s*(\w+)|resultclass\s*=\s*(\w+)))+)?\s*$");
@@ -147,7 +172,7 @@ sealed class Row : Dictionary<string, object>
         }
     }
 
-    Row Add(Dictionary<string, System.Text.Json.Nodes.JsonNode> properties)
+    internal Row Add(Dictionary<string, System.Text.Json.Nodes.JsonNode> properties)
     {
         foreach (var (name, value) in properties)
         {
@@ -179,7 +204,7 @@ sealed class Row : Dictionary<string, object>
     /// Drops all properties but these and the key.
     internal Row Only(string[] names)
     {
-        var others = Keys.Where(it => it != Class.Key && !ComputerCommand.Like(it, names));
+        var others = Keys.Where(it => it != Class?.Key && !ComputerCommand.Like(it, names));
         others.ToList().ForEach(it => Remove(it));
         return this;
     }
@@ -205,6 +230,15 @@ public sealed class CimObject
 
     internal Row Row { get; private set; }
     internal string Computer { get; }
+
+    [Hidden]
+    public PSObject CimClass => new Row(new { CimClassName = Row.Class.Name }).ToObject();
+
+    [Hidden]
+    public PSObject CimSystemProperties => new Row(new
+    {
+        Row.Class.Namespace, ServerName = Computer, ClassName = Row.Class.Name,
+    }).ToObject();
 
     CimObject(Row row, string computer, string asked, bool isWmi) =>
         (Row, Computer, this.asked, this.isWmi) = (row, computer, asked, isWmi);

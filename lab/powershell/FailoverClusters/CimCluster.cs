@@ -14,7 +14,7 @@ static class CimCluster
     [
         Objects("Cluster", seen => new[] { seen.Cluster }, it => new
         {
-            Fqdn = it.Domain == null ? it.Name : $"{it.Name}.{it.Domain}", MaxNumberOfNodes = 64u,
+            Fqdn = it.Seen.FullName(it), MaxNumberOfNodes = 64u,
             DynamicQuorumEnabled = it.DynamicQuorum,
             AdminAccessPoint = Number(it.AdministrativeAccessPoint),
             QuorumPath = Witness(it.Seen)?.PrivateValue("SharePath") ?? "",

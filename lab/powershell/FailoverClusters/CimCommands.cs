@@ -22,7 +22,7 @@ public abstract class CimCommand : ComputerCommand
 
     private protected override IEnumerable<string> Targets => CimSession ?? base.Targets;
 
-    private protected void Write(IEnumerable<Row> rows, Computer computer, string asked) =>
+    private protected virtual void Write(IEnumerable<Row> rows, Computer computer, string asked) =>
         WriteObject(rows.Select(it => CimObject.Create(it, computer.Name, asked, IsWmi)), true);
 }
 
@@ -84,7 +84,7 @@ public class GetCimInstanceCommand : InstancesCommand
     private protected override void Run(Computer computer, string name)
     {
         var rows = ClassName == null ? Selected(computer)
-            : Cim.Class(ClassName, Namespace).Rows(computer).Where(Condition.Parse(Filter));
+            : Cim.Class(ClassName, Namespace).Where(computer, Filter);
         Write(rows.Select(it => it.Only(KeyOnly ? [] : Property)), computer, name);
     }
 }

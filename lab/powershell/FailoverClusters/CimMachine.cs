@@ -1,4 +1,4 @@
-// The CIM classes of a node's machine. Processors, memory and the space of C: are the host's.
+// The CIM classes of a node's machine. Processors and the space of C: are the host's.
 using System;
 using System.Collections.Generic;
 using System.IO;
@@ -8,26 +8,27 @@ namespace Microsoft.FailoverClusters.PowerShell;
 
 static class CimMachine
 {
-    const string Maker = "looksalive";
+    internal const string Maker = "looksalive";
 
     internal static readonly CimClass[] Classes =
     [
         One("Win32_ComputerSystem", "Name", it => new
         {
-            it.Name, DNSHostName = it.Name, Domain = Domain(it) ?? "WORKGROUP",
-            PartOfDomain = Domain(it) != null, DomainRole = (ushort)(Domain(it) == null ? 2 : 3),
+            it.Name, Caption = it.Name, DNSHostName = it.Name, Status = "OK",
+            Domain = it.Domain ?? "WORKGROUP",
+            PartOfDomain = it.Domain != null, DomainRole = (ushort)(it.Domain == null ? 2 : 3),
             Manufacturer = Maker, Model = "lab", SystemType = "x64-based PC",
             NumberOfProcessors = 1u, NumberOfLogicalProcessors = Processors,
-            TotalPhysicalMemory = Kilobytes("MemTotal") * 1024,
+            TotalPhysicalMemory = it.Memory,
         }),
         One("Win32_OperatingSystem", "CSName", it => new
         {
-            CSName = it.Name, Caption = Caption(it), Version = $"{Version(it)}",
-            BuildNumber = $"{Version(it).Build}", OSArchitecture = "64-bit", ProductType = 3u,
+            CSName = it.Name, it.Caption, Version = $"{it.Version}",
+            BuildNumber = $"{it.Version.Build}", OSArchitecture = "64-bit", ProductType = 3u,
             LastBootUpTime = it.BootTime, LocalDateTime = DateTime.Now, SystemDrive = "C:",
             WindowsDirectory = @"C:\Windows", ServicePackMajorVersion = (ushort)0,
-            TotalVisibleMemorySize = Kilobytes("MemTotal"),
-            FreePhysicalMemory = Kilobytes("MemAvailable"),
+            TotalVisibleMemorySize = it.Memory / 1024,
+            FreePhysicalMemory = it.FreeMemory / 1024,
         }),
         One("Win32_Processor", "DeviceID", it => new
         {
@@ -37,11 +38,20 @@ static class CimMachine
         }),
         One("Win32_PhysicalMemory", "Tag", it => new
         {
-            Tag = "Physical Memory 0", Capacity = Kilobytes("MemTotal") * 1024,
+            Tag = "Physical Memory 0", Capacity = it.Memory,
         }),
         One("Win32_BIOS", "Name", it => new
         {
             Name = "lab", Manufacturer = Maker, SerialNumber = it.Name,
+        }),
+        One("Win32_ComputerSystemProduct", "Name", it => new
+        {
+            Name = "lab", Vendor = Maker, IdentifyingNumber = it.Name,
+        }),
+        One("Win32_TimeZone", "StandardName", _ => new
+        {
+            TimeZoneInfo.Local.StandardName, Caption = TimeZoneInfo.Local.DisplayName,
+            Bias = (int)TimeZoneInfo.Local.BaseUtcOffset.TotalMinutes,
         }),
         One("Win32_LogicalDisk", "DeviceID", it => new
         {
@@ -51,11 +61,23 @@ static class CimMachine
         new("Win32_QuickFixEngineering", "HotFixID", _ => []),
         new("Win32_Service", "Name", on => NodeService.Of(on).Select(it => new Row(new
         {
-            it.Name, it.DisplayName, State = $"{it.Status}", Started = it.Runs, StartMode = "Auto",
+            it.Name, it.DisplayName, State = $"{it.Status}", Started = it.Runs,
+            StartMode = it.IsDisabled ? "Disabled" : "Auto",
             StartName = "LocalSystem", Status = "OK", ExitCode = 0u, SystemName = on.Name,
             ProcessId = (it.Name == NodeService.ClusSvc ? on.Node?.Process : null) ?? 0,
         }, it))),
-        new("Win32_Process", "ProcessId", on => NodeProcess.Of(on.Lab)
+        new("Win32_SystemServices", "PartComponent", on => NodeService.Of(on).Select(it => new Row(
+            new
+            {
+                GroupComponent = $@"\\{on.Name}\root\cimv2:Win32_ComputerSystem.Name=""{on.Name}""",
+                PartComponent = $@"\\{on.Name}\root\cimv2:Win32_Service.Name=""{it.Name}""",
+            }))),
+        new("Win32_ServerFeature", "ID", _ => FeatureCommand.Features.Where(it => it.Id != null)
+            .Select(it => new Row(new { ID = it.Id, Name = it.DisplayName }))),
+        new("Win32_OptionalFeature", "Name", _ => FeatureCommand.Features
+            .Where(it => it.Optional != null).Select(it =>
+                new Row(new { Name = it.Optional, Caption = it.DisplayName, InstallState = 1u }))),
+        new("Win32_Process", "ProcessId", on => on.Lab.Processes()
             .Where(it => it.Node == on.Name).Select(it => new Row(new
             {
                 ProcessId = it.Id, Name = Path.GetFileName(it.Arguments[0]),
@@ -66,6 +88,7 @@ static class CimMachine
             DeviceID = it.Path, Name = it.MountPoint, Caption = it.MountPoint, it.Label,
             DriveLetter = it.Disk == null ? "C:" : null, DriveType = 3u, it.FileSystem,
             Capacity = it.Size, FreeSpace = it.Free, SystemName = on.Name,
+            BootVolume = it.Disk == null, SystemVolume = it.Disk == null,
         }))),
         new("MSFT_Volume", "Path", on => Volumes(on).Select(it => new Row(new
         {
@@ -82,19 +105,22 @@ static class CimMachine
         }),
         Disks("MSFT_Disk", "Guid", (on, it) => new
         {
-            it.Number, FriendlyName = it.Unit, SerialNumber = Serial(it), HealthStatus = "Healthy",
+            it.Number, FriendlyName = it.Unit, SerialNumber = it.Serial, HealthStatus = "Healthy",
             OperationalStatus = IsOnline(on, it) ? "Online" : "Offline", it.Size,
-            PartitionStyle = "GPT", Guid = it.Id, UniqueId = Serial(it), Path = DiskPath(it),
-            it.Signature, BusType = "iSCSI", IsClustered = it.Resource != null,
+            PartitionStyle = "GPT", Guid = it.Id, UniqueId = it.Serial, Path = DiskPath(it),
+            it.Signature, BusType = CimStorage.IsVirtual(it) ? "Spaces" : "iSCSI",
+            IsClustered = it.Resource != null,
             IsOffline = !IsOnline(on, it), IsBoot = false, IsSystem = false, IsReadOnly = false,
             NumberOfPartitions = 1u, AllocatedSize = it.Size, LogicalSectorSize = it.Info.BlockSize,
         }),
-        Disks("MSFT_PhysicalDisk", "UniqueId", (on, it) => new
-        {
-            it.Number, DeviceId = $"{it.Number}", FriendlyName = it.Unit, SerialNumber = Serial(it),
-            UniqueId = Serial(it), MediaType = "Unspecified", CanPool = false, BusType = "iSCSI",
-            OperationalStatus = "OK", HealthStatus = "Healthy", it.Size,
-        }),
+        new("MSFT_PhysicalDisk", "UniqueId", on => on.Storage.Disks
+            .Where(it => !CimStorage.IsVirtual(it)).Select(it => new Row(new
+            {
+                it.Number, DeviceId = $"{it.Number}", FriendlyName = it.Unit,
+                SerialNumber = it.Serial, UniqueId = it.Serial, MediaType = "Unspecified",
+                CanPool = false, BusType = "iSCSI", Usage = "Auto-Select", OperationalStatus = "OK",
+                HealthStatus = "Healthy", it.Size,
+            }, it)).Concat(CimStorage.Drives(on.Storage))),
         Disks("MSFT_Partition", "Guid", (on, it) => new
         {
             DiskNumber = it.Number, PartitionNumber = 1u, DriveLetter = '\0', Offset = 0ul, it.Size,
@@ -116,6 +142,7 @@ static class CimMachine
         {
             Index = index, InterfaceIndex = index, Name = it.Network, NetConnectionID = it.Network,
             NetEnabled = it.Linked, NetConnectionStatus = (ushort)(it.Linked ? 2 : 7),
+            PhysicalAdapter = true,
         }),
         Adapters("Win32_NetworkAdapterConfiguration", "Index", (on, it, index) => new
         {
@@ -130,9 +157,7 @@ static class CimMachine
 
     static CimClass Disks(
         string name, string key, Func<Computer, ClusterDiskInfo, object> values) =>
-        new(name, key, on =>
-            (on.AnyView ?? throw Absent.Because("list of disks while its cluster has no quorum"))
-            .Disks.Select(it => new Row(values(on, it), it)));
+        new(name, key, on => on.Storage.Disks.Select(it => new Row(values(on, it), it)));
 
     static CimClass Adapters(
         string name, string key, Func<Computer, AdapterStatus, uint, object> values) =>
@@ -142,23 +167,8 @@ static class CimMachine
     static ClusterNetwork Network(Computer on, AdapterStatus adapter) =>
         on.AnyView?.Networks.Find(it => it.Has(adapter.Address));
 
-    static string Domain(Computer it) => it.AnyView?.Cluster.Domain;
-
-    static Version Version(Computer computer) =>
-        computer.AnyView?.NodeOrNone(computer.Name) is { BuildNumber: not null } it
-            ? new((int)it.MajorVersion, (int)it.MinorVersion, (int)it.BuildNumber)
-            : new(Environment.OSVersion.Version.ToString(3));
-
-    static string Caption(Computer it) => it.Node == null ? "Microsoft Windows Server"
-        : $"Microsoft Windows Server {it.Lab.Status().Generation.Replace("r2", " R2")} Datacenter";
-
     static uint Processors => (uint)Environment.ProcessorCount;
 
-    static ulong Kilobytes(string name) => File.ReadLines("/proc/meminfo")
-        .Select(it => it.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries))
-        .Where(it => it[0] == name).Select(it => ulong.Parse(it[1])).FirstOrDefault();
-
-    static string Serial(ClusterDiskInfo disk) => Guid.Parse(disk.Id).ToString("N");
     static string DiskPath(ClusterDiskInfo disk) => $@"\\?\Disk{disk.Id}";
 
     static bool IsOnline(Computer on, ClusterDiskInfo disk) =>
@@ -170,7 +180,7 @@ static class CimMachine
 
     static Volume SystemVolume(Computer on)
     {
-        var drive = new DriveInfo(on.Drive);
+        var drive = new System.IO.DriveInfo(on.Drive);
         var (size, free) = ((ulong)drive.TotalSize, (ulong)drive.AvailableFreeSpace);
         return new(null, @"C:\", @"C:\", "", "NTFS", size, free);
     }

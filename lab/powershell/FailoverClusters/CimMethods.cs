@@ -75,6 +75,11 @@ static class CimMethods
         new(Cluster, "AddNode", "NodeName", it =>
             it.Run(Operation.AddNodes([it.Text("NodeName")]))),
         new(Cluster, "EvictNode", "NodeName", it => it.Run(Operation.EvictNodes([it.NodeName()]))),
+        // Not configured, not running, or running.
+        new(Cluster, "GetNodeClusterState", "", it => new
+        {
+            ClusterState = it.Computer.Node == null ? 1 : it.Computer.RunsService ? 19 : 3,
+        }) { IsStatic = true },
         new(Node, "Pause", "DrainType TargetNode", it => it.Run(it.Optional<uint>("DrainType") == 0
             ? Operation.PauseNode(it.Node.Name)
             : Operation.DrainNode(it.Node.Name, it.Optional<string>("TargetNode") is { Length: > 0 }

@@ -12,7 +12,10 @@ public class Cluster : ClusterObject
     internal override Target Target => Target.Of(Kind.Cluster);
     internal override string Label => Info.Name;
     internal override string Key => Info.Id;
-    private protected override Dictionary<string, JsonNode> ReadCommon() => Info.Properties;
+    private protected override Dictionary<string, JsonNode> ReadCommon() =>
+        // The pools of a lab are not in the cluster database.
+        Seen.Info.Pools.Count == 0
+            ? Info.Properties : new(Info.Properties) { ["S2DEnabled"] = JsonNode.Parse("1") };
     internal override Dictionary<string, JsonNode> Private => Info.Private;
     internal override ClusterObject In(Snapshot seen) => seen.Cluster;
 

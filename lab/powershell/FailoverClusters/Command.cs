@@ -120,8 +120,9 @@ public abstract class ClusterCommand : ReportingCommand
     [ValidateNotNullOrEmpty]
     public virtual string Cluster { get; set; }
 
-    /// What came through the pipeline, if anything did.
-    protected object Input => InputObject?.BaseObject;
+    /// What came through the pipeline, if anything did; a virtual machine stands for its role.
+    protected object Input =>
+        (InputObject?.BaseObject as NodeVM)?.Resource.OwnerGroup ?? InputObject?.BaseObject;
 
     /// The cluster that is meant, as it is now.
     internal Snapshot Look() => Input switch

@@ -70,6 +70,30 @@ sealed class Computer(Lab lab, NodeStatus node, string server = null)
     /// The cluster as any member reports it; nothing without quorum.
     internal Snapshot AnyView => seen ??= lab?.Status().Quorate == true ? lab.Look() : null;
 
+    /// As AnyView, for what cannot be answered without it.
+    internal Snapshot Storage =>
+        AnyView ?? throw Absent.Because("list of storage objects while it has no quorum");
+
+    internal string Domain => lab?.Hosts()?.Domain;
+
+    internal Version Version => AnyView?.NodeOrNone(Name) is { BuildNumber: not null } it
+        ? new((int)it.MajorVersion, (int)it.MinorVersion, (int)it.BuildNumber)
+        : new(Environment.OSVersion.Version.ToString(3));
+
+    internal string Caption => node == null ? "Microsoft Windows Server"
+        : $"Microsoft Windows Server {Lab.Status().Generation.Replace("r2", " R2")} Datacenter";
+
+    /// In bytes: what the lab file gives the node, or else the host's.
+    internal ulong Memory => node?.Memory ?? HostMemory("MemTotal");
+
+    internal ulong FreeMemory => node?.Memory is not { } all ? HostMemory("MemAvailable")
+        : all - Math.Min(all, (ulong)(AnyView == null ? [] : NodeVM.Of(AnyView))
+            .Where(it => it.ComputerName == Name).Sum(it => it.MemoryAssigned));
+
+    static ulong HostMemory(string name) => File.ReadLines("/proc/meminfo")
+        .Select(it => it.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries))
+        .Where(it => it[0] == name).Select(it => ulong.Parse(it[1]) * 1024).FirstOrDefault();
+
     internal void SetService(bool running)
     {
         if (running == RunsService) { return; }
@@ -115,35 +139,6 @@ sealed class Computer(Lab lab, NodeStatus node, string server = null)
     }
 }
 
-/// A process of the host that belongs to a node, by the mark in its environment.
-sealed record NodeProcess(uint Id, string[] Arguments, string Node, string Host)
-{
-    internal static List<NodeProcess> Of(Lab lab) =>
-        [.. Directory.GetDirectories("/proc").Select(it => Read(it, lab)).Where(it => it != null)];
-
-    static NodeProcess Read(string folder, Lab lab)
-    {
-        if (!uint.TryParse(Path.GetFileName(folder), out var id)) { return null; }
-        try
-        {
-            // Kernel threads have no command line, and their environment cannot be read.
-            var arguments = File.ReadAllText(folder + "/cmdline").TrimEnd('\0').Split('\0');
-            if (arguments[0] == "") { return null; }
-            var variables = File.ReadAllText(folder + "/environ").Split('\0');
-            string Mark(string name) => variables
-                .FirstOrDefault(it => it.StartsWith($"{name}={lab.Uid}/"))?.Split('/')[^1];
-            return Mark("LOOKSALIVE_NODE") is { } node
-                ? new(id, arguments, node, Mark("LOOKSALIVE_HOST")) : null;
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
-
-    internal bool IsResourceHost => Arguments is [_, "rhs", ..];
-}
-
 /// The drive C: of a shell: a folder of its node, or a temporary one while no lab is up.
 public static class SystemDrive
 {
@@ -167,6 +162,10 @@ public static class SystemDrive
         {
             Directory.CreateSymbolicLink(link, volumes);
         }
+        // Scripts take a computer that has this file for a node.
+        var hive = Path.Combine(root, "Windows/Cluster/CLUSDB");
+        if (!File.Exists(Path.Combine(root, "../CLUSDB"))) { File.Delete(hive); }
+        else if (!File.Exists(hive)) { File.WriteAllText(hive, ""); }
         return root;
     }
 
@@ -174,7 +173,9 @@ public static class SystemDrive
     public static void Mount(SessionState state)
     {
         var node = Lab.Setting("COMPUTERNAME") ?? "node1";
-        var root = Create(Lab.Setting(Lab.Variable) == null ? null : Lab.Own, node);
+        var lab = Lab.Setting(Lab.Variable) == null ? null : Lab.Own;
+        var root = Create(lab, node);
+        HostName.Set(lab, node);
         var files = state.Provider.GetOne("FileSystem");
         if (state.Drive.GetAll().Any(it => it.Name == "C"))
         {
@@ -186,7 +187,7 @@ public static class SystemDrive
         var temp = Path.Combine(root, Folders[0]);
         string[] variables =
         [
-            "COMPUTERNAME", node, "SystemDrive", "C:", "SystemRoot", @"C:\Windows",
+            "SystemDrive", "C:", "SystemRoot", @"C:\Windows",
             "windir", @"C:\Windows", "ProgramData", @"C:\ProgramData",
             "ProgramFiles", @"C:\Program Files", "TEMP", temp, "TMP", temp,
             "USERNAME", Environment.UserName,
@@ -204,7 +205,7 @@ public static class SystemDrive
         var isLost = root?.StartsWith(lab.Folder) == true;
         if (isLost) { Copy(new DirectoryInfo(root), Create(null, Lab.Setting("COMPUTERNAME"))); }
         lab.Down();
-        if (isLost) { Mount(state); }
+        if (isLost) { Mount(state); } else { Hosts.Refresh(); }
     }
 
     static void Copy(DirectoryInfo from, string to)

@@ -14,17 +14,20 @@ sealed class Condition
     const string Word = @"'(\\.|[^'\\])*'|""(\\.|[^""\\])*""|[<>!=]+|[-\w.]+|\S";
     readonly string text;
     readonly Queue<string> words;
+    readonly List<string> properties = [];
 
     Condition(string text) =>
         (this.text, words) = (text, new(Regex.Matches(text, Word).Select(it => it.Value)));
 
-    internal static Func<Row, bool> Parse(string text)
+    /// The test, and the properties that it reads.
+    internal static (Func<Row, bool>, List<string>) Parse(string text)
     {
-        if (string.IsNullOrWhiteSpace(text)) { return _ => true; }
+        if (string.IsNullOrWhiteSpace(text)) { return (_ => true, []); }
         var condition = new Condition(text);
         if (condition.words.Count > WordsMax) { throw condition.Invalid("is too long"); }
         var fits = condition.Any();
-        return condition.words.Count == 0 ? fits : throw condition.Stray(condition.Next());
+        return condition.words.Count == 0
+            ? (fits, condition.properties) : throw condition.Stray(condition.Next());
     }
 
     Func<Row, bool> Any()
@@ -51,6 +54,7 @@ sealed class Condition
         if (Takes("not")) { var denied = One(); return row => !denied(row); }
         if (Takes("(")) { var inner = Any(); return Takes(")") ? inner : throw Stray(Next()); }
         var name = Next();
+        properties.Add(name);
         var test = Test(Takes("is") ? (Takes("not") ? "<>" : "=") : Next(), Value(Next()));
         return row => test(row.Get(name));
     }

@@ -148,6 +148,8 @@ public class GetClusterSharedVolumeCommand : ListCommand
 {
     internal override IEnumerable<ClusterObject> All(Snapshot seen) => Input switch
     {
+        CimObject { Row.Source: ClusterDiskInfo disk } =>
+            seen.Volumes.Where(it => it.Info.Disk == disk.Unit),
         ClusterNode node => seen.Volumes.Where(it => node.Equals(it.OwnerNode)),
         ManagedResource one => seen.Volumes.Where(it => it.Id == one.Id),
         _ => seen.Volumes,

@@ -95,8 +95,12 @@ internal sealed class Lab
 
     /// Begins an operation, and waits at most so many seconds for its end; the response has the
     /// failure, if it ends in one.
-    internal Response Attempt(Operation operation, int wait) =>
-        Send(Request.Cluster(operation, wait > 0 ? (uint)wait : null));
+    internal Response Attempt(Operation operation, int wait)
+    {
+        var response = Send(Request.Cluster(operation, wait > 0 ? (uint)wait : null));
+        PowerShell.Hosts.Refresh();
+        return response;
+    }
 
     /// As Attempt; a failure becomes an exception too.
     internal Response Run(Operation operation, int wait = 0)
@@ -117,6 +121,7 @@ internal sealed class Lab
     internal Snapshot Look()
     {
         var response = Exchange(Request.Snapshot());
+        PowerShell.Hosts.RefreshIfOld();
         return new(this, response?.Snapshot
             ?? throw NotRunning(response?.Refusal?.Reason ?? $"the lab '{Name}' does not answer"));
     }
@@ -124,11 +129,17 @@ internal sealed class Lab
     /// The lab from outside, which needs no quorum.
     internal Status Status() => Send(Request.Show()).Status;
 
+    /// Its names and its domain; nothing if it has just gone down.
+    internal Response Hosts() => Exchange(Request.Hosts());
+
+    internal List<ProcessInfo> Processes() => [.. Send(Request.Processes()).Processes];
+
     /// Takes the lab down; the daemon closes the connection when everything is gone.
     internal void Down() => Exchange(Request.Down());
 
     /// The running labs, the shell's own first.
-    static IEnumerable<Lab> All() => (Directory.Exists(Root) ? Directory.GetDirectories(Root) : [])
+    internal static IEnumerable<Lab> All() =>
+        (Directory.Exists(Root) ? Directory.GetDirectories(Root) : [])
         .Where(it => File.Exists(Path.Combine(it, "lab.sock"))).Order()
         .Select(it => new Lab(it)).OrderBy(it => !it.IsOwn);
 
@@ -141,7 +152,7 @@ internal sealed class Lab
     internal static void Adopt(string lab, string node)
     {
         Environment.SetEnvironmentVariable(Variable, lab);
-        Environment.SetEnvironmentVariable("COMPUTERNAME", node);
+        HostName.Set(Own, node);
     }
 
     internal static bool IsHere(string name) =>

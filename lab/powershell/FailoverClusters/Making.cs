@@ -1,5 +1,6 @@
 // A cluster is made by bringing a lab up, and destroyed by taking it down.
 using System;
+using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Diagnostics;
 using System.IO;
@@ -61,7 +62,7 @@ public class NewClusterCommand : ReportingCommand
     public StringCollection StaticAddress { get; set; }
 
     [Parameter, AsNames]
-    [NoEffect("New-Cluster creates one network")]
+    [NoEffect("New-Cluster creates only the networks of -StaticAddress")]
     public StringCollection IgnoreNetwork { get; set; }
 
     [Parameter]
@@ -88,11 +89,7 @@ public class NewClusterCommand : ReportingCommand
         {
             WarnNoEffect("ManagementPointNetworkType Distributed", "the name gets an address");
         }
-        if (StaticAddress?.Count > 1)
-        {
-            WarnNoEffect($"StaticAddress {StaticAddress[1]}", "New-Cluster creates one network");
-        }
-        if (S2D) { throw Absent.Because("Storage Spaces Direct"); }
+        if (S2D) { throw Absent.Because(Lacks.StorageSpacesDirect); }
         var own = Environment.GetEnvironmentVariable("COMPUTERNAME");
         var nodes = (ClusterCommand.Names(Node) ?? ["."])
             .Select(it => Lab.IsHere(it) ? own ?? "node1" : it.Split('.')[0]).ToArray();
@@ -118,30 +115,55 @@ public class NewClusterCommand : ReportingCommand
         var lab = Lab.Own;
         Computer.Until(() => lab.Look() is var now && now.Nodes.All(it => it.IsUp)
             && now.Groups.All(it => it.State != ClusterGroupState.Pending), Lab.StepTimeout);
+        // The names are online only now.
+        Hosts.Refresh();
         WriteObject(lab.Look().Cluster);
     }
 
-    /// A lab with these nodes on one network, and with disks unless nobody wants any.
+    /// The /24 network of an address.
+    static string Subnet(string address) => address.Split('.') is { Length: 4 } parts
+        && parts.All(it => byte.TryParse(it, out _)) ? string.Join(".", parts[..3]) + ".0/24"
+        : throw ClusterCommand.Invalid($"'{address}' is not an IPv4 address.");
+
+    static JsonArray List(IEnumerable<string> texts) => new([.. texts.Select(it => (JsonNode)it)]);
+
+    /// A network for each subnet, and a router between them. The nodes are divided among the
+    /// networks in their order; if they are fewer, each has several.
+    static JsonObject Machines(string[] nodes, string[] subnets)
+    {
+        string[] names = [.. subnets.Select((_, at) => at == 0 ? "public" : $"public{at + 1}")];
+        var (networks, machines) = (new JsonObject(), new JsonObject());
+        foreach (var (name, subnet) in names.Zip(subnets))
+        {
+            networks[name] =
+                new JsonObject { ["subnet"] = subnet, ["role"] = "cluster-and-client" };
+        }
+        for (var at = 0; at < nodes.Length; at++)
+        {
+            var (first, next) =
+                (at * names.Length / nodes.Length, (at + 1) * names.Length / nodes.Length);
+            var own = names[first..Math.Max(next, first + 1)];
+            machines[nodes[at]] = new JsonObject { ["networks"] = List(own) };
+        }
+        var lab = new JsonObject { ["lab"] = 1, ["networks"] = networks, ["nodes"] = machines };
+        if (names.Length > 1)
+        {
+            var router = new JsonObject { ["joins"] = List(names) };
+            lab["routers"] = new JsonObject { ["router"] = router };
+        }
+        return lab;
+    }
+
+    /// A lab with these nodes, and with disks unless nobody wants any.
     JsonObject Description(string[] nodes)
     {
-        var address = ClusterCommand.Names(StaticAddress)?[0] ?? "10.0.0.100";
-        var subnet = string.Join(".", address.Split('.').Take(3)) + ".0/24";
-        var machines = nodes.Select(it => new System.Collections.Generic.KeyValuePair<
-            string, JsonNode>(it, new JsonObject { ["networks"] = new JsonArray("public") }));
-        var lab = new JsonObject
+        var addresses = ClusterCommand.Names(StaticAddress) ?? ["10.0.0.100"];
+        var lab = Machines(nodes, [.. addresses.Select(Subnet).Distinct()]);
+        lab["name"] = Name.ToLowerInvariant();
+        lab["cluster"] = new JsonObject
         {
-            ["lab"] = 1,
-            ["name"] = Name.ToLowerInvariant(),
-            ["networks"] = new JsonObject
-            {
-                ["public"] = new JsonObject
-                {
-                    ["subnet"] = subnet,
-                    ["role"] = "cluster-and-client",
-                },
-            },
-            ["nodes"] = new JsonObject(machines),
-            ["cluster"] = new JsonObject { ["name"] = Name, ["address"] = address },
+            ["name"] = Name,
+            ["addresses"] = new JsonObject { ["any-of"] = List(addresses) },
         };
         if (AdministrativeAccessPoint == AdminAccessPoint.None)
         {
@@ -153,8 +175,8 @@ public class NewClusterCommand : ReportingCommand
         }
         if (!NoStorage)
         {
-            var disks = Enumerable.Range(1, 3).Select(it => new System.Collections.Generic
-                .KeyValuePair<string, JsonNode>("disk" + it, "64MiB"));
+            var disks = Enumerable.Range(1, 3).Select(it =>
+                new KeyValuePair<string, JsonNode>("disk" + it, "64MiB"));
             var array = new JsonObject { ["kind"] = "iscsi", ["luns"] = new JsonObject(disks) };
             lab["storage"] = new JsonObject { ["san"] = array };
         }

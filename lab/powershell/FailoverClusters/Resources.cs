@@ -1,4 +1,5 @@
 // Resources and their types.
+using System;
 using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Linq;
@@ -88,7 +89,10 @@ public abstract class ManagedResource : ClusterObject
     internal override string Label => Info.Name;
     internal override string Key => Info.Id;
     private protected override Dictionary<string, JsonNode> ReadCommon() => Info.Properties;
-    internal override Dictionary<string, JsonNode> Private => Info.Private;
+    /// A lab names a virtual machine by its resource, where scripts expect a GUID.
+    internal override Dictionary<string, JsonNode> Private =>
+        Info.Guest == null || Guid.TryParse((string)Info.Private.GetValueOrDefault("VmID"), out _)
+            ? Info.Private : new(Info.Private) { ["VmID"] = Info.Id };
     internal override string Path => Info.Group + "/" + Label;
     internal override ClusterObject In(Snapshot seen) =>
         seen.Resources.FirstOrDefault(it => it.Id == Id) ?? seen.Resource(Name);
@@ -136,7 +140,8 @@ public abstract class ManagedResource : ClusterObject
     }
     /// The resource host: the shared one, or the separate one if the node has only one such.
     public uint? MonitorProcessId => U("MonitorProcessId") ?? (Seen.Processes.FindAll(it =>
-        it.IsResourceHost && it.Node == Info.Owner && it.Host != "0" == SeparateMonitor)
+        it.Arguments is [_, "rhs", ..] && it.Node == Info.Owner
+        && it.Host != "0" == SeparateMonitor)
         is [var host] ? host.Id : null);
     public uint? PendingTimeout
     {

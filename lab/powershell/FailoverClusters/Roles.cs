@@ -8,7 +8,7 @@ using System.Management.Automation;
 namespace Microsoft.FailoverClusters.PowerShell;
 
 /// A lab has no DHCP server: without an address a role takes the highest free one of the first
-/// network that clients use.
+/// network that clients use, and of further ones until every node is on one of them.
 public abstract class RoleCommand : SettlingCommand
 {
     [Parameter(Position = 0)]
@@ -39,7 +39,7 @@ public abstract class RoleCommand : SettlingCommand
             foreach (var disk in disks) { role.Take(seen, disk); }
             if (HasAddress)
             {
-                var addresses = Names(StaticAddress) ?? new[] { Free(seen) };
+                var addresses = Names(StaticAddress) ?? Free(seen);
                 foreach (var address in addresses) { role.Address(seen, address); }
                 role.Make(name, "Network Name");
             }
@@ -59,14 +59,21 @@ public abstract class RoleCommand : SettlingCommand
         return names.First(it => !taken.Contains(it));
     }
 
-    string Free(Snapshot seen)
+    string[] Free(Snapshot seen)
     {
         var ignored = Names(IgnoreNetwork) ?? Array.Empty<string>();
-        var network = seen.Networks.FirstOrDefault(it =>
-            it.Role == ClusterNetworkRole.ClusterAndClient
+        var networks = seen.Networks.Where(it => it.Role == ClusterNetworkRole.ClusterAndClient
             && !ignored.Any(name => it.Answers(name) || name.StartsWith(it.Address + "/")));
-        return (network ?? throw new ClusterCmdletException(
-            "No network is left that clients use. Specify -StaticAddress.")).FreeAddress();
+        var (addresses, covered) = (new List<string>(), new HashSet<string>());
+        foreach (var network in networks)
+        {
+            var nodes = seen.Interfaces.Where(it => network.Equals(it.Network))
+                .Select(it => it.Info.Node).ToList();
+            if (!covered.IsSupersetOf(nodes)) { addresses.Add(network.FreeAddress()); }
+            covered.UnionWith(nodes);
+        }
+        return addresses.Count > 0 ? [.. addresses] : throw new ClusterCmdletException(
+            "No network is left that clients use. Specify -StaticAddress.");
     }
 }
 

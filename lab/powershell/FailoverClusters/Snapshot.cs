@@ -15,7 +15,7 @@ internal sealed class Snapshot
     List<ManagedResource> resources;
     List<ClusterResourceType> types;
     List<ClusterNetwork> networks;
-    List<NodeProcess> processes;
+    List<ProcessInfo> processes;
 
     internal Snapshot(Lab lab, Api.Snapshot info) => (Lab, Info) = (lab, info);
 
@@ -37,7 +37,11 @@ internal sealed class Snapshot
     internal IEnumerable<ClusterSharedVolume> Volumes => Resources
         .Where(it => it.Info.SharedVolume).Select(it => new ClusterSharedVolume(this, it.Info));
 
-    internal List<NodeProcess> Processes => processes ??= NodeProcess.Of(Lab);
+    internal List<ProcessInfo> Processes => processes ??= Lab.Processes();
+
+    /// The name of the cluster or of a node in DNS.
+    internal string FullName(ClusterObject it) =>
+        Cluster.Domain == null ? it.Label : $"{it.Label}.{Cluster.Domain}";
 
     internal bool IsBefore2016 => string.CompareOrdinal(Info.Generation, "2016") < 0;
 

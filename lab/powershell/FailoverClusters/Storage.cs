@@ -29,6 +29,7 @@ public class ClusterDiskInfo : ClusterObject
     internal string Resource => Info.Resource?.Split('/', 2)[1];
     internal ManagedResource User => Seen.Resources.Find(it => it.Info.Disk == Unit);
     internal uint? Signature => User?.PrivateValue("DiskSignature") as uint?;
+    internal string Serial => System.Guid.Parse(Id).ToString("N");
     internal string VolumePath => $@"\\?\Volume{Id}\";
     internal string FileSystem => User?.Info.SharedVolume == true ? "CSVFS" : "FAT";
     internal string[] MountPoints => User?.Info.SharedVolume == true

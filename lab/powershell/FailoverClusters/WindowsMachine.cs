@@ -7,32 +7,42 @@ namespace Microsoft.FailoverClusters.PowerShell;
 
 public abstract class ListClassCommand : CimCommand
 {
-    /// What came through the pipeline: a disk, partition, volume or adapter.
+    /// What came through the pipeline: a storage object or an adapter.
     [Parameter(ValueFromPipeline = true)]
-    [Alias("Disk", "Partition", "Volume")]
+    [Alias("Disk", "Partition", "Volume", "PhysicalDisk", "VirtualDisk", "StoragePool",
+        "StorageNode", "StorageSubSystem", "StorageFaultDomain")]
     public PSObject InputObject { get; set; }
 
     private protected abstract string Class { get; }
 
-    /// Properties with the values that were asked for; nothing means any.
+    /// Properties with the values that were asked for; nothing means any. Of several properties
+    /// with spaces between them, one has to fit.
     private protected virtual (string Property, string[] Patterns)[] Filters => [];
 
-    private protected override IEnumerable<string> Targets =>
-        InputObject == null ? base.Targets : [CimObject.Of(InputObject).Computer];
+    /// See CimStorage.AreRelated.
+    private protected virtual bool IsPhysical => false;
+
+    private protected override IEnumerable<string> Targets => InputObject == null
+        ? base.Targets : CimSession ?? [CimObject.Of(InputObject).Computer];
+
+    private protected virtual IEnumerable<Row> Rows(Computer computer) =>
+        Cim.Class(Class).Rows(computer);
 
     private protected override void Run(Computer computer, string name)
     {
         var related = InputObject == null ? null : CimObject.Of(InputObject).Row.Source;
-        var rows = Cim.Class(Class).Rows(computer).Where(row => related == null
-            || related.Equals(row.Source)).ToList();
-        foreach (var (property, patterns) in Filters.Where(it => it.Patterns != null))
+        var rows = Rows(computer).Where(row => related == null
+            || CimStorage.AreRelated(related, row.Source, IsPhysical)).ToList();
+        foreach (var (properties, patterns) in Filters.Where(it => it.Patterns != null))
         {
-            rows.RemoveAll(it => !Like($"{it.Get(property)}", patterns));
+            var names = properties.Split(' ');
+            rows.RemoveAll(row => !names.Select(row.Get)
+                .SelectMany(it => it as string[] ?? [$"{it}"]).Any(it => Like(it, patterns)));
             var hasWildcard = patterns.Any(WildcardPattern.ContainsWildcardCharacters);
             if (rows.Count > 0 || hasWildcard) { continue; }
             throw new ClusterCmdletException(
-                $"No {Class} object has {property} '{string.Join("', '", patterns)}'.",
-                "CmdletizationQuery_NotFound_" + property, ErrorCategory.ObjectNotFound);
+                $"No {Class} object has {names[0]} '{string.Join("', '", patterns)}'.",
+                "CmdletizationQuery_NotFound_" + names[0], ErrorCategory.ObjectNotFound);
         }
         Write(rows, computer, name);
     }
@@ -68,9 +78,22 @@ public class GetPhysicalDiskCommand : GetDiskCommand
     [Parameter]
     public bool? CanPool { get; set; }
 
+    [Parameter]
+    public string[] HealthStatus { get; set; }
+
+    [Parameter]
+    public string[] Usage { get; set; }
+
+    [Parameter]
+    public SwitchParameter PhysicallyConnected { get; set; }
+
     private protected override string Class => "MSFT_PhysicalDisk";
+    private protected override bool IsPhysical => PhysicallyConnected;
     private protected override (string, string[])[] Filters =>
-        [.. base.Filters, ("CanPool", CanPool == null ? null : [$"{CanPool}"])];
+    [
+        .. base.Filters, ("CanPool", CanPool == null ? null : [$"{CanPool}"]),
+        ("HealthStatus", HealthStatus), ("Usage", Usage),
+    ];
 }
 
 [Cmdlet("Get", "Partition")]
@@ -161,7 +184,20 @@ public class GetNetIPAddressCommand : ListClassCommand
 
 /// Maintenance scripts list these before they restart a node. A lab has none of them.
 [Cmdlet("Get", "HotFix")]
-public class GetNothingCommand : CimCommand { }
+public class GetHotFixCommand : CimCommand
+{
+    [Parameter(Position = 0)]
+    [Alias("HFID")]
+    public string[] Id { get; set; }
+
+    private protected override void Run(Computer computer, string name)
+    {
+        if (Id == null) { return; }
+        throw new ClusterCmdletException(
+            $"'{computer.Name}' has no hotfix {string.Join(", ", Id)}.",
+            "GetHotFixNoEntriesFound", ErrorCategory.ObjectNotFound);
+    }
+}
 
 /// Answers from the state of the lab, and sends nothing.
 [Cmdlet("Test", "NetConnection"), Alias("tnc")]
@@ -199,7 +235,7 @@ public class TestNetConnectionCommand : ReportingCommand
         if (!succeeded) { WriteWarning($"No machine of a lab answers at {ComputerName} {port}"); }
         WriteObject(Lab.Same(InformationLevel, "Quiet") ? succeeded : new Row(new
         {
-            ComputerName, RemoteAddress = WindowsPrograms.Ping(ComputerName)?.Item1,
+            ComputerName, RemoteAddress = WindowsPrograms.Address(ComputerName),
             RemotePort = port ?? 0, PingSucceeded = answers, TcpTestSucceeded = listens,
         }).ToObject());
     }

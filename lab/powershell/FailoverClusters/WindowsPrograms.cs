@@ -42,8 +42,21 @@ public static class WindowsPrograms
             && (it.Node.Quorate || it.AnyView?.NodeOrNone(it.Name) == null), seconds);
 
     /// The address of a computer and whether it answers; nothing if no lab has it.
-    public static Tuple<string, bool> Ping(string computer) => Computer.Find(computer) is { } it
-        ? new(it.Node?.Adapters.FirstOrDefault()?.Address ?? "127.0.0.1", it.Answers) : null;
+    public static Tuple<string, bool> Ping(string computer)
+    {
+        if (Address(computer) is not { } address) { return null; }
+        var name = Hosts.Find(computer)?.Name;
+        bool IsIt(ManagedResource it) => Lab.Same(it.PrivateValue("DnsName") as string, name);
+        // Without a computer it is a network name that is offline, or a machine that is no node.
+        return Computer.Find(computer) is { } found ? new(address, found.Answers)
+            : Lab.Search(it => it.Resources.Any(IsIt)) != null ? new(address, false)
+            : throw Absent.Because($"state of '{computer}' for scripts: it is not a node");
+    }
+
+    internal static string Address(string computer) =>
+        Hosts.Find(computer)?.Addresses is { } all ? all.Contains(computer) ? computer : all[0]
+        : Computer.Find(computer) is { } it
+            ? it.Node?.Adapters.FirstOrDefault()?.Address ?? "127.0.0.1" : null;
 
     static ClusterCmdletException Usage(string forms) =>
         ClusterCommand.Invalid($"a lab understands only: {forms}");

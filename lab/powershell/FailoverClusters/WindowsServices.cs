@@ -17,7 +17,11 @@ public sealed class NodeService
     /// The cluster service, those that remote commands stand for, and clustered generic services.
     internal static IEnumerable<NodeService> Of(Computer computer)
     {
-        yield return new(computer, ClusSvc, "Cluster Service", computer.RunsService);
+        yield return new(computer, ClusSvc, "Cluster Service", computer.RunsService)
+        {
+            IsDisabled = computer.Node == null,
+        };
+        yield return new(computer, "vmms", "Hyper-V Virtual Machine Management", true);
         yield return new(computer, "Winmgmt", "Windows Management Instrumentation", true);
         yield return new(computer, "WinRM", "Windows Remote Management (WS-Management)", true);
         foreach (var resource in computer.AnyView?.Resources ?? [])
@@ -41,13 +45,15 @@ public sealed class NodeService
         $"System.ServiceProcess.{type}, System.ServiceProcess.ServiceController", true), name);
 
     internal bool Runs { get; private set; }
+    /// The cluster service of a server that has no cluster.
+    internal bool IsDisabled { get; private init; }
 
     public string Name => ServiceName;
     public string ServiceName { get; }
     public string DisplayName { get; }
     public string MachineName { get; }
     public object Status => Value("ServiceControllerStatus", Runs ? "Running" : "Stopped");
-    public object StartType => Value("ServiceStartMode", "Automatic");
+    public object StartType => Value("ServiceStartMode", IsDisabled ? "Disabled" : "Automatic");
     public object ServiceType => Value("ServiceType", "Win32OwnProcess");
     public bool CanStop => Runs;
     public bool CanShutdown => Runs;
@@ -192,30 +198,45 @@ public class SetServiceCommand : ChangeServiceCommand
     private protected override bool[] Steps => Status == null ? [] : [Lab.Same(Status, "Running")];
 }
 
-/// The features of failover clustering are installed on every node, and there are no others.
+/// `Id` is its number in Win32_ServerFeature, `Optional` its name in Win32_OptionalFeature.
+sealed record Feature(string Name, string DisplayName, uint? Id = null, string Optional = null);
+
+/// The features whose commands a lab has are installed on every node, and there are no others.
 public abstract class FeatureCommand : ComputerCommand
 {
-    private protected static readonly (string Name, string DisplayName)[] Features =
+    internal static readonly Feature[] Features =
     [
-        ("Failover-Clustering", "Failover Clustering"),
-        ("RSAT-Clustering", "Failover Clustering Tools"),
-        ("RSAT-Clustering-Mgmt", "Failover Cluster Management Tools"),
-        ("RSAT-Clustering-PowerShell", "Failover Cluster Module for Windows PowerShell"),
-        ("FS-FileServer", "File Server"),
+        new("Failover-Clustering", "Failover Clustering", 33, "FailoverCluster-FullServer"),
+        new("RSAT-Clustering", "Failover Clustering Tools"),
+        new("RSAT-Clustering-Mgmt", "Failover Cluster Management Tools"),
+        new("RSAT-Clustering-PowerShell", "Failover Cluster Module for Windows PowerShell",
+            Optional: "FailoverCluster-PowerShell"),
+        new("RSAT-Clustering-CmdInterface", "Failover Cluster Command Interface"),
+        new("FS-FileServer", "File Server"),
+        new("Hyper-V", "Hyper-V", 20, "Microsoft-Hyper-V"),
+        new("Hyper-V-PowerShell", "Hyper-V Module for Windows PowerShell"),
     ];
 
     [Parameter(Position = 0, ValueFromPipeline = true, ValueFromPipelineByPropertyName = true)]
     public string[] Name { get; set; }
+
+    private protected static void Require(string name)
+    {
+        if (!Features.Any(it => Like(it.Name, name))) { throw Absent.Because($"feature '{name}'"); }
+    }
 }
 
 [Cmdlet("Get", "WindowsFeature")]
 public class GetWindowsFeatureCommand : FeatureCommand
 {
-    private protected override void Run(Computer computer, string name) => WriteObject(Features
-        .Where(it => Like(it.Name, Name)).Select(it => new Row(new
+    private protected override void Run(Computer computer, string name)
+    {
+        Each((Name ?? []).Where(it => !WildcardPattern.ContainsWildcardCharacters(it)), Require);
+        WriteObject(Features.Where(it => Like(it.Name, Name)).Select(it => new Row(new
         {
             it.Name, it.DisplayName, Installed = true, InstallState = "Installed",
         }).ToObject()), true);
+    }
 }
 
 [Cmdlet("Install", "WindowsFeature"), Alias("Add-WindowsFeature")]
@@ -237,8 +258,7 @@ public class InstallWindowsFeatureCommand : FeatureCommand
 
     private protected override void Run(Computer computer, string name)
     {
-        var missing = Name?.FirstOrDefault(one => !Features.Any(it => Like(it.Name, one)));
-        if (missing != null) { throw Absent.Because($"feature '{missing}'"); }
+        Array.ForEach(Name ?? [], Require);
         WriteObject(new Row(new
         {
             Success = true, RestartNeeded = "No", ExitCode = "NoChangeNeeded",

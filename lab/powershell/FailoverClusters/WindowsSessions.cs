@@ -86,6 +86,7 @@ public sealed class RemoteSession : NodeSession
         {
             Environment.SetEnvironmentVariable(name, (string)to[name]);
         }
+        HostName.FollowEnvironment();
         return before;
     }
 

@@ -13,7 +13,7 @@
     FormatsToProcess = 'LabWindows.format.ps1xml'
     FunctionsToExport = @(
         'Restart-Computer', 'Stop-Computer', 'Test-Connection', 'halt', 'hostname', 'init', 'mkdir',
-        'mode', 'net', 'poweroff', 'reboot', 'sc', 'shutdown', 'systemctl', 'telinit'
+        'mode', 'net', 'ping', 'poweroff', 'reboot', 'sc', 'shutdown', 'systemctl', 'telinit'
     )
     CmdletsToExport = @(
         'Get-CimAssociatedInstance', 'Get-CimClass', 'Get-CimInstance', 'Get-CimSession',
@@ -25,11 +25,14 @@
         'Restart-Service', 'Set-CimInstance', 'Set-Service', 'Start-Service', 'Stop-Service',
         'Test-NetConnection', 'Test-WSMan', 'Get-HotFix', 'Get-LabAvailabilityReplica',
         'Get-StoragePool', 'Get-VM', 'Get-VirtualDisk', 'Resume-SqlAvailabilityDatabase',
-        'Switch-SqlAvailabilityGroup'
+        'Switch-SqlAvailabilityGroup', 'Disable-StorageMaintenanceMode',
+        'Enable-StorageMaintenanceMode', 'Get-ComputerInfo', 'Get-StorageFaultDomain',
+        'Get-StorageNode', 'Get-StorageSubSystem', 'Get-VMHardDiskDrive', 'Get-VMHost',
+        'Resolve-DnsName', 'Debug-StorageSubSystem'
     )
     VariablesToExport = @()
     AliasesToExport = @(
-        'Add-WindowsFeature',
+        'Add-WindowsFeature', 'Get-HealthFault', 'gin',
         'New-PSSessionOption', 'Set-WmiInstance', 'gcai', 'gcim', 'gcls', 'gcms', 'gsv', 'gwmi',
         'icim', 'iwmi', 'ncms', 'rcms', 'sasv', 'scim', 'sleep', 'sort', 'spsv', 'tnc'
     )

@@ -67,7 +67,7 @@ function Stop-Computer {
     }
 }
 
-# No name server knows the nodes. Other computers are left to PowerShell's own cmdlet.
+# No packet reaches a node. Other computers are left to PowerShell's own cmdlet.
 function Test-Connection {
     [CmdletBinding()]
     param(
@@ -120,6 +120,18 @@ function systemctl { Invoke-Program systemctl $args }
 
 function hostname { $env:COMPUTERNAME }
 
+# The host's program would send packets to the address of a node, wherever its routes lead.
+function ping {
+    $target = $args.Where({ "$_" -notmatch '^([-/].*|\d+)$' }, 'First')[0]
+    $ping = if ($target) { [WindowsPrograms]::Ping($target) }
+    if (-not $ping) {
+        return & (Get-Command ping -CommandType Application -TotalCount 1 -ErrorAction Stop) @args
+    }
+    "Pinging $target [$($ping.Item1)] with 32 bytes of data:"
+    $ping.Item2 ? "Reply from $($ping.Item1): bytes=32 time<1ms TTL=128" : 'Request timed out.'
+    $global:LASTEXITCODE = [int]-not $ping.Item2
+}
+
 # The host's program would not know C:.
 function mkdir {
     [CmdletBinding()]
@@ -134,7 +146,7 @@ function mkdir {
 function mode { }
 
 # The other spellings of the same commands. Such names cannot be exported.
-foreach ($it in 'shutdown', 'net', 'sc', 'hostname') {
+foreach ($it in 'shutdown', 'net', 'sc', 'hostname', 'ping') {
     Set-Alias "$it.exe" $it -Scope Global
     Set-Alias "C:\Windows\System32\$it.exe" $it -Scope Global
 }
@@ -147,6 +159,8 @@ foreach ($it in 'Restart-Computer', 'Stop-Computer') {
 }
 
 [SystemDrive]::Mount($ExecutionContext.SessionState)
+[EnvironmentDrive]::Mount($ExecutionContext.SessionState)
+[RegistryDrive]::Mount($ExecutionContext.SessionState)
 
 # Scripts branch on the version of Windows. .NET has no public way to change it.
 $Version = [Environment].GetField('s_osVersion', [Reflection.BindingFlags]'NonPublic, Static')

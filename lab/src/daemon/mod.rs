@@ -4,7 +4,9 @@
 //! operation does is decided by the cluster, not here.
 
 mod logs;
+mod maintenance;
 mod pending;
+mod processes;
 mod socket;
 mod startup;
 mod status;
@@ -216,6 +218,27 @@ impl Daemon {
                 );
                 Response::Done
             }
+            Request::StorageMaintenance {
+                pool,
+                drives,
+                on,
+                ignore_detached,
+            } => {
+                let world = self.session.world_mut();
+                maintenance::set(world, pool, drives, *on, *ignore_detached)?;
+                Response::Done
+            }
+            Request::Hosts => Response::Hosts {
+                hosts: world.hosts(),
+                domain: world
+                    .plan
+                    .directory
+                    .as_ref()
+                    .map(|it| it.domain.to_string()),
+            },
+            Request::Processes => Response::Processes {
+                processes: processes::of(world.folder()),
+            },
             Request::EventLog { node } => logs::events(world, node.as_deref()),
             Request::ClusterLog {
                 node,

@@ -104,6 +104,7 @@ fn node(live: &Live, seen: &Observation, member: &plan::Member) -> NodeStatus {
         container: live.container_of(member.id).map(str::to_owned),
         tag: known.and_then(|it| it.tag).map(|it| it.to_string()),
         adapters: adapters.collect(),
+        memory: member.machine.memory_bytes,
     }
 }
 

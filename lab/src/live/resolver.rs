@@ -117,6 +117,29 @@ impl Live {
         }
     }
 
+    /// The addresses of all machines and network names. Without a directory nothing is registered
+    /// for a name that is offline, so it has the addresses that it depends on.
+    pub(crate) fn hosts(&self) -> BTreeMap<String, Vec<String>> {
+        let plan = &self.state.plan;
+        let resources = plan.model.resources.values();
+        let mut hosts: BTreeMap<_, _> = resources
+            .filter_map(|it| match &it.parameters {
+                ResourceParameters::NetworkName {
+                    name, addresses, ..
+                } if plan.directory.is_none() => Some((name.to_lowercase(), addresses.clone())),
+                _ => None,
+            })
+            .collect();
+        hosts.extend(self.network_names());
+        for machine in every_machine(plan) {
+            let addresses = addresses_of(plan, machine);
+            let addresses = addresses.iter().map(IpAddr::to_string).collect();
+            hosts.insert(machine.name.clone(), addresses);
+        }
+        hosts.retain(|_, addresses| !addresses.is_empty());
+        hosts
+    }
+
     fn network_names(&self) -> BTreeMap<String, Vec<String>> {
         let resources = self.state.plan.model.resources.values();
         let labels = resources.filter_map(|it| match &it.parameters {

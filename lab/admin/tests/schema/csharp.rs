@@ -17,7 +17,7 @@ namespace Microsoft.FailoverClusters.PowerShell.Api;
 
 internal static class Wire
 {
-    internal static List<T> List<T>(JsonNode json, Func<JsonNode, T> read) =>
+    internal static IReadOnlyList<T> List<T>(JsonNode json, Func<JsonNode, T> read) =>
         json?.AsArray().Select(read).ToList();
 
     internal static Dictionary<string, T> Map<T>(JsonNode json, Func<JsonNode, T> read) =>

@@ -2,6 +2,7 @@
 
 mod arguments;
 pub(super) mod module;
+mod names;
 
 use std::env;
 use std::io::{self, Write};
@@ -29,6 +30,12 @@ pub(crate) struct Pwsh {
     /// Print the folder of the module, for `Import-Module` in a shell of your own
     #[arg(long, conflicts_with_all = ["lab", "node", "arguments"])]
     path: bool,
+    /// Keep the host name and the name resolution of this computer, for a script that needs sudo
+    #[arg(long)]
+    no_namespaces: bool,
+    /// Internal: only find out whether namespaces are allowed
+    #[arg(long, hide = true)]
+    try_namespaces: bool,
     /// Arguments for PowerShell, such as `-NoProfile -File report.ps1`
     #[arg(last = true)]
     arguments: Vec<String>,
@@ -41,6 +48,10 @@ impl Pwsh {
             let path = modules.join(module::NAME);
             output::print(&format!("{}\n", path.display()))?;
             return Ok(Exit::Good);
+        }
+        if self.try_namespaces {
+            let tried = names::attempt(&modules, None).inspect_err(|why| eprintln!("{why}"));
+            return Ok(tried.map_or(Exit::NotBuilt, |()| Exit::Good));
         }
         let folder = match client::find(&lab::root(), self.lab.as_deref()) {
             Ok(folder) => Some(folder),
@@ -61,6 +72,7 @@ impl Pwsh {
         path.push(":");
         path.push(cluster_exe::install(&modules)?);
         shell.env("PATH", path);
+        let mut host_name = None;
         if let Some(folder) = folder {
             let shown = local::status(&folder)?;
             let Some(node) = self.stands_for(&shown) else {
@@ -70,6 +82,10 @@ impl Pwsh {
             };
             shell.envs(cluster_exe::environment(&folder, &node));
             shell.envs(windows(&shown).map(|it| ("LOOKSALIVE_WINDOWS", it)));
+            host_name = Some(node);
+        }
+        if !self.no_namespaces {
+            names::enter(&mut shell, &modules, host_name.as_deref())?;
         }
         let first = modules.join("LabWindows/shell.ps1");
         let started = arguments::with(&first.to_string_lossy(), &self.arguments);

@@ -138,6 +138,7 @@ impl Builder<'_> {
             name,
             state,
             virtual_disks,
+            drives: Vec::new(),
         });
     }
 }

@@ -9,6 +9,7 @@
 mod enter;
 pub mod mount_table;
 pub mod mounts;
+pub mod names;
 pub mod overlay;
 pub mod remote;
 mod supervisor;

@@ -61,6 +61,7 @@ pub fn hold() -> io::Result<()> {
     let mut lines = io::stdin().lock().lines();
     let view: View = serde_json::from_str(&lines.next().transpose()?.unwrap_or_default())?;
     leave().map_err(context("cannot create a mount namespace"))?;
+    umask(OPEN_TO_READ);
     if let Some(name) = &view.host_name {
         rustix::system::sethostname(name.as_bytes())?;
     }
@@ -107,24 +108,22 @@ pub(super) fn make_reachable(paths: &[PathBuf], user: &User) -> io::Result<()> {
 }
 
 /// Moves this process into namespaces of its own; without privileges through a user namespace, in
-/// which it keeps its ids.
-fn leave() -> io::Result<()> {
+/// which it keeps its ids. Returns whether it took that.
+pub(super) fn leave() -> io::Result<bool> {
     let (own, uid, gid) = (
         UnshareFlags::NEWNS | UnshareFlags::NEWUTS,
         geteuid(),
         getegid(),
     );
-    if unshare(own).is_err() {
+    let is_unprivileged = unshare(own).is_err();
+    if is_unprivileged {
         unshare(own | UnshareFlags::NEWUSER)?;
         fs::write("/proc/self/setgroups", "deny")?;
         fs::write("/proc/self/uid_map", format!("{0} {0} 1", uid.as_raw()))?;
         fs::write("/proc/self/gid_map", format!("{0} {0} 1", gid.as_raw()))?;
     }
-    umask(OPEN_TO_READ);
-    Ok(mount_change(
-        "/",
-        Propagation::DOWNSTREAM | Propagation::REC,
-    )?)
+    mount_change("/", Propagation::DOWNSTREAM | Propagation::REC)?;
+    Ok(is_unprivileged)
 }
 
 #[expect(unsafe_code, reason = "with other flags it takes open files away")]

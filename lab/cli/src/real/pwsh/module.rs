@@ -30,8 +30,9 @@ const SHADOWED: [&str; 7] = [
 ];
 
 /// Modules of Windows that scripts import by name. LabWindows has their commands.
-const EMPTY_MODULES: [&str; 7] = [
+const EMPTY_MODULES: [&str; 8] = [
     "CimCmdlets",
+    "DnsClient",
     "Hyper-V",
     "NetAdapter",
     "NetTCPIP",
@@ -62,6 +63,7 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/CimCommands.cs"),
     file!("FailoverClusters/CimMachine.cs"),
     file!("FailoverClusters/CimMethods.cs"),
+    file!("FailoverClusters/CimStorage.cs"),
     file!("FailoverClusters/Cluster.cs"),
     file!("FailoverClusters/ClusterObject.cs"),
     file!("FailoverClusters/Command.cs"),
@@ -78,6 +80,7 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/Lab.cs"),
     file!("FailoverClusters/Making.cs"),
     file!("FailoverClusters/Members.cs"),
+    file!("FailoverClusters/Names.cs"),
     file!("FailoverClusters/Networks.cs"),
     file!("FailoverClusters/Nodes.cs"),
     file!("FailoverClusters/Parameters.cs"),
@@ -91,13 +94,18 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/Structure.cs"),
     file!("FailoverClusters/Topology.cs"),
     file!("FailoverClusters/Validation.cs"),
+    file!("FailoverClusters/WindowsEnvironment.cs"),
     file!("FailoverClusters/WindowsEvents.cs"),
+    file!("FailoverClusters/WindowsHyperV.cs"),
     file!("FailoverClusters/WindowsMachine.cs"),
+    file!("FailoverClusters/WindowsNames.cs"),
     file!("FailoverClusters/WindowsProducts.cs"),
     file!("FailoverClusters/WindowsPrograms.cs"),
+    file!("FailoverClusters/WindowsRegistry.cs"),
     file!("FailoverClusters/WindowsRemoting.cs"),
     file!("FailoverClusters/WindowsServices.cs"),
     file!("FailoverClusters/WindowsSessions.cs"),
+    file!("FailoverClusters/WindowsStorage.cs"),
     file!("FailoverClusters/build.ps1"),
     file!("LabWindows/LabWindows.format.ps1xml"),
     file!("LabWindows/LabWindows.psd1"),

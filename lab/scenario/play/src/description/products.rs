@@ -1,8 +1,9 @@
 //! Replicas, guests and pools in a snapshot.
 
-use admin::snapshot::{GuestInfo, PoolInfo, ReplicaInfo, VirtualDiskInfo};
+use admin::snapshot::{DriveInfo, GuestInfo, PoolInfo, ReplicaInfo, VirtualDiskInfo};
 use base::ResourceId;
 use plan::products::{Pool, Replica};
+use surroundings::products::Drive;
 
 use crate::backend::Backend;
 
@@ -39,6 +40,7 @@ pub(super) fn guest(world: &dyn Backend, resource: ResourceId) -> Option<GuestIn
         volume: volume.map(|it| world.plan.names.of_disk(it)),
         state: guest.state(),
         boots: guest.boots(),
+        memory: world.plan.memory.get(&resource).copied(),
     })
 }
 
@@ -49,10 +51,18 @@ pub(super) fn pools(world: &dyn Backend) -> Vec<PoolInfo> {
         copies: *copies,
         state: spaces.disk(*id),
     };
+    let drive = |it: &Drive| DriveInfo {
+        number: it.number,
+        node: plan.names.of_node(it.node),
+        connected: it.is_connected,
+        failed: it.has_failed,
+        maintenance: it.is_in_maintenance,
+    };
     let pool = |it: &Pool| PoolInfo {
         name: plan.names.of_array(it.array),
         state: spaces.pool(it.array),
         virtual_disks: it.disks.iter().map(disk).collect(),
+        drives: spaces.drives(it.array).iter().map(drive).collect(),
     };
     plan.products.pools.iter().map(pool).collect()
 }

@@ -20,6 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use base::migration::{Migration, PREPARE_MOVE, PREPARE_OFFLINE};
 use base::{DiskId, NodeId, ProductEvent, RequestId, ResourceId, Timestamp, code};
 use file::model::SqlFault;
+use plan::products::Pool;
 use top::api::AdminCommand;
 
 pub use availability::AvailabilityGroup;
@@ -28,7 +29,7 @@ use health::Health;
 pub use inputs::Inputs;
 use inputs::Turn;
 pub use log::Commit;
-pub use spaces::Spaces;
+pub use spaces::{Drive, Spaces};
 
 use crate::FaultId;
 
@@ -148,6 +149,13 @@ impl Products {
     /// Ends the faults of this number.
     pub fn heal(&mut self, id: FaultId) {
         self.faults.retain(|it| it.0 != id);
+        self.seen = None;
+    }
+
+    /// Drives of a pool, by their numbers, enter storage maintenance mode or leave it. See
+    /// [`Spaces::lost_without`] for whether they should.
+    pub fn set_maintenance(&mut self, pool: &Pool, drives: &[u32], on: bool) {
+        self.spaces.set_maintenance(pool, drives, on);
         self.seen = None;
     }
 

@@ -1,7 +1,8 @@
 //! Storage Spaces Direct: the quorum of a pool, and which virtual disks have a current copy.
 //!
 //! Facts: reference section 16. A node's drives count while it is a member of the cluster. Copies
-//! that miss writes are stale until a repair has ended.
+//! that miss writes are stale until a repair has ended. A drive in maintenance mode takes no
+//! reads or writes; that it keeps its vote in the pool is our choice.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -28,6 +29,8 @@ pub struct Spaces {
     joined: NodeSet,
     copies: BTreeMap<DiskId, Copies>,
     detached: BTreeSet<DiskId>,
+    /// The drives in maintenance mode: the place of their array, and their number.
+    maintenance: BTreeSet<(usize, u32)>,
     shown: States,
     request: Request,
 }
@@ -37,6 +40,28 @@ struct States {
     /// By the place of their arrays.
     pools: BTreeMap<usize, PoolState>,
     disks: BTreeMap<DiskId, VirtualDiskState>,
+    drives: BTreeMap<usize, Vec<Drive>>,
+}
+
+/// A drive of a pool.
+#[derive(Clone, Copy, Debug)]
+pub struct Drive {
+    /// Drives are counted from 0, node after node.
+    pub number: u32,
+    /// The node that it is in.
+    pub node: NodeId,
+    /// Whether that node is a member of the cluster.
+    pub is_connected: bool,
+    /// The first drives of a node are those that fail.
+    pub has_failed: bool,
+    /// Whether an administrator has put it into storage maintenance mode.
+    pub is_in_maintenance: bool,
+}
+
+impl Drive {
+    fn votes(&self) -> bool {
+        self.is_connected && !self.has_failed
+    }
 }
 
 /// Of one virtual disk.
@@ -60,6 +85,37 @@ impl Spaces {
     pub fn disk(&self, disk: DiskId) -> VirtualDiskState {
         let state = self.shown.disks.get(&disk).copied();
         state.unwrap_or(VirtualDiskState::Unknown)
+    }
+
+    /// The drives of the pool that an array is.
+    #[must_use]
+    pub fn drives(&self, array: usize) -> &[Drive] {
+        self.shown.drives.get(&array).map_or(&[], Vec::as_slice)
+    }
+
+    /// The virtual disks that would lack a current copy of some data without these drives.
+    #[must_use]
+    pub fn lost_without(&self, pool: &Pool, drives: &[u32]) -> Vec<DiskId> {
+        let is_out = |it: &&Drive| {
+            let is_in_maintenance = self.maintenance.contains(&(pool.array, it.number));
+            !it.votes() || is_in_maintenance || drives.contains(&it.number)
+        };
+        let out = self.drives(pool.array).iter().filter(is_out);
+        let out: NodeSet = out.map(|it| it.node).collect();
+        let stale = |disk| self.copies.get(disk).map_or(NodeSet::EMPTY, |it| it.stale);
+        let disks = pool.disks.iter();
+        let lost =
+            disks.filter(|(disk, copies)| !survives(pool, **copies, out.union(stale(*disk))));
+        lost.map(|it| *it.0).collect()
+    }
+
+    pub(super) fn set_maintenance(&mut self, pool: &Pool, drives: &[u32], on: bool) {
+        for drive in drives.iter().map(|it| (pool.array, *it)) {
+            match on {
+                true => self.maintenance.insert(drive),
+                false => self.maintenance.remove(&drive),
+            };
+        }
     }
 
     pub(super) fn called(&mut self, request: RequestId) {
@@ -103,23 +159,18 @@ impl Spaces {
         let late = pool.nodes().difference(self.joined);
         let is_early = !late.is_empty() && !turn.has_reached(Timestamp::ZERO + FIRST_START);
         let present = if is_early { pool.nodes() } else { self.present };
-        let drives = |node| match present.contains(node) {
-            true => pool
-                .drives
-                .saturating_sub(failed_drives(pool, node, &turn.faults)),
-            false => 0,
-        };
-        let failed: NodeSet = pool
-            .nodes()
+        let drives = self.drives_now(pool, present, &turn.faults);
+        let unused = drives
             .iter()
-            .filter(|it| drives(*it) < pool.drives)
-            .collect();
+            .filter(|it| !it.votes() || it.is_in_maintenance);
+        let failed: NodeSet = unused.map(|it| it.node).collect();
         let state = match has_quorum(pool, &drives, &turn.inputs) {
             false => PoolState::ReadOnly,
             true if failed.is_empty() => PoolState::Healthy,
             true => PoolState::Degraded,
         };
         states.pools.insert(pool.array, state);
+        states.drives.insert(pool.array, drives);
         for (disk, count) in &pool.disks {
             let survives = |failed| state != PoolState::ReadOnly && survives(pool, *count, failed);
             let copies = self.copies.entry(*disk).or_default();
@@ -128,6 +179,19 @@ impl Spaces {
                 copies.update(failed, survives, pool.repair_time, turn),
             );
         }
+    }
+
+    fn drives_now(&self, pool: &Pool, present: NodeSet, faults: &[ProductFault]) -> Vec<Drive> {
+        let slots = |node| (0..pool.drives).map(move |slot| (node, slot));
+        let drive = |((node, slot), number): ((NodeId, u32), u32)| Drive {
+            number,
+            node,
+            is_connected: present.contains(node),
+            has_failed: slot < failed_drives(pool, node, faults),
+            is_in_maintenance: self.maintenance.contains(&(pool.array, number)),
+        };
+        let nodes = pool.nodes();
+        nodes.iter().flat_map(slots).zip(0..).map(drive).collect()
     }
 
     /// While there is no cluster nobody asks for the disks, and the next one must find them.
@@ -201,8 +265,11 @@ fn failed_drives(pool: &Pool, node: NodeId, faults: &[ProductFault]) -> u32 {
 
 /// Drives vote, and a tie needs a witness: that gives Microsoft's table of outcomes. The racks of a
 /// campus cluster have one vote each, since it outlives the loss of a rack and one more node.
-fn has_quorum(pool: &Pool, drives: &dyn Fn(NodeId) -> u32, inputs: &Inputs<'_>) -> bool {
-    let working = |nodes: NodeSet| nodes.iter().map(drives).sum::<u32>();
+fn has_quorum(pool: &Pool, drives: &[Drive], inputs: &Inputs<'_>) -> bool {
+    let working = |nodes: NodeSet| {
+        let inside = drives.iter().filter(|it| nodes.contains(it.node));
+        inside.map(|it| u32::from(it.votes())).sum::<u32>()
+    };
     let (have, total) = match pool.domains[..] {
         [one, other] if pool.nodes().len() > 2 => (working(one).min(1) + working(other).min(1), 2),
         _ => (working(pool.nodes()), pool.drives * pool.nodes().len()),

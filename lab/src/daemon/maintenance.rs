@@ -1,0 +1,40 @@
+//! Storage maintenance mode: a request to the model of Storage Spaces Direct, not to the cluster.
+//!
+//! Facts: Microsoft's page on Enable-StorageMaintenanceMode.
+
+use admin::VirtualDiskState;
+use play::Backend;
+
+/// Begins or ends it for all of these drives, or says why for none.
+pub(super) fn set(
+    world: &mut dyn Backend,
+    name: &str,
+    drives: &[u32],
+    on: bool,
+    ignores_detached: bool,
+) -> Result<(), String> {
+    let (names, spaces) = (&world.plan.names, world.outside.products().spaces());
+    let mut pools = world.plan.products.pools.iter();
+    let pool = pools.find(|it| names.of_array(it.array) == name).cloned();
+    let pool = pool.ok_or_else(|| format!("there is no pool `{name}`"))?;
+    let known = spaces.drives(pool.array);
+    let is_unknown = |number: &&u32| !known.iter().any(|it| it.number == **number);
+    if let Some(number) = drives.iter().find(is_unknown) {
+        return Err(format!("pool `{name}` has no drive {number}"));
+    }
+    let mut lost = spaces.lost_without(&pool, drives);
+    lost.retain(|it| !ignores_detached || spaces.disk(*it) != VirtualDiskState::Detached);
+    if let Some(disk) = lost.first().filter(|_| on) {
+        return Err(format!(
+            "maintenance mode would leave virtual disk {} without a current copy of its data",
+            names.of_disk(*disk)
+        ));
+    }
+    let change = if on { "begins" } else { "ends" };
+    world.note_step(&format!(
+        "storage maintenance {change} for drives {drives:?} of {name}"
+    ));
+    let products = world.state_mut().outside.products_mut();
+    products.set_maintenance(&pool, drives, on);
+    Ok(())
+}

@@ -1,0 +1,29 @@
+//! The processes of a lab's nodes. A client in a user namespace cannot read their marks itself.
+
+use std::fs;
+
+use admin::ProcessInfo;
+use rhs::family::{self, HOST, LAB, NODE};
+use rustix::process::Pid;
+
+use crate::LabFolder;
+
+/// Those that have the mark of a node.
+pub(super) fn of(lab: &LabFolder) -> Vec<ProcessInfo> {
+    let members = family::members(LAB, lab.uid().as_str());
+    members.into_iter().filter_map(describe).collect()
+}
+
+fn describe(pid: Pid) -> Option<ProcessInfo> {
+    let mark = |name| Some(family::value(pid, name)?.rsplit('/').next()?.to_owned());
+    let id = u32::try_from(pid.as_raw_pid()).ok()?;
+    let line = fs::read(format!("/proc/{id}/cmdline")).ok()?;
+    let line = String::from_utf8_lossy(&line);
+    let arguments = line.trim_end_matches('\0').split('\0');
+    Some(ProcessInfo {
+        id,
+        arguments: arguments.map(str::to_owned).collect(),
+        node: mark(NODE)?,
+        host: mark(HOST),
+    })
+}
