@@ -15,7 +15,7 @@ use super::owner::members;
 use super::placement::{Balance, Reason};
 use crate::rcm::Rcm;
 use crate::rcm::groups::group::Group;
-use crate::rcm::model::ResourceSettings;
+use crate::rcm::model::{GroupSettings, ResourceSettings};
 use crate::rcm::turn::Turn;
 
 /// The value that has the memory of a node or a resource, in bytes. Our name.
@@ -35,14 +35,23 @@ impl Rcm {
             let scores = self.volume_scores(turn);
             return (NodeSet::EMPTY, Some((scores, PlacementRule::FewestVolumes)));
         }
-        // At a cold start a machine goes back to its last owner.
-        if !self.is_of_machines(group) || reason.owner().is_none() {
+        if !self.is_of_machines(group) {
+            return (NodeSet::EMPTY, None);
+        }
+        // At a cold start a machine goes to its preferred or last owner, whatever runs there.
+        let has_home =
+            |it: &GroupSettings| it.default_owner.is_some() || !it.preferred_owners.is_empty();
+        if reason.owner().is_none() && self.model.groups.get(&group).is_some_and(has_home) {
             return (NodeSet::EMPTY, None);
         }
         let (free, needed) = (self.free_memory(turn), self.memory_of(turn, group));
         let full = free.iter().filter(|(_, free)| **free < needed);
-        let full = full.map(|(node, _)| *node).collect();
-        (full, Some((free, PlacementRule::FreeMemory)))
+        let full: NodeSet = full.map(|(node, _)| *node).collect();
+        match reason {
+            // A new machine starts on the leader as long as that has room.
+            Reason::Start { leader } if !full.contains(leader) => (NodeSet::EMPTY, None),
+            _ => (full, Some((free, PlacementRule::FreeMemory))),
+        }
     }
 
     /// Where a group is, or is about to be as far as this node knows.
