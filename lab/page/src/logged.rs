@@ -148,36 +148,12 @@ impl News {
     }
 }
 
-/// An entry as it is true now: a count of votes gains the witness if the node has learned of that
-/// since, and a group is not online while a fault that its node has not noticed has stopped it.
-pub(crate) fn as_it_stands(entry: &Entry, world: &dyn Backend) -> Option<Entry> {
-    let mut entry = entry.clone();
-    match &mut entry.what {
-        What::Notice(
-            node,
-            Notice::QuorumCounted {
-                have,
-                total,
-                held: true,
-                ..
-            },
-        ) => {
-            let now = world.snapshot(*node).and_then(|it| it.tally);
-            *have = now
-                .filter(|it| it.total == *total)
-                .map_or(*have, |it| it.have);
-            Some(entry)
+/// Whether an entry says that a group is online which a fault has stopped, unnoticed by its node.
+pub(crate) fn is_outdated(entry: &Entry, world: &dyn Backend) -> bool {
+    match entry.what {
+        What::Notice(_, Notice::GroupState { group, state }) if state == GroupState::Online => {
+            Observer::of(world).group(group).state == Some(GroupState::Failed)
         }
-        What::Notice(
-            _,
-            Notice::GroupState {
-                group,
-                state: GroupState::Online,
-            },
-        ) => {
-            let state = Observer::of(world).group(*group).state;
-            (state != Some(GroupState::Failed)).then_some(entry)
-        }
-        _ => Some(entry),
+        _ => false,
     }
 }

@@ -11,7 +11,7 @@ use play::{Backend, Session, words};
 use serde::Serialize;
 
 use crate::ask::{self, Ask};
-use crate::logged::{News, as_it_stands};
+use crate::logged::{News, is_outdated};
 use crate::mechanism::{Polls, Wait};
 use crate::properties::{Properties, Values};
 use crate::scene::{Changes, Scenery};
@@ -302,7 +302,10 @@ impl Recorder {
         let plan = &world.plan;
         let timeline_line = |entry: &Entry| TimelineLine {
             event: words::event(entry, &plan.names),
-            told: as_it_stands(entry, world).and_then(|it| self.story.tell(&it, plan)),
+            told: self
+                .story
+                .tell(entry, plan)
+                .filter(|_| !is_outdated(entry, world)),
             news: News::of(entry),
             fault: fault_of(entry),
             wait: Wait::of(entry, plan),

@@ -130,18 +130,20 @@ impl Quorum {
             State::Held => QuorumState::Held,
         };
         if self.state == State::Held {
-            let held = self.witness_known_held(cx);
-            // A pending change is not reported: it may never be committed.
-            let committed = Configuration::of(&cx.facts.settings);
-            let tally = Self::view(cx).map(|view| committed.tally(view.members, held));
-            let before = std::mem::replace(&mut self.tally, tally);
-            let changed = |now: &Tally| before.is_some_and(|it| it.total != now.total);
-            // Votes that follow the membership or the witness are told like those of a new view.
-            if let Some(tally) = tally.filter(|it| it.has_quorum() && changed(it)) {
+            let tally = self.votes_present(cx);
+            let before = self.tally.replace(tally);
+            // Votes that follow the membership or the witness are logged like those of a new view.
+            if tally.has_quorum() && before.is_some_and(|it| it.total != tally.total) {
                 out.push(Output::Notice(self.counted(tally, true)));
             }
         }
         out.push(Output::Publish { state });
+    }
+
+    /// The count that is reported. It leaves out a pending change, which may never be committed.
+    fn votes_present(&self, cx: &Context<'_>) -> Tally {
+        let committed = Configuration::of(&cx.facts.settings);
+        committed.tally(cx.facts.members(), self.witness_known_held(cx))
     }
 
     /// Whether some member of the view holds the witness, as far as this node knows.
@@ -316,14 +318,11 @@ impl Quorum {
         out: &mut Outbox<Output>,
     ) {
         // The decision counts the witness only if it was needed; one that a member holds votes too.
-        let is_held = held && !self.holders.is_empty();
-        let committed = Configuration::of(&cx.facts.settings);
-        let whole = Self::view(cx)
-            .filter(|_| is_held)
-            .map(|view| committed.tally(view.members, true));
-        let told = whole.filter(|it| it.total == tally.total && it.have > tally.have);
+        let present = self.votes_present(cx);
+        let has_more = held && present.total == tally.total && present.have > tally.have;
+        let logged = if has_more { present } else { tally };
         self.tally = Some(tally);
-        out.push(Output::Notice(self.counted(told.unwrap_or(tally), held)));
+        out.push(Output::Notice(self.counted(logged, held)));
         if held {
             self.state = State::Held;
             self.publish(cx, out);
