@@ -215,9 +215,7 @@ pub fn check_path_with(path: &Path, overrides: &Overrides) -> io::Result<Checked
 fn check_tree(source: Source, whole: &yaml::Node, is_changed: bool) -> Checked {
     let drops_zeros = resolve::version::drops_zeros(whole);
     let checked = check_tree_with(source, whole, (is_changed, drops_zeros));
-    let is_about_zeros =
-        |it: &Diagnostic| it.rule == Rule::BadRange && it.severity == Severity::Warning;
-    if checked.is_good() || !checked.diagnostics.iter().any(is_about_zeros) {
+    if checked.is_good() || !has_dropped_zeros(&checked) {
         return checked;
     }
     // An old file that is valid only with the zeros has never run without them.
@@ -227,6 +225,17 @@ fn check_tree(source: Source, whole: &yaml::Node, is_changed: bool) -> Checked {
     } else {
         checked
     }
+}
+
+fn has_dropped_zeros(checked: &Checked) -> bool {
+    let mut diagnostics = checked.diagnostics.iter();
+    diagnostics.any(|it| it.rule == Rule::BadRange && it.severity == Severity::Warning)
+}
+
+/// Whether an old file with leading zeros in its ranges is valid only if they are kept.
+fn needs_zeros(source: &Source, whole: &yaml::Node) -> bool {
+    let checked = check_tree(source.clone(), whole, false);
+    checked.is_good() && !has_dropped_zeros(&checked)
 }
 
 fn check_tree_with(

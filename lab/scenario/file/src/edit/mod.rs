@@ -41,8 +41,12 @@ impl Document {
         if !sink.has_errors() {
             root = plain;
         }
-        if drops_zeros(&root) {
-            drop_zeros(&mut root);
+        let mut without_zeros = root.clone();
+        if drops_zeros(&root)
+            && drop_zeros(&mut without_zeros)
+            && !crate::needs_zeros(&source, &original)
+        {
+            root = without_zeros;
         }
         Ok(Self {
             source,
@@ -57,11 +61,11 @@ impl Document {
         text::rewritten(self.source.text(), &self.original, &self.root)
     }
 
-    /// A path with the word that this file has for a key of the cluster, such as `roles`.
+    /// A path with the manual's word for a key of the cluster, unless this file has the other one.
     fn spelled<'p>(&self, path: &[&'p str]) -> Vec<&'p str> {
         let mut path = path.to_vec();
         if let ["cluster", key, ..] = path.as_mut_slice()
-            && find(&self.root, &["cluster", spelling::preferred(key)]).is_some()
+            && find(&self.root, &["cluster", key]).is_none()
         {
             *key = spelling::preferred(key);
         }
@@ -124,14 +128,18 @@ pub fn quote(text: &str) -> String {
     crate::write::word(&key(text))
 }
 
-/// Writes the ranges among the keys as an old version reads them.
-fn drop_zeros(node: &mut Node) {
+/// Writes the ranges among the keys as an old version reads them; false if none has zeros.
+fn drop_zeros(node: &mut Node) -> bool {
+    let mut is_changed = false;
     if let Value::Map(entries) = &mut node.value {
         for (key, child) in entries {
-            key.text = template::without_zeros(&key.text).unwrap_or(key.text.clone());
-            drop_zeros(child);
+            if let Some(text) = template::without_zeros(&key.text) {
+                (key.text, is_changed) = (text, true);
+            }
+            is_changed |= drop_zeros(child);
         }
     }
+    is_changed
 }
 
 fn key(text: &str) -> Key {
@@ -142,10 +150,7 @@ fn key(text: &str) -> Key {
 }
 
 fn scalar(node: &Node) -> Option<&str> {
-    match &node.value {
-        Value::Scalar { text, .. } if !node.is_null() => Some(text),
-        _ => None,
-    }
+    node.text().filter(|_| !node.is_null())
 }
 
 fn find<'n>(node: &'n Node, path: &[&str]) -> Option<Cow<'n, Node>> {
@@ -189,7 +194,7 @@ fn entry<'n>(node: &'n mut Node, name: &str) -> &'n mut Node {
     let at = at.unwrap_or_else(|| {
         // The scenario, and in the cluster its groups, are long and read best at the end.
         let is_long =
-            |it: &(Key, Node)| matches!(it.0.text.as_str(), "scenario" | "groups" | "roles");
+            |it: &(Key, Node)| matches!(spelling::preferred(&it.0.text), "scenario" | "roles");
         let at = entries.len() - usize::from(entries.last().is_some_and(is_long));
         entries.insert(at, (key(name), Node::nothing(Span::default())));
         at
@@ -231,6 +236,21 @@ mod tests {
             edited(text, |it| it.remove(&["nodes", "n2"])),
             "nodes:\n  n1: { at: h1 }\n  \"n[3-4]\": { at: \"h{i}\" }\n"
         );
+    }
+
+    #[test]
+    fn an_old_file_has_the_names_that_it_runs_with() {
+        let names = |node: &str| {
+            let text = format!(
+                "lab: 2\nname: x\nnetworks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}\n\
+                 nodes: {{ \"n[01-02]\": {{ networks: [lan] }} }}\n\
+                 cluster: {{ name: C, address: 10.0.0.100 }}\n\
+                 scenario: [expect: {{ node: {node}, is: up }}]"
+            );
+            Document::parse(&text).unwrap().names(&["nodes"])
+        };
+        assert_eq!(names("n1"), ["n1", "n2"]);
+        assert_eq!(names("n01"), ["n01", "n02"]);
     }
 
     #[test]

@@ -51,14 +51,6 @@ pub(crate) fn unify(root: &mut Node) {
 }
 
 impl Node {
-    /// The value of a key, if this is a mapping that has it.
-    pub(crate) fn child(&self, key: &str) -> Option<&Self> {
-        let Value::Map(entries) = &self.value else {
-            return None;
-        };
-        entries.iter().find(|it| it.0.text == key).map(|it| &it.1)
-    }
-
     fn child_mut(&mut self, key: &str) -> Option<&mut Self> {
         let found = self.entries_mut().find(|it| it.0.text == key);
         found.map(|it| &mut it.1)
@@ -68,14 +60,6 @@ impl Node {
         match &mut self.value {
             Value::Map(entries) => entries.iter_mut(),
             _ => [].iter_mut(),
-        }
-    }
-
-    /// The text of a single value.
-    fn text(&self) -> Option<&str> {
-        match &self.value {
-            Value::Scalar { text, .. } => Some(text),
-            _ => None,
         }
     }
 

@@ -19,7 +19,7 @@ pub(crate) fn use_keys(root: &mut Node, sink: &mut Sink) {
             "cluster" => {
                 object(section, &CLUSTER, sink);
                 for (key, groups) in section.entries_mut() {
-                    if matches!(key.text.as_str(), "groups" | "roles") {
+                    if super::preferred(&key.text) == "roles" {
                         each(groups, |it| group(it, sink));
                     }
                 }

@@ -33,10 +33,7 @@ impl Rest {
 
     /// The text of a key, if it is a single value.
     pub(crate) fn text(&self, key: &str) -> Option<&str> {
-        match &self.get(key)?.value {
-            Value::Scalar { text, .. } => Some(text),
-            _ => None,
-        }
+        self.get(key)?.text()
     }
 
     /// The keys of the mapping that a key has.
@@ -101,9 +98,16 @@ impl Form {
     /// What it is known by: its word, or the key that needs none.
     fn name(&self) -> String {
         match (self.keyword, self.keys) {
-            ("", [first, ..]) => format!("`{}`", preferred(&first.key())),
+            ("", [first, ..]) => format!("`{}`", self.spelled(&first.key())),
             (keyword, _) => format!("`do: {keyword}`"),
         }
+    }
+
+    /// How the manual spells one of its keys. A replica has a `role` of its own beside its `group`.
+    fn spelled<'k>(&self, key: &'k str) -> &'k str {
+        let word = preferred(key);
+        let is_taken = self.keys.iter().any(|it| it.key() == word);
+        if is_taken { key } else { word }
     }
 
     /// Its word and the keys that it needs, as in a step.
@@ -114,7 +118,7 @@ impl Form {
                 .into_iter()
                 .filter(|it| it == "to"),
         );
-        let keys = keys.map(|key| format!(", {}: …", preferred(&key)));
+        let keys = keys.map(|key| format!(", {}: …", self.spelled(&key)));
         format!("do: {}{}", self.keyword, keys.collect::<String>())
     }
 
@@ -125,7 +129,7 @@ impl Form {
             let keys = self
                 .keys_that(need)
                 .into_iter()
-                .map(|key| format!("`{}`", preferred(&key)));
+                .map(|key| format!("`{}`", self.spelled(&key)));
             let keys = keys.filter(|key| *key != text);
             keys.collect::<Vec<_>>().join(", ")
         });
@@ -187,7 +191,7 @@ pub(crate) fn choose(
     }
     let missing = form.missing(rest);
     if !missing.is_empty() {
-        let missing: Vec<&str> = missing.iter().map(|it| preferred(it)).collect();
+        let missing: Vec<&str> = missing.iter().map(|it| form.spelled(it)).collect();
         let message = format!("{} needs `{}`", form.name(), missing.join("` and `"));
         report(rest.keyword_span(), message, &hint);
     }

@@ -4,6 +4,8 @@
 //! text, several documents) and the limits that keep hostile input small: depth, number of values,
 //! expansion of aliases. Duplicate keys are kept for the decoder to report.
 
+mod node;
+
 use std::sync::Arc;
 
 use granit_parser::{ErrorKind, Event, Options, Parser, ScalarStyle, ScanError};
@@ -11,6 +13,8 @@ use granit_parser::{ErrorKind, Event, Options, Parser, ScalarStyle, ScanError};
 use crate::diagnostic::Diagnostic;
 use crate::rule::Rule;
 use crate::source::{Source, Span};
+
+pub(crate) use node::{Key, Node, Value};
 
 /// Lists and mappings inside each other.
 pub const DEPTH_MAX: usize = 48;
@@ -23,110 +27,6 @@ pub(crate) const HELD_VALUES_MAX: usize = 2 * VALUES_MAX;
 
 /// Long text counts as several values, one for so many bytes.
 const BYTES_PER_VALUE: usize = 32;
-
-/// A value with its place in the text.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Node {
-    pub(crate) span: Span,
-    pub(crate) value: Value,
-}
-
-/// What a YAML value can be.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Value {
-    /// Text, a number, a word; `quoted` tells `"1"` from `1`.
-    Scalar { text: String, quoted: bool },
-    /// A list.
-    List(Vec<Node>),
-    /// A mapping in file order.
-    Map(Vec<(Key, Node)>),
-}
-
-/// A key of a mapping.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Key {
-    pub(crate) text: String,
-    pub(crate) span: Span,
-}
-
-impl Node {
-    /// What the value is, for messages.
-    pub(crate) fn describe(&self) -> &'static str {
-        match &self.value {
-            Value::Scalar { .. } if self.is_null() => "nothing",
-            Value::Scalar { .. } => "a single value",
-            Value::List(_) => "a list",
-            Value::Map(_) => "a mapping",
-        }
-    }
-
-    /// Whether it is a single value of this text.
-    pub(crate) fn is_text(&self, wanted: &str) -> bool {
-        matches!(&self.value, Value::Scalar { text, .. } if text == wanted)
-    }
-
-    /// Whether a single value below names a group: alone, before its resource or in parentheses.
-    pub(crate) fn names_group(&self, group: &str) -> bool {
-        match &self.value {
-            Value::Scalar { text, .. } => {
-                let (name, _) = text.split_once('/').unwrap_or((text, ""));
-                name == group || name.ends_with(&format!("({group})"))
-            }
-            Value::List(items) => items.iter().any(|item| item.names_group(group)),
-            Value::Map(entries) => entries.iter().any(|(_, node)| node.names_group(group)),
-        }
-    }
-
-    /// A key without a value.
-    pub(crate) fn nothing(span: Span) -> Self {
-        let value = Value::Scalar {
-            text: String::new(),
-            quoted: false,
-        };
-        Self { span, value }
-    }
-
-    /// Moves the value and all that is in it: its file stands behind others.
-    pub(crate) fn shift(&mut self, by: usize) {
-        self.span = self.span.shifted(by);
-        match &mut self.value {
-            Value::Scalar { .. } => {}
-            Value::List(items) => items.iter_mut().for_each(|item| item.shift(by)),
-            Value::Map(entries) => {
-                for (key, node) in entries {
-                    key.span = key.span.shifted(by);
-                    node.shift(by);
-                }
-            }
-        }
-    }
-
-    /// How much of [`VALUES_MAX`] the value uses.
-    pub(crate) fn weight(&self) -> usize {
-        match &self.value {
-            Value::Scalar { text, .. } => 1 + text.len() / BYTES_PER_VALUE,
-            Value::List(items) => 1 + items.iter().map(Self::weight).sum::<usize>(),
-            Value::Map(entries) => {
-                let entry =
-                    |(key, node): &(Key, Self)| key.text.len() / BYTES_PER_VALUE + node.weight();
-                1 + entries.iter().map(entry).sum::<usize>()
-            }
-        }
-    }
-
-    /// Whether a key was written without a value.
-    pub(crate) fn is_null(&self) -> bool {
-        match &self.value {
-            Value::Scalar {
-                text,
-                quoted: false,
-            } => {
-                matches!(text.as_str(), "" | "~" | "null" | "Null" | "NULL")
-            }
-            _ => false,
-        }
-    }
-}
 
 /// A finished value with the figures that the limits need.
 #[derive(Clone)]

@@ -1,0 +1,124 @@
+//! The tree of a lab file, and what is asked of its values.
+
+use super::BYTES_PER_VALUE;
+use crate::source::Span;
+
+/// A value with its place in the text.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Node {
+    pub(crate) span: Span,
+    pub(crate) value: Value,
+}
+
+/// What a YAML value can be.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Value {
+    /// Text, a number, a word; `quoted` tells `"1"` from `1`.
+    Scalar { text: String, quoted: bool },
+    /// A list.
+    List(Vec<Node>),
+    /// A mapping in file order.
+    Map(Vec<(Key, Node)>),
+}
+
+/// A key of a mapping.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Key {
+    pub(crate) text: String,
+    pub(crate) span: Span,
+}
+
+impl Node {
+    /// What the value is, for messages.
+    pub(crate) fn describe(&self) -> &'static str {
+        match &self.value {
+            Value::Scalar { .. } if self.is_null() => "nothing",
+            Value::Scalar { .. } => "a single value",
+            Value::List(_) => "a list",
+            Value::Map(_) => "a mapping",
+        }
+    }
+
+    /// The value of a key, if this is a mapping that has it.
+    pub(crate) fn child(&self, key: &str) -> Option<&Self> {
+        let Value::Map(entries) = &self.value else {
+            return None;
+        };
+        entries.iter().find(|it| it.0.text == key).map(|it| &it.1)
+    }
+
+    /// The text of a single value.
+    pub(crate) fn text(&self) -> Option<&str> {
+        match &self.value {
+            Value::Scalar { text, .. } => Some(text),
+            _ => None,
+        }
+    }
+
+    /// Whether it is a single value of this text.
+    pub(crate) fn is_text(&self, wanted: &str) -> bool {
+        self.text() == Some(wanted)
+    }
+
+    /// Whether a single value below names a group: alone, before its resource or in parentheses.
+    pub(crate) fn names_group(&self, group: &str) -> bool {
+        match &self.value {
+            Value::Scalar { text, .. } => {
+                let (name, _) = text.split_once('/').unwrap_or((text, ""));
+                name == group || name.ends_with(&format!("({group})"))
+            }
+            Value::List(items) => items.iter().any(|item| item.names_group(group)),
+            Value::Map(entries) => entries.iter().any(|(_, node)| node.names_group(group)),
+        }
+    }
+
+    /// A key without a value.
+    pub(crate) fn nothing(span: Span) -> Self {
+        let value = Value::Scalar {
+            text: String::new(),
+            quoted: false,
+        };
+        Self { span, value }
+    }
+
+    /// Moves the value and all that is in it: its file stands behind others.
+    pub(crate) fn shift(&mut self, by: usize) {
+        self.span = self.span.shifted(by);
+        match &mut self.value {
+            Value::Scalar { .. } => {}
+            Value::List(items) => items.iter_mut().for_each(|item| item.shift(by)),
+            Value::Map(entries) => {
+                for (key, node) in entries {
+                    key.span = key.span.shifted(by);
+                    node.shift(by);
+                }
+            }
+        }
+    }
+
+    /// How much of [`VALUES_MAX`] the value uses.
+    pub(crate) fn weight(&self) -> usize {
+        match &self.value {
+            Value::Scalar { text, .. } => 1 + text.len() / BYTES_PER_VALUE,
+            Value::List(items) => 1 + items.iter().map(Self::weight).sum::<usize>(),
+            Value::Map(entries) => {
+                let entry =
+                    |(key, node): &(Key, Self)| key.text.len() / BYTES_PER_VALUE + node.weight();
+                1 + entries.iter().map(entry).sum::<usize>()
+            }
+        }
+    }
+
+    /// Whether a key was written without a value.
+    pub(crate) fn is_null(&self) -> bool {
+        match &self.value {
+            Value::Scalar {
+                text,
+                quoted: false,
+            } => {
+                matches!(text.as_str(), "" | "~" | "null" | "Null" | "NULL")
+            }
+            _ => false,
+        }
+    }
+}
