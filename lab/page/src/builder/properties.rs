@@ -1,5 +1,6 @@
 //! The objects of a lab file with the properties that the builder sets, by their Windows names.
 
+use file::properties::{CLUSTER, GROUP, NETWORK, NODE};
 use serde::Serialize;
 
 use super::{Done, Draft, Kind, witness};
@@ -25,25 +26,25 @@ const BOOLEAN: Takes = Takes::OneOf(&["true", "false"]);
 const NETWORK_ROLES: Takes = Takes::OneOf(&["cluster-and-client", "cluster", "none"]);
 const PRIORITIES: Takes = Takes::OneOf(&["high", "medium", "low", "no-auto-start"]);
 
-/// What has the property, its name, its keys in a lab file, and what it takes.
+/// What has the property, its name, and what it takes.
 #[rustfmt::skip]
-const PROPERTIES: [(Kind, &str, &str, Takes); 16] = [
-    (Kind::Cluster, "Release", "generation", RELEASES),
-    (Kind::Cluster, "Witness", "witness", Takes::Witness),
-    (Kind::Cluster, "DynamicQuorum", "quorum.dynamic", BOOLEAN),
-    (Kind::Cluster, "SameSubnetDelay", "heartbeat.same-subnet.every", Takes::Duration),
-    (Kind::Cluster, "SameSubnetThreshold", "heartbeat.same-subnet.missed", Takes::Number),
-    (Kind::Cluster, "CrossSubnetDelay", "heartbeat.cross-subnet.every", Takes::Duration),
-    (Kind::Cluster, "CrossSubnetThreshold", "heartbeat.cross-subnet.missed", Takes::Number),
-    (Kind::Cluster, "CrossSiteDelay", "heartbeat.cross-site.every", Takes::Duration),
-    (Kind::Cluster, "CrossSiteThreshold", "heartbeat.cross-site.missed", Takes::Number),
-    (Kind::Site, "Preferred", "preferred", BOOLEAN),
-    (Kind::Node, "NodeWeight", "votes", Takes::OneOf(&["1", "0"])),
-    (Kind::Network, "Role", "role", NETWORK_ROLES),
-    (Kind::Role, "Preferred owners", "owners.preferred", Takes::Nodes),
-    (Kind::Role, "Priority", "priority", PRIORITIES),
-    (Kind::Role, "FailoverThreshold", "failover.limit", Takes::Number),
-    (Kind::Role, "Failback", "failback.mode", Takes::OneOf(&["never", "immediate"])),
+const PROPERTIES: [(Kind, &str, Takes); 16] = [
+    (Kind::Cluster, "Release", RELEASES),
+    (Kind::Cluster, "Witness", Takes::Witness),
+    (Kind::Cluster, "DynamicQuorum", BOOLEAN),
+    (Kind::Cluster, "SameSubnetDelay", Takes::Duration),
+    (Kind::Cluster, "SameSubnetThreshold", Takes::Number),
+    (Kind::Cluster, "CrossSubnetDelay", Takes::Duration),
+    (Kind::Cluster, "CrossSubnetThreshold", Takes::Number),
+    (Kind::Cluster, "CrossSiteDelay", Takes::Duration),
+    (Kind::Cluster, "CrossSiteThreshold", Takes::Number),
+    (Kind::Site, "Preferred", BOOLEAN),
+    (Kind::Node, "NodeWeight", Takes::OneOf(&["1", "0"])),
+    (Kind::Network, "Role", NETWORK_ROLES),
+    (Kind::Role, "Preferred owners", Takes::Nodes),
+    (Kind::Role, "Priority", PRIORITIES),
+    (Kind::Role, "FailoverThreshold", Takes::Number),
+    (Kind::Role, "Failback", Takes::OneOf(&["never", "immediate"])),
 ];
 
 /// Something that the builder lists.
@@ -123,11 +124,14 @@ impl Draft {
 
     fn object(&self, kind: Kind, name: String) -> Object {
         let own = PROPERTIES.iter().filter(|it| it.0 == kind);
-        let properties = own.map(|(_, property, keys, takes)| Property {
+        let properties = own.map(|(_, property, takes)| Property {
             name: property,
             value: match takes {
                 Takes::Witness => self.witness().map_or("none", |it| it.0).to_owned(),
-                _ => self.0.names(&kind.path(&name, &split(keys))).join(", "),
+                _ => self
+                    .0
+                    .names(&kind.path(&name, &keys_of(kind, property)))
+                    .join(", "),
             },
             choices: takes.choices(),
         });
@@ -145,8 +149,8 @@ impl Draft {
         let known = PROPERTIES
             .iter()
             .find(|it| (it.0, it.1) == (kind, property));
-        let (_, _, keys, takes) = known.ok_or(format!("there is no property `{property}`"))?;
-        let keys = split(keys);
+        let (_, _, takes) = known.ok_or(format!("there is no property `{property}`"))?;
+        let keys = keys_of(kind, property);
         let yaml = |value| {
             takes
                 .yaml(value)
@@ -176,6 +180,31 @@ impl Draft {
     }
 }
 
-fn split(keys: &str) -> Vec<&str> {
-    keys.split('.').collect()
+/// Where an object has a property in a lab file.
+fn keys_of(kind: Kind, property: &str) -> Vec<&'static str> {
+    let (table, name) = match (kind, property) {
+        (Kind::Site, _) => return vec!["preferred"],
+        (_, "Witness") => return vec!["witness"],
+        (_, "Release") => (CLUSTER, "ClusterFunctionalLevel"),
+        (_, "Preferred owners") => (GROUP, "PreferredOwners"),
+        (_, "Failback") => (GROUP, "AutoFailbackType"),
+        (Kind::Cluster, name) => (CLUSTER, name),
+        (Kind::Node, name) => (NODE, name),
+        (Kind::Network, name) => (NETWORK, name),
+        (Kind::Role, name) => (GROUP, name),
+    };
+    let row = table.of(name).take(1);
+    row.flat_map(|it| it.1.split('.')).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_property_has_a_key() {
+        for (kind, property, _) in PROPERTIES {
+            assert!(!keys_of(kind, property).is_empty(), "{property}");
+        }
+    }
 }
