@@ -19,6 +19,9 @@ pub(super) struct Isolation {
     failed: Vec<(NodeId, ResourceId)>,
     /// What said at this instant that it is not alive: that is why it fails.
     unwell: Vec<(NodeId, ResourceId)>,
+    /// Resources outside of hosts, such as witnesses, whose own call has timed out. They fail when
+    /// its stuck I/O completes, which may end a host at the same instant.
+    deadlocked: BTreeSet<(NodeId, ResourceId)>,
     /// Nodes whose service ended at this instant, and its hosts with it.
     stopped: Vec<NodeId>,
     at: Timestamp,
@@ -55,17 +58,23 @@ impl Checker for Isolation {
             } => self.unwell.push((*node, *resource)),
             Change::Notice {
                 node,
+                notice: Notice::EntryPointTimedOut { resource, .. },
+            } if !self.is_opened(*node, *resource) => {
+                self.deadlocked.insert((*node, *resource));
+            }
+            Change::Notice {
+                node,
                 notice:
                     Notice::ResourceState {
-                        resource,
-                        from: ResourceState::Online,
-                        to: ResourceState::Failed,
-                        ..
+                        resource, from, to, ..
                     },
-            } if self.ended.iter().any(|(on, _)| on == node)
-                && !self.unwell.contains(&(*node, *resource)) =>
-            {
-                self.failed.push((*node, *resource));
+            } => {
+                let it = (*node, *resource);
+                let has_own_cause = self.deadlocked.remove(&it) || self.unwell.contains(&it);
+                let fails = (*from, *to) == (ResourceState::Online, ResourceState::Failed);
+                if fails && !has_own_cause && self.ended.iter().any(|(on, _)| on == node) {
+                    self.failed.push(it);
+                }
             }
             _ => {}
         }
@@ -74,6 +83,11 @@ impl Checker for Isolation {
 }
 
 impl Isolation {
+    fn is_opened(&self, node: NodeId, resource: ResourceId) -> bool {
+        let mut hosts = self.opened.iter();
+        hosts.any(|((on, _), opened)| *on == node && opened.contains(&resource))
+    }
+
     /// Checks what is over once time has gone on.
     fn instant_over(&mut self, scene: &Scene<'_>) -> Result<(), String> {
         if self.at == scene.now {
@@ -91,6 +105,7 @@ impl Isolation {
         }
         for gone in self.stopped.drain(..) {
             self.opened.retain(|(node, _), _| *node != gone);
+            self.deadlocked.retain(|(node, _)| *node != gone);
         }
         verdict
     }
@@ -149,6 +164,26 @@ mod tests {
         harness.passes(1);
         harness.says(1, fails(0));
         assert!(harness.verdict().is_err());
+    }
+
+    #[test]
+    fn only_a_resource_outside_of_hosts_fails_by_its_own_timeout_and_only_once() {
+        for (number, failures, is_sound) in [(4, 1, true), (4, 2, false), (9, 1, false)] {
+            let mut harness = Harness::new(Isolation::default());
+            opens(&mut harness, &[(1, 0), (2, 9)]);
+            let timed_out = Notice::EntryPointTimedOut {
+                resource: ResourceId(number),
+                entry: base::EntryName::LooksAlive,
+                waited: std::time::Duration::from_secs(300),
+            };
+            harness.says(1, timed_out);
+            harness.passes(1);
+            harness.says(1, Notice::HostExited { host: HostId(1) });
+            (0..failures).for_each(|_| harness.says(1, fails(number)));
+            harness.passes(1);
+            harness.says(1, fails(0));
+            assert_eq!(harness.verdict().is_ok(), is_sound, "{number} {failures}");
+        }
     }
 
     #[test]
