@@ -5,16 +5,13 @@ using System.Management.Automation;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
-public abstract class TopologyCommand : ReportingCommand
+/// A cmdlet that Windows generates from a CIM class.
+public abstract class GeneratedCommand : ReportingCommand
 {
     /// The name of a cluster or of one of its nodes.
     [Parameter]
     [Alias("Session")]
     public PSObject[] CimSession { get; set; }
-
-    [Parameter]
-    [NoEffect("no flags are documented")]
-    public uint Flags { get; set; }
 
     [Parameter]
     [NoEffect("one cluster is asked at a time")]
@@ -24,12 +21,22 @@ public abstract class TopologyCommand : ReportingCommand
     [NoEffect("the cmdlet runs in the foreground")]
     public SwitchParameter AsJob { get; set; }
 
+    /// The computers of CimSession; null stands for this one.
+    private protected IEnumerable<string> Computers =>
+        CimSession?.Select(it => (it?.Properties["ComputerName"]?.Value ?? it)?.ToString()) ?? [null];
+}
+
+public abstract class TopologyCommand : GeneratedCommand
+{
+    [Parameter]
+    [NoEffect("no flags are documented")]
+    public uint Flags { get; set; }
+
     private protected abstract void Run(Topology tree);
 
     protected override void Run()
     {
-        var session = CimSession?.FirstOrDefault();
-        var seen = Lab.Find((session?.Properties["ComputerName"]?.Value ?? session)?.ToString());
+        var seen = Lab.Find(Computers.FirstOrDefault());
         if (seen.IsBefore2016) { throw Absent.Because("fault domains before generation 2016"); }
         Run(new Topology(seen));
     }

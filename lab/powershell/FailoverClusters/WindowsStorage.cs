@@ -203,25 +203,13 @@ public class DisableStorageMaintenanceModeCommand : StorageMaintenanceCommand
 }
 
 [Cmdlet("Get", "ClusterStorageSpacesDirect"), Alias("Get-ClusterS2D")]
-public class GetClusterStorageSpacesDirectCommand : ReportingCommand
+public class GetClusterStorageSpacesDirectCommand : GeneratedCommand
 {
-    [Parameter]
-    [Alias("Session")]
-    public string[] CimSession { get; set; }
-
     [Parameter]
     [NoEffect("the state is that of the whole cluster")]
     public string Node { get; set; }
 
-    [Parameter]
-    [NoEffect("one cluster is asked at a time")]
-    public int ThrottleLimit { get; set; }
-
-    [Parameter]
-    [NoEffect("the cmdlet runs in the foreground")]
-    public SwitchParameter AsJob { get; set; }
-
-    protected override void Run() => Each(CimSession ?? ["."], name =>
+    protected override void Run() => Each(Computers, name =>
     {
         var cluster = Lab.Find(name).Cluster;
         var state = cluster.S2DEnabled == 1 ? "Enabled" : "Disabled";
