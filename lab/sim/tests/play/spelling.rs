@@ -200,3 +200,15 @@ fn the_patching_lab_is_short_and_fails_with_a_drain() {
     let failed = report.steps.iter().find(|it| it.verdict == Verdict::Failed);
     assert!(failed.unwrap().text.contains("drain"), "{failed:?}");
 }
+
+#[test]
+fn a_planned_failover_waits_for_a_replica_that_catches_up() {
+    let synchronized = "expect: { replica: AG1/ag, node: SQL02, is: synchronized, within: 5m }";
+    let with = |step: &str| verdict(&PATCHING.replace(synchronized, step));
+    assert_eq!(
+        with("{ do: failover, role: AG1, to: SQL02 }"),
+        Verdict::Passed
+    );
+    let at_once = "{ do: failover, role: AG1, to: SQL02, wait: false }";
+    assert_eq!(with(at_once), Verdict::Failed);
+}

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use admin::Operation;
 use base::Timestamp;
-use file::model::{Action, Ending};
+use file::model::{Action, Ending, ReplicaState};
 use top::api::AdminReply;
 
 use super::Player;
@@ -76,6 +77,9 @@ impl<'s> Answers<'s> {
 
     fn decision(&mut self, session: &mut Session) -> Option<Decision> {
         if self.underway.is_none() {
+            if self.synchronizing(session).is_some() {
+                return None;
+            }
             match session.act(self.action) {
                 Ok(underway) => self.underway = Some(underway),
                 Err(Unfit::NobodyToAsk) => return None,
@@ -98,6 +102,33 @@ impl<'s> Answers<'s> {
             }
             _ => outcome.error().map_or(PASSED, failed),
         })
+    }
+
+    /// The node whose synchronous replica still catches up, if a planned failover is to succeed
+    /// there: SQL Server would refuse it until then.
+    fn synchronizing(&self, session: &Session) -> Option<&'s str> {
+        let Operation::FailOverAvailabilityGroup {
+            group,
+            to,
+            allow_data_loss: false,
+        } = self
+            .action
+            .operation()
+            .filter(|_| self.ending == Ending::Succeeds)?
+        else {
+            return None;
+        };
+        let (group, node) = (session.group(group).ok()?, session.node(to).ok()?);
+        let world = session.world();
+        let catches_up = |id| {
+            let replica = world.plan.products.sql.get(&id)?.replica(node)?;
+            let state = world.outside.products().availability_group(id)?.state(node);
+            Some(replica.is_synchronous && state == ReplicaState::Synchronizing)
+        };
+        let mut resources = world.plan.model.of_group(group);
+        resources
+            .any(|(id, _)| catches_up(id) == Some(true))
+            .then_some(to)
     }
 
     /// The verdict by the cluster's answers alone: the first wrong one, or all of them.
@@ -162,6 +193,9 @@ impl<'s> Answers<'s> {
     fn timed_out(&self, session: &Session) -> Decision {
         let seconds = self.timeout().as_secs();
         let why = match &self.underway {
+            None if let Some(node) = self.synchronizing(session) => {
+                format!("the replica on {node} is still SYNCHRONIZING after {seconds} s")
+            }
             None => Unfit::NobodyToAsk.to_string(),
             Some(underway) if self.waits_for_end() => {
                 let what = underway.waits_for(session.world());

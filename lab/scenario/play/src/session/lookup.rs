@@ -66,12 +66,12 @@ impl Session {
         Ok(nodes.into_iter().collect())
     }
 
-    pub(super) fn node(&self, name: &str) -> Result<NodeId, Unfit> {
+    pub(crate) fn node(&self, name: &str) -> Result<NodeId, Unfit> {
         let node = self.world.plan.names.node(name);
         node.ok_or_else(|| Unfit::Unknown(format!("node `{name}`")))
     }
 
-    pub(super) fn group(&self, name: &str) -> Result<GroupId, Unfit> {
+    pub(crate) fn group(&self, name: &str) -> Result<GroupId, Unfit> {
         let group = self.world.plan.names.group(name);
         group.ok_or_else(|| Unfit::Unknown(format!("group `{name}`")))
     }
