@@ -34,6 +34,7 @@ mod tests;
 pub use attempt::{in_time, run_case, simulated_times};
 pub use case::{Case, Mark, Source, Stop, Verdict};
 pub use cases::all as all_cases;
+pub use cases::events::when_logged;
 pub use kept::{Kept, UnknownRun};
 pub use lab::{Lab, Witness};
 pub use measurement::Measurement;

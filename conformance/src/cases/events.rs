@@ -24,6 +24,13 @@ pub(super) fn cases() -> Vec<Case> {
     cases
 }
 
+/// What the case `events/ID` does to have this event logged, as a clause that follows "when".
+#[must_use]
+pub fn when_logged(id: u16) -> Option<&'static str> {
+    let mut all = resources::EVENTS.iter().chain(service::EVENTS);
+    all.find(|it| it.id == id).map(|it| it.what)
+}
+
 /// Something that is logged.
 struct Logged {
     id: u16,

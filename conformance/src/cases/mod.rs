@@ -21,7 +21,7 @@ mod domain;
 mod drain;
 mod dynamic_quorum;
 mod entry_points;
-mod events;
+pub(crate) mod events;
 mod failback;
 mod failover_timing;
 mod frames;

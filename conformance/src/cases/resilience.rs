@@ -53,7 +53,7 @@ fn the_third_departure_quarantines_a_node() -> Case {
     Case {
         id: "quarantine/the-third-departure-within-an-hour".into(),
         title: "A node that left three times within an hour, unplanned, may not join for two \
-                hours, and joins by itself then"
+                hours (events 1672, 1675 and 1676), and joins by itself then"
             .into(),
         clauses: &["MM-10"],
         source: &[

@@ -62,7 +62,8 @@ fn is_refused(trial: &mut Trial<'_>, node: &str, mark: usize) -> Result<(), Stop
 fn a_node_of_the_next_release_joins() -> Case {
     Case {
         id: "versions/a-node-of-the-next-release-joins".into(),
-        title: "From 2012 R2 on a cluster takes a node of the next release, which says so".into(),
+        title: "From 2012 R2 on a cluster takes a node of the next release, which logs event 1548"
+            .into(),
         clauses: &["HM-3"],
         source: JOINING,
         generations: ROLLING,
@@ -197,7 +198,8 @@ fn the_level_has_the_number_of_its_release() -> Case {
 fn the_level_rises_once_every_node_is_new() -> Case {
     Case {
         id: "versions/the-level-rises-once-every-node-is-new".into(),
-        title: "The functional level stays until an administrator raises it, which takes all nodes"
+        title: "The functional level stays until an administrator raises it; unless all nodes are \
+                new, that fails with event 1664"
             .into(),
         clauses: &["MID-2"],
         source: LEVEL,

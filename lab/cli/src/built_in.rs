@@ -18,7 +18,7 @@ macro_rules! files {
 }
 
 /// The files by their paths below `topologies`; those in folders are parts of others.
-const FILES: [(&str, &str); 34] = files![
+const FILES: [(&str, &str); 36] = files![
     "array-power-loss.lab.yaml",
     "availability-group.lab.yaml",
     "domain-troubles.lab.yaml",
@@ -30,7 +30,9 @@ const FILES: [(&str, &str); 34] = files![
     "four-node-disk-witness-2012.lab.yaml",
     "four-node-file-share-witness.lab.yaml",
     "isolated-node.lab.yaml",
+    "name-events.lab.yaml",
     "name-not-registered.lab.yaml",
+    "node-events.lab.yaml",
     "owners-and-failback.lab.yaml",
     "partition-shapes.lab.yaml",
     "parts/five-nodes.yaml",

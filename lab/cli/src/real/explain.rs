@@ -158,23 +158,21 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
     let mut rows: Vec<&Fact> = reference.row.iter().filter(is_about).collect();
     rows.sort_by_key(|it| it.section() != "9");
     let mut found = from_rows(&name, rows.into_iter());
-    // The cases of a row about many events need not show this one.
     let mut spans = reference.row.iter().filter(|it| it.section() == "9");
     if let Some(row) = spans.find(|it| span_of(&it.text).is_some_and(|it| it.contains(&id))) {
         let about = from_rows(&name, [row].into_iter());
         (found.meaning, found.sources) = ([about.meaning, found.meaning].concat(), about.sources);
-        found.related = about.cases;
+        found.cases.extend(about.cases);
     }
-    let own = conformance::all_cases()
-        .into_iter()
-        .find(|it| it.id == format!("events/{id}"));
-    if let Some(own) = own {
-        found.cases.retain(|it| *it != own.id);
-        found.cases.insert(0, own.id);
-        let when = own.title.split_once(" when ").map(|it| it.1);
-        found.when = when.map(|it| it.trim_end_matches(", and not before").to_owned());
-    }
-    found.when = found.when.or(base::event_label(id));
+    let is_logged = !found.meaning.is_empty() || base::event_label(id).is_some();
+    // The cases of a row need not log this event; those whose title states it do.
+    let mut stating = conformance::all_cases();
+    stating.retain(|it| is_logged && has_word(&it.title, &name));
+    stating.sort_by_key(|it| !it.id.starts_with("events/"));
+    found.related = std::mem::take(&mut found.cases);
+    found.cases = stating.into_iter().map(|it| it.id).collect();
+    let when = conformance::when_logged(id).map(str::to_owned);
+    found.when = when.or(base::event_label(id));
     found.labs = labs_with(&["event: "], &name);
     found
         .related
