@@ -59,7 +59,7 @@
   /** These tell what was asked or decided, and claim no state. */
   const EVENTS = new RegExp([
     "^An administrator:", "^Something breaks:", "^The fault is healed", "is asked to stop", "^(LooksAlive|IsAlive) of ",
-    "is restarted on the same node", "has used up its", "could not be drained", "is evicted", "has lost acknowledged writes",
+    "will be restarted on the same node", "has used up its", "could not be drained", "is evicted", "has lost acknowledged writes",
   ].join("|"));
 
   function isTrue(said, also) {

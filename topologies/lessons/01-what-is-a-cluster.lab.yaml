@@ -10,7 +10,7 @@ nodes: { "n[1-3]": { networks: [lan] } }
 cluster:
   name: CLU1
   address: 10.30.1.100
-  groups:
+  roles:
     web:
       owners: { preferred: [n1, n2, n3] }
       resources:
@@ -19,25 +19,25 @@ cluster:
         prog: { type: generic-application, command: sleep 1000000, depends: name }
 scenario:
   - name: form
-    expect: [{ cluster: quorate, within: 60s }, { group: web, is: online, node: n1, within: 60s }]
+    expect: [{ cluster: quorate, within: 60s }, { role: web, is: online, node: n1, within: 60s }]
     explain: >-
       A failover cluster keeps a service available when a server fails or needs maintenance: another
       server, a node, takes it over. https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum
   - run: 10s
   - name: move
     do: move
-    group: web
+    role: web
     to: n2
-    expect: { group: web, is: online, node: n2, within: 60s }
+    expect: { role: web, is: online, node: n2, within: 60s }
     then:
-      expect: [{ group: web, owners: 1 }, { resource: web/name, is: online }, { resource: web/ip, is: online }]
+      expect: [{ role: web, owners: 1 }, { resource: web/name, is: online }, { resource: web/ip, is: online }]
     ask:
       text: An administrator moves the role web from n1 to n2. On how many nodes does it run afterwards?
       answer: 1
       options: [1, 2, 3]
       hint: Look at the IP address of web. Two servers cannot answer for the same one.
       try:
-        - { name: n3 is chosen instead, do: move, group: web, to: n3 }
+        - { name: n3 is chosen instead, do: move, role: web, to: n3 }
     explain: >-
       A role (in PowerShell a group) is a program with its resources: IP address, name and disks. It has
       one owner node at a time and takes its name and address along, so clients need not know where it
@@ -47,7 +47,7 @@ scenario:
     do: drain
     node: n2
     then:
-      expect: [{ group: web, is: online, node: n1, within: 5s }, { node: n2, is: paused, within: 5s }]
+      expect: [{ role: web, is: online, node: n1, within: 5s }, { node: n2, is: paused, within: 5s }]
     ask:
       text: n2 needs an update, so it is paused and its roles are drained. Which node owns web afterwards?
       answer: owner-of(web)
@@ -63,12 +63,12 @@ scenario:
     node: n2
     then:
       - expect: { node: n2, is: up, within: 30s }
-      - { do: move, group: web, to: n2 }
-      - expect: { group: web, is: online, node: n2, within: 60s }
+      - { do: move, role: web, to: n2 }
+      - expect: { role: web, is: online, node: n2, within: 60s }
     ask:
       text: The update is done. Make n2 the owner node of web again.
       task: true
-      answer: { group: web, is: online, node: n2, within: 30s }
+      answer: { role: web, is: online, node: n2, within: 30s }
       hint: A paused node takes no roles.
     explain: >-
       Resume-ClusterNode lets n2 own roles again, and Move-ClusterGroup gives it one. https://learn.microsoft.com/en-us/powershell/module/failoverclusters/resume-clusternode

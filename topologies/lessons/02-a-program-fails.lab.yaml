@@ -10,7 +10,7 @@ nodes: { "n[1-3]": { networks: [lan] } }
 cluster:
   name: CLU1
   address: 10.30.2.100
-  groups:
+  roles:
     web:
       owners: { preferred: [n1, n2, n3] }
       resources:
@@ -18,14 +18,14 @@ cluster:
         prog: { type: generic-application, command: sleep 1000000, depends: ip, policy: { restart: { within: 15m } } }
 scenario:
   - name: form
-    expect: [{ cluster: quorate, within: 60s }, { group: web, is: online, node: n1, within: 60s }]
+    expect: [{ cluster: quorate, within: 60s }, { role: web, is: online, node: n1, within: 60s }]
   - run: 10s
   - name: it fails once
     fault: { resource: web/prog, do: fail }
     run: 30s
     expect:
-      - { group: web, is: online, node: n1 }
-      - { group: web, failovers: 0 }
+      - { role: web, is: online, node: n1 }
+      - { role: web, failovers: 0 }
       - { log: LooksAlive of web/prog fails, node: n1 }
       - { log: IsAlive of web/prog fails, node: n1 }
     ask:
@@ -38,7 +38,7 @@ scenario:
   - name: it fails again
     fault: { resource: web/prog, do: fail }
     run: 30s
-    expect: [{ group: web, is: online, node: n2 }, { group: web, failovers: 1 }]
+    expect: [{ role: web, is: online, node: n2 }, { role: web, failovers: 1 }]
     ask:
       text: It crashes again, within 15 minutes. Which node owns web now?
       answer: owner-of(web)

@@ -11,9 +11,9 @@ storage: { san: { kind: iscsi, luns: { quorum: 1GiB, data: 10GiB } } }
 cluster:
   name: CLU1
   address: 10.30.3.100
-  generation: 2016
+  release: 2016
   witness: { disk: san/quorum }
-  groups:
+  roles:
     files:
       owners: { preferred: [n1, n2] }
       resources:
@@ -23,7 +23,7 @@ cluster:
         srv:  { type: file-server, depends: name and disk }
 scenario:
   - name: form
-    expect: [{ cluster: quorate, within: 60s }, { group: files, is: online, node: n1, within: 60s }]
+    expect: [{ cluster: quorate, within: 60s }, { role: files, is: online, node: n1, within: 60s }]
   - run: 10s
   - name: silence
     fault: { node: n1, do: power-off }
@@ -56,7 +56,7 @@ scenario:
       Yes. n2 challenges the reservation of the disk witness and waits for a live owner to defend it, so
       two nodes never both have its vote. The six seconds of that wait are a setting of looksalive. https://learn.microsoft.com/en-us/windows-server/failover-clustering/what-is-quorum-witness
   - name: online again
-    expect: [{ group: files, is: online, node: n2, within: 60s }, { lun: san/data, holder: n2, within: 10s }]
+    expect: [{ role: files, is: online, node: n2, within: 60s }, { lun: san/data, holder: n2, within: 10s }]
     explain: >-
       n2 challenges for the data disk too. looksalive also holds the IP address back: if only the
       network were broken, n1 would answer for it until it stops. This wait is a

@@ -10,7 +10,7 @@ nodes: { "n[1-3]": { networks: [lan] } }
 cluster:
   name: CLU1
   address: 10.30.4.100
-  groups:
+  roles:
     web:
       owners: { preferred: [n1, n2, n3] }
       resources:
@@ -18,32 +18,32 @@ cluster:
         prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - name: form
-    expect: [{ cluster: quorate, within: 60s }, { group: web, is: online, node: n1, within: 60s }]
+    expect: [{ cluster: quorate, within: 60s }, { role: web, is: online, node: n1, within: 60s }]
   - run: 10s
   - name: a short silence
-    fault: { node: n1, do: pause, for: 6s }
+    fault: { node: n1, do: freeze, for: 6s }
     expect: { node: n1, is: up, where: [n2, n3], for: 30s }
     then:
-      expect: [{ group: web, is: online, node: n1 }, { group: web, failovers: 0 }]
+      expect: [{ role: web, is: online, node: n1 }, { role: web, failovers: 0 }]
     ask:
       text: A snapshot freezes n1 for 6 seconds. Does the role web fail over?
-      answer: { group: web, node: changed }
+      answer: { role: web, node: changed }
       hint: How many heartbeats may be missed?
       try:
-        - { name: it is frozen for 25 seconds, fault: { node: n1, do: pause, for: 25s } }
+        - { name: it is frozen for 25 seconds, fault: { node: n1, do: freeze, for: 25s } }
     explain: >-
       No. Six heartbeats are missed, and SameSubnetThreshold is 20. Clients wait six seconds, and nothing
       else happens. https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/troubleshoot-cluster-event-id-1135
   - name: a long silence
-    fault: { node: n1, do: pause, for: 30s }
+    fault: { node: n1, do: freeze, for: 30s }
     run: 60s
     expect:
       - { event: 1135, node: n2 }
-      - { group: web, is: online, node: n2 }
+      - { role: web, is: online, node: n2 }
       - { node: n1, is: up, within: 2m }
     ask:
       text: Now it is frozen for 30 seconds. Does web fail over?
-      answer: { group: web, node: changed }
+      answer: { role: web, node: changed }
       hint: What do n2 and n3 know about n1 after 20 seconds?
     explain: >-
       Yes. To the others, frozen looks like dead. They log event 1135, and web fails over to n2. When n1

@@ -10,7 +10,7 @@ nodes: { "n[1-5]": { networks: [lan] } }
 cluster:
   name: CLU1
   address: 10.30.5.100
-  groups:
+  roles:
     web:
       owners: { preferred: [n3, n1], possible: [n1, n2, n3] }
       resources:
@@ -20,11 +20,11 @@ scenario:
   - name: form
     expect:
       - { node: all, is: up, within: 60s }
-      - { group: web, is: online, node: n3, within: 3m }
+      - { role: web, is: online, node: n3, within: 3m }
   - run: 10s
   - name: the first preferred owner fails
     fault: { node: n3, do: power-off }
-    expect: { group: web, is: online, node: n1, within: 60s }
+    expect: { role: web, is: online, node: n1, within: 60s }
     ask:
       text: The preferred owners of web are n3, then n1. n3 loses power. To which node does web fail over?
       answer: owner-of(web)
@@ -37,7 +37,7 @@ scenario:
     run: 30s
     then:
       - fault: { node: n1, do: power-off }
-      - expect: { group: web, is: online, node: n2, within: 60s }
+      - expect: { role: web, is: online, node: n2, within: 60s }
     ask:
       text: Now n1 fails as well, so no preferred owner is up. The possible owners of web are n1, n2 and n3. Where does web go?
       answer: owner-of(web)
@@ -49,10 +49,10 @@ scenario:
     steps: [{ run: 10s }, { do: heal }, { expect: { node: all, is: up, within: 5m } }, { run: 10s }]
   - name: no failback
     run: 2m
-    expect: [{ node: all, is: up }, { group: web, is: online, node: n2 }]
+    expect: [{ node: all, is: up }, { role: web, is: online, node: n2 }]
     ask:
       text: All nodes are up again. Does web fail back to n3 by itself?
-      answer: { group: web, node: n3 }
+      answer: { role: web, node: n3 }
       hint: Every move interrupts the clients once more.
     explain: >-
       No. Failback is prevented unless a role allows it (AutoFailbackType). https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/failback

@@ -10,7 +10,7 @@ nodes: { "n[1-5]": { networks: [lan] } }
 cluster:
   name: CLU1
   address: 10.30.6.100
-  groups:
+  roles:
     web:
       owners: { preferred: [n1, n2, n3, n4, n5] }
       resources:
@@ -20,7 +20,7 @@ scenario:
   - name: form
     expect:
       - { node: all, is: up, within: 60s }
-      - { group: web, is: online, node: n1, within: 60s }
+      - { role: web, is: online, node: n1, within: 60s }
   - run: 10s
   - name: two against three
     fault: { partition: { between: [[n1, n2], [n3, n4, n5]] }, for: 2m }
@@ -29,7 +29,7 @@ scenario:
       - { cluster: quorate, where: [n3, n4, n5] }
       - { cluster: not-quorate, where: [n1, n2] }
       - { event: 1177, node: n1 }
-      - { group: web, is: online, node: n3 }
+      - { role: web, is: online, node: n3 }
     ask:
       text: The network breaks between n1, n2 and n3, n4, n5. The role web prefers low numbers. Which node owns it a minute later?
       answer: owner-of(web)
@@ -44,7 +44,7 @@ scenario:
     expect:
       - { node: all, is: up, within: 5m }
       - { votes: { total: 5, have: 5 } }
-      - { group: web, is: online, node: n3 }
+      - { role: web, is: online, node: n3 }
     ask:
       text: The network is repaired. Who runs the cluster a few minutes later?
       answer: all five together
@@ -56,7 +56,7 @@ scenario:
   - name: three at once
     fault: { node: [n1, n2, n3], do: power-off }
     run: 60s
-    expect: [{ cluster: not-quorate }, { event: 1177, node: n4 }, { group: web, owners: 0 }]
+    expect: [{ cluster: not-quorate }, { event: 1177, node: n4 }, { role: web, owners: 0 }]
     ask:
       text: Three of five nodes lose power at the same moment. Do n4 and n5 keep the cluster running?
       answer: { cluster: quorate }

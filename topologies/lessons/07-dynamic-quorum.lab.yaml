@@ -11,7 +11,7 @@ cluster:
   name: CLU1
   address: 10.30.7.100
   quorum: { lower-priority-node: n4 }
-  groups:
+  roles:
     web:
       owners: { preferred: [n1, n2, n3, n4] }
       resources:
@@ -20,7 +20,7 @@ cluster:
 scenario:
   - name: form
     expect: [{ node: all, is: up, within: 60s },
-             { group: web, is: online, node: n1, within: 60s }]
+             { role: web, is: online, node: n1, within: 60s }]
   - run: 10s
   - name: an odd number
     run: 30s
@@ -40,7 +40,7 @@ scenario:
       - expect: { votes: { total: 3, have: 3 } }
       - fault: { node: n2, do: power-off }
       - run: 60s
-      - expect: [{ cluster: quorate }, { votes: { total: 1, have: 1 } }, { group: web, is: online }]
+      - expect: [{ cluster: quorate }, { votes: { total: 1, have: 1 } }, { role: web, is: online }]
     ask:
       text: n1 loses power, and n2 a minute later. Two of four nodes are left. Does the cluster keep running?
       answer: { cluster: quorate }
@@ -55,7 +55,7 @@ scenario:
     node: n3
     then:
       - run: 30s
-      - expect: [{ cluster: quorate, where: n4 }, { group: web, is: online, node: n4 }]
+      - expect: [{ cluster: quorate, where: n4 }, { role: web, is: online, node: n4 }]
     ask:
       text: The cluster service of n3 is stopped gracefully. Does n4 run the cluster alone?
       answer: { cluster: quorate }

@@ -12,7 +12,7 @@ cluster:
   name: CLU1
   address: 10.30.8.100
   witness: { disk: san/quorum }
-  groups:
+  roles:
     files:
       owners: { preferred: [n1, n2] }
       resources:
@@ -21,7 +21,7 @@ cluster:
         prog: { type: generic-application, command: sleep 1000000, depends: ip and disk }
 scenario:
   - name: form
-    expect: [{ cluster: quorate, within: 60s }, { group: files, is: online, node: n1, within: 60s }]
+    expect: [{ cluster: quorate, within: 60s }, { role: files, is: online, node: n1, within: 60s }]
   - run: 10s
   - name: they lose each other
     fault: { partition: { between: [n1, n2] }, for: 60s }
@@ -29,7 +29,7 @@ scenario:
     expect:
       - { lun: san/quorum, holder: n1 }
       - { event: 1177, node: n2 }
-      - { group: files, is: online, node: n1 }
+      - { role: files, is: online, node: n1 }
     ask:
       text: The network between n1 and n2 fails. Both have power and reach the disks. How many of them run the cluster?
       answer: 1

@@ -21,7 +21,7 @@ cluster:
   members: ["e[1-2]", "w[1-2]"]
   addresses: { any-of: [10.31.1.100, 10.32.1.100] }
   witness: { share: share }
-  groups:
+  roles:
     web:
       owners: { preferred: ["e[1-2]", "w[1-2]"] }
       resources:
@@ -33,7 +33,7 @@ scenario:
   - name: form
     expect:
       - { node: ["e*", "w*"], is: up, within: 60s }
-      - { group: web, is: online, site: east, within: 60s }
+      - { role: web, is: online, site: east, within: 60s }
       - { votes: { total: 5, have: 5 }, within: 60s }
   - run: 10s
   - name: the line breaks
@@ -42,7 +42,7 @@ scenario:
     expect:
       - { cluster: quorate, where: site(west) }
       - { cluster: not-quorate, where: site(east) }
-      - { group: web, is: online, site: west, within: 60s }
+      - { role: web, is: online, site: west, within: 60s }
     ask:
       text: Site east loses its WAN link. West still reaches the file share witness. Which nodes can own web now?
       answer: site(west)
@@ -57,10 +57,10 @@ scenario:
       either one. https://learn.microsoft.com/en-us/windows-server/failover-clustering/deploy-cloud-witness
   - name: the line is back
     run: 3m
-    expect: [{ node: ["e*", "w*"], is: up, within: 5m }, { group: web, is: online, site: west }]
+    expect: [{ node: ["e*", "w*"], is: up, within: 5m }, { role: web, is: online, site: west }]
     ask:
       text: The link is repaired. Has the role web failed back to east a few minutes later?
-      answer: { group: web, site: east }
+      answer: { role: web, site: east }
       hint: What did lesson 5 show?
     explain: >-
       No. It stays on its owner node until somebody moves it, unless it allows failback. https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/failback

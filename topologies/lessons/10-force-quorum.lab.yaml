@@ -10,7 +10,7 @@ nodes: { "n[1-5]": { networks: [lan] } }
 cluster:
   name: CLU1
   address: 10.30.10.100
-  groups:
+  roles:
     web:
       owners: { preferred: [n1, n2, n3, n4, n5] }
       resources:
@@ -20,12 +20,12 @@ scenario:
   - name: form
     expect:
       - { node: all, is: up, within: 60s }
-      - { group: web, is: online, node: n1, within: 60s }
+      - { role: web, is: online, node: n1, within: 60s }
   - run: 10s
   - name: the server room burns
     fault: { node: [n1, n2, n3], do: power-off, for: 20m }
     run: 3m
-    expect: [{ cluster: not-quorate }, { group: web, owners: 0 }]
+    expect: [{ cluster: not-quorate }, { role: web, owners: 0 }]
     ask:
       text: n1, n2 and n3 are lost at once and will not be back soon. Does the role web fail over to n4 or n5?
       answer: { cluster: quorate }
@@ -40,11 +40,11 @@ scenario:
     node: n4
     force-quorum: true
     then:
-      - expect: [{ group: web, is: online, within: 3m }, { cluster: quorate, where: [n4, n5], within: 60s }]
+      - expect: [{ role: web, is: online, within: 3m }, { cluster: quorate, where: [n4, n5], within: 60s }]
     ask:
       text: You have looked, and the other three are really off. Bring web back.
       task: true
-      answer: { group: web, is: online, within: 3m }
+      answer: { role: web, is: online, within: 3m }
       hint: Without quorum no role can be started. A node can be forced to form the cluster all the same.
     explain: >-
       Start-ClusterNode n4 -ForceQuorum forms the cluster without a majority, and n5 joins it. Only a
@@ -54,7 +54,7 @@ scenario:
     expect:
       - { node: all, is: up, within: 10m }
       - { votes: { total: 5, have: 5 } }
-      - { group: web, is: online, node: [n4, n5] }
+      - { role: web, is: online, node: [n4, n5] }
       - { log: database brought up to, node: [n1, n2, n3] }
     ask:
       text: The other three get power again. n4 was forced. Whose configuration counts, if it was changed meanwhile?
@@ -70,14 +70,14 @@ scenario:
       - fault: { node: [n1, n2, n3], do: power-off }
       - run: 2m
       - { do: start, node: n4, force-quorum: true }
-      - expect: { group: web, is: online, within: 3m }
+      - expect: { role: web, is: online, within: 3m }
   - name: prevent quorum
     fault: { node: [n1, n2, n3], do: power-on }
     then:
       - { do: start, node: [n1, n2, n3], prevent-quorum: true, wait: false }
       - expect:
           - { cluster: not-quorate, where: [n1, n2, n3], for: 3m }
-          - { group: web, owners: 1, for: 3m }
+          - { role: web, owners: 1, for: 3m }
     ask:
       text: It happens again, and n4 is forced again. Now n1, n2 and n3 return while their network to n4 is still down. How must they be started?
       answer: with -PreventQuorum

@@ -13,7 +13,7 @@ cluster:
   name: CLU1
   address: 10.30.11.100
   members: ["n[1-3]"]
-  groups:
+  roles:
     orders:
       failover: { limit: 10 }
       resources:
@@ -67,14 +67,14 @@ scenario:
           - { replica: orders/ag, node: [n1, n3], role: resolving }
     ask:
       text: SQL Server on n1 is down for half a minute, and n2 commits without it. Then n2 loses power. Does orders come online by itself?
-      answer: { group: orders, is: online }
+      answer: { role: orders, is: online }
       hint: The cluster has quorum. Who has all the commits?
     explain: >-
       No. Automatic failover needs a synchronized replica, and n1 has fallen behind. Both replicas stay
       RESOLVING although the cluster has quorum. https://learn.microsoft.com/en-us/sql/database-engine/availability-groups/windows/failover-and-failover-modes-always-on-availability-groups
   - name: a forced failover
     steps:
-      - { do: failover, group: orders, to: n1, allow-data-loss: true }
+      - { do: failover, role: orders, to: n1, allow-data-loss: true }
       - expect:
           - { replica: orders/ag, node: n1, role: primary, within: 1m }
           - { log: has lost acknowledged writes, within: 10s }

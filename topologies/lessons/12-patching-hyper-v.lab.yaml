@@ -10,7 +10,7 @@ nodes: { "n[1-3]": { networks: [lan], memory: 16GiB } }
 cluster:
   name: CLU1
   address: 10.30.12.100
-  groups:
+  roles:
     big:
       owners: { preferred: [n2] }
       resources: { vm: { type: virtual-machine, memory: 14GiB } }
@@ -21,8 +21,8 @@ scenario:
   - name: form
     expect:
       - { node: all, is: up, within: 60s }
-      - { group: web, is: online, node: n1, within: 2m }
-      - { group: big, is: online, node: n2, within: 2m }
+      - { role: web, is: online, node: n1, within: 2m }
+      - { role: big, is: online, node: n2, within: 2m }
     explain: >-
       Each node has 16 GiB of memory. The virtual machine big takes 14 GiB, web 4 GiB. A node is patched
       once it is drained. https://learn.microsoft.com/en-us/powershell/module/failoverclusters/suspend-clusternode
@@ -31,7 +31,7 @@ scenario:
     do: drain
     node: n1
     then:
-      - expect: { group: web, is: online, node: n3, within: 1m }
+      - expect: { role: web, is: online, node: n3, within: 1m }
       - expect: { vm: web/vm, is: running, boots: 1 }
     ask:
       text: n1 is drained for patching. The preferred owners of web are n1, n2 and n3. Which node owns web afterwards?
@@ -46,7 +46,7 @@ scenario:
   - name: restart
     fault: { node: n1, do: reboot }
     run: 2m
-    expect: [{ node: n1, is: paused }, { group: web, is: online, node: n3 }]
+    expect: [{ node: n1, is: paused }, { role: web, is: online, node: n3 }]
     ask:
       text: n1 installs its updates and restarts. Is it Up two minutes later, ready to own roles?
       answer: { node: n1, is: up }
@@ -58,12 +58,12 @@ scenario:
     node: n1
     failback: true
     then:
-      - expect: { group: web, is: online, node: n1, within: 1m }
+      - expect: { role: web, is: online, node: n1, within: 1m }
       - expect: { vm: web/vm, is: running, boots: 1 }
     ask:
       text: End the maintenance, so that n1 owns web again.
       task: true
-      answer: { group: web, is: online, node: n1, within: 1m }
+      answer: { role: web, is: online, node: n1, within: 1m }
       hint: A node can fail its roles back when it is resumed.
     explain: >-
       Resume-ClusterNode n1 -Failback Immediate brings back the roles that were drained, and the guest

@@ -9,7 +9,7 @@ cluster:
   address: 10.10.1.100
   heartbeat: { same-subnet: { every: 200ms, missed: 10 } }
   regroup: { early: true }
-  groups:
+  roles:
     app:
       resources:
         server: { type: generic-application, command: "${var.command}" }

@@ -26,5 +26,5 @@ def lab():
 
 def test_the_application_survives_a_power_loss(lab):
     looksalive("fault", lab, "{ node: owner-of(app), do: power-off }")
-    looksalive("expect", lab, "{ group: app, is: online, node: changed, within: 1m }")
+    looksalive("expect", lab, "{ role: app, is: online, node: changed, within: 1m }")
     looksalive("expect", lab, "{ exec: test -e started, node: owner-of(app), within: 10s }")

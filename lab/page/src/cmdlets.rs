@@ -4,9 +4,9 @@ use file::model::Lab;
 
 /// The cmdlet, its action, and the key of the object that it names first.
 const CMDLETS: [(&str, &str, &str); 7] = [
-    ("Move-ClusterGroup", "move", "group"),
-    ("Start-ClusterGroup", "online", "group"),
-    ("Stop-ClusterGroup", "offline", "group"),
+    ("Move-ClusterGroup", "move", "role"),
+    ("Start-ClusterGroup", "online", "role"),
+    ("Stop-ClusterGroup", "offline", "role"),
     ("Start-ClusterNode", "start", "node"),
     ("Stop-ClusterNode", "stop", "node"),
     ("Suspend-ClusterNode", "pause", "node"),
@@ -122,13 +122,10 @@ mod tests {
     #[test]
     fn cmdlets_are_read_with_names_or_positions_in_any_letter_case() {
         for (line, expected) in [
-            (
-                "move-clustergroup WEB N2",
-                r#"move, group: "web", to: "n2""#,
-            ),
+            ("move-clustergroup WEB N2", r#"move, role: "web", to: "n2""#),
             (
                 "Move-ClusterGroup -Node n2 -Name 'web'",
-                r#"move, to: "n2", group: "web""#,
+                r#"move, to: "n2", role: "web""#,
             ),
             ("Suspend-ClusterNode -Drain n1", r#"drain, node: "n1""#),
             (
@@ -137,7 +134,7 @@ mod tests {
             ),
             (
                 "Stop-ClusterGroup 'x, do: heal'",
-                r#"offline, group: "x, do: heal""#,
+                r#"offline, role: "x, do: heal""#,
             ),
         ] {
             assert_eq!(step(line), Some(Ok(format!("do: {expected}"))));

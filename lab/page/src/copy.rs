@@ -44,7 +44,7 @@ pub(crate) fn lab_file(lab: &Lab, report: &RunReport, end: &Observation, names: 
             let owner = owner.filter(|_| state == "online");
             let owner = owner.map_or(String::new(), |owner| format!(", node: {owner}"));
             let name = quoted(&name);
-            let _ = writeln!(text, "      - {{ group: {name}, is: {state}{owner} }}");
+            let _ = writeln!(text, "      - {{ role: {name}, is: {state}{owner} }}");
         }
     }
     let quorum = if end.quorate().is_empty() {
@@ -236,7 +236,7 @@ mod tests {
         let copy = run_request.play(&|| true).unwrap().copy;
         let set = "{ do: set, property: FailoverThreshold, value: 3, group: 'SQL: A' }";
         assert!(copy.contains(set), "{copy}");
-        assert!(copy.contains("{ group: 'SQL: A', is: "), "{copy}");
+        assert!(copy.contains("{ role: 'SQL: A', is: "), "{copy}");
         let again = file::check("the copy", copy.as_bytes());
         assert!(again.is_good(), "{}", file::render::render(&again, false));
     }

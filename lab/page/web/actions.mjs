@@ -72,7 +72,7 @@ function nodeCommands(_, now, name) {
 
 /** @type {(role: string, kind: { guest?: string, replicas?: object }, to: string) => Action[]} */
 function moves(role, { guest, replicas }, to) {
-  const keys = `group: ${role}, to: ${to}`;
+  const keys = `role: ${role}, to: ${to}`;
   if (guest) {
     return [command(`Live migrate it to ${to}`, `migrate, ${keys}`,
       `Move-ClusterVirtualMachineRole ${role} -Node ${to} -MigrationType Live`)];
@@ -92,8 +92,8 @@ function roleActions(run, now, name) {
   return [
     ...targets.slice(0, TARGETS_MAX).flatMap((it) => moves(own, current, it)),
     current.state === "Online"
-      ? command("Take it offline", `offline, group: ${own}`, `Stop-ClusterGroup ${own}`)
-      : command("Bring it online", `online, group: ${own}`, `Start-ClusterGroup ${own}`),
+      ? command("Take it offline", `offline, role: ${own}`, `Stop-ClusterGroup ${own}`)
+      : command("Bring it online", `online, role: ${own}`, `Start-ClusterGroup ${own}`),
     ...role.resources.filter((it) => current.resources[it.name] === "Online").map((it) =>
       fault(`Its ${it.type} fails (${it.name})`, `resource: ${quoted(`${name}/${it.name}`)}, do: fail`,
         `Test-ClusterResourceFailure ${quoted(it.name)}`)),

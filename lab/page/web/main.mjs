@@ -64,10 +64,12 @@ function Columns() {
 function Details({ run }) {
   const { frame, request, teach } = state;
   const givesAnswerAway = request.deed || (teach && openQuestion());
+  // That run only forms the audited cluster; its verdict would stand beside the audit's.
+  const isAsListed = state.audit?.lab === state.request.lab;
   return html`<${Scrubber} run=${run} />
     <${Tables} run=${run} now=${run.snapshots[frame]} />
     <${Timeline} run=${run} frame=${frame} />
-    ${run.report && !givesAnswerAway && html`<${RunReport} report=${run.report} chapters=${run.chapters} />`}`;
+    ${run.report && !givesAnswerAway && !isAsListed && html`<${RunReport} report=${run.report} chapters=${run.chapters} />`}`;
 }
 
 function App() {

@@ -214,7 +214,7 @@ impl Rounds<'_> {
                     scalar(program.map_or("", |it| it))
                 )
             }
-            Kind::Move => format!("do: move, group: {}", scalar(name)),
+            Kind::Move => format!("do: move, role: {}", scalar(name)),
         };
         (kind, format!("{{ {text} }}"), lasts)
     }
@@ -223,7 +223,7 @@ impl Rounds<'_> {
     fn recovery(&self, drawer: &Drawer<'_>) -> anyhow::Result<Vec<Step>> {
         let limit = span_text(self.limit);
         let roles = self.roles.iter();
-        let roles = roles.map(|it| format!("group: {}, is: online", scalar(&it.0.name)));
+        let roles = roles.map(|it| format!("role: {}, is: online", scalar(&it.0.name)));
         let clients = self.lab.workloads.iter().filter(|it| it.commands.is_some());
         let clients = clients.map(|it| {
             format!(

@@ -32,7 +32,7 @@ impl Model {
         for group in core {
             setter.write(
                 (&GROUP, file::properties::Table::EMPTY),
-                Some(("group", &group.name)),
+                Some(("role", &group.name)),
                 &group.properties,
                 &mut Yaml::EMPTY.clone(),
             );
@@ -80,7 +80,7 @@ impl Model {
         keys.put("failback", failback(&mut properties));
         setter.write(
             (&GROUP, file::properties::GROUP),
-            Some(("group", &group.name)),
+            Some(("role", &group.name)),
             &properties,
             &mut keys,
         );

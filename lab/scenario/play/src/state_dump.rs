@@ -103,7 +103,7 @@ fn node_rows(
     let mut row = |what: &str, value: String| {
         rows.insert(format!("{name} {what}"), value);
     };
-    row("life", snapshot.incarnation.to_string());
+    row("incarnation", snapshot.incarnation.to_string());
     if let Some((view, members)) = snapshot.view {
         let open = if snapshot.ready { "open" } else { "not open" };
         let members = names.of_nodes(members);

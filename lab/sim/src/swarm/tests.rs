@@ -58,7 +58,7 @@ fn a_plan_reads_as_sentences_with_the_names_of_its_lab() {
         assert!(!text.contains(code), "`{code}` in {text}");
     }
     assert!(
-        text.contains("an administrator asks: move group g1 to the best node"),
+        text.contains("an administrator asks: move role g1 to the best node"),
         "{text}"
     );
 }

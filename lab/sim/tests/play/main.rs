@@ -13,6 +13,7 @@ mod sides;
 mod spelling;
 mod state_dump;
 mod steps;
+mod story;
 mod types;
 mod verdicts;
 mod watchdog;

@@ -1,10 +1,11 @@
 //! Actions in the lab file's syntax.
 
 use admin::{MigrationType, Operation, StartOption, Value, Witness};
-use file::model::{Action, Ending};
+use file::model::{Action, Ending, Step};
 
-/// An action in the lab file's syntax, without `do:`, and the error that it has to end with.
-pub(super) fn action_text(action: &Action, ending: Ending) -> String {
+/// The action of a step in the lab file's syntax, without `do:`, and the error that it has to end
+/// with. It says `role` if the step does; reports of older files keep their text.
+pub(super) fn action_text(step: &Step, action: &Action, ending: Ending) -> String {
     let error = |key, code: Option<u32>| match code {
         Some(code) => format!(", {key}: {code}"),
         None => flag(key, true),
@@ -33,6 +34,10 @@ pub(super) fn action_text(action: &Action, ending: Ending) -> String {
         Action::WriteRegistry { nodes, key, value } => {
             format!("write-registry, node: {nodes}, property: {key}, value: {value}")
         }
+    };
+    let words = match step.text.contains("role:") {
+        true => words.replacen(", group: ", ", role: ", 1),
+        false => words,
     };
     match ending {
         Ending::Accepted | Ending::Succeeds => words,

@@ -90,9 +90,12 @@ pub fn ahead(steps: &[Step]) -> Vec<String> {
         }
         // That it will fail may be the answer.
         StepKind::Do(action, Ending::Fails(_)) => {
-            vec![format!("do: {}", action_text(action, Ending::Accepted))]
+            vec![format!(
+                "do: {}",
+                action_text(step, action, Ending::Accepted)
+            )]
         }
-        StepKind::Do(action, ending) => vec![format!("do: {}", action_text(action, *ending))],
+        StepKind::Do(action, ending) => vec![format!("do: {}", action_text(step, action, *ending))],
         StepKind::Run(time) => vec![format!("run: {}", file::span_text(*time))],
         StepKind::Random(random) => {
             vec![format!(

@@ -194,7 +194,7 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
 
 fn act<'s>(step: &Step, action: &'s Action, ending: Ending, player: &mut Player<'_>) -> Task<'s> {
     player.show_world();
-    let (name, text) = (step.name.as_ref(), action_text(action, ending));
+    let (name, text) = (step.name.as_ref(), action_text(step, action, ending));
     let row = player.begin(step.position, name, StepType::Do, &text);
     if is_disruptive(action) {
         player.note_disruption(row);

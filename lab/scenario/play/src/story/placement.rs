@@ -56,7 +56,9 @@ fn reason(rule: PlacementRule, placement: &Placement, to: NodeId, names: &Names)
         false => "No preferred owner can take it",
     };
     match rule {
-        PlacementRule::OnlyOne => format!("{to} is the only node left that can take it."),
+        PlacementRule::OnlyOne => format!(
+            "No node but {to} can take it: that needs a possible owner that is up and not paused."
+        ),
         PlacementRule::FirstPreferred => {
             format!("{to} is the first of its preferred owners ({preferred}) that can take it.")
         }

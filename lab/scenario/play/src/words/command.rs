@@ -21,17 +21,17 @@ pub fn command_text(command: &AdminCommand, names: &Names) -> String {
     };
     match command {
         AdminCommand::MoveGroup { group: id, to } => {
-            format!("move group {} to {}", group(id), target(to))
+            format!("move role {} to {}", group(id), target(to))
         }
         AdminCommand::QueueMove { group: id, to } => {
-            format!("queue the move of group {} to {}", group(id), target(to))
+            format!("queue the move of role {} to {}", group(id), target(to))
         }
         AdminCommand::MoveGroupBy { group: id, to, .. } => {
             let (group, to) = (group(id), target(to));
-            format!("move group {group} to {to} by rules of its own")
+            format!("move role {group} to {to} by rules of its own")
         }
-        AdminCommand::OnlineGroup { group: id } => format!("bring group {} online", group(id)),
-        AdminCommand::OfflineGroup { group: id } => format!("take group {} offline", group(id)),
+        AdminCommand::OnlineGroup { group: id } => format!("bring role {} online", group(id)),
+        AdminCommand::OfflineGroup { group: id } => format!("take role {} offline", group(id)),
         AdminCommand::OnlineResource { resource: id } => format!("bring {} online", resource(id)),
         AdminCommand::OfflineResource { resource: id } => format!("take {} offline", resource(id)),
         AdminCommand::FailResource { resource: id } => format!("fail {}", resource(id)),
@@ -49,13 +49,10 @@ pub fn command_text(command: &AdminCommand, names: &Names) -> String {
         }
         AdminCommand::AddDisk { disk } => format!("add disk {}", names.of_disk(*disk)),
         AdminCommand::MoveToAvailableStorage { resource: id } => {
-            format!(
-                "move resource {} to group {AVAILABLE_STORAGE}",
-                resource(id)
-            )
+            format!("move resource {} to role {AVAILABLE_STORAGE}", resource(id))
         }
         AdminCommand::PlaceAvailableStorage { to } => {
-            format!("move group {AVAILABLE_STORAGE} to {}", target(to))
+            format!("move role {AVAILABLE_STORAGE} to {}", target(to))
         }
         AdminCommand::SetSharedVolume {
             resource: id,
@@ -133,7 +130,7 @@ pub fn command_text(command: &AdminCommand, names: &Names) -> String {
         AdminCommand::SetQuorum {
             witness, disk_only, ..
         } => quorum_text(*witness, *disk_only, names),
-        AdminCommand::CreateGroup { settings, .. } => format!("create group {}", settings.name),
+        AdminCommand::CreateGroup { settings, .. } => format!("create role {}", settings.name),
         AdminCommand::CreateResource { settings } => {
             let group = group(&settings.group);
             format!("create resource {group}/{}", settings.name)
@@ -146,7 +143,7 @@ pub fn command_text(command: &AdminCommand, names: &Names) -> String {
                 true => " with its resources",
                 false => "",
             };
-            format!("delete group {}{all}", group(id))
+            format!("delete role {}{all}", group(id))
         }
         AdminCommand::DeleteResource { resource: id } => {
             format!("delete resource {}", resource(id))
@@ -154,7 +151,7 @@ pub fn command_text(command: &AdminCommand, names: &Names) -> String {
         AdminCommand::ChangeResourceGroup {
             resource: id,
             group: to,
-        } => format!("move resource {} to group {}", resource(id), group(to)),
+        } => format!("move resource {} to role {}", resource(id), group(to)),
         AdminCommand::AddDependency {
             resource: id,
             provider,

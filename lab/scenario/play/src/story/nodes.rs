@@ -1,0 +1,247 @@
+//! Sentences about machines, their cluster services, and what nodes find out about each other.
+
+use std::collections::BTreeMap;
+
+use base::{HaltReason, NodeId, NodeSet, Notice, Timestamp};
+use plan::Plan;
+use surroundings::{Fault, MachineFault};
+
+use super::roles::Roles;
+use super::{Topic, Wording, because, plainly, seconds};
+use crate::faults::keeps_off;
+use crate::log::{Entry, What, WorldEvent};
+use crate::words::world_text;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Nodes {
+    /// The latest fault of each machine, which says why its service or its power goes.
+    faults: BTreeMap<NodeId, MachineFault>,
+    /// When each cluster service that runs was started.
+    started: BTreeMap<NodeId, Timestamp>,
+    /// Those of them that have formed or joined a cluster.
+    members: NodeSet,
+    /// When each machine was last thawed.
+    thawed: BTreeMap<NodeId, Timestamp>,
+    /// The members of each node's last view.
+    views: BTreeMap<NodeId, NodeSet>,
+}
+
+impl Nodes {
+    /// Takes note of an entry, before anything is told of it.
+    pub(super) fn note(&mut self, entry: &Entry) {
+        match entry.what {
+            // What is done to a machine that is off changes nothing.
+            What::World(WorldEvent::Fault(_, Fault::Machine(node, fault)))
+                if is_told(fault) && !self.is_kept_off(node) =>
+            {
+                self.faults.insert(node, fault);
+            }
+            What::World(WorldEvent::ServiceStarted(node)) => {
+                self.faults.remove(&node);
+                self.started.insert(node, entry.at);
+            }
+            What::World(
+                WorldEvent::ServiceEnded(node, _)
+                | WorldEvent::ServiceKilled(node)
+                | WorldEvent::BugCheck(node, _)
+                | WorldEvent::PowerOff(node),
+            ) => {
+                self.started.remove(&node);
+                self.members.remove(node);
+            }
+            What::World(WorldEvent::Thawed(node)) => {
+                self.thawed.insert(node, entry.at);
+            }
+            What::Notice(node, Notice::Joined { .. }) => self.members.insert(node),
+            What::Notice(node, Notice::ViewInstalled { members, .. }) => {
+                self.views.insert(node, members);
+            }
+            _ => {}
+        }
+    }
+
+    fn is_kept_off(&self, node: NodeId) -> bool {
+        self.faults.get(&node).copied().is_some_and(keeps_off)
+    }
+
+    fn view_of(&self, node: NodeId) -> NodeSet {
+        self.views.get(&node).copied().unwrap_or(NodeSet::one(node))
+    }
+
+    /// Whether a cluster service runs outside the view of a node.
+    pub(super) fn run_without(&self, node: NodeId) -> bool {
+        let view = self.view_of(node);
+        self.started.keys().any(|it| !view.contains(*it))
+    }
+
+    pub(super) fn of_machine(
+        &mut self,
+        event: &WorldEvent,
+        roles: &Roles,
+        plan: &Plan,
+    ) -> Option<(Topic, Option<Wording>)> {
+        let name = |node: NodeId| plan.names.of_node(node);
+        Some(match *event {
+            WorldEvent::PowerOff(node) => {
+                let fault = self.faults.get(&node).copied();
+                (Topic::Fault, goes_off(&name(node), fault))
+            }
+            WorldEvent::BugCheck(..) => {
+                let say = format!("{} and restarts.", world_text(event, &plan.names));
+                (Topic::Fault, plainly(say))
+            }
+            WorldEvent::PowerOn(node) => {
+                let was_off = self.faults.remove(&node).is_some_and(keeps_off);
+                let say = format!("{} has power again and boots.", name(node));
+                (Topic::Repair, plainly(say).filter(|_| was_off))
+            }
+            WorldEvent::ServiceEnded(node, reason) => {
+                let say = format!("{} ends its cluster service.", name(node));
+                (Topic::Node, because(say, &self.why_ended(node, reason)))
+            }
+            WorldEvent::ServiceKilled(node) => {
+                let say = format!("The process of the cluster service on {} dies.", name(node));
+                let why = "Windows starts it again after a while.";
+                (Topic::Fault, because(say, why))
+            }
+            WorldEvent::StopAsked(node) => {
+                let say = format!("The cluster service of {} is asked to stop.", name(node));
+                let owns = roles.has_any_on(node) && self.members.contains(node);
+                let why = owns.then(|| "Its roles have to leave it.".to_owned());
+                (Topic::Order, Some((say, why)))
+            }
+            WorldEvent::Frozen(node) => {
+                let why = "It stops responding, and does not know it.";
+                (
+                    Topic::Fault,
+                    because(format!("{} freezes.", name(node)), why),
+                )
+            }
+            WorldEvent::Thawed(node) => {
+                let why = "For itself no time has passed, so it believes what it last knew.";
+                (
+                    Topic::Repair,
+                    because(format!("{} goes on.", name(node)), why),
+                )
+            }
+            _ => return None,
+        })
+    }
+
+    fn why_ended(&self, node: NodeId, reason: HaltReason) -> String {
+        let why = match (reason, self.faults.get(&node)) {
+            (HaltReason::QuorumLost, _) if self.run_without(node) => {
+                "It has no majority. Another partition may run the roles by now; stopping \
+                 prevents a split brain."
+            }
+            (HaltReason::QuorumLost, _) => {
+                "It has no majority. If the missing nodes were running, going on would be a split \
+                 brain."
+            }
+            (HaltReason::Stopped, Some(MachineFault::Reboot)) => "The machine is restarting.",
+            (HaltReason::Stopped, Some(MachineFault::ShutDown)) => "The machine is shutting down.",
+            (HaltReason::Stopped, _) => "An administrator stopped it.",
+            (HaltReason::RemovedFromMembership, _) => {
+                "The others have gone on without it. It has to join them again."
+            }
+            (HaltReason::ForcedElsewhere, _) => {
+                "Another partition was started with ForceQuorum, which takes precedence."
+            }
+            (other, _) => return format!("Reason: {other}."),
+        };
+        why.to_owned()
+    }
+
+    fn peer_lost(
+        &self,
+        (node, peer): (NodeId, NodeId),
+        (last_heard, at): (Timestamp, Timestamp),
+        plan: &Plan,
+    ) -> Option<Wording> {
+        let is_since = |times: &BTreeMap<NodeId, Timestamp>, of| {
+            times.get(&of).is_some_and(|it| last_heard < *it)
+        };
+        // Heartbeats that a node has missed while it was frozen say nothing about the peer, and one
+        // that is outside its view was detected before.
+        if is_since(&self.thawed, node) || !self.view_of(node).contains(peer) {
+            return None;
+        }
+        let silence = at.since(last_heard);
+        let is_early = silence < plan.settings.heartbeat(node, peer).detection();
+        let (me, name) = (plan.names.of_node(node), plan.names.of_node(peer));
+        let why = match is_early && is_since(&self.started, peer) {
+            true => format!("{me} hears from a new cluster service there, so the old one is gone."),
+            false => format!(
+                "{me} had the last answer to its heartbeats {} ago.",
+                seconds(silence)
+            ),
+        };
+        because(format!("{name} is detected as down by {me}."), &why)
+    }
+
+    pub(super) fn sentence(
+        &self,
+        at: Timestamp,
+        node: NodeId,
+        notice: &Notice,
+        plan: &Plan,
+    ) -> Option<Wording> {
+        let me = plan.names.of_node(node);
+        let name = |node: &NodeId| plan.names.of_node(*node);
+        match notice {
+            Notice::ServiceStarted { .. } => because(
+                format!("The cluster service of {me} starts."),
+                "First it looks for the other nodes.",
+            ),
+            Notice::PeerLost { peer, last_heard } => {
+                self.peer_lost((node, *peer), (*last_heard, at), plan)
+            }
+            Notice::Joined { formed: true } => plainly("The cluster is formed.".to_owned()),
+            Notice::Joined { formed: false } => because(
+                format!("{me} joins the cluster."),
+                "It has the newest cluster database now.",
+            ),
+            Notice::NodeIsolated { node } => because(
+                format!("{} is isolated.", name(node)),
+                "Its virtual machines are left to it for a while: it may come back at once.",
+            ),
+            Notice::NodeQuarantined { node } => because(
+                format!("{} is quarantined.", name(node)),
+                "It left too often and is kept out for a while.",
+            ),
+            Notice::NodeEvicted { node } => plainly(format!("{} is evicted.", name(node))),
+            Notice::DrainEnded { completed: true } => because(
+                format!("{me} is drained."),
+                "It owns no role any more. Those that have left may still be starting.",
+            ),
+            Notice::DrainEnded { completed: false } => {
+                plainly(format!("{me} could not be drained completely."))
+            }
+            _ => None,
+        }
+    }
+}
+
+/// Whether the world tells by itself what comes of a fault of a machine.
+pub(super) fn is_told(fault: MachineFault) -> bool {
+    matches!(
+        fault,
+        MachineFault::PowerOff
+            | MachineFault::Crash
+            | MachineFault::Freeze
+            | MachineFault::Reboot
+            | MachineFault::ShutDown
+            | MachineFault::StopService
+            | MachineFault::KillService
+    )
+}
+
+fn goes_off(node: &str, fault: Option<MachineFault>) -> Option<Wording> {
+    let unannounced = "There is no warning. The other nodes will miss its heartbeats.";
+    match fault {
+        Some(MachineFault::PowerOff) => because(format!("{node} loses power."), unannounced),
+        Some(MachineFault::ShutDown) => plainly(format!("{node} is shut down.")),
+        Some(MachineFault::Crash) => because(format!("{node} crashes and restarts."), unannounced),
+        _ => plainly(format!("{node} restarts.")),
+    }
+}

@@ -1,0 +1,138 @@
+//! Sentences about roles and their resources.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use base::{
+    GroupId, GroupState, NodeId, Notice, Placement, ResourceId, StateChangeCause, Timestamp,
+};
+use plan::Plan;
+use surroundings::{Fault, MachineFault};
+
+use super::{Wording, because, placement, plainly, seconds};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Roles {
+    owners: BTreeMap<GroupId, NodeId>,
+    chosen: BTreeMap<GroupId, (NodeId, Placement)>,
+    /// Those that are not online for another reason than a planned move.
+    interrupted: BTreeSet<GroupId>,
+    /// When the last fault began; none after a planned stop.
+    broken_at: Option<Timestamp>,
+}
+
+impl Roles {
+    pub(super) fn note_fault(&mut self, at: Timestamp, fault: &Fault) {
+        use MachineFault::{Reboot, ShutDown, StopService};
+        let is_planned = matches!(fault, Fault::Machine(_, Reboot | ShutDown | StopService));
+        self.broken_at = (!is_planned).then_some(at);
+    }
+
+    pub(super) fn has_any_on(&self, node: NodeId) -> bool {
+        self.owners.values().any(|it| *it == node)
+    }
+
+    pub(super) fn sentence(
+        &mut self,
+        at: Timestamp,
+        node: NodeId,
+        notice: &Notice,
+        plan: &Plan,
+    ) -> Option<Wording> {
+        let name = |group: &GroupId| plan.names.of_group(*group);
+        match notice {
+            Notice::OwnerChosen {
+                group,
+                node,
+                placement,
+            } => {
+                self.chosen.insert(*group, (*node, placement.clone()));
+                None
+            }
+            Notice::GroupMoved {
+                group,
+                from,
+                to,
+                cause,
+            } => {
+                self.owners.insert(*group, *to);
+                if from.is_none() || *cause == StateChangeCause::Failover {
+                    self.interrupted.insert(*group);
+                }
+                let to_name = plan.names.of_node(*to);
+                let say = match from {
+                    None => format!("{} starts on {to_name}.", name(group)),
+                    Some(from) => {
+                        let from = plan.names.of_node(*from);
+                        let verb = match cause {
+                            StateChangeCause::Failover => "fails over",
+                            _ => "moves",
+                        };
+                        format!("{} {verb} from {from} to {to_name}.", name(group))
+                    }
+                };
+                let chosen = self.chosen.remove(group).filter(|it| it.0 == *to);
+                let why = chosen.map(|it| placement::why_there(&it.1, (*from, *to), &plan.names));
+                Some((say, why))
+            }
+            Notice::GroupState { group, state } => {
+                let (group_name, node) = (name(group), plan.names.of_node(node));
+                match state {
+                    GroupState::Online => {
+                        let was_interrupted = self.interrupted.remove(group);
+                        let broken_at = self.broken_at.filter(|_| was_interrupted);
+                        let since = broken_at.map(|it| at.since(it).as_secs_f64());
+                        let why = since.map(|it| format!("{it:.1} s after the last fault."));
+                        Some((format!("{group_name} is online on {node}."), why))
+                    }
+                    GroupState::Failed => {
+                        self.interrupted.insert(*group);
+                        plainly(format!("{group_name} has failed on {node}."))
+                    }
+                    _ => None,
+                }
+            }
+            Notice::FailoversExhausted { group } => because(
+                format!("{} has used up its failovers.", name(group)),
+                "It stays where it is, so that it does not move back and forth for ever.",
+            ),
+            Notice::NoOwnerAvailable { group } => {
+                plainly(format!("No node that is up may own {}.", name(group)))
+            }
+            _ => of_resource(notice, plan),
+        }
+    }
+}
+
+fn of_resource(notice: &Notice, plan: &Plan) -> Option<Wording> {
+    let name = |resource: &ResourceId| plan.names.of_resource(*resource);
+    match notice {
+        Notice::LostOwnerAwaited { group, node, span } => {
+            let (group, node) = (plan.names.of_group(*group), plan.names.of_node(*node));
+            let why = format!(
+                "{node} might still be running it. This wait is a safety measure of \
+                     looksalive; it has no source in Windows."
+            );
+            because(
+                format!("looksalive holds {group} back for {}.", seconds(*span)),
+                &why,
+            )
+        }
+        Notice::LooksAliveFailed { resource } => because(
+            format!("LooksAlive of {} fails.", name(resource)),
+            "LooksAlive is only a quick check. IsAlive, the thorough one, runs at once.",
+        ),
+        Notice::IsAliveFailed { resource } => because(
+            format!("IsAlive of {} fails.", name(resource)),
+            "The resource has failed and is terminated.",
+        ),
+        Notice::RestartScheduled { resource, .. } => because(
+            format!("{} will be restarted on the same node.", name(resource)),
+            "A restart is quicker than a failover, so it is tried first.",
+        ),
+        Notice::RestartsExhausted { resource } => because(
+            format!("{} has used up its restarts.", name(resource)),
+            "The whole role is to fail over, as soon as the cluster and its policy allow.",
+        ),
+        _ => None,
+    }
+}
