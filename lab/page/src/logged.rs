@@ -150,10 +150,9 @@ impl News {
 
 /// Whether an entry says that a group is online which a fault has stopped, unnoticed by its node.
 pub(crate) fn is_outdated(entry: &Entry, world: &dyn Backend) -> bool {
-    match entry.what {
-        What::Notice(_, Notice::GroupState { group, state }) if state == GroupState::Online => {
-            Observer::of(world).group(group).state == Some(GroupState::Failed)
-        }
-        _ => false,
-    }
+    let What::Notice(_, Notice::GroupState { group, state }) = entry.what else {
+        return false;
+    };
+    state == GroupState::Online
+        && Observer::of(world).group(group).state == Some(GroupState::Failed)
 }

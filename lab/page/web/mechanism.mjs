@@ -137,7 +137,7 @@ function MeasuredClient({ workload: { name, from, answered, outages }, time }) {
   const outage = outages.find((it) => it.at <= time && time <= it.at + it.took);
   const what = !answered ? "never gets an answer"
     : outage ? html`<b class="bad">waits</b>, for ${seconds(time - outage.at, 0)}` : "has no outage";
-  return html`<li class="client">The client ${name} on ${from} ${what}</li>`;
+  return html`<li class="client">The client “${name}” on ${from} ${what}</li>`;
 }
 
 /** @param {{ run: Run, frame: number, time: number }} props */

@@ -127,12 +127,17 @@ impl Story {
         plan: &Plan,
     ) -> Option<(Topic, Wording)> {
         let about = |topic, told: Option<Wording>| Some((topic, told?));
-        let nodes = &self.nodes;
-        about(Topic::Node, nodes.sentence(at, node, notice, plan))
-            .or_else(|| about(Topic::Votes, self.votes.sentence(node, notice, nodes, plan)))
+        about(Topic::Node, self.nodes.sentence(at, node, notice, plan))
+            .or_else(|| {
+                about(
+                    Topic::Votes,
+                    self.votes.sentence(node, notice, &self.nodes, plan),
+                )
+            })
             .or_else(|| about(Topic::Disk, self.disks.sentence(node, notice, plan)))
             .or_else(|| about(Topic::Group, self.roles.sentence(at, node, notice, plan)))
             .or_else(|| about(Topic::Group, products::sentence(node, notice, plan)))
+            .or_else(|| about(Topic::Node, self.nodes.of_drain(&self.roles, plan)))
     }
 }
 

@@ -20,10 +20,11 @@ scenario: [expect: {{ role: '*', is: online, within: 1m }}, {steps}]"
     report
 }
 
-fn story(steps: &str) -> String {
-    let web = "web: { PreferredOwners: [n1],
+const WEB: &str = "web: { PreferredOwners: [n1],
         resources: { ip: { type: ip-address, address: 10.0.0.7 } } }";
-    let sentences = run(web, steps).log.story().into_iter();
+
+fn story(steps: &str) -> String {
+    let sentences = run(WEB, steps).log.story().into_iter();
     let lines = sentences.map(|(_, it)| format!("{} {}\n", it.say, it.why.unwrap_or_default()));
     lines.collect()
 }
@@ -63,6 +64,20 @@ fn only_a_failover_is_timed_from_the_fault_and_a_node_is_detected_once() {
         .collect();
     let timed: Vec<bool> = online.iter().map(|it| it.contains("last fault")).collect();
     assert_eq!(timed, [false, true, false], "{told}");
+}
+
+#[test]
+fn a_drain_ends_after_its_moves_and_a_joiner_does_not_count_by_its_old_database() {
+    let told = story("{ do: drain, node: n1 }, run: 10s");
+    let (moved, drained) = (told.find("web moves"), told.find("n1 is drained"));
+    assert!(moved.is_some() && moved < drained, "{told}");
+    let report = run(WEB, "fault: { node: n1, do: power-off, for: 1m }, run: 3m");
+    let story = report.log.story();
+    let counts = story
+        .iter()
+        .filter_map(|it| it.1.say.strip_prefix("Quorum: "));
+    let counts: Vec<&str> = counts.map(|it| &it[..6]).collect();
+    assert_eq!(counts, ["3 of 3", "2 of 3", "1 of 1", "1 of 1", "3 of 3"]);
 }
 
 #[test]

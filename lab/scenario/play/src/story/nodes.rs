@@ -22,6 +22,10 @@ pub(super) struct Nodes {
     members: NodeSet,
     /// When each machine was last thawed.
     thawed: BTreeMap<NodeId, Timestamp>,
+    /// Nodes that the cluster treats as isolated; that ends a moment after they have joined.
+    isolated: NodeSet,
+    /// Nodes whose drain has ended, until that is told.
+    drained: NodeSet,
     /// The members of each node's last view.
     views: BTreeMap<NodeId, NodeSet>,
 }
@@ -52,7 +56,15 @@ impl Nodes {
             What::World(WorldEvent::Thawed(node)) => {
                 self.thawed.insert(node, entry.at);
             }
-            What::Notice(node, Notice::Joined { .. }) => self.members.insert(node),
+            What::Notice(node, Notice::DrainEnded { completed: true }) => self.drained.insert(node),
+            What::Notice(_, Notice::NodeIsolated { node }) => self.isolated.insert(node),
+            What::Notice(_, Notice::NodeIsolationEnded { node }) => self.isolated.remove(node),
+            What::Notice(node, Notice::Joined { formed }) => {
+                self.members.insert(node);
+                if formed {
+                    self.isolated = NodeSet::EMPTY;
+                }
+            }
             What::Notice(node, Notice::ViewInstalled { members, .. }) => {
                 self.views.insert(node, members);
             }
@@ -64,7 +76,7 @@ impl Nodes {
         self.faults.get(&node).copied().is_some_and(keeps_off)
     }
 
-    fn view_of(&self, node: NodeId) -> NodeSet {
+    pub(super) fn view_of(&self, node: NodeId) -> NodeSet {
         self.views.get(&node).copied().unwrap_or(NodeSet::one(node))
     }
 
@@ -106,7 +118,7 @@ impl Nodes {
             }
             WorldEvent::StopAsked(node) => {
                 let say = format!("The cluster service of {} is asked to stop.", name(node));
-                let owns = roles.has_any_on(node) && self.members.contains(node);
+                let owns = roles.has_any_on(node, plan) && self.members.contains(node);
                 let why = owns.then(|| "Its roles have to leave it.".to_owned());
                 (Topic::Order, Some((say, why)))
             }
@@ -126,6 +138,17 @@ impl Nodes {
             }
             _ => return None,
         })
+    }
+
+    /// The end of a drain, once the new owners have its roles: the drained node learns of it first.
+    pub(super) fn of_drain(&mut self, roles: &Roles, plan: &Plan) -> Option<Wording> {
+        let node = self
+            .drained
+            .iter()
+            .find(|it| !roles.has_any_on(*it, plan))?;
+        self.drained.remove(node);
+        let why = "It owns no role any more. Those that have left may still be starting.";
+        because(format!("{} is drained.", plan.names.of_node(node)), why)
     }
 
     fn why_ended(&self, node: NodeId, reason: HaltReason) -> String {
@@ -197,6 +220,11 @@ impl Nodes {
                 self.peer_lost((node, *peer), (*last_heard, at), plan)
             }
             Notice::Joined { formed: true } => plainly("The cluster is formed.".to_owned()),
+            Notice::Joined { .. } if self.isolated.contains(node) => None,
+            Notice::NodeIsolationEnded { node: back } if *back == node => because(
+                format!("{me} joins the cluster."),
+                "It is no longer isolated.",
+            ),
             Notice::Joined { formed: false } => because(
                 format!("{me} joins the cluster."),
                 "It has the newest cluster database now.",
@@ -210,10 +238,6 @@ impl Nodes {
                 "It left too often and is kept out for a while.",
             ),
             Notice::NodeEvicted { node } => plainly(format!("{} is evicted.", name(node))),
-            Notice::DrainEnded { completed: true } => because(
-                format!("{me} is drained."),
-                "It owns no role any more. Those that have left may still be starting.",
-            ),
             Notice::DrainEnded { completed: false } => {
                 plainly(format!("{me} could not be drained completely."))
             }

@@ -56,9 +56,10 @@ fn reason(rule: PlacementRule, placement: &Placement, to: NodeId, names: &Names)
         false => "No preferred owner can take it",
     };
     match rule {
-        PlacementRule::OnlyOne => format!(
-            "No node but {to} can take it: that needs a possible owner that is up and not paused."
-        ),
+        PlacementRule::OnlyOne if placement.possible.len() == 1 => {
+            format!("{to} is the only possible owner that is left, up and not paused.")
+        }
+        PlacementRule::OnlyOne => format!("{to} is the only node left that can take it."),
         PlacementRule::FirstPreferred => {
             format!("{to} is the first of its preferred owners ({preferred}) that can take it.")
         }

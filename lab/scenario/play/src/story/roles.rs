@@ -27,8 +27,9 @@ impl Roles {
         self.broken_at = (!is_planned).then_some(at);
     }
 
-    pub(super) fn has_any_on(&self, node: NodeId) -> bool {
-        self.owners.values().any(|it| *it == node)
+    pub(super) fn has_any_on(&self, node: NodeId, plan: &Plan) -> bool {
+        let mut owned = self.owners.iter().filter(|it| *it.1 == node);
+        owned.any(|(group, _)| plan.model.groups.contains_key(group))
     }
 
     pub(super) fn sentence(

@@ -1,5 +1,7 @@
 //! Sentences about votes, quorum and the witness.
 
+use std::collections::BTreeMap;
+
 use base::{NodeId, Notice, WitnessVerdict};
 use plan::Plan;
 
@@ -10,9 +12,19 @@ use super::{Wording, because, plainly};
 pub(super) struct Votes {
     /// How many votes there were in all when quorum was last held.
     total: Option<u32>,
+    /// The total with which each node has found quorum in its view.
+    counted: BTreeMap<NodeId, u32>,
 }
 
 impl Votes {
+    /// Takes note of a count; whether every member of the view has it now. Until then the others
+    /// have the one before, and a node that joins may count by its old database.
+    fn is_agreed(&mut self, node: NodeId, total: u32, nodes: &Nodes) -> bool {
+        self.counted.insert(node, total);
+        let mut members = nodes.view_of(node).iter();
+        members.all(|it| self.counted.get(&it) == Some(&total))
+    }
+
     pub(super) fn sentence(
         &mut self,
         node: NodeId,
@@ -22,12 +34,19 @@ impl Votes {
     ) -> Option<Wording> {
         let me = plan.names.of_node(node);
         match notice {
+            Notice::ViewInstalled { .. } => {
+                self.counted.remove(&node);
+                None
+            }
             Notice::QuorumCounted {
                 have,
                 needed,
                 total,
                 held: true,
             } => {
+                if !self.is_agreed(node, *total, nodes) {
+                    return None;
+                }
                 let before = self.total.replace(*total).filter(|it| it != total);
                 let change = before.map(|it| {
                     format!("Dynamic quorum changes the total of votes from {it} to {total}. ")
