@@ -67,7 +67,7 @@ impl<'a> Search<'a> {
             });
             let mut remedy = for_roles(cause, changes)?;
             remedy.overlay += &format!(
-                "cluster:\n  roles:\n{}",
+                "cluster:\n  groups:\n{}",
                 partners.map(keys).collect::<String>()
             );
             Some(remedy)

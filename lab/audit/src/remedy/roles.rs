@@ -195,7 +195,7 @@ impl<'a> Search<'a> {
                     self.strings([&it.name])
                 )],
                 steps: vec![format!(
-                    "{{ do: set, role: {}, property: {name}, value: {good} }}",
+                    "{{ do: set, group: {}, property: {name}, value: {good} }}",
                     quoted(&it.name)
                 )],
             }),

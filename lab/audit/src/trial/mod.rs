@@ -147,12 +147,12 @@ pub(crate) fn lab_file(
             .filter(|it| it.state == state)
             .map(|it| &it.name)
             .peekable();
-        scenario.extend(
-            roles
-                .peek()
-                .is_some()
-                .then(|| format!("      - {{ role: {}, is: {word}, for: 1m }}\n", list(roles))),
-        );
+        scenario.extend(roles.peek().is_some().then(|| {
+            format!(
+                "      - {{ group: {}, is: {word}, for: 1m }}\n",
+                list(roles)
+            )
+        }));
     }
     for drain in failure.parts.iter().filter(|it| {
         it.kind == FailureKind::Drain && failure.parts.len() == 1 && !baseline.roles.is_empty()
@@ -164,7 +164,7 @@ pub(crate) fn lab_file(
             .iter()
             .filter(|it| !drain.nodes.contains(it));
         scenario += &format!(
-            "      - {{ role: {}, node: {} }}\n",
+            "      - {{ group: {}, node: {} }}\n",
             list(baseline.roles.values().map(|it| &it.name)),
             list(others)
         );

@@ -296,7 +296,7 @@ impl Model {
         let snapshot = &self.snapshot;
         let mut keys = map([
             ("name", text(&snapshot.cluster.name)),
-            ("release", raw(self.generation)),
+            ("generation", raw(self.generation)),
         ]);
         let addresses = snapshot
             .resources
@@ -317,7 +317,7 @@ impl Model {
             &mut keys,
         );
         keys.put("resource-types", self.resource_types());
-        keys.put("roles", self.groups(setter));
+        keys.put("groups", self.groups(setter));
         keys
     }
 

@@ -32,7 +32,7 @@ impl Model {
         for group in core {
             setter.write(
                 (&GROUP, file::properties::Table::EMPTY),
-                Some(("role", &group.name)),
+                Some(("group", &group.name)),
                 &group.properties,
                 &mut Yaml::EMPTY.clone(),
             );
@@ -80,7 +80,7 @@ impl Model {
         keys.put("failback", failback(&mut properties));
         setter.write(
             (&GROUP, file::properties::GROUP),
-            Some(("role", &group.name)),
+            Some(("group", &group.name)),
             &properties,
             &mut keys,
         );

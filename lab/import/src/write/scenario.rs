@@ -102,10 +102,10 @@ impl Model {
     fn placement(&self) -> Vec<Yaml> {
         let (mut steps, resources) = (Vec::new(), self.resources_by_group());
         for group in self.running().filter(|it| !starts_by_itself(it)) {
-            steps.push(act("online", [("role", &group.name)]));
+            steps.push(act("online", [("group", &group.name)]));
         }
         let names: Vec<&String> = self.running().map(|it| &it.name).collect();
-        steps.extend((!names.is_empty()).then(|| wait_for(is("role", list(names), "online"))));
+        steps.extend((!names.is_empty()).then(|| wait_for(is("group", list(names), "online"))));
         for group in self
             .snapshot
             .groups
@@ -261,7 +261,7 @@ impl Model {
                 .push(&it.name)
         });
         let groups = groups.into_iter().map(|((state, owner), names)| {
-            let mut claim = is("role", list(names), state);
+            let mut claim = is("group", list(names), state);
             owner.iter().for_each(|it| claim.put("node", text(it)));
             claim
         });
@@ -310,7 +310,7 @@ impl Model {
             .for_each(|it| roles.entry(it.state.label()).or_default().push(&it.name));
         let roles = roles
             .into_iter()
-            .map(|(state, names)| within("10m", is("role", list(names), state)));
+            .map(|(state, names)| within("10m", is("group", list(names), state)));
         let expect = map([(
             "expect",
             Yaml::List([within("2m", quorate())].into_iter().chain(roles).collect()),
@@ -382,11 +382,11 @@ fn starts_by_itself(group: &GroupInfo) -> bool {
 }
 
 fn move_to(group: &GroupInfo, owner: &str) -> [Yaml; 2] {
-    let mut step = act("move", [("role", &group.name), ("to", owner)]);
+    let mut step = act("move", [("group", &group.name), ("to", owner)]);
     if group.properties.get("LockedFromMoving") == Some(&Value::Number(1)) {
         step.put("ignore-lock", raw(true));
     }
-    let mut arrived = is("role", text(&group.name), "online");
+    let mut arrived = is("group", text(&group.name), "online");
     arrived.put("node", text(owner));
     [step, wait_for(arrived)]
 }
