@@ -222,7 +222,7 @@ fn heartbeats_are_missed_from_the_fault_until_the_node_is_declared_down() {
         panic!("{:?}", silences(LESSONS[2]));
     };
     assert!((9_000.0..11_000.0).contains(&(until - from)));
-    let hung = LESSONS[3].replace("do: pause, for: 6s", "do: hang, for: 6s");
+    let hung = LESSONS[3].replace("do: freeze, for: 6s", "do: hang, for: 6s");
     let hung = hung.split("  - name: a long silence").next().unwrap();
     assert_eq!(
         silences(hung),

@@ -164,15 +164,15 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
         (found.meaning, found.sources) = ([about.meaning, found.meaning].concat(), about.sources);
         found.cases.extend(about.cases);
     }
-    let is_logged = !found.meaning.is_empty() || base::event_label(id).is_some();
+    let when = conformance::when_logged(id).map(str::to_owned);
+    found.when = when.or(base::event_label(id));
+    let is_logged = !found.meaning.is_empty() || found.when.is_some();
     // The cases of a row need not log this event; those whose title states it do.
     let mut stating = conformance::all_cases();
     stating.retain(|it| is_logged && has_word(&it.title, &name));
     stating.sort_by_key(|it| !it.id.starts_with("events/"));
     found.related = std::mem::take(&mut found.cases);
     found.cases = stating.into_iter().map(|it| it.id).collect();
-    let when = conformance::when_logged(id).map(str::to_owned);
-    found.when = when.or(base::event_label(id));
     found.labs = labs_with(&["event: "], &name);
     found
         .related
