@@ -169,6 +169,7 @@ impl Rcm {
 
     /// What ends every call: groups settle, news is proposed, and what runs is published.
     fn finish(&mut self, turn: &mut Turn<'_, '_>) {
+        self.end_drain_if_resumed(turn);
         self.settle(turn);
         self.end_drain_if_done(turn);
         self.flush(turn);

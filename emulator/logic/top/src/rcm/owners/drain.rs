@@ -157,9 +157,12 @@ impl Rcm {
         }
     }
 
-    /// The pause is over.
-    pub(crate) fn end_drain(&mut self) {
-        self.drain = DrainStatus::NotInitiated;
+    /// A drain lasts as long as the pause. The table says so, not the command: a regroup may
+    /// complete the update that resumes this node.
+    pub(crate) fn end_drain_if_resumed(&mut self, turn: &Turn<'_, '_>) {
+        if !turn.middle().objects.paused.contains(turn.me()) {
+            self.drain = DrainStatus::NotInitiated;
+        }
     }
 
     /// A group cannot leave (event 1137).

@@ -40,13 +40,13 @@ impl Rcm {
             }
             AdminCommand::PauseNode { drain: true, .. } => self.drain(turn, None),
             AdminCommand::DrainTo { to, .. } => self.drain(turn, Some(*to)),
-            AdminCommand::ResumeNode { .. } => self.end_drain(),
             AdminCommand::SetMaintenanceMode { resource, on, .. } => {
                 if let Some(record) = self.resources.get_mut(resource) {
                     record.maintenance = *on && record.state == ResourceState::Online;
                 }
             }
             AdminCommand::PauseNode { drain: false, .. }
+            | AdminCommand::ResumeNode { .. }
             | AdminCommand::MigrateMachine { .. }
             | AdminCommand::ResumeReplica { .. }
             | AdminCommand::ReportReplicas { .. }
