@@ -152,6 +152,7 @@ impl Live {
                 for resource in self.state.scripts.resources() {
                     connection.say(&self.script_of(resource, node));
                 }
+                connection.say(&FromLab::Answer(0));
             }
             (ToLab::Resource { node, resource }, _) => {
                 connection.who = Some(Who::Resource {

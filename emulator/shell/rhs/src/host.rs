@@ -185,6 +185,13 @@ fn listen_to_lab(shared: &Arc<Shared>) -> io::Result<()> {
     let mut lab = UnixStream::connect(path)?;
     let (node, host) = (*node, *host);
     frames::write(&mut lab, &ToLab::Host { node, host })?;
+    // No call is taken before the faults in force are known, or the first one would escape them.
+    loop {
+        match frames::read(&mut lab)?.ok_or(io::ErrorKind::UnexpectedEof)? {
+            FromLab::Answer(_) => break,
+            message => shared.heard(message),
+        }
+    }
     let shared = Arc::clone(shared);
     thread::spawn(move || {
         while let Ok(Some(message)) = frames::read(&mut lab) {

@@ -16,7 +16,7 @@ use crate::frames;
 /// From a host to the lab.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ToLab {
-    /// First on a connection that hears of faults.
+    /// First on a connection that hears of faults. It is answered after those in force.
     Host {
         /// Where it runs.
         node: NodeId,
