@@ -194,6 +194,17 @@ fn warn_of_steps(report: &RunReport) {
             ));
         }
     }
+    // A step that has passed with a warning was accepted, and failed when nobody waited for it.
+    let mut passed = report
+        .steps
+        .iter()
+        .filter(|it| it.verdict == Verdict::Passed);
+    if report.verdict == Verdict::Failed && passed.any(|it| it.warning.is_some()) {
+        output::error_text(
+            "help: later steps did not wait for that; from `lab: 3` on they wait for every action \
+             and reboot, unless it has `wait: false`\n",
+        );
+    }
 }
 
 /// Runs a lab on real processes without printing its report. If it does not pass, the report is
