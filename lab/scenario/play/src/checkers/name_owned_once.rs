@@ -49,4 +49,15 @@ mod tests {
         harness.takes_name(2, 7, "FS1");
         assert!(harness.verdict().is_err());
     }
+
+    #[test]
+    fn file_servers_conflict_only_under_a_name() {
+        for (name, is_conflict) in [("", false), ("FS1", true)] {
+            let mut harness = Harness::new(NameOwnedOnce::default());
+            let server = top::rcm::ResourceParameters::FileServer { name: name.into() };
+            harness.takes(1, 5, &server);
+            harness.takes(2, 6, &server);
+            assert_eq!(harness.verdict().is_err(), is_conflict);
+        }
+    }
 }

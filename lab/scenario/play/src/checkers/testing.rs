@@ -280,7 +280,7 @@ impl<C: Checker> Harness<C> {
         });
     }
 
-    fn takes(&mut self, on: u8, number: u16, parameters: &ResourceParameters) {
+    pub(super) fn takes(&mut self, on: u8, number: u16, parameters: &ResourceParameters) {
         let (networks, awake) = (&self.networks, NodeSet::EMPTY);
         let outside = &mut self.outside;
         let (id, clocks) = (ResourceId(number), Clocks::right(Timestamp::ZERO));

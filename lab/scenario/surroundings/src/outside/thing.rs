@@ -14,7 +14,7 @@ pub enum Thing {
     Server(String),
     /// A share of a server.
     Share(String, String),
-    /// A program, a service or a script; each resource has its own.
+    /// A program, a service, a script or a file server without a name; each resource has its own.
     Program(ResourceId),
 }
 
@@ -34,6 +34,8 @@ impl Thing {
                 Self::Address(*network, address.clone())
             }
             ResourceParameters::NetworkName { name, .. } => Self::Name(name.clone()),
+            // Servers that depend on no network name have nothing in common.
+            ResourceParameters::FileServer { name } if name.is_empty() => Self::Program(resource),
             ResourceParameters::FileServer { name } => Self::Server(name.clone()),
             ResourceParameters::FileShare { server, share, .. } => {
                 Self::Share(server.clone(), share.clone())
