@@ -31,8 +31,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use base::{
-    Defaults, GroupId, Manager, NodeId, NodeSet, Outbox, ResourceId, ResourceState, SharedMap,
-    Timestamp,
+    Defaults, GroupId, Manager, NodeSet, Outbox, ResourceId, ResourceState, SharedMap, Timestamp,
 };
 
 pub use crate::restype::{
@@ -51,6 +50,7 @@ use groups::servers::Server;
 use groups::subnet::Networks;
 use model::Model;
 pub use owners::balance::MEMORY_VALUE;
+use owners::balance::Planned;
 pub use owners::drain::DrainStatus;
 use owners::fence::SelfFence;
 use owners::lost::LostNodes;
@@ -85,8 +85,7 @@ pub struct Rcm {
     /// Members of the last open view.
     members: NodeSet,
     ownership: Ownership,
-    /// Owners chosen within one placement.
-    planned: BTreeMap<GroupId, NodeId>,
+    planned: Planned,
     lost: LostNodes,
     self_fence: SelfFence,
     /// Groups that this node owns, or has just lost.
@@ -136,7 +135,7 @@ impl Rcm {
             formed_at: None,
             members: NodeSet::EMPTY,
             ownership: Ownership::default(),
-            planned: BTreeMap::new(),
+            planned: Planned::default(),
             self_fence: SelfFence::default(),
             groups: BTreeMap::new(),
             resources: BTreeMap::new(),

@@ -23,7 +23,27 @@ pub const MEMORY_VALUE: &str = "LabMemoryBytes";
 
 type Scores = BTreeMap<NodeId, i64>;
 
+/// What the leader has decided within one round of placements.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Planned {
+    pub(super) owners: BTreeMap<GroupId, NodeId>,
+    /// What these leave free, from the first machine on: summing it for each would be quadratic.
+    free_memory: Option<Scores>,
+}
+
 impl Rcm {
+    /// A group without a living owner is to go to this node.
+    pub(super) fn plan(&mut self, turn: &Turn<'_, '_>, group: GroupId, owner: NodeId) {
+        self.planned.owners.insert(group, owner);
+        self.planned.free_memory = match self.planned.free_memory.take() {
+            Some(mut free) => {
+                self.take_memory(turn, group, &mut free);
+                Some(free)
+            }
+            None => self.is_of_machines(group).then(|| self.free_memory(turn)),
+        };
+    }
+
     /// The nodes that lack the memory for a group, and what is evened out when it is placed.
     pub(super) fn load(
         &self,
@@ -59,7 +79,12 @@ impl Rcm {
         let target = |it: &Group| it.leaving.map_or(it.migration.map(|it| it.to), |it| it.to);
         let leaving = self.groups.get(&group).and_then(target);
         let owner = turn.middle().objects.groups.get(&group).map(|it| it.owner);
-        self.planned.get(&group).copied().or(leaving).or(owner)
+        self.planned
+            .owners
+            .get(&group)
+            .copied()
+            .or(leaving)
+            .or(owner)
     }
 
     fn memory_of(&self, turn: &Turn<'_, '_>, group: GroupId) -> i64 {
@@ -68,28 +93,35 @@ impl Rcm {
         sizes.fold(0, i64::saturating_add)
     }
 
-    /// Of the nodes whose memory is known. A group counts unless it is kept offline or has failed.
+    /// Of the nodes whose memory is known.
     fn free_memory(&self, turn: &Turn<'_, '_>) -> Scores {
+        if let Some(free) = &self.planned.free_memory {
+            return free.clone();
+        }
         let total = |node| Some((node, memory(turn, &NodeSettings::key(node))?));
         let mut free: Scores = members(turn).iter().filter_map(total).collect();
-        if free.is_empty() {
-            return free;
-        }
-        for (id, settings) in &self.model.resources {
-            let starts = self
-                .model
-                .groups
-                .get(&settings.group)
-                .is_some_and(|it| it.persistent_state);
-            let row = turn.middle().objects.resources.get(id);
-            let has_failed = row.is_some_and(|it| it.state == ResourceState::Failed);
-            let runs = settings.persistent_state.unwrap_or(starts) && !has_failed;
-            let node = self.destination(turn, settings.group).filter(|_| runs);
-            if let Some(free) = node.and_then(|node| free.get_mut(&node)) {
-                *free = free.saturating_sub(memory(turn, &ResourceSettings::key(*id)).unwrap_or(0));
+        if !free.is_empty() {
+            for group in self.model.groups.keys() {
+                self.take_memory(turn, *group, &mut free);
             }
         }
         free
+    }
+
+    /// Counts the resources of a group against its node, unless they are kept offline or failed.
+    fn take_memory(&self, turn: &Turn<'_, '_>, group: GroupId, free: &mut Scores) {
+        let Some(free) = self
+            .destination(turn, group)
+            .and_then(|node| free.get_mut(&node))
+        else {
+            return;
+        };
+        for (id, _) in self.model.of_group(group) {
+            let row = turn.middle().objects.resources.get(&id);
+            if self.is_kept_online(id) && row.is_none_or(|row| row.state != ResourceState::Failed) {
+                *free = free.saturating_sub(memory(turn, &ResourceSettings::key(id)).unwrap_or(0));
+            }
+        }
     }
 
     fn is_balanced_volume(&self, turn: &Turn<'_, '_>, group: GroupId) -> bool {

@@ -11,6 +11,7 @@ use base::{
 use middle::database::{Change, HiveChange, Value};
 use middle::object::StateChange;
 
+use super::balance::Planned;
 use super::owner::members;
 use super::placement::{self, Question, Reason};
 use super::preferences;
@@ -48,14 +49,14 @@ impl Rcm {
                 Some((reason, cause)) => {
                     let change = self.place(turn, group, reason, cause);
                     changes.extend(change);
-                    let owner = self.planned.get(&group).copied();
+                    let owner = self.planned.owners.get(&group).copied();
                     changes.extend(owner.and_then(|it| self.default_owner(turn, group, it)));
                     changes.extend(owner.and_then(|it| self.arrives(turn, group, it)));
                 }
                 None => {}
             }
         }
-        self.planned.clear();
+        self.planned = Planned::default();
         self.deadlines.set(NodeTimer::Placement, wake);
         if !changes.is_empty() {
             self.report.push(changes, Then::Placed);
@@ -95,7 +96,7 @@ impl Rcm {
             }
             return None;
         };
-        self.planned.insert(group, owner);
+        self.plan(turn, group, owner);
         Some(Change::State(StateChange::GroupOwner {
             group,
             owner,
@@ -238,7 +239,7 @@ impl Rcm {
             .groups
             .iter()
             .map(|(id, row)| (id, row.owner));
-        let planned = self.planned.iter().map(|(id, owner)| (id, *owner));
+        let planned = self.planned.owners.iter().map(|(id, owner)| (id, *owner));
         rows.chain(planned)
             .filter(|(id, _)| self.model.avoid_each_other(**id, group))
             .map(|(_, owner)| owner)
