@@ -79,3 +79,16 @@ fn a_seed_of_the_swarm_takes_a_fault_by_hand() {
     let shown = typed(&swarm, "t 2s\nf node: all, do: power-off\nt 2001ms\np\n");
     assert!(shown.contains("\nn1: Off\nn2: Off\n"), "{shown}");
 }
+
+#[test]
+fn a_breakpoint_may_have_the_words_of_earlier_versions() {
+    let labs = [
+        (GOOD, "starts, life 1"),
+        ("name-events", "take group fs3 offline"),
+        ("name-events", "take role fs3 offline"),
+    ];
+    for (lab, words) in labs {
+        let output = looksalive(&["replay", lab, "--break", words]);
+        assert_eq!(output.status.code(), Some(0), "{words}");
+    }
+}

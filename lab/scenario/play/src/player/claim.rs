@@ -339,7 +339,9 @@ impl Evaluator<'_> {
         let names = &self.session.world().plan.names;
         let mut notices = self.session.world().log.notices(since);
         let logged = notices.any(|(_, by, notice)| {
-            asked.contains(by) && words::notice_texts(notice, names).any(|it| contains(&it, wanted))
+            asked.contains(by)
+                && words::wordings(&words::notice_text(notice, names))
+                    .any(|it| contains(&it, wanted))
         });
         if logged {
             return Ok(());

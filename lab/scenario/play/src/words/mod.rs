@@ -4,7 +4,6 @@ mod command;
 mod fault;
 mod property;
 
-use base::Notice;
 use plan::Names;
 
 use crate::log::{Entry, What, WorldEvent};
@@ -16,17 +15,22 @@ pub(crate) use fault::stations_text;
 pub use property::{PropertyText, properties};
 pub use top::eventlog::notice_text;
 
-/// The text of a notice, and that of earlier versions, which their lab files may expect.
-pub(crate) fn notice_texts(notice: &Notice, names: &Names) -> impl Iterator<Item = String> {
-    let text = notice_text(notice, names);
-    let earlier = match notice {
-        Notice::ServiceStarted { .. } => Some(text.replace("incarnation", "life")),
-        Notice::LooksAliveFailed { .. } | Notice::IsAliveFailed { .. } => {
-            text.strip_suffix("fails").map(|it| format!("{it}says no"))
-        }
-        _ => None,
-    };
-    earlier.into_iter().chain([text])
+/// Lines that contain the first text had the third in place of the second in earlier versions.
+const REWORDED: [(&str, &str, &str); 6] = [
+    ("cluster service starts", "incarnation", "life"),
+    ("Alive of ", " fails", " says no"),
+    (" asks: ", " role ", " group "),
+    ("fault ", " freeze", " pause"),
+    ("fault ", " is frozen", " is paused"),
+    ("fault ", " is cut from", " carries nothing from"),
+];
+
+/// A line of the timeline and its wording in earlier versions, which lab files and scripts may look
+/// for.
+pub fn wordings(line: &str) -> impl Iterator<Item = String> {
+    let changes = REWORDED.iter().filter(|(mark, ..)| line.contains(mark));
+    let earlier = changes.map(|(_, now, before)| line.replace(now, before));
+    earlier.chain([line.to_owned()])
 }
 
 /// The level of an event of the cluster service; those of other products have none here.
