@@ -10,11 +10,16 @@ pub(super) fn action_text(step: &Step, action: &Action, ending: Ending) -> Strin
         Some(code) => format!(", {key}: {code}"),
         None => flag(key, true),
     };
+    let key = if step.text.contains("role:") {
+        "role"
+    } else {
+        "group"
+    };
     let words = match action {
         Action::Operation(operation) | Action::Selected { operation, .. } => {
-            operation_text(operation)
+            operation_text(operation, key)
         }
-        Action::CreateGroup(group) => format!("create, group: {}", group.name),
+        Action::CreateGroup(group) => format!("create, {key}: {}", group.name),
         Action::CreateResource { group, resource } => {
             format!("create, resource: {group}/{}", resource.name)
         }
@@ -34,10 +39,6 @@ pub(super) fn action_text(step: &Step, action: &Action, ending: Ending) -> Strin
         Action::WriteRegistry { nodes, key, value } => {
             format!("write-registry, node: {nodes}, property: {key}, value: {value}")
         }
-    };
-    let words = match step.text.contains("role:") {
-        true => words.replacen(", group: ", ", role: ", 1),
-        false => words,
     };
     match ending {
         Ending::Accepted | Ending::Succeeds => words,
@@ -67,13 +68,14 @@ pub fn is_disruptive(action: &Action) -> bool {
     )
 }
 
-fn operation_text(operation: &Operation) -> String {
-    let words = group_text(operation).or_else(|| resource_text(operation));
+/// `key` is the word for a role.
+fn operation_text(operation: &Operation, key: &str) -> String {
+    let words = group_text(operation, key).or_else(|| resource_text(operation, key));
     let words = words.or_else(|| node_text(operation));
     words.unwrap_or_else(|| cluster_text(operation))
 }
 
-fn group_text(operation: &Operation) -> Option<String> {
+fn group_text(operation: &Operation, key: &str) -> Option<String> {
     let target = |to: &Option<String>| {
         to.as_ref()
             .map_or(String::new(), |it| format!(", to: {it}"))
@@ -87,7 +89,7 @@ fn group_text(operation: &Operation) -> Option<String> {
             return_on_error,
             ignore_anti_affinity,
         } => {
-            format!("move, group: {group}{}", target(to))
+            format!("move, {key}: {group}{}", target(to))
                 + &flag("queue", *queue)
                 + &flag("ignore-lock", *ignore_lock)
                 + &flag("return-on-error", *return_on_error)
@@ -104,30 +106,30 @@ fn group_text(operation: &Operation) -> Option<String> {
                 MigrationType::Shutdown => ", type: shutdown",
                 MigrationType::TurnOff => ", type: turn-off",
             };
-            format!("migrate, group: {group}{}{kind}", target(to))
+            format!("migrate, {key}: {group}{}{kind}", target(to))
         }
         Operation::FailOverAvailabilityGroup {
             group,
             to,
             allow_data_loss,
         } => {
-            format!("failover, group: {group}, to: {to}")
+            format!("failover, {key}: {group}, to: {to}")
                 + &flag("allow-data-loss", *allow_data_loss)
         }
         Operation::ResumeReplica { group, node } => {
-            format!("resume-replica, group: {group}, node: {node}")
+            format!("resume-replica, {key}: {group}, node: {node}")
         }
-        Operation::OnlineGroup { group } => format!("online, group: {group}"),
-        Operation::OfflineGroup { group } => format!("offline, group: {group}"),
+        Operation::OnlineGroup { group } => format!("online, {key}: {group}"),
+        Operation::OfflineGroup { group } => format!("offline, {key}: {group}"),
         Operation::DeleteGroup {
             group,
             with_resources,
-        } => format!("delete, group: {group}") + &flag("with-resources", *with_resources),
+        } => format!("delete, {key}: {group}") + &flag("with-resources", *with_resources),
         _ => return None,
     })
 }
 
-fn resource_text(operation: &Operation) -> Option<String> {
+fn resource_text(operation: &Operation, key: &str) -> Option<String> {
     let (word, resource, rest) = match operation {
         Operation::OnlineResource { resource } => ("online", resource, String::new()),
         Operation::OfflineResource { resource } => ("offline", resource, String::new()),
@@ -140,7 +142,7 @@ fn resource_text(operation: &Operation) -> Option<String> {
             ("maintenance", resource, format!(", value: {on}"))
         }
         Operation::MoveResource { resource, group } => {
-            ("move", resource, format!(", group: {group}"))
+            ("move", resource, format!(", {key}: {group}"))
         }
         Operation::SetDependency {
             resource,
