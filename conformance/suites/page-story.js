@@ -49,7 +49,7 @@
     [/^(.+) is online on ([^\s.]+)/, (role, node) => chip(role, node)?.matches(".online")],
     [/^(.+) has failed on ([^\s.]+)/, (role, node) => !chip(role, node)?.matches(".online")],
     [/^looksalive holds (.+) back/, (role) => counts("lost-owner", role)],
-    [/^No node that is up may own (.+)\./, (role) => !all(`.chip.online[data-key="group ${role}"]`).length],
+    [/^No (?:other )?node that is up may own (.+)\./, (role) => !all(`.chip.online[data-key="group ${role}"]`).length],
     [/^The replica of .+ on (\S+) is (PRIMARY|suspended)/, (node, is) => text(`[data-node="${node}"] .replica`).includes(is.toUpperCase())],
     [/^The (?:replica|lease) of .+ on (\S+) (?:is not failover ready|has expired)/, (node) => !text(`[data-node="${node}"] .replica`).includes("PRIMARY")],
     [/^The guest of (.+) boots on ([^\s.]+)/, (role, node) => chip(role, node)],

@@ -1,6 +1,7 @@
 """The lessons on the page: taken, handed in, true at every sentence, and whole on every screen."""
 
 import glob
+import itertools
 import json
 import os
 import urllib.request
@@ -66,6 +67,20 @@ def a_role_that_runs_twice_is_drawn_twice(suite):
         page.sees("#lab", "Split brain: web runs on n1")
         page.sees(".alarm", "forced")
         check(page.count(".card [data-key='group web']") == 2, "web is not drawn on two nodes")
+
+
+def a_role_is_drawn_failed_and_does_not_return_to_a_lost_node(suite):
+    def web_at(page, words):
+        frame = f"state.run.sentences.findLast(one => one.event.say.includes({words!r})).frame"
+        return page.call("store", f"state.run.snapshots[{frame}].groups.web")
+
+    with suite.served("2") as address:
+        web = web_at(suite.open(address), "has used up its restarts")
+        check(web["state"] == "Failed", web)
+    with suite.served("9") as address:
+        owners = "state.run.snapshots.map(one => one.groups.web?.owner ?? '')"
+        owners = [it for it, _ in itertools.groupby(suite.open(address).call("store", owners))]
+        check(owners.count("e1") == 1 and owners[-1] == "w1", owners)
 
 
 def contradictions(page, lab, prepare=""):
@@ -149,6 +164,7 @@ def axe_core_finds_nothing(suite):
 
 
 CASES = [
+    a_role_is_drawn_failed_and_does_not_return_to_a_lost_node,
     a_lesson_is_taken_by_keyboard, a_task_is_done_handed_in_and_graded,
     a_role_that_runs_twice_is_drawn_twice, every_sentence_is_true_of_what_is_shown,
     every_lesson_fits_projectors_and_a_phone, axe_core_finds_nothing,

@@ -302,10 +302,9 @@ impl Recorder {
         let plan = &world.plan;
         let timeline_line = |entry: &Entry| TimelineLine {
             event: words::event(entry, &plan.names),
-            told: self
-                .story
-                .tell(entry, plan)
-                .filter(|_| !is_outdated(entry, world)),
+            told: Some(entry)
+                .filter(|it| !is_outdated(it, world))
+                .and_then(|it| self.story.tell(it, plan)),
             news: News::of(entry),
             fault: fault_of(entry),
             wait: Wait::of(entry, plan),

@@ -51,6 +51,7 @@ function advance(character) {
   if ("iljI.,:;'| ".includes(character)) return 0.31;
   if ("tfr()-/".includes(character)) return 0.39;
   if ("mwMW✕✓⚠…".includes(character)) return 0.93;
+  if ("DGHNOQU".includes(character)) return 0.78;
   if (character >= "\u2e80") return 1;
   return character >= "A" && character <= "Z" ? 0.69 : 0.62;
 }

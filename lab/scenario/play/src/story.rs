@@ -60,7 +60,7 @@ pub struct Sentence {
 /// Tells a run in the order of its log.
 #[derive(Clone, Debug, Default)]
 pub struct Story {
-    told: BTreeMap<String, Timestamp>,
+    told: BTreeMap<String, (Topic, Timestamp)>,
     nodes: nodes::Nodes,
     votes: votes::Votes,
     disks: disks::Disks,
@@ -91,8 +91,15 @@ impl Story {
             What::Notice(_, Notice::PeerLost { peer, .. }) => format!("lost {peer}"),
             _ => say.clone(),
         };
-        let before = self.told.insert(news, entry.at);
-        let is_echo = before.is_some_and(|before| entry.at.since(before) < ECHO);
+        if matches!(entry.what, What::World(WorldEvent::Asked(..)))
+            && !self.told.contains_key(&news)
+        {
+            // After another command, an earlier one and what came of it may be news again.
+            self.told
+                .retain(|_, (of, _)| !matches!(of, Topic::Order | Topic::Group));
+        }
+        let before = self.told.insert(news, (topic, entry.at));
+        let is_echo = before.is_some_and(|(_, before)| entry.at.since(before) < ECHO);
         (!is_echo).then_some(Sentence { topic, say, why })
     }
 
@@ -105,7 +112,10 @@ impl Story {
         let (topic, told) = match event {
             WorldEvent::Fault(id, fault) => {
                 self.roles.note_fault(at, fault);
-                let is_repeated = self.told.insert(format!("fault {}", id.0), at).is_some();
+                let is_repeated = self
+                    .told
+                    .insert(format!("fault {}", id.0), (Topic::Fault, at))
+                    .is_some();
                 let told = breaks(fault, &plan.names).filter(|_| !is_repeated);
                 (Topic::Fault, told)
             }

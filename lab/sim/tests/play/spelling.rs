@@ -35,12 +35,12 @@ fn checked(text: &str) -> (Option<Lab>, String) {
     (checked.lab.clone(), lines.collect())
 }
 
-fn lab(text: &str) -> Lab {
+pub(super) fn lab(text: &str) -> Lab {
     let (lab, found) = checked(text);
     lab.unwrap_or_else(|| panic!("{found}{text}"))
 }
 
-fn verdict(text: &str) -> Verdict {
+pub(super) fn verdict(text: &str) -> Verdict {
     play(&lab(text), Options::new(1)).unwrap().verdict
 }
 

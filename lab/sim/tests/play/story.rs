@@ -12,10 +12,7 @@ nodes: {{ 'n[1-3]': {{ networks: [lan], memory: 8GiB }} }}
 cluster: {{ name: C1, address: 10.0.0.100, roles: {{ {roles} }} }}
 scenario: [expect: {{ role: '*', is: online, within: 1m }}, {steps}]"
     );
-    let checked = file::check("story.lab.yaml", text.as_bytes());
-    let found = file::render::render(&checked, false);
-    let lab = checked.lab.unwrap_or_else(|| panic!("{found}"));
-    let report = play(&lab, Options::new(1)).unwrap();
+    let report = play(&super::spelling::lab(&text), Options::new(1)).unwrap();
     assert_eq!(report.verdict, Verdict::Passed);
     report
 }
@@ -91,4 +88,47 @@ fn new_machines_start_where_there_is_memory_for_them() {
         (3, 0),
         "{story:?}"
     );
+}
+
+#[test]
+fn a_count_is_told_when_the_last_member_has_it() {
+    let log = run(WEB, "fault: { node: n1, do: power-off }, run: 1m").log;
+    let (story, events) = (log.story(), log.events());
+    let told = story.iter().find(|it| it.1.say == "Quorum: 2 of 3 votes.");
+    let counts: Vec<_> = events
+        .iter()
+        .filter(|it| it.text.contains("2 of 3"))
+        .collect();
+    assert!(counts[0].at != counts[1].at);
+    assert_eq!(told.unwrap().0, counts[1].at);
+}
+
+#[test]
+fn the_votes_after_a_stop_are_told_once_the_node_is_gone() {
+    let told = story("{ do: stop, node: n1 }, run: 1m");
+    let (ended, counted) = (told.find("n1 ends its"), told.find("votes from 3 to 1"));
+    assert!(ended.is_some() && ended < counted, "{told}");
+}
+
+#[test]
+fn an_owner_that_is_up_is_not_denied() {
+    let pause = "{ do: pause, node: n3 }, fault: { resource: web/ip, do: fail, for: 10m }";
+    let told = story(&format!("{pause}, run: 5m"));
+    assert!(
+        told.contains("n2 is the only other possible owner"),
+        "{told}"
+    );
+    let told = story(&format!("{{ do: pause, node: n2 }}, {pause}, run: 5m"));
+    assert!(
+        told.contains("No other node that is up may own web"),
+        "{told}"
+    );
+}
+
+#[test]
+fn a_command_that_is_soon_given_again_is_told_again() {
+    let cycle = "{ do: offline, role: web }, { do: online, role: web }";
+    let told = story(&format!("{cycle}, {cycle}"));
+    let counts = ["take role web offline", "web is online"].map(|it| told.matches(it).count());
+    assert_eq!(counts, [2, 3], "{told}");
 }

@@ -20,6 +20,8 @@ pub(super) struct Nodes {
     started: BTreeMap<NodeId, Timestamp>,
     /// Those of them that have formed or joined a cluster.
     members: NodeSet,
+    /// Those of them that were asked to stop.
+    stopping: NodeSet,
     /// When each machine was last thawed.
     thawed: BTreeMap<NodeId, Timestamp>,
     /// Nodes that the cluster treats as isolated; that ends a moment after they have joined.
@@ -43,6 +45,7 @@ impl Nodes {
             What::World(WorldEvent::ServiceStarted(node)) => {
                 self.faults.remove(&node);
                 self.started.insert(node, entry.at);
+                self.stopping.remove(node);
             }
             What::World(
                 WorldEvent::ServiceEnded(node, _)
@@ -53,6 +56,7 @@ impl Nodes {
                 self.started.remove(&node);
                 self.members.remove(node);
             }
+            What::World(WorldEvent::StopAsked(node)) => self.stopping.insert(node),
             What::World(WorldEvent::Thawed(node)) => {
                 self.thawed.insert(node, entry.at);
             }
@@ -74,6 +78,10 @@ impl Nodes {
 
     fn is_kept_off(&self, node: NodeId) -> bool {
         self.faults.get(&node).copied().is_some_and(keeps_off)
+    }
+
+    pub(super) fn is_stopping(&self, node: NodeId) -> bool {
+        self.stopping.contains(node)
     }
 
     pub(super) fn view_of(&self, node: NodeId) -> NodeSet {

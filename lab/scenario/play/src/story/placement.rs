@@ -34,7 +34,7 @@ pub(super) fn why_there(
         (avoided, "Running a role that it avoids"),
         (placement.full, "Without the memory for it"),
     ];
-    let mut why = format!("Why there? {}", reason(rule, placement, to, names));
+    let mut why = format!("Why there? {}", reason(rule, placement, (from, to), names));
     for (nodes, because) in passed_over.into_iter().filter(|it| !it.0.is_empty()) {
         why += &format!(" {because}: {}.", list(nodes.iter(), names));
     }
@@ -48,7 +48,12 @@ fn list(nodes: impl Iterator<Item = NodeId>, names: &Names) -> String {
         .join(", ")
 }
 
-fn reason(rule: PlacementRule, placement: &Placement, to: NodeId, names: &Names) -> String {
+fn reason(
+    rule: PlacementRule,
+    placement: &Placement,
+    (from, to): (Option<NodeId>, NodeId),
+    names: &Names,
+) -> String {
     let to = names.of_node(to);
     let preferred = list(placement.preferred.iter().copied(), names);
     let no_preferred = match preferred.is_empty() {
@@ -57,7 +62,8 @@ fn reason(rule: PlacementRule, placement: &Placement, to: NodeId, names: &Names)
     };
     match rule {
         PlacementRule::OnlyOne if placement.possible.len() == 1 => {
-            format!("{to} is the only possible owner that is left, up and not paused.")
+            let other = if from.is_some() { "other " } else { "" };
+            format!("{to} is the only {other}possible owner that is up and not paused.")
         }
         PlacementRule::OnlyOne => format!("{to} is the only node left that can take it."),
         PlacementRule::FirstPreferred => {

@@ -54,27 +54,7 @@ impl Roles {
                 from,
                 to,
                 cause,
-            } => {
-                self.owners.insert(*group, *to);
-                if from.is_none() || *cause == StateChangeCause::Failover {
-                    self.interrupted.insert(*group);
-                }
-                let to_name = plan.names.of_node(*to);
-                let say = match from {
-                    None => format!("{} starts on {to_name}.", name(group)),
-                    Some(from) => {
-                        let from = plan.names.of_node(*from);
-                        let verb = match cause {
-                            StateChangeCause::Failover => "fails over",
-                            _ => "moves",
-                        };
-                        format!("{} {verb} from {from} to {to_name}.", name(group))
-                    }
-                };
-                let chosen = self.chosen.remove(group).filter(|it| it.0 == *to);
-                let why = chosen.map(|it| placement::why_there(&it.1, (*from, *to), &plan.names));
-                Some((say, why))
-            }
+            } => Some(self.moved(*group, (*from, *to), *cause, plan)),
             Notice::GroupState { group, state } => {
                 let (group_name, node) = (name(group), plan.names.of_node(node));
                 match state {
@@ -97,10 +77,46 @@ impl Roles {
                 "It stays where it is, so that it does not move back and forth for ever.",
             ),
             Notice::NoOwnerAvailable { group } => {
-                plainly(format!("No node that is up may own {}.", name(group)))
+                let other = if self.owners.get(group) == Some(&node) {
+                    "other "
+                } else {
+                    ""
+                };
+                plainly(format!(
+                    "No {other}node that is up may own {}.",
+                    name(group)
+                ))
             }
             _ => of_resource(notice, plan),
         }
+    }
+
+    fn moved(
+        &mut self,
+        group: GroupId,
+        (from, to): (Option<NodeId>, NodeId),
+        cause: StateChangeCause,
+        plan: &Plan,
+    ) -> Wording {
+        self.owners.insert(group, to);
+        if from.is_none() || cause == StateChangeCause::Failover {
+            self.interrupted.insert(group);
+        }
+        let (name, to_name) = (plan.names.of_group(group), plan.names.of_node(to));
+        let say = match from {
+            None => format!("{name} starts on {to_name}."),
+            Some(from) => {
+                let from = plan.names.of_node(from);
+                let verb = match cause {
+                    StateChangeCause::Failover => "fails over",
+                    _ => "moves",
+                };
+                format!("{name} {verb} from {from} to {to_name}.")
+            }
+        };
+        let chosen = self.chosen.remove(&group).filter(|it| it.0 == to);
+        let why = chosen.map(|it| placement::why_there(&it.1, (from, to), &plan.names));
+        (say, why)
     }
 }
 

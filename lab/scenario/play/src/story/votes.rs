@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use base::{NodeId, Notice, WitnessVerdict};
+use base::{NodeId, NodeSet, Notice, WitnessVerdict};
 use plan::Plan;
 
 use super::nodes::Nodes;
@@ -12,17 +12,18 @@ use super::{Wording, because, plainly};
 pub(super) struct Votes {
     /// How many votes there were in all when quorum was last held.
     total: Option<u32>,
-    /// The total with which each node has found quorum in its view.
-    counted: BTreeMap<NodeId, u32>,
+    /// The view in which each node has found quorum, and with what total.
+    counted: BTreeMap<NodeId, (NodeSet, u32)>,
 }
 
 impl Votes {
     /// Takes note of a count; whether every member of the view has it now. Until then the others
     /// have the one before, and a node that joins may count by its old database.
     fn is_agreed(&mut self, node: NodeId, total: u32, nodes: &Nodes) -> bool {
-        self.counted.insert(node, total);
-        let mut members = nodes.view_of(node).iter();
-        members.all(|it| self.counted.get(&it) == Some(&total))
+        let view = nodes.view_of(node);
+        self.counted.insert(node, (view, total));
+        view.iter()
+            .all(|it| self.counted.get(&it) == Some(&(view, total)))
     }
 
     pub(super) fn sentence(
@@ -44,7 +45,8 @@ impl Votes {
                 total,
                 held: true,
             } => {
-                if !self.is_agreed(node, *total, nodes) {
+                // A node that stops hands its vote over last; the view without it tells the result.
+                if !self.is_agreed(node, *total, nodes) || nodes.is_stopping(node) {
                     return None;
                 }
                 let before = self.total.replace(*total).filter(|it| it != total);
@@ -54,7 +56,7 @@ impl Votes {
                 let change = change.unwrap_or_default();
                 because(
                     format!("Quorum: {have} of {total} votes."),
-                    &format!("{change}{needed} would do: more than half."),
+                    &format!("{change}Quorum takes more than half: {needed}."),
                 )
             }
             Notice::QuorumCounted {
