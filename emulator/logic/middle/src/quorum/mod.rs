@@ -213,6 +213,13 @@ impl Quorum {
         self.publish(cx, out);
     }
 
+    fn retry_forming(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        if self.state == State::Absent {
+            self.tell_not_formed(cx, out);
+            self.consider(cx, out);
+        }
+    }
+
     /// As decider: count, and try the witness when exactly one vote is missing.
     fn decide(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = Self::view(cx) else { return };
@@ -268,6 +275,10 @@ impl Quorum {
             Message::Arbitrate { arbiter, tally } => {
                 out.push(Output::Arbitrating);
                 if arbiter == cx.facts.me {
+                    // A retry here just after the decider's would drop its request.
+                    if self.timers.is_set(Timer::Retry) {
+                        self.retry_forming(cx, out);
+                    }
                     self.asked_to_arbitrate(cx, from, tally, out);
                 }
             }
@@ -431,14 +442,11 @@ impl Manager for Quorum {
                     self.arbitration = None;
                     self.give_up(cx, out);
                 }
-                Timer::Retry if self.state == State::Absent => {
-                    self.tell_not_formed(cx, out);
-                    self.consider(cx, out);
-                }
+                Timer::Retry => self.retry_forming(cx, out),
                 Timer::Vacancy => self.still_vacant(cx, out),
                 Timer::Leave => self.left(out),
                 Timer::Defence if self.arbitration.is_some() => arbitration::acquire(cx, out),
-                Timer::Arbitration | Timer::Retry | Timer::Defence => {}
+                Timer::Arbitration | Timer::Defence => {}
             }
         }
     }
