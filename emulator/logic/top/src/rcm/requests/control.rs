@@ -143,8 +143,7 @@ impl Rcm {
             record.call = None;
             record.clear(Timer::Call);
             self.controlled(turn, id, EntryResult::Success, output);
-            self.arm_resource(id);
-            self.pump(turn, id);
+            self.call_ended(turn, id);
         }
     }
 

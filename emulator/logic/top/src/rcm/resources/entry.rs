@@ -332,7 +332,11 @@ impl Rcm {
             EntryName::Close | EntryName::Terminate | EntryName::Arbitrate | EntryName::Release => {
             }
         }
-        // A call that came back late may be all that a move or a restart waited for.
+        self.call_ended(turn, id);
+    }
+
+    /// A call that came back late may be all that a move or a restart waited for.
+    pub(crate) fn call_ended(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         if let Some(resource) = self.resources.get(&id)
             && resource.is_down()
         {
