@@ -28,7 +28,7 @@ pub use messages::{Input, Message, Output};
 use crate::Context;
 
 /// Version of the frames that this emulator speaks. Both ends must have the same.
-pub const VERSION: u32 = 10;
+pub const VERSION: u32 = 11;
 /// The port that connections are opened to, TCP, and heartbeats are sent to, UDP.
 pub const PORT: u16 = 3343;
 /// A request that nobody answered is repeated with the next heartbeat after so long.

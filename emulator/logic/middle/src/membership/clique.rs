@@ -14,6 +14,7 @@ pub(super) struct Gossip {
     pub(super) authority: u64,
     pub(super) joins_only: bool,
     pub(super) clears_quarantine: bool,
+    pub(super) preferred: bool,
 }
 
 /// The rows of those that may be together now: while nobody is active, nodes that only join are
@@ -49,27 +50,23 @@ pub(super) fn is_complete(component: NodeSet, gossip: &BTreeMap<NodeId, Gossip>)
 }
 
 /// The node that proposes: the lowest active one that gossiped to this node, or the lowest while
-/// none is active; one of `preferred` before others, because it is in the view that it proposes.
-pub(super) fn coordinator(
-    me: NodeId,
-    gossip: &BTreeMap<NodeId, Gossip>,
-    preferred: NodeSet,
-) -> NodeId {
+/// none is active; a preferred one before others, because it is in the view that it proposes.
+pub(super) fn coordinator(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> NodeId {
     let linked = |node: NodeId| node == me || are_linked(me, node, gossip);
     let active = gossip
         .iter()
         .filter(|(node, row)| row.active && linked(**node))
         .map(|(n, _)| *n);
     let all = gossip.keys().copied().filter(|node| linked(*node));
-    let rank = |node: &NodeId| (!preferred.contains(*node), *node);
+    let rank = |node: &NodeId| (!is_preferred(*node, gossip), *node);
     let first = active.min_by_key(rank).or_else(|| all.min_by_key(rank));
     first.unwrap_or(me)
 }
 
 /// A set with `me` in which everybody reaches everybody, built from the best connected active
-/// nodes first, of equal ones from those of `preferred` (PreferredSite). Not always the largest
+/// nodes first, of equal ones from those of PreferredSite. Not always the largest
 /// such set; complete meshes come out whole.
-pub(super) fn clique(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>, preferred: NodeSet) -> NodeSet {
+pub(super) fn clique(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> NodeSet {
     let links = |node: NodeId| {
         gossip
             .keys()
@@ -80,7 +77,7 @@ pub(super) fn clique(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>, preferred: N
     candidates.sort_by_key(|node| {
         let active = gossip.get(node).is_some_and(|row| row.active);
         let links = std::cmp::Reverse(links(*node));
-        (!active, links, !preferred.contains(*node), *node)
+        (!active, links, !is_preferred(*node, gossip), *node)
     });
     candidates
         .into_iter()
@@ -91,6 +88,12 @@ pub(super) fn clique(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>, preferred: N
                 chosen
             }
         })
+}
+
+/// By the node's own report: replicas may differ in PreferredSite, and nodes that disagree about
+/// the coordinator never install a view.
+fn is_preferred(node: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> bool {
+    gossip.get(&node).is_some_and(|row| row.preferred)
 }
 
 fn are_linked(a: NodeId, b: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> bool {
@@ -123,6 +126,7 @@ mod tests {
                 authority: 0,
                 joins_only: false,
                 clears_quarantine: false,
+                preferred: false,
             }
         };
         (1..=count).map(|a| (node(a), row(a))).collect()
@@ -131,14 +135,14 @@ mod tests {
     #[test]
     fn a_full_mesh_is_one_clique() {
         let gossip = mesh(5, &[]);
-        assert_eq!(clique(node(3), &gossip, NodeSet::EMPTY).len(), 5);
+        assert_eq!(clique(node(3), &gossip).len(), 5);
         assert!(is_complete(component(node(1), &gossip), &gossip));
     }
 
     #[test]
     fn a_missing_link_leaves_one_of_its_ends_out() {
         let gossip = mesh(3, &[(1, 3)]);
-        let chosen = clique(node(1), &gossip, NodeSet::EMPTY);
+        let chosen = clique(node(1), &gossip);
         assert_eq!(chosen, NodeSet::one(node(1)).with(node(2)));
         assert!(!is_complete(component(node(1), &gossip), &gossip));
     }
@@ -160,14 +164,14 @@ mod tests {
     fn the_coordinator_is_the_lowest_active_node() {
         let mut gossip = mesh(3, &[]);
         gossip.get_mut(&node(1)).expect("a row").active = false;
-        assert_eq!(coordinator(node(3), &gossip, NodeSet::EMPTY), node(2));
+        assert_eq!(coordinator(node(3), &gossip), node(2));
     }
     #[test]
     fn of_two_that_lost_each_other_the_one_of_the_preferred_site_stays() {
-        let gossip = mesh(3, &[(1, 3)]);
-        let site = NodeSet::one(node(3));
-        assert_eq!(coordinator(node(2), &gossip, site), node(3));
-        let chosen = clique(node(2), &gossip, site);
+        let mut gossip = mesh(3, &[(1, 3)]);
+        gossip.get_mut(&node(3)).expect("a row").preferred = true;
+        assert_eq!(coordinator(node(2), &gossip), node(3));
+        let chosen = clique(node(2), &gossip);
         assert_eq!(chosen, NodeSet::one(node(2)).with(node(3)));
     }
 }

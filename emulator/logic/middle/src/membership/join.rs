@@ -119,6 +119,7 @@ impl Membership {
                 authority,
                 joins_only,
                 clears_quarantine,
+                preferred,
             } => {
                 let gossip = Gossip {
                     incarnation,
@@ -128,6 +129,7 @@ impl Membership {
                     authority,
                     joins_only,
                     clears_quarantine,
+                    preferred,
                 };
                 self.gossiped(cx, from, epoch, gossip, out);
             }
@@ -376,7 +378,9 @@ impl Membership {
     fn useless(cx: &Context<'_>) -> NodeSet {
         let configured = cx.facts.settings.configured();
         let view = cx.facts.view.as_deref();
-        let view = view.filter(|view| view.source(None) == cx.facts.me);
+        // The source may be the evicted node itself, so an equal replica does as well.
+        let tag_of = |view: &View, node| view.reports.get(&node).map(|report| report.tag);
+        let view = view.filter(|view| tag_of(view, view.source(None)) == tag_of(view, cx.facts.me));
         view.map_or(NodeSet::EMPTY, |view| view.members.difference(configured))
     }
 

@@ -28,6 +28,8 @@ pub enum Message {
         joins_only: bool,
         /// An administrator started the sender so that its quarantine ends.
         clears_quarantine: bool,
+        /// Its own replica has it at the PreferredSite.
+        preferred: bool,
     },
     /// Closing: the coordinator proposes a view; answered by `Promise`.
     Propose { view: ViewId, members: NodeSet },
@@ -118,6 +120,7 @@ pub enum Output {
 wire::codec!(enum Message {
     0 = Gossip {
         epoch, incarnation, reachable, heard, active, authority, joins_only, clears_quarantine,
+        preferred,
     },
     1 = Propose { view, members },
     2 = Promise { view, report },

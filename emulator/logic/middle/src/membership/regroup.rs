@@ -122,6 +122,7 @@ impl Membership {
         let authority = cx.facts.tag.authority();
         let joins_only = !active && self.joins_only(cx);
         let clears_quarantine = !active && cx.facts.start == StartMode::ClearQuarantine;
+        let preferred = cx.facts.settings.preferred_nodes().contains(me);
         self.gossip.insert(
             me,
             Gossip {
@@ -132,6 +133,7 @@ impl Membership {
                 authority,
                 joins_only,
                 clears_quarantine,
+                preferred,
             },
         );
         Message::Gossip {
@@ -143,6 +145,7 @@ impl Membership {
             authority,
             joins_only,
             clears_quarantine,
+            preferred,
         }
     }
 
@@ -226,8 +229,7 @@ impl Membership {
     fn proposes(&self, cx: &Context<'_>) -> bool {
         let me = cx.facts.me;
         let eligible = clique::eligible(&self.gossip);
-        let preferred = cx.facts.settings.preferred_nodes();
-        eligible.contains_key(&me) && clique::coordinator(me, &eligible, preferred) == me
+        eligible.contains_key(&me) && clique::coordinator(me, &eligible) == me
     }
 
     /// Whether the opening stage need not last its time. Without an active member this is a cluster
@@ -262,7 +264,7 @@ impl Membership {
             self.timers.clear(Timer::Tick);
             return;
         }
-        let members = clique::clique(me, &eligible, cx.facts.settings.preferred_nodes());
+        let members = clique::clique(me, &eligible);
         let members = self.without_restarted(cx, members);
         let view = ViewId {
             epoch: self.epoch,
