@@ -67,6 +67,8 @@ impl Pwsh {
         shell
             .env("LOOKSALIVE", program)
             .env("LOOKSALIVE_STATE", lab::root());
+        // Shells that end together can corrupt their shared start-up profile, and then none starts.
+        shell.env("DOTNET_MultiCoreJitNoProfileGather", "1");
         shell.env("PSModulePath", first_in("PSModulePath", &modules)?);
         let mut path = first_in("PATH", &modules.join(module::PROGRAMS))?;
         path.push(":");
