@@ -18,9 +18,10 @@ macro_rules! files {
 }
 
 /// The files by their paths below `topologies`; those in folders are parts of others.
-const FILES: [(&str, &str); 36] = files![
+const FILES: [(&str, &str); 38] = files![
     "array-power-loss.lab.yaml",
     "availability-group.lab.yaml",
+    "dns-events.lab.yaml",
     "domain-troubles.lab.yaml",
     "file-server.lab.yaml",
     "five-node-dynamic-quorum.lab.yaml",
@@ -30,6 +31,7 @@ const FILES: [(&str, &str); 36] = files![
     "four-node-disk-witness-2012.lab.yaml",
     "four-node-file-share-witness.lab.yaml",
     "isolated-node.lab.yaml",
+    "join-events.lab.yaml",
     "name-events.lab.yaml",
     "name-not-registered.lab.yaml",
     "node-events.lab.yaml",

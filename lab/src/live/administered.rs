@@ -106,7 +106,6 @@ impl Live {
         node: NodeId,
         damage: DatabaseDamage,
     ) -> Result<(), LabError> {
-        let image = self.state.plan.checkpoint().image();
         let Some(server) = self.server(node) else {
             return Ok(());
         };
@@ -114,7 +113,7 @@ impl Live {
             let path = self.folder.node(&server.name).join(file.label());
             // One that is not there yet reads as empty.
             let content = fs::read(&path).unwrap_or_default();
-            let content = damaged(damage, file, content, &image);
+            let content = damaged(damage, file, content, &self.state.plan, node);
             fs::write(&path, content).map_err(LabError::path("write to", &path))?;
         }
         Ok(())

@@ -62,8 +62,8 @@ impl Services for Running {
         self.inside.dns(question)
     }
 
-    fn set_dns_fault(&mut self, fault: Option<dns::Fault>) {
-        self.inside.set_dns_fault(fault);
+    fn set_dns_faults(&mut self, faults: &[dns::Fault]) {
+        self.inside.set_dns_faults(faults);
     }
 
     fn netbios(&mut self, _now: Timestamp, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing> {

@@ -156,8 +156,8 @@ impl Services for Packets {
         self.running.look_up(question)
     }
 
-    fn set_dns_fault(&mut self, fault: Option<dns::Fault>) {
-        self.running.set_dns_fault(fault);
+    fn set_dns_faults(&mut self, faults: &[dns::Fault]) {
+        self.running.set_dns_faults(faults);
     }
 
     fn set_netbios_down(&mut self, is_down: bool) {

@@ -2,8 +2,9 @@
 
 use super::{Logged, fault, logged, offline, refused};
 use crate::case::Stop;
-use crate::cases::{PROGRAM, SINCE_2008, break_once, secs};
+use crate::cases::{PROGRAM, SINCE_2008, SINCE_2016, break_once, secs};
 use crate::lab::Lab;
+use crate::subject::Of;
 use crate::trial::Trial;
 
 const RESOURCE: &[&str] = &["SVC-3", "TOP-2"];
@@ -41,6 +42,18 @@ fn stolen(trial: &mut Trial<'_>) -> Result<(), Stop> {
     let thief = if owner == "n1" { "n2" } else { "n1" };
     let taken = "lun: san/data, do: preempt-reservation";
     fault(trial, &format!("{{ {taken}, by: {thief} }}"))
+}
+
+/// The host of a program hangs, and is then asked for the class of its type.
+fn type_control_hangs(trial: &mut Trial<'_>) -> Result<(), Stop> {
+    /// CLUSCTL_RESOURCE_TYPE_GET_CLASS_INFO.
+    const CLASS_INFO: u32 = 0x0200_000D;
+    // An online resource would time out in a health check first.
+    offline(trial, "app")?;
+    trial.fault(format!("{{ resource: {PROGRAM}, do: hang, for: 10m }}"))?;
+    trial.control(&Of::Type("Generic Application".into()), CLASS_INFO, &[])?;
+    trial.run(secs(30));
+    Ok(())
 }
 
 const SERVICE: &str = "svc/spooler";
@@ -182,4 +195,12 @@ pub(super) const EVENTS: &[Logged] = &[
         || Lab::at_least(2).program("restart: { limit: 3 }"),
         |trial| broken(trial, PROGRAM),
     ),
+    logged(
+        1265,
+        "a control code of a resource type timed out",
+        RESOURCE,
+        || Lab::of(2).program("deadlock: 10s"),
+        type_control_hangs,
+    )
+    .of(SINCE_2016),
 ];

@@ -123,6 +123,8 @@ pub struct EntryScript {
     pub refusal: Option<u32>,
     /// The host ends when the resource comes online.
     pub crashing: bool,
+    /// No checkpoint can be restored before Online.
+    pub fails_restore: bool,
     /// Health checks pass and fail by turns.
     pub flapping: bool,
     /// The result of a health check, whatever the state of the resource.

@@ -20,7 +20,9 @@ codec!(enum EntryName {
     7 = Arbitrate, 8 = Release, 9 = ResourceControl, 10 = ResourceTypeControl,
 });
 codec!(enum EntryResult { 0 = Success, 1 = Pending, 2 = Failure { code }, 3 = Watched });
-codec!(struct EntryScript { slow, hung, stuck, refusal, crashing, flapping, is_healthy });
+codec!(struct EntryScript {
+    slow, hung, stuck, refusal, crashing, fails_restore, flapping, is_healthy,
+});
 codec!(enum PlacementRule {
     0 = OnlyOne, 1 = FirstPreferred, 2 = NextPreferred, 3 = NextByNumber, 4 = FirstByNumber,
     5 = LastOwner, 6 = Leader, 7 = WitnessHolder, 8 = Failback, 9 = Random, 10 = SameSite,

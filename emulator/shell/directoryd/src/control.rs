@@ -14,6 +14,8 @@ use crate::server::Services;
 /// What the directory understands.
 pub const FORMS: &str = "\
 {directory: dns, do: down} | {directory: dns, do: refuse-updates} | \
+{directory: dns, do: fail-updates} | {directory: dns, do: disable-updates} | \
+{directory: dns, do: refuse-pointers} | {directory: dns, do: refuse-deletions} | \
 {directory: dns, do: lose-updates} | {directory: dns, do: slow, latency: 900ms} | \
 {directory: dns, do: heal} | {directory: netbios, do: down} | {directory: netbios, do: heal} | \
 {directory: ad, do: disable, account: VS1} | {directory: ad, do: enable, account: VS1} | \
@@ -52,10 +54,10 @@ impl Wrong {
                 return Self::Netbios { is_down: false }.make(services, number);
             }
             Self::DnsNothing => {
-                services.dns.set_fault(None);
+                services.dns.set_faults(&[]);
                 services.dns.set_delay(Duration::ZERO);
             }
-            Self::Dns(fault) => services.dns.set_fault(Some(*fault)),
+            Self::Dns(fault) => services.dns.set_faults(&[*fault]),
             Self::DnsSlow(latency) => services.dns.set_delay(*latency),
             Self::Netbios { is_down } => {
                 if let Some(netbios) = &services.netbios {
@@ -76,7 +78,7 @@ impl Wrong {
     fn undo(self, services: &Services, number: u64) {
         let healed = match self {
             Self::Nothing | Self::DnsNothing | Self::AccountsNothing => return,
-            Self::Dns(_) => return services.dns.set_fault(None),
+            Self::Dns(_) => return services.dns.set_faults(&[]),
             Self::DnsSlow(_) => return services.dns.set_delay(Duration::ZERO),
             Self::Netbios { .. } => Self::Netbios { is_down: false },
             Self::Skew(_) => Self::Skew(Duration::ZERO),
@@ -148,6 +150,10 @@ fn read(fields: &Fields) -> Result<(Wrong, Option<Duration>), String> {
         (None, Some("dns"), Some("down")) => Wrong::Dns(Fault::Down),
         (None, Some("dns"), Some("refuse-updates")) => Wrong::Dns(Fault::RefuseUpdates),
         (None, Some("dns"), Some("lose-updates")) => Wrong::Dns(Fault::LoseUpdates),
+        (None, Some("dns"), Some("fail-updates")) => Wrong::Dns(Fault::FailUpdates),
+        (None, Some("dns"), Some("disable-updates")) => Wrong::Dns(Fault::DisableUpdates),
+        (None, Some("dns"), Some("refuse-pointers")) => Wrong::Dns(Fault::RefusePointers),
+        (None, Some("dns"), Some("refuse-deletions")) => Wrong::Dns(Fault::RefuseDeletions),
         (None, Some("dns"), Some("slow")) => {
             Wrong::DnsSlow(time("latency")?.ok_or("`slow` needs a latency")?)
         }

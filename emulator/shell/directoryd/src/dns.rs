@@ -142,8 +142,8 @@ impl Dns {
         });
     }
 
-    pub(crate) fn set_fault(&self, fault: Option<Fault>) {
-        self.server.lock().set_fault(fault);
+    pub(crate) fn set_faults(&self, faults: &[Fault]) {
+        self.server.lock().set_faults(faults);
     }
 
     pub(crate) fn set_delay(&self, delay: Duration) {

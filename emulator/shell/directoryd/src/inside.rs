@@ -45,8 +45,8 @@ impl Inside {
     }
 
     /// Something goes wrong with the name server, or all is well again.
-    pub fn set_dns_fault(&self, fault: Option<Fault>) {
-        self.services.dns.set_fault(fault);
+    pub fn set_dns_faults(&self, faults: &[Fault]) {
+        self.services.dns.set_faults(faults);
     }
 
     /// What the NetBIOS name server sends after a packet.

@@ -100,7 +100,8 @@ fn serve(shared: &Arc<Shared>, command: HostCommand) {
             resource,
             checkpoints,
         } => {
-            let registry = shared.registry();
+            let fails = shared.script(resource, EntryName::Online).fails_restore;
+            let registry = shared.registry().filter(|_| !fails);
             let failed = shared
                 .watched
                 .lock()

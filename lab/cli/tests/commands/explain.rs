@@ -65,10 +65,9 @@ fn logged_events() -> BTreeSet<u16> {
 }
 
 #[test]
-fn every_logged_event_is_explained_and_the_manual_lists_those_without_a_lab_or_case() {
+fn every_logged_event_is_explained_and_has_a_lab_or_case() {
     let events = logged_events();
     assert!(events.len() > 100 && events.contains(&1177), "{events:?}");
-    let mut lacking = Vec::new();
     for id in events {
         let found = &explained(&format!("event {id}"))[0];
         let has = |key: &str| found[key].as_array().is_some_and(|it| !it.is_empty());
@@ -76,15 +75,8 @@ fn every_logged_event_is_explained_and_the_manual_lists_those_without_a_lab_or_c
             has("sources") && (has("meaning") || found["when"].is_string()),
             "{id}"
         );
-        lacking.extend((!has("labs") && !has("cases")).then(|| id.to_string()));
+        assert!(has("labs") || has("cases"), "{id}");
     }
-    let manual = std::fs::read_to_string(root().join("docs/coverage.md")).unwrap();
-    let manual = manual.split_whitespace().collect::<Vec<_>>().join(" ");
-    let sentence = format!(
-        "names no lab or case of its own for the events {}.",
-        lacking.join(", ")
-    );
-    assert!(manual.contains(&sentence), "{sentence}");
 }
 
 #[test]

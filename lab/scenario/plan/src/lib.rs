@@ -358,6 +358,15 @@ impl Plan {
         Checkpoint::new(&self.hive, SETUP_TAG)
     }
 
+    /// The same as [`Self::checkpoint`] with other settings.
+    #[must_use]
+    pub fn checkpoint_with(&self, change: impl FnOnce(&mut Settings)) -> Checkpoint {
+        let (mut settings, mut hive) = (Settings::read(&self.hive), self.hive.clone());
+        change(&mut settings);
+        settings.write(&mut hive);
+        Checkpoint::new(&hive, SETUP_TAG)
+    }
+
     /// A member by its number.
     #[must_use]
     pub fn member(&self, node: NodeId) -> Option<&Member> {

@@ -67,7 +67,8 @@ pub fn inject(lab: &mut dyn Backend, id: FaultId, fault: Fault) -> Result<(), Un
         }
         Fault::Product(fault) => lab.state_mut().outside.products_mut().add_fault(id, fault),
         Fault::VolumeCorrupted(disk) => contents::mark_corrupt(lab, disk)?,
-        Fault::RootCorrupted(disk) => contents::corrupt_root(lab, id, disk)?,
+        Fault::RootCorrupted(disk) => contents::corrupt(lab, id, disk, &|it| it.corrupt_root())?,
+        Fault::TableCorrupted(disk) => contents::corrupt(lab, id, disk, &|it| it.corrupt_table())?,
         Fault::FirstFileCorrupted(share, disk) => {
             contents::corrupt_first_file(lab, id, share, disk)?
         }
@@ -165,6 +166,7 @@ fn refuse_on_external_array(lab: &dyn Backend, fault: Fault) -> Result<(), Unabl
         | Fault::ClearReservations(disk)
         | Fault::VolumeCorrupted(disk)
         | Fault::RootCorrupted(disk)
+        | Fault::TableCorrupted(disk)
         | Fault::FirstFileCorrupted(_, disk) => lab
             .plan
             .disks
@@ -274,7 +276,8 @@ fn break_resource(
     behaviour: Behaviour,
     scope: Scope,
 ) -> Result<(), Unable> {
-    if has_host(&lab.plan, resource) || scope != Scope::ALL {
+    let spares_device = scope != Scope::ALL || behaviour == Behaviour::FailingRestore;
+    if has_host(&lab.plan, resource) || spares_device {
         return lab.apply(FaultCommand::Script(id, resource, behaviour, scope));
     }
     let all = lab.plan.all();

@@ -32,7 +32,7 @@ impl std::fmt::Debug for Contents<'_> {
     }
 }
 
-/// One directory entry that a fault overwrites.
+/// A directory entry or a partition table that a fault overwrites.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Corruption {
     /// What has to be written first, so that there is an entry to damage.
@@ -60,6 +60,15 @@ impl<'a> Contents<'a> {
         let offset = self.root_offset()?;
         let intact = self.bytes(offset, ENTRY_BYTES)?;
         Ok(corruption(offset, intact, |entry| entry.fill(0xff)))
+    }
+
+    /// Zeros in place of the first block, which has the partition table and the disk signature.
+    ///
+    /// # Errors
+    /// The disk cannot be read.
+    pub fn corrupt_table(self) -> io::Result<Corruption> {
+        let intact = self.bytes(0, self.block_bytes as usize)?;
+        Ok(corruption(0, intact, |block| block.fill(0)))
     }
 
     /// Cuts the first file in the folder `path` off from its data. The folder and a file are

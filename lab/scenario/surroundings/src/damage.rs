@@ -1,22 +1,47 @@
 //! What may happen to the files of a node's cluster database behind its back.
 
+use base::NodeId;
+use bottom::security::Secret;
 use bottom::txlog::FileName;
 use file::model::DatabaseDamage;
+use middle::settings::Settings;
+use plan::Plan;
 
 /// Bytes before the records of a log (docs/protocol/transaction-log.md).
 const LOG_HEADER: usize = 20;
 
-/// A file after the damage; `image` is the checkpoint as set-up writes it.
+/// A file of `node` after the damage.
 #[must_use]
-pub fn damaged(what: DatabaseDamage, file: FileName, content: Vec<u8>, image: &[u8]) -> Vec<u8> {
-    let mut content = content;
+pub fn damaged(
+    what: DatabaseDamage,
+    file: FileName,
+    mut content: Vec<u8>,
+    plan: &Plan,
+    node: NodeId,
+) -> Vec<u8> {
     match (what, file) {
         (DatabaseDamage::Truncated, FileName::Log) => {
             let records = content.len().saturating_sub(LOG_HEADER);
             content.truncate(content.len() - records.div_ceil(2));
         }
-        (DatabaseDamage::Stale, FileName::Hive) => content = image.to_vec(),
-        (DatabaseDamage::Stale, FileName::Log) => content.clear(),
+        (DatabaseDamage::Stale, FileName::Hive) => content = plan.checkpoint().image(),
+        (DatabaseDamage::WrongSecret, FileName::Hive) => {
+            let secret = Secret::from_passphrase(&format!("known to node {node} alone"));
+            content = plan.checkpoint_with(|it| it.secret = secret).image();
+        }
+        (DatabaseDamage::WrongName, FileName::Hive) => {
+            let rename = |settings: &mut Settings| {
+                settings
+                    .nodes
+                    .entry(node)
+                    .and_modify(|it| it.name += "-renamed");
+            };
+            content = plan.checkpoint_with(rename).image();
+        }
+        (
+            DatabaseDamage::Stale | DatabaseDamage::WrongSecret | DatabaseDamage::WrongName,
+            FileName::Log,
+        ) => content.clear(),
         (DatabaseDamage::Corrupt, FileName::Hive) => {
             let middle = content.len() / 2;
             // A fixed pattern, so that doing it twice does not undo it.

@@ -62,6 +62,8 @@ pub enum Fault {
     VolumeCorrupted(DiskId),
     /// The root directory of a disk's volume cannot be listed until healing.
     RootCorrupted(DiskId),
+    /// A disk has no partition table until healing.
+    TableCorrupted(DiskId),
     /// The first file of a share, which is on this disk, cannot be read until healing.
     FirstFileCorrupted(ResourceId, DiskId),
     /// The power of an array goes and comes back at once.

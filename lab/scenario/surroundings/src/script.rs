@@ -21,6 +21,8 @@ pub enum Behaviour {
     Refusing(u32),
     /// The process that runs it ends when it comes online.
     Crashing,
+    /// Its checkpoints cannot be restored.
+    FailingRestore,
     /// Checks answer yes and no by turns.
     Flapping,
     /// The checks answer this, whatever is true. `Answers { looks_alive: true, is_alive: false }`
@@ -77,6 +79,7 @@ impl Behaviour {
             (CallEffect::Fail, _) => Self::BROKEN,
             (CallEffect::Hang, _) => Self::Hung,
             (CallEffect::StuckIo, _) => Self::Stuck,
+            (CallEffect::FailRestore, _) => Self::FailingRestore,
             (CallEffect::Slow(by), _) => Self::Slow(by),
         }
     }
@@ -130,6 +133,7 @@ impl Scripts {
                 Behaviour::Stuck => (script.hung, script.stuck) = (true, true),
                 Behaviour::Refusing(code) => script.refusal = script.refusal.or(Some(code)),
                 Behaviour::Crashing => script.crashing = true,
+                Behaviour::FailingRestore => script.fails_restore = true,
                 Behaviour::Flapping => script.flapping = true,
                 Behaviour::Answers {
                     looks_alive,

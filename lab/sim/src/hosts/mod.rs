@@ -177,7 +177,7 @@ impl Hosts {
             HostCommand::Restore {
                 resource,
                 checkpoints,
-            } => self.restore(id, resource, checkpoints),
+            } => self.restore(id, resource, checkpoints, around.scripts),
             HostCommand::Call {
                 call,
                 resource,

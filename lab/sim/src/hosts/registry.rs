@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use base::{HostId, ResourceId};
+use base::{EntryName, HostId, ResourceId};
 use top::rcm::HostReport;
 use top::restype::{Checkpoint, CheckpointKey};
 
-use super::{Hosts, Later, Steps, millis};
+use super::{Hosts, Later, Scripts, Steps, millis};
 
 impl Hosts {
     /// What the machine's registry has.
@@ -44,6 +44,7 @@ impl Hosts {
         id: HostId,
         resource: ResourceId,
         checkpoints: Vec<Checkpoint>,
+        scripts: &Scripts,
     ) -> Steps {
         let keys = checkpoints.iter().map(|it| it.key.clone()).collect();
         if let Some(instance) = self.instance(id, resource) {
@@ -51,8 +52,15 @@ impl Hosts {
         }
         let saved = checkpoints.into_iter();
         let saved = saved.filter_map(|it| it.data.map(|data| (it.key, data)));
-        self.registry.extend(saved);
-        let failed = Vec::new();
+        let mut failed = Vec::new();
+        if scripts
+            .of(resource, self.node, EntryName::Online)
+            .fails_restore
+        {
+            failed.extend(saved.map(|(key, _)| key));
+        } else {
+            self.registry.extend(saved);
+        }
         let report = HostReport::Restored { resource, failed };
         vec![(millis(5), Later::Report(report))]
     }

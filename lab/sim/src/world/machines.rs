@@ -55,9 +55,14 @@ impl World {
                 server.disk.install(FileName::Hive, image.to_vec());
             }
             MachineCommand::DamageDatabase(damage) => {
-                let image = self.state.plan.checkpoint().image();
                 for file in [FileName::Hive, FileName::Log] {
-                    let damaged = damaged(damage, file, server.disk.content(file), &image);
+                    let damaged = damaged(
+                        damage,
+                        file,
+                        server.disk.content(file),
+                        &self.state.plan,
+                        node,
+                    );
                     server.disk.install(file, damaged);
                 }
             }

@@ -3,6 +3,7 @@
 mod administrators;
 mod cluster_log;
 mod entry_points;
+mod events;
 mod eviction;
 mod leases;
 mod majority;

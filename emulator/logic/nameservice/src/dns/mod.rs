@@ -83,6 +83,14 @@ pub enum Fault {
     RefuseUpdates,
     /// Updates are acknowledged and forgotten.
     LoseUpdates,
+    /// Every update is answered with SERVFAIL.
+    FailUpdates,
+    /// Every update is answered with NOTIMP, as by a server without dynamic updates.
+    DisableUpdates,
+    /// Updates of pointer records are refused.
+    RefusePointers,
+    /// Updates that only delete records are refused.
+    RefuseDeletions,
 }
 
 /// Something that whoever runs the server may want to see.
@@ -147,7 +155,7 @@ impl Zones {
 pub struct Server {
     zones: Zones,
     keys: Keys,
-    fault: Option<Fault>,
+    faults: Vec<Fault>,
 }
 
 impl Server {
@@ -169,9 +177,9 @@ impl Server {
         self.keys.share(name, algorithm, secret);
     }
 
-    /// Something goes wrong from now on, or all is well again.
-    pub fn set_fault(&mut self, fault: Option<Fault>) {
-        self.fault = fault;
+    /// Replaces the faults in force. Of those that apply to an update, the first decides.
+    pub fn set_faults(&mut self, faults: &[Fault]) {
+        self.faults = faults.to_vec();
     }
 
     /// The zone of this name, if it is served here.
@@ -224,7 +232,7 @@ impl Server {
         bytes: &[u8],
         acceptor: &mut dyn FnMut() -> Box<dyn GssAcceptor>,
     ) -> Answer {
-        if self.fault == Some(Fault::Down) {
+        if self.faults.contains(&Fault::Down) {
             return Answer::default();
         }
         let request = match Request::parse(bytes) {
@@ -255,7 +263,7 @@ impl Server {
 
     /// Answers a request that comes from within this process, as if `who` had signed it.
     pub fn handle_for(&mut self, who: &str, bytes: &[u8]) -> Answer {
-        if self.fault == Some(Fault::Down) {
+        if self.faults.contains(&Fault::Down) {
             return Answer::default();
         }
         match Request::parse(bytes) {
@@ -272,7 +280,7 @@ impl Server {
     pub fn look_up(&self, bytes: &[u8]) -> Option<Vec<u8>> {
         let request = Request::parse(bytes).ok()?;
         let is_plain = request.signature.is_none() && request.header.opcode() == Opcode::QUERY;
-        let up = self.fault != Some(Fault::Down);
+        let up = !self.faults.contains(&Fault::Down);
         (is_plain && up).then(|| self.query(&request, Transport::Stream).messages.pop())?
     }
 
@@ -346,12 +354,10 @@ impl Server {
             return Err(Rcode::NOTAUTH);
         }
         update::prerequisites(zone, request)?;
-        if self.fault == Some(Fault::RefuseUpdates) {
-            return Err(Rcode::REFUSED);
-        }
+        update::despite(&self.faults, request)?;
         update::prescan(zone, request)?;
         update::permission(zone, request, asker)?;
-        if self.fault == Some(Fault::LoseUpdates) {
+        if self.faults.contains(&Fault::LoseUpdates) {
             return Ok(Vec::new());
         }
         let changed = update::apply(zone, request, asker);

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use domain::base::iana::{Class, Rcode, Rtype};
 
+use super::Fault;
 use super::Name;
 use super::data::Data;
 use super::message::{Entry, Request};
@@ -113,6 +114,24 @@ pub(super) fn permission(zone: &Zone, request: &Request, asker: Asker<'_>) -> Re
             .all(|entry| is_owner(zone, &entry.name, who)),
     };
     require(may, Rcode::REFUSED)
+}
+
+/// The first fault that rejects or loses an update decides the answer.
+pub(super) fn despite(faults: &[Fault], request: &Request) -> Result<(), Rcode> {
+    let entries = || request.authority.iter();
+    let mut deciding = faults.iter().take_while(|it| **it != Fault::LoseUpdates);
+    deciding.try_for_each(|fault| match fault {
+        Fault::RefuseUpdates => Err(Rcode::REFUSED),
+        Fault::FailUpdates => Err(Rcode::SERVFAIL),
+        Fault::DisableUpdates => Err(Rcode::NOTIMP),
+        Fault::RefusePointers => {
+            require(entries().all(|it| it.rtype != Rtype::PTR), Rcode::REFUSED)
+        }
+        Fault::RefuseDeletions => {
+            require(entries().any(|it| it.class == Class::IN), Rcode::REFUSED)
+        }
+        Fault::Down | Fault::LoseUpdates => Ok(()),
+    })
 }
 
 /// A name that nobody has registered is free; the apex is the controller's.

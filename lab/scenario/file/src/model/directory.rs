@@ -137,6 +137,14 @@ pub enum DnsFault {
     RefuseUpdates,
     /// It acknowledges updates and forgets them.
     LoseUpdates,
+    /// It answers updates with SERVFAIL.
+    FailUpdates,
+    /// It answers updates with NOTIMP.
+    DisableUpdates,
+    /// It refuses updates of pointer records.
+    RefusePointers,
+    /// It refuses to delete records.
+    RefuseDeletions,
     /// It answers so much later.
     Slow(Duration),
 }

@@ -301,6 +301,10 @@ pub enum DatabaseDamage {
     Stale,
     /// The checkpoint does not match its checksum.
     Corrupt,
+    /// As `Stale`, with the secret of another cluster.
+    WrongSecret,
+    /// As `Stale`, with another name for this node.
+    WrongName,
 }
 
 /// Down or up.
@@ -415,6 +419,8 @@ pub enum LunFault {
     Corrupt,
     /// The root directory of its volume is damaged and cannot be listed.
     CorruptRoot,
+    /// Its partition table, with the disk signature, is overwritten.
+    CorruptTable,
 }
 
 /// What goes wrong with a whole array.
@@ -476,6 +482,8 @@ pub enum CallEffect {
     Hang,
     /// It waits for I/O that is stuck in a driver, so its host cannot be ended either.
     StuckIo,
+    /// The checkpoints of the resource cannot be restored before it.
+    FailRestore,
     /// It takes so much longer.
     Slow(Duration),
 }

@@ -16,10 +16,6 @@ pub(super) fn mark_corrupt(lab: &mut dyn Backend, disk: DiskId) -> Result<(), Un
     pieces.try_for_each(|it| lab.apply(FaultCommand::WriteDisk(disk, it.offset, &it.bytes)))
 }
 
-pub(super) fn corrupt_root(lab: &mut dyn Backend, id: FaultId, disk: DiskId) -> Result<(), Unable> {
-    corrupt(lab, id, disk, &|contents| contents.corrupt_root())
-}
-
 pub(super) fn corrupt_first_file(
     lab: &mut dyn Backend,
     id: FaultId,
@@ -55,7 +51,7 @@ pub(super) fn restore(lab: &mut dyn Backend, id: FaultId) -> Result<(), Unable> 
     Ok(())
 }
 
-fn corrupt(
+pub(super) fn corrupt(
     lab: &mut dyn Backend,
     id: FaultId,
     disk: DiskId,

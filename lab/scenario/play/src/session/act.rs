@@ -85,13 +85,24 @@ impl Session {
         Ok(nodes.iter().map(|it| names.of_node(*it)).collect())
     }
 
+    /// Writes a registry key, or the key container that a resource has under this name.
     fn write_key(&mut self, nodes: &Selector, key: &str, value: &str) -> Result<(), Unfit> {
+        let [key, container] =
+            [CheckpointKind::Registry, CheckpointKind::Crypto].map(|kind| CheckpointKey {
+                kind,
+                name: key.to_owned(),
+            });
+        let resources = &self.world.plan.model.resources;
+        let is_watched = |key| resources.values().any(|it| it.checkpoints.contains(key));
+        let key = if is_watched(&container) && !is_watched(&key) {
+            container
+        } else {
+            key
+        };
         for node in self.nodes(nodes)? {
             if self.world.run_state(node) == RunState::Off {
                 return Err(Unfit::NoPower(self.world.plan.names.of_node(node)));
             }
-            let (kind, name) = (CheckpointKind::Registry, key.to_owned());
-            let key = CheckpointKey { kind, name };
             self.world
                 .control(node, MachineCommand::WriteRegistry(&key, value.as_bytes()))?;
         }

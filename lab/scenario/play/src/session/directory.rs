@@ -43,6 +43,10 @@ fn of_dns(fault: model::DnsFault) -> DirectoryFault {
         model::DnsFault::Down => Fault::Down,
         model::DnsFault::RefuseUpdates => Fault::RefuseUpdates,
         model::DnsFault::LoseUpdates => Fault::LoseUpdates,
+        model::DnsFault::FailUpdates => Fault::FailUpdates,
+        model::DnsFault::DisableUpdates => Fault::DisableUpdates,
+        model::DnsFault::RefusePointers => Fault::RefusePointers,
+        model::DnsFault::RefuseDeletions => Fault::RefuseDeletions,
         model::DnsFault::Slow(by) => return DirectoryFault::DnsSlow(by),
     })
 }

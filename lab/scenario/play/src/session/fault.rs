@@ -272,6 +272,7 @@ impl Session {
             LunFault::ClearReservations => Fault::ClearReservations(disk),
             LunFault::Corrupt => Fault::VolumeCorrupted(disk),
             LunFault::CorruptRoot => Fault::RootCorrupted(disk),
+            LunFault::CorruptTable => Fault::TableCorrupted(disk),
             LunFault::PreemptReservation { by } => {
                 let nodes = self.victims(by)?;
                 let by: Option<&NodeId> = nodes.first();

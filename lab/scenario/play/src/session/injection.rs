@@ -159,6 +159,10 @@ fn of(made: &Made, kind: &FaultKind, world: &dyn Backend) -> Vec<Named> {
             let damaged = Finding::hit("its root directory is overwritten");
             vec![(world.plan.names.of_disk(*disk), Probe::Known(damaged))]
         }
+        Made::Fault(Fault::TableCorrupted(disk)) => {
+            let damaged = Finding::hit("its partition table is overwritten");
+            vec![(world.plan.names.of_disk(*disk), Probe::Known(damaged))]
+        }
         Made::Fault(Fault::ArrayPower(array)) => {
             let restarted = Finding::hit("its target has lost its sessions and restarted");
             vec![(world.plan.names.of_array(*array), Probe::Known(restarted))]

@@ -31,18 +31,9 @@ pub fn fault_text(fault: &Fault, names: &Names) -> String {
                 names.of_disk(*disk)
             )
         }
-        Fault::RootCorrupted(disk) => {
-            format!(
-                "the root directory of {} is corrupted",
-                names.of_disk(*disk)
-            )
-        }
-        Fault::FirstFileCorrupted(share, _) => {
-            format!(
-                "the first file of {} is corrupted",
-                names.of_resource(*share)
-            )
-        }
+        Fault::RootCorrupted(disk) => corrupted("root directory", &names.of_disk(*disk)),
+        Fault::TableCorrupted(disk) => corrupted("partition table", &names.of_disk(*disk)),
+        Fault::FirstFileCorrupted(share, _) => corrupted("first file", &names.of_resource(*share)),
         Fault::ArrayPower(place) => {
             format!(
                 "power of array {} goes and comes back",
@@ -119,6 +110,8 @@ fn machine_text(fault: MachineFault) -> &'static str {
             "loses the end of its database's log"
         }
         MachineFault::DatabaseDamaged(DatabaseDamage::Stale) => "has an old copy of the database",
+        MachineFault::DatabaseDamaged(DatabaseDamage::WrongSecret) => "has a wrong cluster secret",
+        MachineFault::DatabaseDamaged(DatabaseDamage::WrongName) => "has a wrong node name",
         MachineFault::DatabaseDamaged(DatabaseDamage::Corrupt) => {
             "has a database that cannot be read"
         }
@@ -153,9 +146,18 @@ fn directory_text(fault: DirectoryFault, names: &Names) -> String {
         )
     };
     match fault {
-        DirectoryFault::Dns(Fault::Down) => "the name server is down".to_owned(),
-        DirectoryFault::Dns(Fault::RefuseUpdates) => "the name server refuses updates".to_owned(),
-        DirectoryFault::Dns(Fault::LoseUpdates) => "the name server loses updates".to_owned(),
+        DirectoryFault::Dns(fault) => {
+            let does = match fault {
+                Fault::Down => "is down",
+                Fault::RefuseUpdates => "refuses updates",
+                Fault::LoseUpdates => "loses updates",
+                Fault::FailUpdates => "answers updates with SERVFAIL",
+                Fault::DisableUpdates => "answers updates with NOTIMP",
+                Fault::RefusePointers => "refuses updates of pointer records",
+                Fault::RefuseDeletions => "refuses to delete records",
+            };
+            format!("the name server {does}")
+        }
         DirectoryFault::DnsSlow(by) => {
             format!("the name server answers {} ms later", by.as_millis())
         }
@@ -219,6 +221,10 @@ fn storage_text(rule: &storage::Rule, names: &Names) -> String {
     }
 }
 
+fn corrupted(part: &str, of: &str) -> String {
+    format!("the {part} of {of} is corrupted")
+}
+
 fn behaviour_text(behaviour: Behaviour) -> String {
     let answer = |yes| if yes { "yes" } else { "no" };
     match behaviour {
@@ -227,6 +233,7 @@ fn behaviour_text(behaviour: Behaviour) -> String {
         Behaviour::Stuck => "has stuck I/O".to_owned(),
         Behaviour::Refusing(_) => "fails".to_owned(),
         Behaviour::Crashing => "ends its host whenever it comes online".to_owned(),
+        Behaviour::FailingRestore => "cannot restore its checkpoints".to_owned(),
         Behaviour::Flapping => "answers its checks with yes and no by turns".to_owned(),
         Behaviour::BROKEN => "is broken wherever it runs".to_owned(),
         Behaviour::Answers {

@@ -125,18 +125,16 @@ impl Names {
         }
     }
 
-    /// Faults that last stand as long as one of their kind does; of each kind the latest counts. A
-    /// name server that is down stays so.
+    /// Faults that last stand as long as one of their kind does. Those of the name server all
+    /// apply, the latest first.
     fn apply_faults(&mut self) {
         let faults = || self.faults.iter().rev().map(|(_, fault)| *fault);
-        let dns = faults().find_map(|fault| match fault {
+        let dns = faults().filter_map(|fault| match fault {
             DirectoryFault::Dns(fault) => Some(fault),
             _ => None,
         });
-        let is_down = faults().any(|fault| fault == DirectoryFault::Dns(dns::Fault::Down));
         let wins_down = faults().any(|fault| fault == DirectoryFault::WinsDown);
-        self.services
-            .set_dns_fault(is_down.then_some(dns::Fault::Down).or(dns));
+        self.services.set_dns_faults(&dns.collect::<Vec<_>>());
         self.services.set_netbios_down(wins_down);
     }
 

@@ -39,7 +39,7 @@ pub trait Services: fmt::Debug + Send + dyn_clone::DynClone {
     /// What the name server answers a client's question.
     fn look_up(&self, question: &[u8]) -> Option<Vec<u8>>;
     /// Something goes wrong with the name server, or all is well again.
-    fn set_dns_fault(&mut self, fault: Option<dns::Fault>);
+    fn set_dns_faults(&mut self, faults: &[dns::Fault]);
     /// Carries a packet to the NetBIOS name server and brings what it sends.
     fn netbios(&mut self, now: Timestamp, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing>;
     /// The NetBIOS name server answers nothing from now on, or does again.
@@ -179,8 +179,8 @@ impl Services for InMemory {
         self.dns.look_up(question)
     }
 
-    fn set_dns_fault(&mut self, fault: Option<dns::Fault>) {
-        self.dns.set_fault(fault);
+    fn set_dns_faults(&mut self, faults: &[dns::Fault]) {
+        self.dns.set_faults(faults);
     }
 
     fn netbios(&mut self, now: Timestamp, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing> {

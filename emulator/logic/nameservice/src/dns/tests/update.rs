@@ -227,18 +227,18 @@ fn what_is_kept_brings_the_zone_back() {
 fn faults_refuse_or_forget_updates_or_silence_the_server() {
     let mut server = server(Updates::Any);
     let lines = [add(VS1, 60, &address(1))];
-    server.set_fault(Some(Fault::RefuseUpdates));
+    server.set_faults(&[Fault::RefuseUpdates]);
     assert_eq!(change(&mut server, &[], &lines), Rcode::REFUSED);
-    server.set_fault(Some(Fault::LoseUpdates));
+    server.set_faults(&[Fault::LoseUpdates]);
     assert_eq!(change(&mut server, &[], &lines), Rcode::NOERROR);
     assert!(ask(&mut server, VS1, Rtype::A).is_empty());
-    server.set_fault(Some(Fault::Down));
+    server.set_faults(&[Fault::Down]);
     assert!(
         send(&mut server, &query_bytes(VS1, Rtype::A))
             .messages
             .is_empty()
     );
-    server.set_fault(None);
+    server.set_faults(&[]);
     assert_eq!(change(&mut server, &[], &lines), Rcode::NOERROR);
     assert_eq!(ask(&mut server, VS1, Rtype::A).len(), 1);
 }

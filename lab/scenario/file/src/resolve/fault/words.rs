@@ -125,6 +125,8 @@ forms! {
         "corrupt" {} => Some(LunFault::Corrupt);
         /// Logical unit: the root directory of its volume cannot be listed, until it is healed.
         "corrupt-root" {} => Some(LunFault::CorruptRoot);
+        /// Logical unit: its partition table and disk signature are gone, until it is healed.
+        "corrupt-table" {} => Some(LunFault::CorruptTable);
     }
 }
 
@@ -162,6 +164,10 @@ forms! {
         "stale" {} => Some(DatabaseDamage::Stale);
         /// Database: CLUSDB cannot be read any more.
         "corrupt" {} => Some(DatabaseDamage::Corrupt);
+        /// Database: the copy of set-up with another secret, so the node fails to authenticate.
+        "wrong-secret" {} => Some(DatabaseDamage::WrongSecret);
+        /// Database: the copy of set-up with another name for the node, so it is not authorized.
+        "wrong-name" {} => Some(DatabaseDamage::WrongName);
     }
 }
 
@@ -195,6 +201,11 @@ forms! {
             /// The nodes.
             required on: SelectorSpec,
         } => Some(calls(CallEffect::StuckIo, None, Some(on), cx, decoder));
+        /// Resource: its checkpoints cannot be restored, until it is healed.
+        "fail-restore" {
+            /// Only on these nodes.
+            optional on: SelectorSpec,
+        } => Some(calls(CallEffect::FailRestore, None, on, cx, decoder));
         /// Resource: its entry points return late, until it is healed.
         "slow" {
             /// Added to every call.
@@ -252,6 +263,14 @@ forms! {
         "refuse-updates" {} => Some(DnsFault::RefuseUpdates);
         /// Name server: registrations are acknowledged and forgotten.
         "lose-updates" {} => Some(DnsFault::LoseUpdates);
+        /// Name server: answers updates with SERVFAIL.
+        "fail-updates" {} => Some(DnsFault::FailUpdates);
+        /// Name server: answers updates with NOTIMP.
+        "disable-updates" {} => Some(DnsFault::DisableUpdates);
+        /// Name server: refuses updates of pointer records.
+        "refuse-pointers" {} => Some(DnsFault::RefusePointers);
+        /// Name server: refuses to delete records.
+        "refuse-deletions" {} => Some(DnsFault::RefuseDeletions);
         /// Logical unit, array, name server: answers late.
         "slow" {
             /// Added to every answer.
