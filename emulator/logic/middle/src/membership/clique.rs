@@ -2,20 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use base::{Incarnation, NodeId, NodeSet};
+use base::{NodeId, NodeSet};
 
-/// What one node told in the opening stage.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Gossip {
-    pub(super) incarnation: Incarnation,
-    pub(super) reachable: NodeSet,
-    pub(super) heard: NodeSet,
-    pub(super) active: bool,
-    pub(super) authority: u64,
-    pub(super) joins_only: bool,
-    pub(super) clears_quarantine: bool,
-    pub(super) preferred: bool,
-}
+use super::Gossip;
 
 /// The rows of those that may be together now: while nobody is active, nodes that only join are
 /// left out, because there is nothing to join.
@@ -119,7 +108,7 @@ mod tests {
         let row = |a: u8| {
             let reachable = (1..=count).filter(|b| !is_cut(a, *b)).map(node).collect();
             Gossip {
-                incarnation: Incarnation(1),
+                incarnation: base::Incarnation(1),
                 reachable,
                 heard: reachable,
                 active: true,

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, Notice, Outbox, Timestamp};
 
-use super::clique::Gossip;
-use super::{Membership, Message, Output, State, Timer, View, has_left};
+use super::{Gossip, Membership, Message, Output, State, Timer, View, has_left};
 use crate::Context;
 
 /// How often a node outside any cluster looks for one. Unsourced: a setting of this emulator.
@@ -110,29 +109,7 @@ impl Membership {
         out: &mut Outbox<Output>,
     ) {
         match message {
-            Message::Gossip {
-                epoch,
-                incarnation,
-                reachable,
-                heard,
-                active,
-                authority,
-                joins_only,
-                clears_quarantine,
-                preferred,
-            } => {
-                let gossip = Gossip {
-                    incarnation,
-                    reachable,
-                    heard,
-                    active,
-                    authority,
-                    joins_only,
-                    clears_quarantine,
-                    preferred,
-                };
-                self.gossiped(cx, from, epoch, gossip, out);
-            }
+            Message::Gossip { epoch, gossip } => self.gossiped(cx, from, epoch, gossip, out),
             Message::Propose { view, members } => self.proposed(cx, view, members, out),
             Message::Promise { view, report } => self.promised_by(cx, from, view, report, out),
             Message::Install { view } => self.installed(cx, from, &view, out),

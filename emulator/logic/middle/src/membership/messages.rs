@@ -7,6 +7,27 @@ use base::{Incarnation, NodeId, NodeSet, Notice, ViewId};
 
 use crate::membership::{MemberReport, View};
 
+/// What one node tells in the opening stage.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Gossip {
+    /// The sender's incarnation.
+    pub(super) incarnation: Incarnation,
+    /// Nodes that the sender has a route to, itself included.
+    pub(super) reachable: NodeSet,
+    /// Nodes whose gossip of this epoch the sender has.
+    pub(super) heard: NodeSet,
+    /// The sender is an active member of a cluster.
+    pub(super) active: bool,
+    /// The ForceQuorum start that the sender's replica descends from (`PaxosTag::authority`).
+    pub(super) authority: u64,
+    /// The sender was told not to form a cluster and is in none.
+    pub(super) joins_only: bool,
+    /// An administrator started the sender so that its quarantine ends.
+    pub(super) clears_quarantine: bool,
+    /// Its own replica has it at the PreferredSite.
+    pub(super) preferred: bool,
+}
+
 /// A membership datagram. All are repeated each tick until they have had their effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
@@ -14,22 +35,8 @@ pub enum Message {
     Gossip {
         /// The regroup's number; the highest wins.
         epoch: u64,
-        /// The sender's incarnation.
-        incarnation: Incarnation,
-        /// Nodes that the sender has a route to, itself included.
-        reachable: NodeSet,
-        /// Nodes whose gossip of this epoch the sender has.
-        heard: NodeSet,
-        /// The sender is an active member of a cluster.
-        active: bool,
-        /// The ForceQuorum start that the sender's replica descends from (`PaxosTag::authority`).
-        authority: u64,
-        /// The sender was told not to form a cluster and is in none.
-        joins_only: bool,
-        /// An administrator started the sender so that its quarantine ends.
-        clears_quarantine: bool,
-        /// Its own replica has it at the PreferredSite.
-        preferred: bool,
+        /// What the sender reports.
+        gossip: Gossip,
     },
     /// Closing: the coordinator proposes a view; answered by `Promise`.
     Propose { view: ViewId, members: NodeSet },
@@ -117,11 +124,11 @@ pub enum Output {
     Notice(Notice),
 }
 
+wire::codec!(struct Gossip {
+    incarnation, reachable, heard, active, authority, joins_only, clears_quarantine, preferred,
+});
 wire::codec!(enum Message {
-    0 = Gossip {
-        epoch, incarnation, reachable, heard, active, authority, joins_only, clears_quarantine,
-        preferred,
-    },
+    0 = Gossip { epoch, gossip },
     1 = Propose { view, members },
     2 = Promise { view, report },
     3 = Install { view },

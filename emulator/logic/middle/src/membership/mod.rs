@@ -27,11 +27,10 @@ use std::sync::Arc;
 
 use base::{Manager, NodeId, NodeSet, Notice, Outbox, RegroupStage, Timers, Timestamp, ViewId};
 
-pub use messages::{Input, Message, Output};
+pub use messages::{Gossip, Input, Message, Output};
 pub use view::{MemberReport, Reconciliation, Standing, Synchronised, View};
 
 use crate::Context;
-use clique::Gossip;
 
 /// What the manager waits for.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]

@@ -2,8 +2,7 @@
 
 use base::{NodeId, NodeSet, NodeStanding, Notice, Outbox};
 
-use super::clique::Gossip;
-use super::{Membership, Message, Output};
+use super::{Gossip, Membership, Message, Output};
 use crate::Context;
 
 impl Membership {

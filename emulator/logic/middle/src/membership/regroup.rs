@@ -9,9 +9,10 @@ use base::{
     Timestamp, ViewId,
 };
 
-use super::clique::{self, Gossip};
 use super::join::is_over;
-use super::{MemberReport, Membership, Message, Output, State, Synchronised, Timer, View};
+use super::{
+    Gossip, MemberReport, Membership, Message, Output, State, Synchronised, Timer, View, clique,
+};
 use crate::Context;
 use crate::settings::NodeSettings;
 
@@ -116,36 +117,20 @@ impl Membership {
 
     fn own_gossip(&mut self, cx: &Context<'_>) -> Message {
         let me = cx.facts.me;
-        let reachable = self.welcome(cx, cx.bottom.reachable).with(me);
-        let heard = self.gossip.keys().copied().collect::<NodeSet>().with(me);
-        let (incarnation, active) = (cx.facts.incarnation, self.active);
-        let authority = cx.facts.tag.authority();
-        let joins_only = !active && self.joins_only(cx);
-        let clears_quarantine = !active && cx.facts.start == StartMode::ClearQuarantine;
-        let preferred = cx.facts.settings.preferred_nodes().contains(me);
-        self.gossip.insert(
-            me,
-            Gossip {
-                incarnation,
-                reachable,
-                heard,
-                active,
-                authority,
-                joins_only,
-                clears_quarantine,
-                preferred,
-            },
-        );
+        let gossip = Gossip {
+            incarnation: cx.facts.incarnation,
+            reachable: self.welcome(cx, cx.bottom.reachable).with(me),
+            heard: self.gossip.keys().copied().collect::<NodeSet>().with(me),
+            active: self.active,
+            authority: cx.facts.tag.authority(),
+            joins_only: !self.active && self.joins_only(cx),
+            clears_quarantine: !self.active && cx.facts.start == StartMode::ClearQuarantine,
+            preferred: cx.facts.settings.preferred_nodes().contains(me),
+        };
+        self.gossip.insert(me, gossip);
         Message::Gossip {
             epoch: self.epoch,
-            incarnation,
-            reachable,
-            heard,
-            active,
-            authority,
-            joins_only,
-            clears_quarantine,
-            preferred,
+            gossip,
         }
     }
 
