@@ -148,11 +148,12 @@ impl Rcm {
     }
 
     /// A peer cannot be reached any more. If the rest are too few, the others count on it that
-    /// nothing runs here from now on.
+    /// nothing runs here from now on. During a regroup the last one that was needed may be a node
+    /// that wanted to join.
     pub(crate) fn peer_lost(&mut self, turn: &Turn<'_, '_>, peer: NodeId) {
         let (facts, reachable) = (turn.middle(), turn.cx.bottom.reachable);
-        let is_member = facts.active && facts.members().contains(peer);
-        if is_member && !facts.configuration().may_survive(reachable.with(turn.me())) {
+        let counts = facts.members().contains(peer) || self.lost.is_regrouping();
+        if facts.active && counts && !facts.configuration().may_survive(reachable.with(turn.me())) {
             self.fence_self();
         }
     }
