@@ -18,6 +18,7 @@ pub mod witness;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use base::{
     Generation, Incarnation, NodeId, NodeSet, Now, PaxosTag, QuorumState, Rng, StartMode,
@@ -149,6 +150,18 @@ impl Facts {
     #[must_use]
     pub fn needs_witness(&self) -> bool {
         self.view.is_some() && !self.configuration().has_quorum(self.members(), false)
+    }
+
+    /// For a view that opens: how long ago its cluster formed at least, if it did so by the vote of
+    /// the witness and without force.
+    #[must_use]
+    pub fn formed_by_witness(&self) -> Option<Duration> {
+        let reports = || self.reports().map(|(_, report)| report);
+        if reports().any(|report| report.active) {
+            return reports().filter_map(|it| it.formed_by_witness).max();
+        }
+        let is_forced = reports().any(|report| report.forced.is_some());
+        (!is_forced && self.needs_witness()).then_some(Duration::ZERO)
     }
 
     /// What a witness share has to remember of this node's replica, lest a node without what that

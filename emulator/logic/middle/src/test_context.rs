@@ -50,6 +50,7 @@ pub(crate) fn blank_report() -> MemberReport {
         holds_witness: false,
         forced: None,
         silent: BTreeMap::new(),
+        formed_by_witness: None,
     }
 }
 

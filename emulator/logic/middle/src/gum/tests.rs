@@ -92,6 +92,7 @@ impl Group {
                 holds_witness: false,
                 forced: None,
                 silent: BTreeMap::new(),
+                formed_by_witness: None,
             };
             (node, report)
         };

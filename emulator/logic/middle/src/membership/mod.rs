@@ -113,6 +113,8 @@ pub struct Membership {
     sponsors_due: Option<Timestamp>,
     /// The ForceQuorum start that the cluster this node is active in rests on.
     forced: Option<NodeSet>,
+    /// When that cluster formed, if it did so by the vote of the witness.
+    formed_by_witness: Option<Timestamp>,
     timers: Timers<Timer, { Timer::COUNT }>,
 }
 
@@ -233,7 +235,10 @@ impl Manager for Membership {
             Input::Repaired { next } => self.repaired(cx, next, out),
             Input::Paused { after } => self.paused(cx, after, out),
             Input::Opened => {
-                self.active = true;
+                if !std::mem::replace(&mut self.active, true) {
+                    let age = cx.facts.formed_by_witness();
+                    self.formed_by_witness = age.map(|age| cx.now.mono - age);
+                }
                 self.opened = cx.facts.view.as_ref().map_or(0, |view| view.id.epoch);
                 self.timers.clear(Timer::Join);
                 // The newest replica may not know a member that was evicted while it was away.

@@ -443,6 +443,7 @@ impl Membership {
             holds_witness: cx.facts.holds_witness(),
             forced: self.forced_quorum_nodes(cx),
             silent: self.silent(cx),
+            formed_by_witness: self.formed_by_witness.map(|at| cx.now.mono.since(at)),
         }
     }
 

@@ -32,6 +32,8 @@ pub struct MemberReport {
     /// How long nothing has come from each node that it cannot reach; since its own start, if it
     /// never heard that node. A node that was evicted is listed for as long as it may still run.
     pub silent: BTreeMap<NodeId, Duration>,
+    /// How long ago its cluster formed, if it did so by the vote of the witness.
+    pub formed_by_witness: Option<Duration>,
 }
 
 /// Which view a replica was last brought to. Kept durably: members of a view that opened have it,
@@ -246,5 +248,6 @@ wire::codec!(struct Synchronised { epoch, members });
 wire::codec!(struct Standing { tag, applied, prepared, synchronised });
 wire::codec!(struct MemberReport {
     incarnation, active, tag, applied, prepared, synchronised, holds_witness, forced, silent,
+    formed_by_witness,
 });
 wire::codec!(struct View { id, members, reports });

@@ -174,6 +174,7 @@ impl Protocol {
                 holds_witness: state.holds(&self.catalog, node),
                 forced: None,
                 silent: BTreeMap::new(),
+                formed_by_witness: None,
             };
             (node, report)
         };

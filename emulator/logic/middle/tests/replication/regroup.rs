@@ -122,6 +122,7 @@ impl Regroup {
             holds_witness: cluster.witness.holder == Some(node),
             forced: None,
             silent: BTreeMap::new(),
+            formed_by_witness: None,
         };
         if blank {
             (report.tag, report.applied, report.prepared) = (PaxosTag::default(), 0, None);

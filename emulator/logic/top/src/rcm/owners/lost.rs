@@ -101,9 +101,9 @@ impl LostNodes {
             self.stopped_by
                 .insert(*node, by.min(announced.unwrap_or(by)));
         }
-        self.last_settings = None;
+        let is_first = self.last_settings.take().is_none();
         if missing.len() > 1 {
-            if formed && arbitration.is_some() {
+            if is_first && arbitration.is_some() {
                 self.allow_for_a_hang(facts);
             }
             return false;
@@ -120,14 +120,14 @@ impl LostNodes {
     }
 
     /// A cluster that forms with the witness may have taken it from a node whose service hangs.
-    /// That node answers heartbeats until its watchdog acts, and its members go on for as long.
+    /// That node answers heartbeats until its watchdog acts, and its members go on for as long. A
+    /// node that joins meanwhile waits for the rest of that time.
     fn allow_for_a_hang(&mut self, facts: &Facts) {
-        let is_forced = facts.reports().any(|(_, report)| report.forced.is_some());
-        if !is_forced && facts.needs_witness() {
+        if let Some(age) = facts.formed_by_witness() {
             let timeout = HangPolicy::read(&facts.hive, facts.settings.generation).timeout;
             self.without_hang = self.stopped_by.clone();
             for by in self.stopped_by.values_mut() {
-                *by = *by + timeout;
+                *by = *by + timeout.saturating_sub(age);
             }
         }
     }

@@ -62,6 +62,7 @@ impl World {
             holds_witness: false,
             forced: None,
             silent: self.silent(member, members),
+            formed_by_witness: None,
         };
         self.view = Some(Arc::new(View {
             id: ViewId {
