@@ -336,6 +336,11 @@ impl Quorum {
         out.push(Output::Notice(self.counted(logged, held)));
         if held {
             self.state = State::Held;
+            // The witness may have been lost again while the decision was under way.
+            self.doubted = self.fresh.is_some() && self.is_vacant(cx);
+            if self.doubted && self.fresh.is_some_and(|(node, _)| node == cx.facts.me) {
+                self.await_holder(cx);
+            }
             self.publish(cx, out);
             out.push(Output::QuorumHeld {
                 witness: self.fresh,
