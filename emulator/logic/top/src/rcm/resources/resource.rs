@@ -388,6 +388,10 @@ impl Rcm {
             .and_then(|resource| self.groups.get(&resource.group));
         match (cause, group) {
             (Cause::Broke, _) => StateChangeCause::Failover,
+            // Why a group once came says nothing about a resource that goes offline in it.
+            (Cause::OfflineBegun | Cause::WentOffline, Some(group)) if group.leaving.is_none() => {
+                StateChangeCause::Unknown
+            }
             (_, Some(group)) => group.cause(),
             (_, None) => StateChangeCause::Unknown,
         }
