@@ -22,6 +22,11 @@ pub(crate) const PLANTS: &[Plant] = &[
         play: lease_is_too_long,
     },
     Plant {
+        name: "a lease is renewed after its node was cut off",
+        checkers: &["one-primary-replica"],
+        play: lease_counts_from_the_kill,
+    },
+    Plant {
         name: "a secondary that is behind stays recorded as synchronized",
         checkers: &["no-lost-commit"],
         play: record_is_not_written,
@@ -102,6 +107,22 @@ fn lease_is_too_long() -> Vec<&'static str> {
     };
     assert_eq!(found("20000"), [""; 0]);
     found("400000")
+}
+
+/// The service dies just before it would have noticed the cut and ended the lease.
+fn lease_counts_from_the_kill() -> Vec<&'static str> {
+    let found = |faults: &[MachineFault]| {
+        let (mut world, _) = formed::<{ cheat::NONE }>("20000");
+        crate::cluster::isolate(&mut world, node(1));
+        runs(&mut world, 18);
+        for fault in faults {
+            inject(&mut world, Fault::Machine(node(1), *fault), 10);
+        }
+        runs(&mut world, 30);
+        crate::found(&world)
+    };
+    assert_eq!(found(&[]), [""; 0]);
+    found(&[MachineFault::KillService])
 }
 
 fn record_is_not_written() -> Vec<&'static str> {
