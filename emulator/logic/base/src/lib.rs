@@ -5,6 +5,7 @@
 
 pub mod code;
 mod defaults;
+mod dns_fault;
 mod entry_point;
 mod event;
 mod feature;
@@ -33,6 +34,7 @@ mod version;
 mod witness_log;
 
 pub use defaults::{Defaults, DiskFence};
+pub use dns_fault::DnsFault;
 pub use entry_point::{EntryName, EntryResult, EntryScript, EntryScripts};
 pub use event::{ProductEvent, ResourceEvent, ServiceEvent, event_label};
 pub use feature::Feature;

@@ -276,8 +276,7 @@ fn break_resource(
     behaviour: Behaviour,
     scope: Scope,
 ) -> Result<(), Unable> {
-    let spares_device = scope != Scope::ALL || behaviour == Behaviour::FailingRestore;
-    if has_host(&lab.plan, resource) || spares_device {
+    if has_host(&lab.plan, resource) || scope != Scope::ALL {
         return lab.apply(FaultCommand::Script(id, resource, behaviour, scope));
     }
     let all = lab.plan.all();

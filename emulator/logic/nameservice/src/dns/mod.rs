@@ -25,6 +25,7 @@ use ::domain::base::iana::{Opcode, Rcode};
 use base::WallTime;
 use serde::{Deserialize, Serialize};
 
+pub use base::DnsFault as Fault;
 pub use data::{Data, name, text};
 pub use domain::{Domain, Ports, reverse, reverse_zones, zone as domain_zone};
 pub use tsig::Algorithm;
@@ -72,25 +73,6 @@ pub enum Transport {
     Datagram,
     /// A stream, which carries long answers and transfers.
     Stream,
-}
-
-/// What goes wrong with the server on purpose.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fault {
-    /// It answers nothing.
-    Down,
-    /// Every update is refused.
-    RefuseUpdates,
-    /// Updates are acknowledged and forgotten.
-    LoseUpdates,
-    /// Every update is answered with SERVFAIL.
-    FailUpdates,
-    /// Every update is answered with NOTIMP, as by a server without dynamic updates.
-    DisableUpdates,
-    /// Updates of pointer records are refused.
-    RefusePointers,
-    /// Updates that only delete records are refused.
-    RefuseDeletions,
 }
 
 /// Something that whoever runs the server may want to see.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use base::Generation;
+use base::{DnsFault, Generation};
 
 /// Who may register names with the name server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -128,32 +128,13 @@ pub enum NetbiosMode {
     Hybrid,
 }
 
-/// What goes wrong with the name server.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum DnsFault {
-    /// It answers nothing.
-    Down,
-    /// It refuses every update.
-    RefuseUpdates,
-    /// It acknowledges updates and forgets them.
-    LoseUpdates,
-    /// It answers updates with SERVFAIL.
-    FailUpdates,
-    /// It answers updates with NOTIMP.
-    DisableUpdates,
-    /// It refuses updates of pointer records.
-    RefusePointers,
-    /// It refuses to delete records.
-    RefuseDeletions,
-    /// It answers so much later.
-    Slow(Duration),
-}
-
 /// What goes wrong with the directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DirectoryFault {
     /// With the name server.
     Dns(DnsFault),
+    /// The name server answers so much later.
+    DnsSlow(Duration),
     /// No domain controller answers.
     ControllerDown,
     /// The domain's clock is ahead by this.
@@ -187,7 +168,8 @@ pub enum AccountFault {
     WithoutRights,
     /// It gets a password that the cluster does not know.
     PasswordOutOfStep,
-    /// Somebody else's object of that name is there first.
+    /// An object of the name is there that the cluster has no rights on, before the cluster makes
+    /// one.
     Taken,
 }
 

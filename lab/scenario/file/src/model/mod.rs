@@ -34,7 +34,7 @@ pub use cluster::{
     WITNESS_DISK_BYTES_MIN, Witness,
 };
 pub use directory::{
-    AccountFault, Directory, DirectoryFault, DnsFault, NetbiosMode, Prestaged, TimeSource, Updates,
+    AccountFault, Directory, DirectoryFault, NetbiosMode, Prestaged, TimeSource, Updates,
 };
 pub use machines::{
     Adapter, Health, HealthProbe, Link, Network, NetworkRole, Node, NodeKind, Router, Site, Subnet,

@@ -9,8 +9,8 @@ use super::scenario::resource;
 use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    ArrayFault, CallFault, DirectoryFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds,
-    ProductFault, Resource, ResourceFault, ResourceKind, Selector, UpDown, Witness,
+    ArrayFault, CallFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds, ProductFault,
+    Resource, ResourceFault, ResourceKind, Selector, UpDown, Witness,
 };
 use crate::rule::Rule;
 use crate::syntax::{
@@ -173,7 +173,7 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
     }
     if let Some(service) = &spec.directory {
         let fault = match service.value {
-            DirectoryKeyword::Dns => DnsFaults::read(happens, cx, decoder).map(DirectoryFault::Dns),
+            DirectoryKeyword::Dns => DnsFaults::read(happens, cx, decoder),
             DirectoryKeyword::Ad => DomainFaults::read(happens, cx, decoder),
             DirectoryKeyword::Netbios => NetbiosFaults::read(happens, cx, decoder),
         };

@@ -2,7 +2,7 @@
 
 use base::ResourceId;
 use file::model;
-use surroundings::names::{AccountFault, DirectoryFault};
+use surroundings::names::DirectoryFault;
 use top::rcm::ResourceParameters;
 
 use super::{Session, Unfit};
@@ -10,12 +10,13 @@ use super::{Session, Unfit};
 impl Session {
     pub(super) fn directory(&self, fault: &model::DirectoryFault) -> Result<DirectoryFault, Unfit> {
         Ok(match fault {
-            model::DirectoryFault::Dns(fault) => of_dns(*fault),
+            model::DirectoryFault::Dns(fault) => DirectoryFault::Dns(*fault),
+            model::DirectoryFault::DnsSlow(by) => DirectoryFault::DnsSlow(*by),
             model::DirectoryFault::ControllerDown => DirectoryFault::ControllerDown,
             model::DirectoryFault::Skew(by) => DirectoryFault::Skew(*by),
             model::DirectoryFault::Quota(count) => DirectoryFault::Quota(*count),
             model::DirectoryFault::Account { name, fault } => {
-                DirectoryFault::Account(self.network_name(name)?, of_account(*fault))
+                DirectoryFault::Account(self.network_name(name)?, *fault)
             }
             model::DirectoryFault::NetbiosDown => DirectoryFault::WinsDown,
             model::DirectoryFault::NetbiosTaken { name } => {
@@ -34,29 +35,5 @@ impl Session {
         let found = resources.find(|(_, settings)| is_it(&settings.parameters));
         let unknown = || Unfit::Unknown(format!("network name `{name}`"));
         found.map(|(id, _)| *id).ok_or_else(unknown)
-    }
-}
-
-fn of_dns(fault: model::DnsFault) -> DirectoryFault {
-    use nameservice::dns::Fault;
-    DirectoryFault::Dns(match fault {
-        model::DnsFault::Down => Fault::Down,
-        model::DnsFault::RefuseUpdates => Fault::RefuseUpdates,
-        model::DnsFault::LoseUpdates => Fault::LoseUpdates,
-        model::DnsFault::FailUpdates => Fault::FailUpdates,
-        model::DnsFault::DisableUpdates => Fault::DisableUpdates,
-        model::DnsFault::RefusePointers => Fault::RefusePointers,
-        model::DnsFault::RefuseDeletions => Fault::RefuseDeletions,
-        model::DnsFault::Slow(by) => return DirectoryFault::DnsSlow(by),
-    })
-}
-
-fn of_account(fault: model::AccountFault) -> AccountFault {
-    match fault {
-        model::AccountFault::Disabled => AccountFault::Disabled,
-        model::AccountFault::Deleted => AccountFault::Deleted,
-        model::AccountFault::WithoutRights => AccountFault::WithoutRights,
-        model::AccountFault::PasswordOutOfStep => AccountFault::PasswordOutOfStep,
-        model::AccountFault::Taken => AccountFault::Taken,
     }
 }

@@ -6,6 +6,7 @@ use base::ResourceId;
 use directory::Entropy;
 use directory::computer::Ask;
 use directory::store::{AccountDamage, Call, Caller, Fault as StoreFault, Store};
+pub use file::model::AccountFault;
 use nameservice::dns;
 
 use super::netbios::Owner;
@@ -31,22 +32,6 @@ pub enum DirectoryFault {
     WinsDown,
     /// A stranger takes a network name's NetBIOS names.
     NameTaken(ResourceId),
-}
-
-/// What happens to a computer object.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AccountFault {
-    /// It is disabled.
-    Disabled,
-    /// It is deleted.
-    Deleted,
-    /// Nobody but administrators has rights on it any more.
-    WithoutRights,
-    /// It gets a password that the cluster does not know.
-    PasswordOutOfStep,
-    /// An object of the name is there that the cluster has no rights on, before the cluster makes
-    /// one.
-    Taken,
 }
 
 /// The quota of a domain that nobody has touched (reference section 8).

@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use base::EntryName;
+use base::{DnsFault, EntryName};
 
 use super::super::impairment::impairment;
 use super::network_name;
 use crate::model::{
-    AccountFault, ArrayFault, CallEffect, CallFault, DatabaseDamage, DirectoryFault, DnsFault,
-    Impairment, LunFault, NodeFault, ProductFault, ResourceFault, Selector, SqlComponent, SqlFault,
-    UpDown,
+    AccountFault, ArrayFault, CallEffect, CallFault, DatabaseDamage, DirectoryFault, Impairment,
+    LunFault, NodeFault, ProductFault, ResourceFault, Selector, SqlComponent, SqlFault, UpDown,
 };
 use crate::resolve::selector::{Domain, Selecting};
 use crate::rule::Rule;
@@ -188,14 +187,14 @@ forms! {
             optional entry: At<EntryName>,
             /// Only on these nodes.
             optional on: SelectorSpec,
-        } => Some(calls(CallEffect::Fail, entry, on, cx, decoder));
+        } => Some(calls(CallEffect::Fail, entry.map(|it| it.value), on, cx, decoder));
         /// Resource: its entry points do not return.
         "hang" {
             /// Only this entry point.
             optional entry: At<EntryName>,
             /// Only on these nodes.
             optional on: SelectorSpec,
-        } => Some(calls(CallEffect::Hang, entry, on, cx, decoder));
+        } => Some(calls(CallEffect::Hang, entry.map(|it| it.value), on, cx, decoder));
         /// Resource: its calls wait in a driver, so its host cannot be ended, until it is healed.
         "stuck-io" {
             /// The nodes.
@@ -205,7 +204,7 @@ forms! {
         "fail-restore" {
             /// Only on these nodes.
             optional on: SelectorSpec,
-        } => Some(calls(CallEffect::FailRestore, None, on, cx, decoder));
+        } => Some(calls(CallEffect::FailRestore, Some(EntryName::Online), on, cx, decoder));
         /// Resource: its entry points return late, until it is healed.
         "slow" {
             /// Added to every call.
@@ -214,7 +213,10 @@ forms! {
             optional entry: At<EntryName>,
             /// Only on these nodes.
             optional on: SelectorSpec,
-        } => Some(calls(CallEffect::Slow(latency.value), entry, on, cx, decoder));
+        } => {
+            let entry = entry.map(|it| it.value);
+            Some(calls(CallEffect::Slow(latency.value), entry, on, cx, decoder))
+        };
         /// File share: somebody removes the share; its restart brings it back.
         "remove-share" {} => Some(OfResource::Plain(ResourceFault::RemoveShare));
         /// File share on a clustered disk: its first file cannot be read, until it is healed.
@@ -256,26 +258,26 @@ forms! {
 
 forms! {
     /// What goes wrong with the name server.
-    DnsFaults("happen to a name server", BadFault, rest, cx, decoder) -> DnsFault {
+    DnsFaults("happen to a name server", BadFault, rest, cx, decoder) -> DirectoryFault {
         /// Directory: is silent.
-        "down" {} => Some(DnsFault::Down);
+        "down" {} => Some(DirectoryFault::Dns(DnsFault::Down));
         /// Name server: every registration is refused.
-        "refuse-updates" {} => Some(DnsFault::RefuseUpdates);
+        "refuse-updates" {} => Some(DirectoryFault::Dns(DnsFault::RefuseUpdates));
         /// Name server: registrations are acknowledged and forgotten.
-        "lose-updates" {} => Some(DnsFault::LoseUpdates);
+        "lose-updates" {} => Some(DirectoryFault::Dns(DnsFault::LoseUpdates));
         /// Name server: answers updates with SERVFAIL.
-        "fail-updates" {} => Some(DnsFault::FailUpdates);
+        "fail-updates" {} => Some(DirectoryFault::Dns(DnsFault::FailUpdates));
         /// Name server: answers updates with NOTIMP.
-        "disable-updates" {} => Some(DnsFault::DisableUpdates);
+        "disable-updates" {} => Some(DirectoryFault::Dns(DnsFault::DisableUpdates));
         /// Name server: refuses updates of pointer records.
-        "refuse-pointers" {} => Some(DnsFault::RefusePointers);
+        "refuse-pointers" {} => Some(DirectoryFault::Dns(DnsFault::RefusePointers));
         /// Name server: refuses to delete records.
-        "refuse-deletions" {} => Some(DnsFault::RefuseDeletions);
+        "refuse-deletions" {} => Some(DirectoryFault::Dns(DnsFault::RefuseDeletions));
         /// Logical unit, array, name server: answers late.
         "slow" {
             /// Added to every answer.
             required latency: At<Duration>,
-        } => Some(DnsFault::Slow(latency.value));
+        } => Some(DirectoryFault::DnsSlow(latency.value));
     }
 }
 
@@ -341,12 +343,11 @@ forms! {
 
 fn calls(
     effect: CallEffect,
-    entry: Option<At<EntryName>>,
+    entry: Option<EntryName>,
     on: Option<SelectorSpec>,
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> OfResource {
-    let entry = entry.map(|it| it.value);
     let on = on.map(|it| cx.check(&it, Domain::Nodes, decoder));
     match (effect, entry, &on) {
         (CallEffect::Fail, None, None) => OfResource::Plain(ResourceFault::Fail),
