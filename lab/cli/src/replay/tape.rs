@@ -20,12 +20,11 @@ pub(super) struct Look {
 impl Look {
     /// Whether a rule breaks, or one of these texts in small letters is said.
     pub(super) fn is_stop(&self, breaks: &[String]) -> bool {
-        let mut lines = self
-            .lines
-            .iter()
-            .flat_map(|it| words::wordings(it))
-            .map(|it| it.to_lowercase());
-        !self.broken.is_empty() || lines.any(|line| breaks.iter().any(|text| line.contains(text)))
+        let is_printed = |text: &String| {
+            let mut wordings = self.lines.iter().flat_map(|line| words::wordings(line));
+            wordings.any(|line| line.to_lowercase().contains(text))
+        };
+        !self.broken.is_empty() || breaks.iter().any(is_printed)
     }
 }
 
