@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use base::{GroupId, GroupState, HaltReason, NodeId, NodeSet, Notice};
+use base::{GroupId, GroupState, HaltReason, NodeId, NodeSet, NodeStanding, Notice};
 use play::Backend;
 use play::log::{Entry, What, WorldEvent};
 use play::observation::{Observation, Observer};
@@ -34,6 +34,8 @@ pub(crate) struct Logged {
     counts: BTreeMap<NodeId, Count>,
     /// New owners that not every member has in its table yet.
     moves: BTreeMap<GroupId, NodeId>,
+    /// The same for isolation and quarantine, with the member that has logged it.
+    standings: BTreeMap<NodeId, (NodeStanding, NodeId)>,
 }
 
 impl Logged {
@@ -45,6 +47,12 @@ impl Logged {
             }
             What::Notice(_, Notice::GroupMoved { group, to, .. }) => {
                 self.moves.insert(group, to);
+            }
+            What::Notice(by, Notice::NodeIsolated { node }) => {
+                self.standings.insert(node, (NodeStanding::Isolated, by));
+            }
+            What::Notice(by, Notice::NodeQuarantined { node }) => {
+                self.standings.insert(node, (NodeStanding::Quarantined, by));
             }
             _ => {}
         }
@@ -73,13 +81,18 @@ impl Logged {
         self.counts.get(&node) == Some(&Count::Open)
     }
 
-    /// Gives each group the owner that was announced for it, until the table has that one too.
+    /// Applies the owners and standings that were announced, until the table has them too.
     pub(crate) fn complete(&mut self, seen: &mut Observation) {
-        let (nodes, groups) = (&seen.nodes, &mut seen.groups);
+        let (nodes, groups) = (&mut seen.nodes, &mut seen.groups);
         self.moves.retain(|group, to| {
             let is_member = nodes.get(to).is_some_and(|it| !it.view.is_empty());
             let group = groups.get_mut(group).filter(|_| is_member);
             group.is_some_and(|it| it.table_owner.replace(*to) != Some(*to))
+        });
+        self.standings.retain(|node, (standing, by)| {
+            let is_member = nodes.get(by).is_some_and(|it| it.quorate);
+            let node = nodes.get_mut(node).filter(|_| is_member);
+            node.is_some_and(|it| std::mem::replace(&mut it.standing, *standing) != *standing)
         });
     }
 }

@@ -11,7 +11,7 @@ use middle::settings::Settings;
 use plan::Names;
 use play::Backend;
 use play::log::Entry;
-use play::observation::{NodeSeen, Observation};
+use play::observation::{NodeSeen, Observation, authority};
 use serde::Serialize;
 use surroundings::net::Rule;
 use surroundings::{FaultId, RunState};
@@ -63,7 +63,7 @@ pub struct NodeScene {
 pub struct GroupScene {
     /// As Windows prints it; nothing while several nodes run it.
     state: Option<&'static str>,
-    /// By what runs, or by the cluster's table where nothing does.
+    /// By what runs, or else by the cluster's table if that names a member.
     owner: Option<String>,
     /// The nodes that have it, if there are several.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -183,6 +183,7 @@ impl Scenery {
     /// Looks at the world; what is not as it was at the last look.
     pub(crate) fn look(&mut self, world: &dyn Backend) -> Changes {
         let mut seen = Observation::of(world);
+        forget_lost_owners(world, &mut seen);
         self.logged.complete(&mut seen);
         let names = &world.plan.names;
         let mut nodes = BTreeMap::new();
@@ -273,6 +274,16 @@ impl Scenery {
             forced,
             witness: snapshot.is_some_and(|it| it.witness_held),
         }
+    }
+}
+
+/// The table of a new view names the lost owner of a role until the role is placed. A node outside
+/// the view owns only what it really runs.
+fn forget_lost_owners(world: &dyn Backend, seen: &mut Observation) {
+    let view = authority(world).and_then(|snapshot| snapshot.view);
+    let members = view.map_or(NodeSet::EMPTY, |(_, members)| members);
+    for group in seen.groups.values_mut() {
+        group.table_owner.take_if(|owner| !members.contains(*owner));
     }
 }
 

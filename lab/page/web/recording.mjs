@@ -10,8 +10,6 @@ const EMPTY = {
 };
 /** What is said of several nodes within so many milliseconds is one sentence. */
 const SAME_TIME = 1500;
-/** Within so many milliseconds the other nodes have learned what one has announced. */
-const SETTLING = 100;
 
 /**
  * @param {Recording} recording
@@ -23,15 +21,11 @@ export function replay(recording) {
   const isOver = recording.cut_short || end <= (recording.frames.at(-1)?.at ?? -1);
   const frames = isOver ? recording.frames : [...recording.frames, { at: end }];
   let now = EMPTY;
-  /** @type {Set<string>} */
-  const orphans = new Set();
-  const snapshots = frames.map((frame) => withoutLostOwners((now = after(now, frame)), frame, orphans));
+  const snapshots = frames.map((frame) => (now = after(now, frame)));
   const ever = new Set(frames.flatMap((it) => it.cluster?.members ?? []));
   const members = recording.topology.machines.filter((it) => it.member || ever.has(it.name)).map((it) => it.name);
   const topology = { ...recording.topology, groups: everyRole(recording) };
-  const sentences = sentencesOf(recording, members);
-  const run = { ...recording, topology, frames, snapshots, members, sentences };
-  return { ...run, sentences: run.sentences.map((it) => ({ ...it, frame: settled(run, it) })) };
+  return { ...recording, topology, frames, snapshots, members, sentences: sentencesOf(recording, members) };
 }
 
 /**
@@ -69,23 +63,6 @@ function after(before, frame) {
   };
 }
 
-/**
- * A new view names the lost owner of a role until it has placed it. A role that was drawn without an
- * owner meanwhile, one of `orphans`, does not jump back there. Updates `orphans`.
- * @type {(now: Snapshot, frame: Frame, orphans: Set<string>) => Snapshot}
- */
-function withoutLostOwners(now, frame, orphans) {
-  for (const [name, role] of Object.entries(frame.groups ?? {})) if (!role?.owner) orphans.add(name);
-  const changed = [];
-  for (const name of orphans) {
-    const role = now.groups[name];
-    if (!role?.owner) continue;
-    if (role.state !== "Offline" || now.nodes[role.owner]?.life === "running") orphans.delete(name);
-    else changed.push([name, { ...role, owner: undefined }]);
-  }
-  return changed.length ? { ...now, groups: { ...now.groups, ...Object.fromEntries(changed) } } : now;
-}
-
 /** @type {(faults: number[], event: LogEvent) => number[]} */
 function faultsAfter(faults, { fault }) {
   if (!fault || faults.includes(fault)) return faults;
@@ -115,25 +92,6 @@ function sentencesOf({ frames, asks }, members) {
     }
   });
   return sentences;
-}
-
-/**
- * The frame in which the other nodes know of a sentence too, but none past a question or other news.
- * @type {(run: Run, sentence: Sentence) => number}
- */
-function settled({ frames, snapshots, asks }, { frame: first, event }) {
-  /** @type {(now: NodeState, then?: NodeState) => boolean} */
-  const isOther = (now, then) => now.life !== then?.life || (now.lost?.length ?? 0) < (then.lost?.length ?? 0);
-  const isNews = (/** @type {Frame} */ { events = [], nodes = {}, groups = {} }) =>
-    events.some((it) => it.say || it.fault) ||
-    Object.keys(groups).some((name) => snapshots[first].groups[name]?.state === "Failed") ||
-    Object.entries(nodes).some(([name, it]) => isOther(it, snapshots[first].nodes[name]));
-  const isOpen = (/** @type {number} */ frame) => frames[frame + 1]?.at < frames[first].at + SETTLING &&
-    !asks.some((it) => it.frame === frame) && !isNews(frames[frame + 1]);
-  let frame = first;
-  // Dynamic quorum changes a count within milliseconds.
-  while (event.topic !== "votes" && isOpen(frame)) frame += 1;
-  return frame;
 }
 
 /**
