@@ -83,6 +83,16 @@ def a_role_is_drawn_failed_and_does_not_return_to_a_lost_node(suite):
         check(owners.count("e1") == 1 and owners[-1] == "w1", owners)
 
 
+def a_partition_asks_the_witness_together(suite):
+    with suite.served() as address:
+        page = suite.open(address)
+        page.call("runs", "it.openLab(data.labs[8].text, { teach: false })")
+        sentence = "state.run.sentences.find(one => one.event.say.includes('cannot reach'))"
+        page.call("player", f"it.go({sentence}.frame)")
+        page.sees(".side[data-nodes='w1 w2'] .tally", "2 of 5 votes, 3 needed: … the witness")
+        page.sees("[data-node='w2']", "asks the witness")
+
+
 def contradictions(page, lab, prepare=""):
     """Opens a lab, and returns how many sentences it has and those that the page contradicts."""
     page.call("runs", f"it.openLab({json.dumps(lab)}, {{ teach: false }})")
@@ -165,6 +175,7 @@ def axe_core_finds_nothing(suite):
 
 CASES = [
     a_role_is_drawn_failed_and_does_not_return_to_a_lost_node,
+    a_partition_asks_the_witness_together,
     a_lesson_is_taken_by_keyboard, a_task_is_done_handed_in_and_graded,
     a_role_that_runs_twice_is_drawn_twice, every_sentence_is_true_of_what_is_shown,
     every_lesson_fits_projectors_and_a_phone, axe_core_finds_nothing,

@@ -20,7 +20,7 @@ pub(crate) struct Votes {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Count {
     Held,
-    /// It tries for the witness, be it on behalf of another node.
+    /// Its view tries for the witness.
     Open,
     /// The cluster database records this only a moment later.
     Forced,
@@ -39,8 +39,8 @@ pub(crate) struct Logged {
 }
 
 impl Logged {
-    /// Takes note of an entry; returns the node whose count of votes it changes.
-    pub(crate) fn hear(&mut self, entry: &Entry) -> Option<NodeId> {
+    /// Takes note of an entry; returns the nodes whose count of votes it changes.
+    pub(crate) fn hear(&mut self, entry: &Entry) -> Option<NodeSet> {
         match entry.what {
             What::Notice(node, Notice::ViewInstalled { members, .. }) => {
                 self.views.insert(node, members);
@@ -57,11 +57,16 @@ impl Logged {
             _ => {}
         }
         let (node, count) = count_of(entry)?;
-        match count {
-            Some(count) => self.counts.insert(node, count),
-            None => self.counts.remove(&node),
-        };
-        Some(node)
+        // One node asks the witness for its whole view.
+        let view = self.views.get(&node).filter(|_| count == Some(Count::Open));
+        let nodes = view.copied().unwrap_or_default().with(node);
+        for node in nodes.iter() {
+            match count {
+                Some(count) => self.counts.insert(node, count),
+                None => self.counts.remove(&node),
+            };
+        }
+        Some(nodes)
     }
 
     /// The votes and the view with which a node found that it has no quorum.

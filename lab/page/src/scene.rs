@@ -161,8 +161,8 @@ impl Scenery {
     /// Takes note of an entry of the log; call this before [`Self::look`].
     pub(crate) fn hear(&mut self, entry: &Entry) {
         self.heartbeats.hear(entry);
-        if let Some(node) = self.logged.hear(entry) {
-            self.sources.remove(&node);
+        if let Some(nodes) = self.logged.hear(entry) {
+            self.sources.retain(|node, _| !nodes.contains(*node));
         }
     }
 
