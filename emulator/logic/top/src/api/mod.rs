@@ -228,6 +228,7 @@ impl AdminCommand {
     pub fn needs_lock(&self) -> bool {
         match self {
             Self::EvictNode { .. }
+            | Self::UpdateFunctionalLevel
             | Self::PauseNode { .. }
             | Self::DrainTo { .. }
             | Self::ResumeNode { .. }
