@@ -1,14 +1,16 @@
 //! Evicting a node.
 //!
 //! Facts: reference sections 4.3 (evict) and 9 (event 1011). That an evicted member ends is
-//! membership's to see. A node that has quorum alone is evicted in two updates: its vote goes
-//! first. The first update marks the node, so that the next view completes an eviction that a
-//! regroup has interrupted, or rolls it back if no member could take the vote.
+//! membership's to see. A node that has quorum alone, or without which the others have none, is
+//! evicted in two updates: its vote goes first. The first update marks the node, so that the next
+//! view completes an eviction that a regroup has interrupted, or rolls it back if no member could
+//! take the vote.
 
 use base::{NodeId, NodeSet};
 use middle::database::{Change, Hive, HiveChange, Value};
 use middle::object::{InterfaceRow, StateChange};
 use middle::quorum::adjust;
+use middle::settings::votes::Configuration;
 use middle::settings::{NodeSettings, Settings};
 
 use super::commands::{Origin, Refusal};
@@ -145,9 +147,10 @@ fn heirs(turn: &Turn<'_, '_>, node: NodeId) -> NodeSet {
     members(turn).without(node).difference(newcomers)
 }
 
-/// What has to be agreed on before a member is evicted that has quorum alone, or with the witness:
-/// its vote goes to the others, as if its service stopped. Where they were lost while they hear of
-/// the eviction, that member would carry it out, end, and leave a cluster behind that nobody forms.
+/// What has to be agreed on before a member is evicted that has quorum alone, or without which the
+/// others have none, both with the witness: its vote goes to the others, as if its service stopped.
+/// Where they were lost while they hear of the eviction, that member would carry it out, end, and
+/// leave a cluster behind that nobody forms.
 fn votes_before_eviction(
     turn: &Turn<'_, '_>,
     node: NodeId,
@@ -155,19 +158,22 @@ fn votes_before_eviction(
 ) -> Option<Vec<Change>> {
     let facts = turn.middle();
     let incarnation = facts.view.as_ref()?.reports.get(&node)?.incarnation;
-    let alone = facts.configuration().tally(NodeSet::one(node), true);
+    let (votes, staying) = (facts.configuration(), members(turn).without(node));
+    let has_quorum_alone = votes.has_quorum(NodeSet::one(node), true);
+    let is_needed = !votes.has_quorum(staying, true);
     let known = facts.objects.leaving.get(&node) == Some(&incarnation);
-    if known || facts.settings.fix_quorum || !alone.has_quorum() {
+    if known || facts.settings.fix_quorum || !(has_quorum_alone || is_needed) {
         return None;
     }
-    let staying = members(turn).without(node);
     // It has no vote any more, which the last of two would else keep beside the witness.
     let mut hive = (*facts.hive).clone();
     NodeSettings::mark_newcomer(&mut hive, node);
     hive.set(&NodeSettings::key(node), EVICTING, Value::Dword(1));
     let rng = &mut turn.cx.rng.clone();
-    let weights = adjust(&Settings::read(&hive), staying, witness_serves, rng);
-    if weights.is_empty() {
+    let after = Settings::read(&hive);
+    let weights = adjust(&after, staying, witness_serves, rng);
+    let gains_quorum = is_needed && Configuration::of(&after).has_quorum(staying, true);
+    if weights.is_empty() && !gains_quorum {
         return None;
     }
     let mut changes: Vec<Change> = facts.hive.changes_to(&hive).map(Change::Hive).collect();
