@@ -137,12 +137,65 @@ fn mistakes_get_what_to_write() {
         ("suspend-clusternode n1 -Drain", "`{ do: drain, node: … }`"),
         ("Restart-Computer: n1", "do: reboot"),
     ];
-    let in_lab = in_lab.map(|(mark, entry, hint)| (text(&[(mark, entry)]), hint));
-    let steps = steps.map(|(step, hint)| (format!("{}scenario:\n  - {step}", text(&[])), hint));
-    for (text, hint) in in_lab.into_iter().chain(steps) {
+    assert_hints(&in_lab, &steps);
+}
+
+/// Each entry at its mark, and each step, is refused with its hint.
+fn assert_hints(in_lab: &[(&str, &str, &str)], steps: &[(&str, &str)]) {
+    let in_lab = in_lab
+        .iter()
+        .map(|(mark, entry, hint)| (text(&[(mark, entry)]), hint));
+    let steps = steps
+        .iter()
+        .map(|(step, hint)| (format!("{}scenario:\n  - {step}", text(&[])), hint));
+    for (text, hint) in in_lab.chain(steps) {
         let (lab, found) = checked(&text);
         assert!(lab.is_none() && found.contains(hint), "{hint}: {found}");
     }
+}
+
+#[test]
+fn words_of_other_tools_get_ours() {
+    let in_lab = [
+        ("cluster", "samesubnetdelay: 2s", "mean `SameSubnetDelay`"),
+        ("cluster", "nodes: [n1]", "mean `members`"),
+        ("cluster", "StaticAddress: 10.0.0.9", "mean `address`"),
+        ("cluster", "release: Server 2012 R2", "mean `2012r2`"),
+        ("cluster", "witness: cloud", "{ cloud: ENDPOINT }"),
+        ("cluster", "witness: { SharePath: w }", "mean `share`"),
+        ("cluster", r#"witness: "\\FS01\w""#, "single quotes"),
+        ("cluster", r#"witness: "\\FS01\votes""#, "double quotes"),
+        ("cluster", "quorum: NodeMajority", "its keys: model"),
+        ("resource", "DependsOn: ip", "mean `depends`"),
+    ];
+    let steps = [
+        ("{ do: reboot, node: n1 }", "fault: { node: …, do: reboot }"),
+        ("fault: { node: n1, do: drain }", "{ do: drain, node: … }"),
+        ("drain: n1", "{ do: drain, node: … }"),
+        ("fault: { node: n1, do: bsod }", "mean `crash`"),
+        ("Start-Sleep 5", "`run: 30s`"),
+        ("wait: 5m", "`run: 5m`"),
+        ("do: Switch-SqlAvailabilityGroup", "do: failover"),
+        ("expect: { role: web, state: online }", "mean `is`"),
+        ("expect: { role: web, OwnerNode: n1 }", "mean `node`"),
+        ("expect: { role: web, is: Running }", "mean `online`"),
+    ];
+    assert_hints(&in_lab, &steps);
+}
+
+#[test]
+fn properties_take_values_as_powershell_prints_them() {
+    let trace = |[dynamic, role, priority]: [&str; 3]| {
+        let lab = lab(&text(&[
+            ("cluster", &format!("DynamicQuorum: {dynamic}")),
+            ("network", &format!("Role: {role}")),
+            ("role", &format!("Priority: {priority}")),
+        ]));
+        play(&lab, Options::new(1)).unwrap().trace
+    };
+    let by_words = trace(["$False", "None", "No Auto Start"]);
+    assert_eq!(by_words, trace(["0", "0", "0"]));
+    assert_ne!(by_words, trace(["True", "ClusterAndClient", "High"]));
 }
 
 #[test]

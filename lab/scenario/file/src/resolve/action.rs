@@ -87,6 +87,7 @@ forms! {
             optional of_type as "type": At<MigrationType>,
         } => products::migrate(&group, to, of_type, cx, decoder);
         /// Makes a replica the primary of an availability group. SQL Server: FAILOVER.
+        /// Windows: Switch-SqlAvailabilityGroup.
         "failover" {
             /// The group.
             required group: At<ObjectName>,
@@ -96,6 +97,7 @@ forms! {
             optional allow_data_loss: At<bool>,
         } => products::fail_over(&group, to, is(allow_data_loss.as_ref()), cx, decoder);
         /// Resumes a replica after a forced failover. SQL Server: SET HADR RESUME.
+        /// Windows: Resume-SqlAvailabilityDatabase.
         "resume-replica" {
             /// The group.
             required group: At<ObjectName>,

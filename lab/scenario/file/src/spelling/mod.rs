@@ -2,13 +2,15 @@
 //!
 //! Administrators type the words of Windows: `roles`, names of properties, a UNC path, cmdlets.
 
-mod cmdlets;
+mod guess;
 mod properties;
 mod share;
+mod steps;
 
-pub(crate) use cmdlets::instead_of_cmdlet;
-pub(crate) use properties::{private_names, use_keys};
+pub(crate) use guess::meant;
+pub(crate) use properties::{as_other_property, instead_of_property, private_names, use_keys};
 pub(crate) use share::{UNC_PATTERN, declare_share};
+pub(crate) use steps::{instead_of_cmdlet, instead_of_verb};
 
 use crate::source::Span;
 use crate::yaml::{Key, Node, Value};

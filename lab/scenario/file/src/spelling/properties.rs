@@ -3,6 +3,7 @@
 use base::property::{InLab, NONE, Property};
 use base::restype::ResourceKind;
 
+use super::guess::letters;
 use crate::diagnostic::{Diagnostic, Sink};
 use crate::nearest::nearest;
 use crate::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Table, Unit};
@@ -73,28 +74,20 @@ fn steps(node: &mut Node, sink: &mut Sink) {
     }
 }
 
-/// Takes those entries out of a mapping whose key begins with a capital and is wanted.
-fn take(node: &mut Node, is_wanted: impl Fn(&str) -> bool) -> Vec<(Key, Node)> {
+/// Takes those entries out of a mapping whose key begins with a capital and has a path.
+fn take<P>(node: &mut Node, path_of: impl Fn(&str) -> Option<P>) -> Vec<(Key, Node, P)> {
     let Value::Map(entries) = &mut node.value else {
         return Vec::new();
     };
-    let is_property = |name: &str| name.starts_with(char::is_uppercase) && is_wanted(name);
+    let is_property = |name: &str| name.starts_with(char::is_uppercase) && path_of(name).is_some();
     entries
         .extract_if(.., |it| is_property(&it.0.text))
+        .filter_map(|(key, value)| path_of(&key.text).map(|path| (key, value, path)))
         .collect()
 }
 
 fn object(node: &mut Node, table: &Table, sink: &mut Sink) {
-    // One word with a capital is more likely a key of ours, which the decoder will suggest.
-    let has_humps = |name: &str| name.chars().skip(1).any(char::is_uppercase);
-    let is_camel_case = |name: &str| has_humps(name) && name.contains(char::is_lowercase);
-    for (key, value) in take(node, |it| {
-        table.of(it).next().is_some() || is_camel_case(it)
-    }) {
-        let Some((_, path, _)) = table.of(&key.text).next() else {
-            sink.report(without_key(&key, table));
-            continue;
-        };
+    for (key, value, path) in take(node, |name| table.of(name).next().map(|it| it.1)) {
         match converted(&key.text, table, value) {
             Ok(Some(value)) => put(node, &key, path, value, sink),
             Ok(None) => {}
@@ -111,6 +104,14 @@ fn converted(name: &str, table: &Table, value: Node) -> Result<Option<Node>, Dia
         None => text.parse().ok(),
     });
     let units = || table.of(name).map(|it| it.2);
+    let mut labels = units().flat_map(|unit| match unit {
+        Unit::Labels(labels) => labels,
+        _ => &[],
+    });
+    let typed = value.text().map(letters);
+    if let Some((_, label)) = labels.find(|it| Some(letters(it.1)) == typed) {
+        return Ok(Some(value.instead(label)));
+    }
     // Anything else, such as `2s` or a list, is checked as the value of the key.
     let Some(number) = number.filter(|_| !units().any(|it| matches!(it, Unit::Names))) else {
         return Ok(Some(value));
@@ -138,26 +139,38 @@ fn put(node: &mut Node, key: &Key, path: &str, value: Node, sink: &mut Sink) {
     }
 }
 
-fn without_key(key: &Key, table: &Table) -> Diagnostic {
-    let name = &key.text;
-    let all = [
+/// Whether a name is made of several words, as most properties are. One word is more likely a key.
+fn is_camel_case(name: &str) -> bool {
+    name.chars().skip(1).any(char::is_uppercase) && name.contains(char::is_lowercase)
+}
+
+/// What to do about an unknown key that is a mistyped property, or one in the wrong place.
+pub(crate) fn instead_of_property(key: &str) -> Option<String> {
+    let tables = [
         ("the cluster", CLUSTER),
         ("a node", NODE),
         ("a network", NETWORK),
         ("a role", GROUP),
         ("a resource", RESOURCE),
     ];
-    let elsewhere = all.iter().find(|it| it.1.of(name).next().is_some());
-    let hint = match (elsewhere, nearest(name, table.rows().map(|it| it.0))) {
-        (Some((owner, _)), _) => format!("it is a property of {owner}; write it there"),
-        (None, near) => format!(
-            "{}a step sets any other property: `{{ do: set, property: {name}, value: … }}`, with \
-             `role`, `resource`, `node` or `network` unless it is the cluster's",
-            near.map(|it| format!("did you mean `{it}`? "))
-                .unwrap_or_default()
-        ),
-    };
-    Diagnostic::error(Rule::UnknownKey, key.span, format!("unknown key `{name}`")).hint(hint)
+    let names = tables.iter().flat_map(|it| it.1.rows()).map(|it| it.0);
+    let name = nearest(key, names.filter(|it| is_camel_case(it)))?;
+    let (owner, _) = tables.iter().find(|it| it.1.of(name).next().is_some())?;
+    Some(if name == key {
+        format!("it is a property of {owner}; write it there")
+    } else {
+        format!("did you mean `{name}`, a property of {owner}?")
+    })
+}
+
+/// How to set it, if an unknown key looks like one of the properties that have no key.
+pub(crate) fn as_other_property(key: &str) -> Option<String> {
+    is_camel_case(key).then(|| {
+        format!(
+            "a step sets the properties that have no key: `{{ do: set, property: {key}, value: … \
+             }}`, with `role`, `resource`, `node` or `network` unless it is the cluster's"
+        )
+    })
 }
 
 /// The private properties of all built-in types that a lab file can set.
@@ -183,14 +196,8 @@ fn private_key(name: &str) -> Option<String> {
 }
 
 fn private(node: &mut Node, sink: &mut Sink) {
-    let is_private = |name: &str| RESOURCE.of(name).next().is_none() && private_key(name).is_some();
-    for (key, value) in take(node, is_private) {
-        put(
-            node,
-            &key,
-            &private_key(&key.text).unwrap_or_default(),
-            value,
-            sink,
-        );
+    let path_of = |name: &str| private_key(name).filter(|_| RESOURCE.of(name).next().is_none());
+    for (key, value, path) in take(node, path_of) {
+        put(node, &key, &path, value, sink);
     }
 }

@@ -46,7 +46,7 @@ pub(crate) fn declare_share(root: &mut Node, decoder: &mut Decoder<'_>) {
         Ok(host) => host,
         Err(message) => {
             let problem = Diagnostic::error(Rule::BadValue, path.span, message);
-            let hint = r"write `\\SERVER\SHARE`, or the name of an endpoint";
+            let hint = r"write `\\SERVER\SHARE` without double quotes, or the name of an endpoint";
             return decoder.sink.report(problem.hint(hint));
         }
     };

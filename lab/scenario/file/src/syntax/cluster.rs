@@ -100,6 +100,7 @@ keywords! {
         "none" => Self, "No witness.";
     }
     later {}
+    otherwise r"write `\\SERVER\SHARE`, `{ disk: ARRAY/LUN }`, `{ cloud: ENDPOINT }` or `none`"
 }
 
 impl Decode for WitnessSpec {

@@ -7,9 +7,9 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value as Json, json};
 
 use crate::diagnostic::{Diagnostic, Sink};
-use crate::nearest::nearest;
 use crate::rule::Rule;
 use crate::source::{Source, Span};
+use crate::spelling::meant;
 use crate::yaml::{Node, Value};
 
 /// Collects what is wrong while values are decoded.
@@ -94,7 +94,7 @@ impl Problem {
             format!("`{keyword}` is not a known keyword here"),
         );
         let allowed = words.join(", ");
-        match nearest(keyword, words.iter().copied()) {
+        match meant(keyword, &words) {
             Some(near) => problem.hint(format!("did you mean `{near}`? allowed: {allowed}")),
             None => problem.hint(format!("allowed: {allowed}")),
         }
@@ -268,7 +268,8 @@ impl<T: Decode, const OBJECTS: bool> Decode for Named<T, OBJECTS> {
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         let mut entries: Vec<Entry<T>> = Vec::new();
         let mut names = BTreeSet::new();
-        for (key, node) in decoder.entries(node, "a mapping from names to things")? {
+        let hint = || "write each as `NAME: { … }`, without a `-` before it".to_owned();
+        for (key, node) in decoder.entries(node, "a mapping from names to things", hint)? {
             for (name, node) in crate::template::expand(key, node, OBJECTS, decoder) {
                 if !names.insert(name.clone()) {
                     decoder.duplicate_key(&name, key.span);

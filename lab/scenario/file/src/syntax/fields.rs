@@ -7,7 +7,7 @@ use crate::nearest::nearest;
 use crate::position::Position;
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::spelling::{instead_of_cmdlet, key_for, preferred};
+use crate::spelling::{self, instead_of_cmdlet, key_for, preferred};
 use crate::yaml::{Key, Node, Value};
 
 /// Whether a key of a mapping must be there.
@@ -55,15 +55,19 @@ impl Fields<'_> {
 }
 
 impl Decoder<'_> {
-    /// The entries of a mapping; reports anything that is none.
-    pub(super) fn entries<'n>(&mut self, node: &'n Node, what: &str) -> Option<&'n [(Key, Node)]> {
-        match &node.value {
-            Value::Map(entries) => Some(entries),
-            Value::Scalar { .. } | Value::List(_) => {
-                self.wrong_type(node, what);
-                None
-            }
+    /// The entries of a mapping; reports anything that is none, with a `hint` at what to write.
+    pub(super) fn entries<'n>(
+        &mut self,
+        node: &'n Node,
+        what: &str,
+        hint: impl FnOnce() -> String,
+    ) -> Option<&'n [(Key, Node)]> {
+        if let Value::Map(entries) = &node.value {
+            return Some(entries);
         }
+        let hint = node.text().and_then(instead_of_cmdlet).unwrap_or_else(hint);
+        self.wrong_structure(node, what, Some(&hint));
+        None
     }
 
     /// The entries of a mapping with known keys, and what has one of the `others`; reports unknown,
@@ -82,7 +86,8 @@ impl Decoder<'_> {
         };
         let knows =
             |key: &str| keys.iter().any(|it| it.key() == key) || others.iter().any(|it| it == key);
-        for (key, value) in self.entries(node, "a mapping")? {
+        let hint = || format!("its keys: {}", spelled(&key_names(keys, others)).join(", "));
+        for (key, value) in self.entries(node, "a mapping", hint)? {
             let text = key_for(&key.text, node, knows).to_owned();
             let key = &Key { text, ..*key };
             match keys.iter().find(|spec| spec.key() == key.text) {
@@ -128,28 +133,25 @@ impl Decoder<'_> {
 
     /// Reports an unknown key; returns the known one that was probably meant.
     fn unknown_key(&mut self, key: &Key, keys: &[KeySpec], others: &[String]) -> Option<String> {
-        let known = keys.iter().filter(|spec| spec.need != Need::Later);
-        let names = known.map(KeySpec::key).chain(others.iter().cloned());
-        let names: Vec<String> = names.collect();
-        let mut words: Vec<&str> = Vec::new();
-        for word in names.iter().map(|it| preferred(it)) {
-            words.extend((!words.contains(&word)).then_some(word));
-        }
-        let near = nearest(
-            &key.text,
-            words
-                .iter()
-                .copied()
-                .chain(names.iter().map(String::as_str)),
-        );
+        let (text, names) = (key.text.as_str(), key_names(keys, others));
+        let words = spelled(&names);
+        let all = [words.clone(), names.iter().map(String::as_str).collect()].concat();
+        let near = spelling::meant(text, &all);
+        let is_typo = nearest(text, all.iter().copied()).is_some();
         let allowed = words.join(", ");
-        let hint = match near {
-            _ if let Some(step) = instead_of_cmdlet(&key.text) => step,
-            _ if key.text == "<<" => {
-                "YAML 1.2 has no merge keys; use `defaults` and `profiles`, or repeat it".to_owned()
-            }
-            Some(near) => format!("did you mean `{near}`? known here: {allowed}"),
-            None => format!("known here: {allowed}"),
+        let guess = near.map_or_else(String::new, |it| format!("did you mean `{it}`? "));
+        let hint = if let Some(step) = instead_of_cmdlet(text) {
+            step
+        } else if text == "<<" {
+            "YAML 1.2 has no merge keys; use `defaults` and `profiles`, or repeat it".to_owned()
+        } else if let Some(step) = spelling::instead_of_verb(text).filter(|_| all.contains(&"do")) {
+            step
+        } else if let Some(hint) = spelling::instead_of_property(text).filter(|_| !is_typo) {
+            hint
+        } else if let Some(step) = spelling::as_other_property(text).filter(|_| !is_typo) {
+            format!("{guess}known here: {allowed}; {step}")
+        } else {
+            format!("{guess}known here: {allowed}")
         };
         let message = format!("unknown key `{}`", key.text);
         self.sink
@@ -179,10 +181,7 @@ impl Decoder<'_> {
     }
 
     pub(crate) fn wrong_type(&mut self, node: &Node, what: &str) {
-        let step = match &node.value {
-            Value::Scalar { text, .. } => instead_of_cmdlet(text),
-            _ => None,
-        };
+        let step = node.text().and_then(instead_of_cmdlet);
         self.wrong_structure(node, what, step.as_deref());
     }
 
@@ -191,4 +190,19 @@ impl Decoder<'_> {
         let found = Diagnostic::error(Rule::WrongType, node.span, message);
         self.sink.report(found.maybe_hint(hint.map(str::to_owned)));
     }
+}
+
+/// The keys that a mapping accepts.
+fn key_names(keys: &[KeySpec], others: &[String]) -> Vec<String> {
+    let known = keys.iter().filter(|spec| spec.need != Need::Later);
+    known.map(KeySpec::key).chain(others.to_vec()).collect()
+}
+
+/// Keys as the manual spells them, each once.
+fn spelled(keys: &[String]) -> Vec<&str> {
+    let mut words = Vec::new();
+    for word in keys.iter().map(|it| preferred(it)) {
+        words.extend((!words.contains(&word)).then_some(word));
+    }
+    words
 }

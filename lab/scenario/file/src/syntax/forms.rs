@@ -10,10 +10,9 @@ use serde_json::{Map, Value as Json, json};
 use super::decode::{At, Decode, Decoder, Plain, Problem};
 use super::fields::{KeySpec, Need};
 use crate::diagnostic::Diagnostic;
-use crate::nearest::nearest;
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::spelling::{instead_of_cmdlet, preferred};
+use crate::spelling::{instead_of_cmdlet, instead_of_verb, meant, preferred};
 use crate::yaml::{Key, Node, Value};
 
 /// The keys of a mapping that go with its `do`.
@@ -211,8 +210,9 @@ fn keyword(
         return Some(known);
     }
     let allowed = words.join(", ");
-    let hint = match nearest(&keyword, words.iter().copied()) {
+    let hint = match meant(&keyword, &words) {
         _ if let Some(step) = instead_of_cmdlet(&keyword) => step,
+        _ if let Some(step) = instead_of_verb(&keyword) => format!("{step}; allowed: {allowed}"),
         Some(near) => format!("did you mean `{near}`? allowed: {allowed}"),
         None => format!("allowed: {allowed}"),
     };
@@ -248,7 +248,7 @@ impl Plain for Keyword {
         Ok(Self(scalar.text.to_owned()))
     }
     fn instead_of_structure() -> Option<&'static str> {
-        Some("write the word alone, as in `do: move`, and `group: name` on the next line")
+        Some("write the word alone, as in `do: move`, and `role: name` on the next line")
     }
 }
 

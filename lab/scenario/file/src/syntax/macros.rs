@@ -97,7 +97,7 @@ macro_rules! record {
 }
 
 /// Declares the words of an enumeration: how they are read and their JSON Schema. `later` words are
-/// known but refused by this version.
+/// known but refused by this version; `otherwise` replaces the hint at an unknown word.
 macro_rules! keywords {
     (
         $(#[doc = $about:literal])+
@@ -106,6 +106,7 @@ macro_rules! keywords {
         }
         later { $($later:literal),* $(,)? }
         $(instead_of_structure $instead:literal)?
+        $(otherwise $hint:literal)?
     ) => {
         impl crate::syntax::decode::Plain for $type {
             $(
@@ -136,7 +137,7 @@ macro_rules! keywords {
                 match scalar.text {
                     $($keyword => Ok($value),)+
                     $($later => Err(Problem::not_supported(scalar.text)),)*
-                    _ => Err(Problem::unknown_keyword(scalar.text, Self::words())),
+                    _ => Err(Problem::unknown_keyword(scalar.text, Self::words())$(.hint($hint))?),
                 }
             }
 

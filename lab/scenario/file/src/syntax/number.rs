@@ -182,10 +182,15 @@ impl Plain for bool {
         match (scalar.text, scalar.quoted) {
             ("true", false) => Ok(true),
             ("false", false) => Ok(false),
-            (text, _) => Err(Problem::new(
-                Rule::WrongType,
-                format!("expected `true` or `false`, found `{text}`"),
-            )),
+            (text, _) => {
+                let message = format!("expected `true` or `false`, found `{text}`");
+                // `wait: 30s` is how other tools let time pass.
+                let is_time = std::time::Duration::read(scalar).is_ok();
+                Err(Problem {
+                    hint: is_time.then(|| format!("the step that lets time pass is `run: {text}`")),
+                    ..Problem::new(Rule::WrongType, message)
+                })
+            }
         }
     }
 }

@@ -19,7 +19,8 @@ impl<T: Decode> Decode for Pairs<T> {
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         let mut entries: Vec<Entry<T>> = Vec::new();
         let mut names = BTreeSet::new();
-        for (key, node) in decoder.entries(node, "a mapping from words to values")? {
+        let hint = || "write each as `NAME: VALUE`".to_owned();
+        for (key, node) in decoder.entries(node, "a mapping from words to values", hint)? {
             if !names.insert(key.text.clone()) {
                 decoder.duplicate_key(&key.text, key.span);
             } else if let Some(value) = T::decode(node, decoder) {

@@ -372,6 +372,9 @@ fn syntax_hint(kind: &ErrorKind) -> Option<String> {
         | ErrorKind::ExpectedFlowSequenceSeparator
         | ErrorKind::UnclosedFlowCollection { .. } => "a `[` has no `]`, or a `,` is missing",
         ErrorKind::UnclosedQuotedScalar => "a quotation mark has no partner",
+        ErrorKind::UnknownQuotedScalarEscape | ErrorKind::InvalidQuotedScalarHexEscape => {
+            r"in double quotes `\` begins an escape; put a path of Windows in single quotes"
+        }
         ErrorKind::UnknownAnchor => "an alias (`*word`) needs an anchor (`&word`) above it",
         ErrorKind::UnexpectedCharacter { .. } => "quote text that starts with a special character",
         ErrorKind::MappingValueNotAllowed
