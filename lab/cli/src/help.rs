@@ -49,6 +49,11 @@ pub(crate) fn grouped(program: Command) -> Command {
     ))
 }
 
+/// The commands of the whole program, of which this build may lack some.
+pub(crate) fn commands() -> impl Iterator<Item = &'static str> {
+    TASKS.iter().flat_map(|it| it.1).copied()
+}
+
 /// Empty if this build has none of its commands.
 fn task(program: &Command, (title, names): &(&str, &[&str])) -> String {
     let line = |it: &Command| Some(format!("  {:<12} {}\n", it.get_name(), it.get_about()?));

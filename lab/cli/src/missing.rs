@@ -3,21 +3,29 @@
 use std::ffi::OsString;
 
 use anyhow::bail;
+use clap::CommandFactory;
 use file::model::Lab;
 use page::Recording;
 use play::report::RunReport;
 
 use crate::backend::{Backend, Expose};
 use crate::exit::{self, Exit};
-use crate::output;
+use crate::{Arguments, mistyped, output};
 
 const WHOLE: &str = "`cargo build --release` makes the whole program, target/release/looksalive";
 
-/// Says where a command is that this build has not.
+/// Says what a mistyped command meant, or where one is that this build lacks.
 pub(crate) fn refuse(argv: &[OsString]) -> Exit {
     let name = argv.first().map(|it| it.to_string_lossy());
     let name = name.unwrap_or_default();
-    output::error(&format!("this build has no command `{name}`; {WHOLE}"));
+    output::error(
+        &match mistyped::instead(&Arguments::command(), &[], &name) {
+            Some(meant) if meant != name => {
+                format!("there is no command `{name}`; did you mean `looksalive {meant}`?")
+            }
+            _ => format!("this build has no command `{name}`; {WHOLE}"),
+        },
+    );
     Exit::Usage
 }
 

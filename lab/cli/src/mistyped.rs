@@ -42,7 +42,7 @@ pub(crate) fn advise(error: &mut clap::Error, program: &Command) {
 }
 
 /// The arguments that were probably meant by `word` after those that were understood.
-fn instead(program: &Command, understood: &[String], word: &str) -> Option<String> {
+pub(crate) fn instead(program: &Command, understood: &[String], word: &str) -> Option<String> {
     let command = understood
         .iter()
         .fold(program, |it, name| it.find_subcommand(name).unwrap_or(it));
@@ -54,7 +54,10 @@ fn instead(program: &Command, understood: &[String], word: &str) -> Option<Strin
     };
     let lower = word.to_lowercase();
     let names = command.get_subcommands().filter(|it| !it.is_hide_set());
-    let names = names.map(Command::get_name);
+    let mut names: Vec<&str> = names.map(Command::get_name).collect();
+    if is_top {
+        names = crate::help::commands().collect();
+    }
     let habit = HABITS
         .iter()
         .find(|it| it.0.contains(&lower.as_str()))
