@@ -3,6 +3,7 @@
 import json
 import re
 import sys
+import time
 from pathlib import Path
 
 import page_building
@@ -11,6 +12,8 @@ from page_driver import Suite, check
 PAGE = Path(sys.argv[5]).resolve()
 # Milliseconds within which a click has to replay a lesson.
 REPLAY_LIMIT = 300
+# Seconds for which somebody reads the page before the first click.
+READING = 4
 # The last moment of the lesson, so that all of it is simulated again; until it is on the screen.
 REPLAY = """(async () => {
   const { go } = await import('page/player.mjs');
@@ -63,6 +66,10 @@ def a_broken_module_plays_nothing(suite):
 def replay_benchmark(suite):
     """Prints figures and judges none: a busy machine is no defect."""
     page = suite.open(PAGE.as_uri())
+    print(f"  a click as soon as the page is there: {page.call('runs', REPLAY % 0):.0f} ms")
+    suite.close_tabs()
+    page = suite.open(PAGE.as_uri())
+    time.sleep(READING)
     for at, name in enumerate(page.call("store", "data.labs.map(one => one.name)")):
         times = sorted(page.call("runs", REPLAY % at) for _ in range(5))
         print(f"  {name}: median {times[2]:.0f} ms, slowest {times[-1]:.0f} ms, "

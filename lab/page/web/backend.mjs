@@ -1,7 +1,7 @@
 // What answers requests: the simulator inside the page, or the program that serves the page.
 
 /** @import { Backend } from "./types.js" */
-import { data } from "./store.mjs";
+import { data, state } from "./store.mjs";
 import { fromBase64 } from "./text.mjs";
 
 /** The source of the worker that runs the WebAssembly module, so it uses nothing outside itself. */
@@ -80,3 +80,14 @@ export const canSimulate = Boolean(module) || data.api;
 /** @type {Backend} */
 export const request = module ? inPage(module)
   : data.api ? post : async () => ({ error: "This page holds only the recording of another run." });
+
+/**
+ * Browsers compile WebAssembly as it is used, which would double the time of the first action. So
+ * the lessons are played once while the page is being read, until the reader asks for a run.
+ */
+export async function warmUp() {
+  for (const { text } of module && data.teach ? data.labs : []) {
+    if (state.busy) return;
+    await request("play", { lab: text, acts: [], until: 0 });
+  }
+}

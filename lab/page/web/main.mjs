@@ -3,7 +3,7 @@
 /** @import { Draft, Run } from "./types.js" */
 import { render } from "preact";
 import { AuditResult, openDropped } from "./audit.mjs";
-import { canSimulate } from "./backend.mjs";
+import { canSimulate, warmUp } from "./backend.mjs";
 import { Builder } from "./builder.mjs";
 import { Dialog } from "./dialogs.mjs";
 import { isEmpty } from "./editing.mjs";
@@ -112,5 +112,5 @@ if (canSimulate) {
 if (data.live) watchLive();
 else {
   keepLinkCurrent();
-  followLink();
+  followLink().then(warmUp);
 }
