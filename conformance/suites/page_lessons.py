@@ -93,6 +93,16 @@ def a_partition_asks_the_witness_together(suite):
         page.sees("[data-node='w2']", "asks the witness")
 
 
+def a_guest_serves_during_its_live_migration(suite):
+    with suite.served() as address:
+        page = suite.open(address)
+        for lesson, client in [(12, "web is served by n3"), (1, "web waits")]:
+            page.call("runs", f"it.openLab(data.labs[{lesson - 1}].text, {{ teach: false }})")
+            sentence = "state.run.sentences.find(one => one.event.say.includes('web moves'))"
+            page.call("player", f"it.go({sentence}.frame)")
+            page.sees("#mechanism", client)
+
+
 def contradictions(page, lab, prepare=""):
     """Opens a lab, and returns how many sentences it has and those that the page contradicts."""
     page.call("runs", f"it.openLab({json.dumps(lab)}, {{ teach: false }})")
@@ -175,7 +185,7 @@ def axe_core_finds_nothing(suite):
 
 CASES = [
     a_role_is_drawn_failed_and_does_not_return_to_a_lost_node,
-    a_partition_asks_the_witness_together,
+    a_partition_asks_the_witness_together, a_guest_serves_during_its_live_migration,
     a_lesson_is_taken_by_keyboard, a_task_is_done_handed_in_and_graded,
     a_role_that_runs_twice_is_drawn_twice, every_sentence_is_true_of_what_is_shown,
     every_lesson_fits_projectors_and_a_phone, axe_core_finds_nothing,

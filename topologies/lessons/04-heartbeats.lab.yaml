@@ -36,7 +36,7 @@ scenario:
       else happens. https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/troubleshoot-cluster-event-id-1135
   - name: a long silence
     fault: { node: n1, do: freeze, for: 30s }
-    run: 60s
+    run: 100s
     expect:
       - { event: 1135, node: n2 }
       - { role: web, is: online, node: n2 }

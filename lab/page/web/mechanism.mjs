@@ -61,7 +61,7 @@ function Polls({ run, frame, role, time }) {
  * @type {(now: Snapshot, name: string, run: Run) => string}
  */
 function servers(now, name, { topology }) {
-  const { owner = "", owners, split_brain: runsTwice } = now.groups[name] ?? {};
+  const { owner = "", owners, guest, split_brain: runsTwice } = now.groups[name] ?? {};
   if (runsTwice) return listed(owners ?? [owner]);
   const isLinked = (/** @type {string} */ network) => {
     const { down, unplugged } = now.wounds.networks?.[network] ?? {};
@@ -69,7 +69,10 @@ function servers(now, name, { topology }) {
   };
   const isReached = () =>
     topology.machines.some((it) => it.name === owner && it.networks.some(isLinked));
-  return roleStatus(now, name).health === "good" && isReached() ? owner : "";
+  const { health, word } = roleStatus(now, name);
+  // A guest that migrates live runs on while its role is pending.
+  const runs = health === "good" || (word === "Pending" && guest === "Running");
+  return runs && isReached() ? owner : "";
 }
 
 /**

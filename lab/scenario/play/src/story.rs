@@ -136,6 +136,7 @@ impl Story {
         notice: &Notice,
         plan: &Plan,
     ) -> Option<(Topic, Wording)> {
+        let members = self.nodes.view_of(node);
         let about = |topic, told: Option<Wording>| Some((topic, told?));
         about(Topic::Node, self.nodes.sentence(at, node, notice, plan))
             .or_else(|| {
@@ -145,7 +146,12 @@ impl Story {
                 )
             })
             .or_else(|| about(Topic::Disk, self.disks.sentence(node, notice, plan)))
-            .or_else(|| about(Topic::Group, self.roles.sentence(at, node, notice, plan)))
+            .or_else(|| {
+                about(
+                    Topic::Group,
+                    self.roles.sentence(at, node, notice, members, plan),
+                )
+            })
             .or_else(|| about(Topic::Group, products::sentence(node, notice, plan)))
             .or_else(|| about(Topic::Node, self.nodes.of_drain(&self.roles, plan)))
     }

@@ -36,6 +36,24 @@ fn a_service_stops_for_the_reason_that_it_was_given() {
 }
 
 #[test]
+fn a_preferred_owner_is_passed_over_as_down_or_as_paused() {
+    let without_n1 = |step: &str| {
+        let moved = "{ do: move, role: web, to: n2 }";
+        story(&format!("{moved}, {step}, {{ do: drain, node: n2 }}"))
+    };
+    let stopped = without_n1("{ do: stop, node: n1 }, run: 5s");
+    assert!(
+        stopped.contains("Down: n1.") && !stopped.contains("Paused or"),
+        "{stopped}"
+    );
+    let paused = without_n1("{ do: pause, node: n1 }");
+    assert!(
+        paused.contains("Paused or not a possible owner: n1."),
+        "{paused}"
+    );
+}
+
+#[test]
 fn another_partition_is_named_only_if_there_is_one() {
     let split = story("fault: { link: [n1, [n2, n3]], do: down }, run: 1m");
     assert!(

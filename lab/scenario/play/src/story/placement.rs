@@ -3,10 +3,12 @@
 use base::{NodeId, NodeSet, Placement, PlacementRule};
 use plan::Names;
 
-/// The rule that chose `to`, and why nodes that a reader would expect were passed over.
+/// The rule that chose `to`, and why nodes that a reader would expect were passed over. `members`
+/// are those of the view in which it was chosen.
 pub(super) fn why_there(
     placement: &Placement,
     (from, to): (Option<NodeId>, NodeId),
+    members: NodeSet,
     names: &Names,
 ) -> String {
     // Where every node is avoided, none is passed over for that.
@@ -30,7 +32,8 @@ pub(super) fn why_there(
         .filter(is_away)
         .collect();
     let passed_over = [
-        (away, "Down, paused or no possible owner"),
+        (away.difference(members), "Down"),
+        (away.intersection(members), "Paused or not a possible owner"),
         (avoided, "Running a role that it avoids"),
         (placement.full, "Without the memory for it"),
     ];

@@ -26,7 +26,7 @@ pub(super) fn sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<Wor
         ),
         ProductEvent::LeaseExpired => because(
             format!("The lease of {role} on {node} has expired."),
-            "The replica stops accepting writes, so that there are never two primaries.",
+            "The replica stops accepting writes, because another one may become the primary.",
         ),
         ProductEvent::DataLost => plainly(format!("{role} has lost acknowledged writes.")),
         ProductEvent::LiveMigrationStarted => because(

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::{
-    GroupId, GroupState, NodeId, Notice, Placement, ResourceId, StateChangeCause, Timestamp,
+    GroupId, GroupState, NodeId, NodeSet, Notice, Placement, ResourceId, StateChangeCause,
+    Timestamp,
 };
 use plan::Plan;
 use surroundings::{Fault, MachineFault};
@@ -13,7 +14,8 @@ use super::{Wording, because, placement, plainly, seconds};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Roles {
     owners: BTreeMap<GroupId, NodeId>,
-    chosen: BTreeMap<GroupId, (NodeId, Placement)>,
+    /// The next owner, what it was chosen by, and the members at that time.
+    chosen: BTreeMap<GroupId, (NodeId, Placement, NodeSet)>,
     /// Those that are not online for another reason than a planned move.
     interrupted: BTreeSet<GroupId>,
     /// When the last fault began; none after a planned stop.
@@ -37,6 +39,7 @@ impl Roles {
         at: Timestamp,
         node: NodeId,
         notice: &Notice,
+        members: NodeSet,
         plan: &Plan,
     ) -> Option<Wording> {
         let name = |group: &GroupId| plan.names.of_group(*group);
@@ -46,7 +49,8 @@ impl Roles {
                 node,
                 placement,
             } => {
-                self.chosen.insert(*group, (*node, placement.clone()));
+                self.chosen
+                    .insert(*group, (*node, placement.clone(), members));
                 None
             }
             Notice::GroupMoved {
@@ -115,7 +119,7 @@ impl Roles {
             }
         };
         let chosen = self.chosen.remove(&group).filter(|it| it.0 == to);
-        let why = chosen.map(|it| placement::why_there(&it.1, (from, to), &plan.names));
+        let why = chosen.map(|it| placement::why_there(&it.1, (from, to), it.2, &plan.names));
         (say, why)
     }
 }
