@@ -3,7 +3,7 @@
 use crate::nearest::nearest;
 
 /// Words of lab files, and what Windows or other tools have in their place, as [`letters`].
-const OTHER_WORDS: [(&str, &[&str]); 14] = [
+const OTHER_WORDS: [(&str, &[&str]); 15] = [
     ("is", &["state", "status"]),
     ("node", &["owner", "server", "host", "computername"]),
     ("members", &["nodes", "servers"]),
@@ -14,6 +14,7 @@ const OTHER_WORDS: [(&str, &[&str]); 14] = [
     ("within", &["timeout"]),
     ("share", &["path", "unc"]),
     ("up", &["online", "running"]),
+    ("down", &["offline", "off", "unplug", "disconnect"]),
     ("online", &["up", "running", "started"]),
     ("offline", &["down", "stopped"]),
     ("crash", &["bsod", "bluescreen", "bugcheck"]),

@@ -212,8 +212,8 @@ fn keyword(
     let allowed = words.join(", ");
     let hint = match meant(&keyword, &words) {
         _ if let Some(step) = instead_of_cmdlet(&keyword) => step,
-        _ if let Some(step) = instead_of_verb(&keyword) => format!("{step}; allowed: {allowed}"),
         Some(near) => format!("did you mean `{near}`? allowed: {allowed}"),
+        _ if let Some(step) = instead_of_verb(&keyword) => format!("{step}; allowed: {allowed}"),
         None => format!("allowed: {allowed}"),
     };
     let message = format!("`{keyword}` cannot {subject}");
