@@ -5,6 +5,7 @@ mod cluster_log;
 mod entry_points;
 mod events;
 mod eviction;
+mod late_report;
 mod leases;
 mod majority;
 mod operations;

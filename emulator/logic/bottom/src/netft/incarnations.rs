@@ -15,7 +15,7 @@ pub(super) struct Incarnations {
     pub(super) answers: Option<Incarnation>,
     /// Which one has ended gracefully; what is still under way of it counts for nothing.
     pub(super) left: Option<Incarnation>,
-    /// How often this node has lost the peer, other than on the peer's report.
+    /// How often this node has lost the peer; on the peer's report, only if it went on without it.
     pub(super) partings: u32,
     /// How often the peer had lost this node, when it was found.
     pub(super) peer_partings: u32,
@@ -94,6 +94,16 @@ impl Netft {
         }
         *answers = None;
         self.lower_all(peer, out);
+    }
+
+    /// A peer's report of a loss may come after it has found this node again. If the next view
+    /// leaves it out, replies have to tell it, or they would keep it running. Telling every such
+    /// loss at once would make the two ends lose each other by turns for ever.
+    pub(super) fn proposed(&mut self, members: NodeSet) {
+        for peer in self.untold.difference(members).iter() {
+            self.incarnations[peer.index()].partings += 1;
+        }
+        self.untold = self.untold.intersection(members);
     }
 
     pub(super) fn lower_all(&mut self, peer: NodeId, out: &mut Outbox<Output>) {

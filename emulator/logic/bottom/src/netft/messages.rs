@@ -89,6 +89,8 @@ pub enum Input {
         peer: NodeId,
         incarnation: Incarnation,
     },
+    /// From membership: this node is about to promise itself to a view of these members.
+    Proposed { members: NodeSet },
     /// From the shell: an interface of this node changed its link.
     Interface { network: NetworkId, up: bool },
 }

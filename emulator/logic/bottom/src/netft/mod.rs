@@ -58,6 +58,8 @@ pub struct Netft {
     /// What is known of each peer's incarnations, by node index.
     incarnations: Vec<Incarnations>,
     reachable: NodeSet,
+    /// Peers that are lost on their own report, and have not been told so.
+    untold: NodeSet,
 }
 
 impl Netft {
@@ -211,6 +213,7 @@ impl Netft {
         {
             self.forget_incarnation(from, heartbeat.incarnation, out);
         } else if parted {
+            self.untold.insert(from);
             return self.lower_all(from, out);
         } else if told {
             // The peer has called this route down: what it decided since is not known here.
@@ -306,6 +309,7 @@ impl Netft {
         });
         if !self.reachable.contains(peer) {
             self.reachable.insert(peer);
+            self.untold.remove(peer);
             out.push(Output::Publish {
                 reachable: self.reachable,
             });
@@ -421,6 +425,7 @@ impl Manager for Netft {
             Input::Overdue { .. } => {}
             Input::Admit { peer, incarnation } => self.admit(cx, peer, incarnation, out),
             Input::Left { peer, incarnation } => self.left(peer, incarnation, out),
+            Input::Proposed { members } => self.proposed(members),
             Input::Interface { network, up } => self.interface(network, up, out),
         }
     }

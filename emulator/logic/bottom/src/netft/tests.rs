@@ -205,6 +205,35 @@ fn a_peer_that_has_lost_this_node_is_lost_although_another_route_seems_up() {
 }
 
 #[test]
+fn a_peer_that_was_lost_on_its_report_is_told_once_a_view_leaves_it_out() {
+    let mut bench = Bench::new();
+    bench.beats(1);
+    bench.reply(LAN, 1);
+    let asked = bench.now;
+    let of_peer = |reply| Input::Heartbeat {
+        network: LAN,
+        from: node(2),
+        heartbeat: Heartbeat {
+            incarnation: Incarnation(1),
+            asked,
+            reply,
+            losses: 0,
+            partings: u32::from(reply),
+        },
+    };
+    assert_eq!(lost(&bench.handle(of_peer(true))), 1);
+    let alone = NodeSet::one(node(1));
+    let told = [alone.with(node(2)), alone, alone].map(|members| {
+        bench.handle(Input::Proposed { members });
+        match bench.handle(of_peer(false)).first() {
+            Some(Output::Send { heartbeat, .. }) => heartbeat.partings,
+            other => panic!("{other:?}"),
+        }
+    });
+    assert_eq!(told, [0, 1, 1]);
+}
+
+#[test]
 fn five_missed_replies_lower_the_route_and_the_last_route_loses_the_peer() {
     let mut bench = Bench::new();
     bench.beats(1);

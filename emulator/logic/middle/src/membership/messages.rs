@@ -99,7 +99,7 @@ pub enum Output {
     /// To rcm: an active node begins to look for a view with quorum; it ends unless it finds one in
     /// time.
     Undecided,
-    /// To messaging: a view was proposed; end the old one. Answered by `Repaired`.
+    /// To netft and messaging: a view was proposed; end the old one. Answered by `Repaired`.
     Repair { next: ViewId, members: NodeSet },
     /// To gum and rcm: this node has promised itself to a new view; the old one is closed.
     Promised,

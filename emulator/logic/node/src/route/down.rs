@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | membership Send | shell, over every route that is up |
 //! | membership Undecided | rcm |
-//! | membership Repair | messaging |
+//! | membership Repair | netft, messaging |
 //! | membership Promised | gum, rcm |
 //! | membership Publish | facts; messaging, gum, quorum, resilience |
 //! | membership Excluded, Superseded, Evicted | node |
@@ -69,6 +69,7 @@ impl Node {
                 self.send_everywhere(to, &Frame::Membership(Arc::new(message)));
             }
             membership::Output::Repair { next, members } => {
+                bottom!(self, netft, handle, netft::Input::Proposed { members });
                 let input = messaging::Input::Repair { next, members };
                 middle!(self, messaging, handle, input);
             }
