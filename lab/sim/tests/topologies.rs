@@ -1,9 +1,10 @@
 //! The labs of the repository, played.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use file::model::Lab;
+use file::model::{BackendKind, Lab};
 use play::report::{RunReport, Verdict};
 use sim::Options;
 
@@ -47,17 +48,45 @@ fn show(report: &RunReport) -> String {
     text
 }
 
+/// The reports of three seeds, all of which have to pass.
+fn passing(lab: &Lab) -> [RunReport; 3] {
+    [1, 2, 3].map(|seed| {
+        let report = sim::play(lab, Options::new(seed)).unwrap();
+        let (name, text) = (&lab.name, show(&report));
+        assert_eq!(report.verdict, Verdict::Passed, "{name} {seed}\n{text}");
+        report
+    })
+}
+
 #[test]
-fn every_lab_of_the_repository_passes_with_several_seeds() {
-    for path in [labs("topologies"), labs("fixtures/observed")].concat() {
-        let lab = lab(&path);
-        for seed in 1..=3 {
-            let report = sim::play(&lab, Options::new(seed)).unwrap();
-            let text = show(&report);
-            let name = path.display();
-            assert_eq!(report.verdict, Verdict::Passed, "{name} {seed}\n{text}");
+fn every_lab_after_a_published_report_passes() {
+    for path in labs("fixtures/observed") {
+        passing(&lab(&path));
+    }
+}
+
+/// `looksalive explain` reads the list, which `UPDATE_GOLDEN` writes again.
+#[test]
+fn every_built_in_lab_passes_and_logs_its_listed_events_with_any_seed() {
+    let mut lines = BTreeSet::new();
+    for lab in labs("topologies").iter().map(|it| lab(it)) {
+        let ids = |it: RunReport| it.log.events().iter().filter_map(|it| it.id).collect();
+        let [one, two, three]: [BTreeSet<u16>; 3] = passing(&lab).map(ids);
+        let always = &(&one & &two) & &three;
+        if matches!(lab.backend.default, None | Some(BackendKind::Sim)) {
+            let ids: String = always.iter().map(|it| format!(" {it}")).collect();
+            lines.insert((always.len(), format!("{}:{ids}\n", lab.name)));
         }
     }
+    let list: String = lines.into_iter().map(|it| it.1).collect();
+    let path = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../fixtures/events-by-lab.txt"
+    );
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        fs::write(path, &list).unwrap();
+    }
+    assert_eq!(fs::read_to_string(path).unwrap(), list);
 }
 
 #[test]

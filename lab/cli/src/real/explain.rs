@@ -1,6 +1,8 @@
 //! `looksalive explain`: an event, an error number or a property, from the tables that the emulator
 //! and the conformance suite go by.
 
+mod meanings;
+
 use base::code;
 use clap::Args;
 use conformance::{Fact, REFERENCE, Reference};
@@ -13,6 +15,8 @@ use crate::{built_in, output};
 
 /// Cases and facts that the text shows of one topic; JSON has all.
 const SHOWN_MAX: usize = 6;
+/// Each built-in lab with the events that it logs, short ones first. A test of `sim` writes it.
+const EVENTS_BY_LAB: &str = include_str!("../../../../fixtures/events-by-lab.txt");
 
 /// Explain an event, an error number or a property
 ///
@@ -38,14 +42,24 @@ struct Explanation {
     label: Option<String>,
     meaning: Vec<String>,
     properties: Vec<PropertyText>,
-    /// When this cluster logs or answers it, where the tables say so.
+    /// When this cluster logs it, where the tables say so.
     when: Option<String>,
     sources: Vec<String>,
-    /// Built-in labs that expect or set it.
+    /// Built-in labs that log, expect or set it.
     labs: Vec<String>,
     cases: Vec<String>,
     /// Cases about the same family of events.
     related: Vec<String>,
+}
+
+impl Explanation {
+    /// Names a document of this section of the reference, unless a row has named one.
+    fn cite_if_unsourced(&mut self, section: &str) {
+        if self.sources.is_empty() {
+            let document = conformance::document(section, &self.name);
+            self.sources.extend(document.map(|it| it.0));
+        }
+    }
 }
 
 impl Explain {
@@ -129,11 +143,13 @@ fn from_rows<'r>(name: &str, rows: impl Iterator<Item = &'r Fact>) -> Explanatio
     found
 }
 
-/// The built-in labs whose text has one of these keys with this value.
-fn labs_with(keys: &[&str], value: &str) -> Vec<String> {
+/// The built-in labs in which a step has to end with this error.
+fn labs_expecting(error: &str) -> Vec<String> {
     built_in::names_with(|text| {
-        let mut after = keys.iter().flat_map(|key| text.split(key).skip(1));
-        after.any(|it| it.split([',', '}', ' ', '\n']).next() == Some(value))
+        let mut after = ["refused: ", "fails: "]
+            .iter()
+            .flat_map(|key| text.split(key).skip(1));
+        after.any(|it| it.split([',', '}', ' ', '\n']).next() == Some(error))
     })
 }
 
@@ -173,18 +189,15 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
     stating.sort_by_key(|it| !it.id.starts_with("events/"));
     found.related = std::mem::take(&mut found.cases);
     found.cases = stating.into_iter().map(|it| it.id).collect();
-    found.labs = labs_with(&["event: "], &name);
+    let labs = EVENTS_BY_LAB.lines().filter_map(|it| it.split_once(':'));
+    let logging = labs.filter(|(_, events)| has_word(events, &name));
+    found.labs = logging.map(|(lab, _)| lab.to_owned()).collect();
     found
         .related
         .retain(|it| !found.cases.contains(it) && !it.starts_with("events/"));
     let label = play::words::event_level(id);
-    if found.sources.is_empty() {
-        // Section 9 has the list of all events of the cluster, 16 SQL Server and Hyper-V.
-        let section = if label.is_some() { "9" } else { "16" };
-        found
-            .sources
-            .extend(conformance::document(section, &name).map(|it| it.0));
-    }
+    // Section 9 has the list of all events of the cluster, 16 SQL Server and Hyper-V.
+    found.cite_if_unsourced(if label.is_some() { "9" } else { "16" });
     let is_known = !(found.meaning.is_empty() && found.when.is_none() && found.labs.is_empty());
     is_known.then_some(Explanation {
         kind: "event",
@@ -193,7 +206,7 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
     })
 }
 
-fn of_error((number, symbol, when): code::Row, reference: &Reference) -> Explanation {
+fn of_error((number, symbol, meaning): code::Row, reference: &Reference) -> Explanation {
     let name = number.to_string();
     let is_about = |row: &&Fact| {
         let as_error = ["error", "refused", "status"]
@@ -202,12 +215,12 @@ fn of_error((number, symbol, when): code::Row, reference: &Reference) -> Explana
         has_word(&row.text, symbol) || as_error && number >= 1_000 && has_word(&row.text, &name)
     };
     let mut found = from_rows(&name, reference.row.iter().filter(is_about));
+    found.meaning.insert(0, meaning.trim().to_owned());
     found.sources.push(code::DOCUMENT.to_owned());
     Explanation {
         kind: "error",
         label: Some(symbol.to_owned()),
-        when: Some(when.trim().to_owned()).filter(|it| !it.is_empty()),
-        labs: labs_with(&["refused: ", "fails: "], &name),
+        labs: labs_expecting(&name),
         ..found
     }
 }
@@ -217,11 +230,16 @@ fn property(word: &str, reference: &Reference) -> Option<Explanation> {
     properties.retain(|it| it.name.eq_ignore_ascii_case(word));
     let name = properties.first()?.name;
     let rows = reference.row.iter().filter(|it| has_word(&it.text, name));
+    let mut found = from_rows(name, rows);
+    if let Some((_, section, meaning)) = meanings::of(name) {
+        found.meaning.insert(0, (*meaning).to_owned());
+        found.cite_if_unsourced(section);
+    }
     Some(Explanation {
         kind: "property",
         labs: built_in::names_with(|text| has_word(text, name)),
         properties,
-        ..from_rows(name, rows)
+        ..found
     })
 }
 

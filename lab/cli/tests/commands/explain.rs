@@ -30,6 +30,12 @@ fn an_event_an_error_and_a_property_are_explained() {
                 "https://",
             ],
         ),
+        (
+            "event 1069",
+            ["(Error)", "resource failed", "looksalive run "],
+        ),
+        ("5050", ["NODE_DOWN", "not an active member", "https://"]),
+        ("HostRecordTTL", ["may cache", "default 1200", "https://"]),
     ];
     for (topic, parts) in expected {
         let printed = text(&looksalive(&["explain", topic]).stdout);
