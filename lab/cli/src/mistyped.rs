@@ -54,10 +54,11 @@ pub(crate) fn instead(program: &Command, understood: &[String], word: &str) -> O
     };
     let lower = word.to_lowercase();
     let names = command.get_subcommands().filter(|it| !it.is_hide_set());
-    let mut names: Vec<&str> = names.map(Command::get_name).collect();
-    if is_top {
-        names = crate::help::commands().collect();
-    }
+    let names: Vec<&str> = if is_top {
+        crate::help::commands().collect()
+    } else {
+        names.map(Command::get_name).collect()
+    };
     let habit = HABITS
         .iter()
         .find(|it| it.0.contains(&lower.as_str()))

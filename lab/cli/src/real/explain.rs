@@ -15,7 +15,7 @@ use crate::{built_in, output};
 
 /// Cases and facts that the text shows of one topic; JSON has all.
 const SHOWN_MAX: usize = 6;
-/// Each built-in lab with the events that it logs, short ones first. A test of `sim` writes it.
+/// Each built-in lab with the events that it logs, fewest first. A test of `sim` writes it.
 const EVENTS_BY_LAB: &str = include_str!("../../../../fixtures/events-by-lab.txt");
 
 /// Explain an event, an error number or a property

@@ -102,11 +102,16 @@ impl Sink {
         if self.found.iter().any(known) {
             return;
         }
-        if self.found.len() < DIAGNOSTICS_MAX {
+        if self.has_room() {
             self.found.push(diagnostic);
         } else {
             self.omitted += 1;
         }
+    }
+
+    /// Whether a further finding is kept, and so is worth a hint.
+    pub(crate) fn has_room(&self) -> bool {
+        self.found.len() < DIAGNOSTICS_MAX
     }
 
     /// Shorthand for an error without advice.

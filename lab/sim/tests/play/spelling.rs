@@ -167,6 +167,7 @@ fn words_of_other_tools_get_ours() {
         ("cluster", r#"witness: "\\FS01\votes""#, "double quotes"),
         ("cluster", "quorum: NodeMajority", "its keys: model"),
         ("resource", "DependsOn: ip", "mean `depends`"),
+        ("resource", "EmbeddedFailureAction: 1", "do: set"),
     ];
     let steps = [
         ("{ do: reboot, node: n1 }", "fault: { node: …, do: reboot }"),

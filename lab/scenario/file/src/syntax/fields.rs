@@ -133,6 +133,11 @@ impl Decoder<'_> {
 
     /// Reports an unknown key; returns the known one that was probably meant.
     fn unknown_key(&mut self, key: &Key, keys: &[KeySpec], others: &[String]) -> Option<String> {
+        let message = format!("unknown key `{}`", key.text);
+        if !self.sink.has_room() {
+            self.sink.error(Rule::UnknownKey, key.span, message);
+            return None;
+        }
         let (text, names) = (key.text.as_str(), key_names(keys, others));
         let words = spelled(&names);
         let all = [words.clone(), names.iter().map(String::as_str).collect()].concat();
@@ -149,11 +154,10 @@ impl Decoder<'_> {
         } else if let Some(hint) = spelling::instead_of_property(text).filter(|_| !is_typo) {
             hint
         } else if let Some(step) = spelling::as_other_property(text).filter(|_| !is_typo) {
-            format!("{guess}known here: {allowed}; {step}")
+            format!("{guess}{step}; known here: {allowed}")
         } else {
             format!("{guess}known here: {allowed}")
         };
-        let message = format!("unknown key `{}`", key.text);
         self.sink
             .report(Diagnostic::error(Rule::UnknownKey, key.span, message).hint(hint));
         near.and_then(|near| {
