@@ -103,6 +103,14 @@ def a_guest_serves_during_its_live_migration(suite):
             page.sees("#mechanism", client)
 
 
+def the_timeline_follows_the_picture(suite):
+    with suite.served() as address:
+        page = suite.open(address)
+        page.call("runs", "it.openLab(data.labs[11].text, { teach: false })")
+        page.call("player", "it.go(state.run.sentences.at(-1).frame)")
+        page.until("document.querySelector('#lines').scrollTop > 1000")
+
+
 def contradictions(page, lab, prepare=""):
     """Opens a lab, and returns how many sentences it has and those that the page contradicts."""
     page.call("runs", f"it.openLab({json.dumps(lab)}, {{ teach: false }})")
@@ -184,6 +192,7 @@ def axe_core_finds_nothing(suite):
 
 
 CASES = [
+    the_timeline_follows_the_picture,
     a_role_is_drawn_failed_and_does_not_return_to_a_lost_node,
     a_partition_asks_the_witness_together, a_guest_serves_during_its_live_migration,
     a_lesson_is_taken_by_keyboard, a_task_is_done_handed_in_and_graded,

@@ -51,7 +51,8 @@ export function Timeline({ run, frame }) {
   const lines = useMemo(() => linesOf(run, filter, last), [run, filter, last]);
   const drawn = useMemo(() => drawLines(lines, frame), [lines, frame]);
   useLayoutEffect(() => {
-    const [list, current] = [find("#lines"), find("#lines [tabindex='0']")];
+    // With `content-visibility` on the line, the offset of its button counts from that line.
+    const [list, current] = [find("#lines"), find("#lines [tabindex='0']")?.closest("li")];
     if (list && current) list.scrollTop = current.offsetTop - list.clientHeight / 2;
   }, [lines.length, frame]);
   return html`<section id="log" aria-labelledby="log-title">
