@@ -61,6 +61,7 @@ impl Shape {
             skipped: file::model::Skipped::Inconclusive,
             waits_for_steps: true,
             stops_at_failure: true,
+            within_includes_action: true,
             text: String::new(),
             included: Vec::new(),
             file_directory: None,

@@ -119,6 +119,8 @@ pub struct Lab {
     pub waits_for_steps: bool,
     /// From `lab: 3`: no step begins after one has failed.
     pub stops_at_failure: bool,
+    /// From `lab: 4`: `within` counts from the start of its step, not from the end of its action.
+    pub within_includes_action: bool,
     /// What to write at the end.
     pub report: Report,
 }

@@ -14,7 +14,7 @@ use crate::syntax::{Decoder, LabFile};
 use crate::yaml::Node;
 
 /// The newest schema version, which new files should use.
-pub const SCHEMA_VERSION: u32 = 3;
+pub const SCHEMA_VERSION: u32 = 4;
 /// All versions that this program reads.
 pub(crate) const VERSIONS: RangeInclusive<u32> = 1..=SCHEMA_VERSION;
 
@@ -29,6 +29,7 @@ pub(super) struct Defaults {
     pub(super) stops_at_failure: bool,
     pub(super) needs_measurements: bool,
     pub(super) has_documented_defaults: bool,
+    pub(super) within_includes_action: bool,
     /// Later generations get the `SameSubnetThreshold` of this one.
     threshold_until: Option<Generation>,
 }
@@ -42,6 +43,7 @@ const VERSION_1: Defaults = Defaults {
     stops_at_failure: false,
     needs_measurements: false,
     has_documented_defaults: true,
+    within_includes_action: false,
     threshold_until: Some(Generation::V2016),
 };
 
@@ -62,6 +64,11 @@ const VERSION_3: Defaults = Defaults {
     ..VERSION_2
 };
 
+const VERSION_4: Defaults = Defaults {
+    within_includes_action: true,
+    ..VERSION_3
+};
+
 impl Defaults {
     /// The default `SameSubnetThreshold`, where it is not the generation's own.
     pub(super) fn same_subnet_threshold(self, generation: Generation) -> Option<u32> {
@@ -75,7 +82,8 @@ pub(super) fn defaults(file: &LabFile) -> Defaults {
     match file.lab.as_ref().map(|version| version.value.0) {
         Some(1) => VERSION_1,
         Some(2) => VERSION_2,
-        _ => VERSION_3,
+        Some(3) => VERSION_3,
+        _ => VERSION_4,
     }
 }
 
