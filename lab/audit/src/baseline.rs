@@ -7,11 +7,12 @@ use std::time::Duration;
 use admin::Snapshot;
 use base::restype::{ResourceKind, Runner};
 use base::{GroupId, GroupState, ResourceId, ResourceState};
-use file::model::{GuestState, Lab, Seed};
+use file::model::{Lab, Seed};
 use import::Location;
 use play::Backend;
 use play::observation::Observer;
 use play::report::{Step, Verdict};
+use play::serving;
 use sim::{Options, Session, World};
 
 use crate::Error;
@@ -47,23 +48,25 @@ impl Role {
     /// A virtual machine counts by its guest, which runs on through a live migration and may be
     /// paused while its resource is online.
     pub(crate) fn is_up(&self, id: GroupId, world: &World, observer: &Observer<'_>) -> bool {
-        let runs = |it: &ResourceId| {
-            world
-                .outside
-                .products()
-                .guest(*it)
-                .is_some_and(|it| it.state() == GuestState::Running)
-        };
+        if !self.guests.is_empty() {
+            return self
+                .guests
+                .iter()
+                .all(|it| serving::guest(world, *it).is_ok());
+        }
         let is_online =
             |it: &ResourceId| observer.resource(*it).state() == Some(ResourceState::Online);
-        match (self.guests.as_slice(), self.state) {
-            ([], GroupState::Online) => observer.group(id).state == Some(GroupState::Online),
-            ([], _) => {
-                observer.group(id).state != Some(GroupState::Offline)
-                    && self.needs.iter().all(is_online)
-            }
-            (guests, _) => guests.iter().all(runs),
-        }
+        let seen = observer.group(id);
+        let is_started = match self.state {
+            GroupState::Online => seen.state == Some(GroupState::Online),
+            _ => seen.state != Some(GroupState::Offline) && self.needs.iter().all(is_online),
+        };
+        let serves = |node| {
+            self.needs
+                .iter()
+                .all(|it| serving::resource(world, node, *it).is_ok())
+        };
+        is_started && seen.owners.iter().all(serves)
     }
 }
 

@@ -116,11 +116,12 @@ impl Live {
         };
         let (node, runs) = (server.id, self.state.machines[place].runs);
         let of_disk = |disk: &plan::Disk| {
-            let both = [
+            let all = [
                 self.condition(node, disk.id),
                 self.portal_in_use(node, disk),
+                Some(DiskCondition::Stuck).filter(|_| self.state.is_stuck(node, disk.id)),
             ];
-            both.map(|it| Some((disk.id, it?)))
+            all.map(|it| Some((disk.id, it?)))
         };
         let conditions: Vec<_> = self
             .state

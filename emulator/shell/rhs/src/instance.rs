@@ -78,6 +78,8 @@ pub(crate) struct Instance {
     online: bool,
     broken: bool,
     hung: bool,
+    /// Its programs are stopped, because their I/O is stuck.
+    is_stuck: bool,
     /// Calls that hang or are slow, each with the end of its delay.
     held: HeldCalls<(CallId, EntryPoint, Instant)>,
     /// The node has closed the resource, whatever has not returned by then.
@@ -120,6 +122,7 @@ impl Instance {
             online: false,
             broken: false,
             hung: false,
+            is_stuck: false,
             held: HeldCalls::default(),
             closing,
             given_up: false,

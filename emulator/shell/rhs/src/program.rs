@@ -213,6 +213,19 @@ impl Program {
         true
     }
 
+    /// Stops it and everything that it has started, or lets them go on.
+    pub(crate) fn set_stopped(&self, is_stopped: bool) {
+        let signal = if is_stopped {
+            Signal::STOP
+        } else {
+            Signal::CONT
+        };
+        family::signal(
+            &family::Processes::read().programs(family::PROGRAM, &self.mark),
+            signal,
+        );
+    }
+
     /// Ends it and everything that it has started.
     pub(crate) fn kill(&self) {
         family::kill(family::PROGRAM, &self.mark);

@@ -50,6 +50,9 @@ pub enum DiskCondition {
     /// Its array has several portals, and the one at this IPv4 address is to be used. A disk can
     /// have another condition as well.
     Through([u8; 4]),
+    /// Its reads and writes wait in a driver, without a timeout. A disk can have another condition
+    /// as well.
+    Stuck,
 }
 
 /// An answer.
@@ -72,7 +75,13 @@ wire::codec!(enum Request {
     5 = Hang(hung),
     6 = Faults(scripts),
 });
-wire::codec!(enum DiskCondition { 0 = Unreachable, 1 = Silent, 2 = Broken, 3 = Through(address) });
+wire::codec!(enum DiskCondition {
+    0 = Unreachable,
+    1 = Silent,
+    2 = Broken,
+    3 = Through(address),
+    4 = Stuck,
+});
 wire::codec!(enum Answer { 0 = Admin(reply), 1 = Done, 2 = Reports(count) });
 
 /// Asks a node and waits for its answer, at most so long.

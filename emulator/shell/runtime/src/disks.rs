@@ -1,6 +1,6 @@
 //! Clustered disks: the node's own initiator, one path to each target, and what faults make of it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -47,6 +47,7 @@ impl Disks {
             paths: BTreeMap::new(),
             conditions: BTreeMap::new(),
             portals: BTreeMap::new(),
+            stuck: watch::Sender::default(),
         };
         let ways = Ways(Arc::new(Mutex::new(known)));
         ways.0.lock().connect();
@@ -63,13 +64,16 @@ impl Disks {
     pub(crate) fn set_conditions(&mut self, conditions: Vec<(DiskId, DiskCondition)>) {
         let mut known = self.ways.0.lock();
         known.conditions.clear();
+        let mut stuck = BTreeSet::new();
         for (disk, condition) in conditions {
             match condition {
                 DiskCondition::Through(address) => known.use_portal(disk, address.into()),
+                DiskCondition::Stuck => drop(stuck.insert(disk)),
                 _ => drop(known.conditions.insert(disk, condition)),
             }
         }
         known.connect();
+        known.stuck.send_replace(stuck);
     }
 
     /// Begins a command, or a reset of the unit where there is none; the outcome goes to the inbox.
@@ -97,6 +101,8 @@ struct Known {
     conditions: BTreeMap<DiskId, DiskCondition>,
     /// The portal in use, for disks of arrays that have several.
     portals: BTreeMap<DiskId, watch::Sender<IpAddr>>,
+    /// The disks whose reads and writes wait.
+    stuck: watch::Sender<BTreeSet<DiskId>>,
 }
 
 impl Ways {
@@ -108,7 +114,17 @@ impl Ways {
         command: Option<Command>,
     ) -> impl Future<Output = Outcome> + Send + 'static {
         let (ways, mut route) = (self.clone(), self.0.lock().route(disk));
+        let moves_data = matches!(
+            command,
+            Some(Command::Read { .. } | Command::Write { .. } | Command::SynchronizeCache)
+        );
+        let mut stuck = self.0.lock().stuck.subscribe();
         async move {
+            if moves_data && stuck.borrow().contains(&disk) {
+                // The sender lives as long as `ways`.
+                let _is_free = stuck.wait_for(|it| !it.contains(&disk)).await.is_ok();
+                route = ways.0.lock().route(disk);
+            }
             while let Some(mut portal) = route.portal.take() {
                 tokio::select! {
                     outcome = route.execute(command.clone()) => return outcome,
@@ -141,14 +157,16 @@ impl Route {
             (Some(DiskCondition::Unreachable), _) | (_, None) => {
                 lost_after(self.clock.real(NO_PATH_AFTER)).await
             }
-            (None | Some(DiskCondition::Through(_)), Some((path, lun))) => match command {
-                Some(Command::PersistentReserveOut(out)) if out.aptpl => {
-                    register(&path, lun, out, deadline).await
+            (None | Some(DiskCondition::Through(_) | DiskCondition::Stuck), Some((path, lun))) => {
+                match command {
+                    Some(Command::PersistentReserveOut(out)) if out.aptpl => {
+                        register(&path, lun, out, deadline).await
+                    }
+                    Some(command) => path.execute_within(lun, command, deadline).await,
+                    None if path.reset(lun).await => Outcome::Good(Vec::new()),
+                    None => Outcome::PathLost,
                 }
-                Some(command) => path.execute_within(lun, command, deadline).await,
-                None if path.reset(lun).await => Outcome::Good(Vec::new()),
-                None => Outcome::PathLost,
-            },
+            }
         }
     }
 }

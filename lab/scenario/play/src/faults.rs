@@ -5,6 +5,7 @@
 
 mod contents;
 
+use std::collections::BTreeSet;
 use std::mem::discriminant;
 use std::sync::Arc;
 
@@ -28,10 +29,19 @@ pub(crate) struct ActiveFaults {
     machines: Vec<(FaultId, MachineFault, NodeId)>,
     /// Faults of disks and shares that end when their resource is started again.
     until_restart: Vec<(FaultId, ResourceId)>,
+    /// The resources that a fault has named so far; no other one can be broken.
+    named: BTreeSet<ResourceId>,
     /// What faults have overwritten on disks.
     corruptions: Vec<(FaultId, DiskId, Corruption)>,
     /// The newest cluster database before one was damaged.
     pub(crate) backup: Option<(PaxosTag, Arc<Hive>)>,
+}
+
+impl ActiveFaults {
+    /// Returns whether a fault has ever broken or scripted a resource.
+    pub(crate) fn has_named(&self, resource: ResourceId) -> bool {
+        self.named.contains(&resource)
+    }
 }
 
 /// An id for faults that are about to be injected. All faults with one id heal together.
@@ -48,6 +58,9 @@ pub fn next_id(lab: &mut dyn Backend) -> FaultId {
 pub fn inject(lab: &mut dyn Backend, id: FaultId, fault: Fault) -> Result<(), Unable> {
     refuse_on_external_array(lab, fault)?;
     lab.record(WorldEvent::Fault(id, fault));
+    if let Fault::Resource(resource, ..) | Fault::BreakOnce(resource) = fault {
+        lab.state_mut().faults.named.insert(resource);
+    }
     match fault {
         Fault::Machine(node, fault) => break_machine(lab, id, node, fault)?,
         Fault::Network(rule) => change_networks(lab, FaultCommand::AddNetworkRules(id, &[rule])),
@@ -276,8 +289,12 @@ fn break_resource(
     behaviour: Behaviour,
     scope: Scope,
 ) -> Result<(), Unable> {
-    if has_host(&lab.plan, resource) || scope != Scope::ALL {
-        return lab.apply(FaultCommand::Script(id, resource, behaviour, scope));
+    if has_host(&lab.plan, resource) || scope != Scope::ALL || behaviour == Behaviour::Stuck {
+        lab.apply(FaultCommand::Script(id, resource, behaviour, scope))?;
+        if behaviour == Behaviour::Stuck {
+            update_paths(lab);
+        }
+        return Ok(());
     }
     let all = lab.plan.all();
     match (disk_of(&lab.plan, resource), behaviour) {

@@ -22,6 +22,7 @@ mod products;
 pub mod recovery;
 pub mod report;
 pub mod requests;
+pub mod serving;
 pub mod session;
 pub mod shell;
 pub mod state_dump;

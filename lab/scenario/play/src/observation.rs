@@ -16,6 +16,7 @@ use top::rcm::{ResourceParameters, is_elsewhere};
 
 use crate::backend::Backend;
 use crate::checkers::is_active;
+use crate::serving;
 
 /// One node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -259,7 +260,7 @@ fn see_resource(
     for snapshot in snapshots {
         let believed = snapshot.running.get(&resource).copied().unwrap_or_default();
         let runs = really.contains(snapshot.node);
-        let works = runs && works(world, snapshot.node, resource);
+        let works = runs && !serving::has_failed(world, snapshot.node, resource);
         let state = match believed {
             ResourceState::Online if !works => ResourceState::Failed,
             // Nobody's table has it, and yet it is there.
@@ -361,7 +362,7 @@ fn is_hosted(world: &dyn Backend, resource: ResourceId) -> bool {
 }
 
 /// The nodes that really have what the resource stands for.
-fn really_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
+pub(crate) fn really_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     let holder = match parameters(world, resource) {
         Some(ResourceParameters::PhysicalDisk { disk, .. }) => world.holder(*disk),
         Some(ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness) => {
@@ -370,21 +371,4 @@ fn really_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
         _ => return world.outside.runs(resource),
     };
     holder.into_iter().collect()
-}
-
-/// Whether a client could use it.
-fn works(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
-    if world.is_broken(node, resource) || world.outside.products().is_failing(node, resource) {
-        return false;
-    }
-    match parameters(world, resource) {
-        Some(ResourceParameters::PhysicalDisk { disk, .. }) => world.serves(node, *disk),
-        Some(ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness) => world
-            .share()
-            .is_some_and(|share| share.reaches(node, &world.networks)),
-        Some(ResourceParameters::IpAddress { network, .. }) => {
-            world.networks.is_linked(node.into(), *network)
-        }
-        _ => true,
-    }
 }

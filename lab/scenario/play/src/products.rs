@@ -3,7 +3,7 @@
 use base::{NodeId, Notice, Timestamp};
 use surroundings::products::{Effects, Inputs, Products};
 
-use crate::backend::{Backend, LabState, MachineCommand};
+use crate::backend::{Backend, MachineCommand};
 use crate::checkers::{Change, is_active};
 use crate::machines::{self, Due};
 use crate::{faults, requests};
@@ -39,7 +39,7 @@ fn update(world: &mut dyn Backend) {
     world.check(&Change::Products);
 }
 
-fn look(world: &LabState, now: Timestamp, products: &mut Products) -> Effects {
+fn look(world: &dyn Backend, now: Timestamp, products: &mut Products) -> Effects {
     let is_member = |it: &NodeId| world.snapshot(*it).is_some_and(is_active);
     products.update(Inputs {
         now,
@@ -53,6 +53,8 @@ fn look(world: &LabState, now: Timestamp, products: &mut Products) -> Effects {
         hung: world.those(|it| it.hung),
         active: world.live().iter().filter(is_member).collect(),
         snapshot: &|node| world.snapshot(node),
+        is_broken: &|node, id| world.faults.has_named(id) && world.is_broken(node, id),
+        is_stuck: &|node, disk| world.is_stuck(node, disk),
         reply: &|request| world.asked(request)?.reply.as_ref(),
     })
 }

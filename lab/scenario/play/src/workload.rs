@@ -34,7 +34,6 @@ pub(crate) use lost::Disruption;
 use lost::Suspects;
 use plan::Plan;
 use sql::SqlClient;
-use surroundings::RunState;
 use surroundings::net::Station;
 use surroundings::outside::Thing;
 use top::rcm::ResourceParameters;
@@ -44,6 +43,7 @@ use crate::log::{What, WorldEvent};
 use crate::observation::Observer;
 use crate::report::writes::Writes;
 use crate::report::{Broken, Millis, Outage, Unchecked, WorkloadSeen};
+use crate::serving;
 
 /// One look of a client: when, and whether there was an answer.
 pub type Look = (Timestamp, bool);
@@ -86,12 +86,7 @@ impl Client {
 fn answering(backend: &dyn Backend, station: Station, resource: ResourceId) -> Option<NodeId> {
     let (network, address) = address_of(&backend.plan.model.resources.get(&resource)?.parameters)?;
     let thing = Thing::Address(network, address.to_owned());
-    let works = |node: &NodeId| {
-        matches!(
-            backend.run_state(*node),
-            RunState::Running | RunState::Stopped
-        ) && !backend.is_broken(*node, resource)
-    };
+    let works = |node: &NodeId| serving::resource(backend, *node, resource).is_ok();
     let networks = &backend.networks;
     let answers = |node: &NodeId| {
         let there = Station::from(*node);

@@ -118,6 +118,14 @@ impl Scripts {
         on(None) || on(Some(node))
     }
 
+    /// Returns the resources whose I/O is stuck in a driver of a node.
+    pub fn stuck_on(&self, node: NodeId) -> impl Iterator<Item = ResourceId> + '_ {
+        let stuck = self.scripts.iter().filter(move |(_, _, does, scope)| {
+            *does == Behaviour::Stuck && scope.covers(node, EntryName::Terminate)
+        });
+        stuck.map(|(_, resource, ..)| *resource)
+    }
+
     /// What one call does, by all scripts together. Of several results of a health check the latest
     /// counts.
     #[must_use]

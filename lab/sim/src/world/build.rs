@@ -138,6 +138,7 @@ impl World {
             boot,
             setup: node::SetupDatabase::parse(checkpoint),
             shared_files: shared_files(&plan, &storage),
+            stuck_io: Vec::new(),
             files: Files {
                 places: written_files(&plan, &storage),
                 ..Files::default()

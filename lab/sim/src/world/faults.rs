@@ -34,9 +34,11 @@ impl World {
                 self.tell_faults();
                 self.tell_links(&before);
             }
-            FaultCommand::UpdatePaths => self
-                .storage
-                .drop_sessions(&self.state.disk_paths, &self.state.networks),
+            FaultCommand::UpdatePaths => {
+                let (paths, networks) = (&self.state.disk_paths, &self.state.networks);
+                self.storage.drop_sessions(paths, networks);
+                self.release_stuck_io();
+            }
             FaultCommand::WriteDisk(disk, offset, bytes) => self.storage.write(disk, offset, bytes),
             FaultCommand::Preempt(by, disk) => {
                 // A cluster of 2003 registers nothing: there the outsider has to do as it does.

@@ -134,6 +134,8 @@ pub struct World {
     /// The file on each cluster shared volume that nodes write in place, and the length of a block
     /// of its disk; all else on the disk is its file system.
     shared_files: BTreeMap<base::DiskId, (volume::SharedFile, u32)>,
+    /// The reads and writes that are stuck in a driver.
+    stuck_io: Vec<Happening>,
     files: Files,
     hosts_rng: Rng,
     /// Who holds each disk and the witness share, as last seen.

@@ -105,6 +105,8 @@ impl World {
             return self.scsi_lost(node, io);
         }
         let incarnation = self.state.machines[node.index()].incarnation;
+        let is_stuck = matches!(command, Some(Command::Read { .. } | Command::Write { .. }))
+            && self.is_stuck(node, disk);
         let command = command.map(Box::new);
         let arrival = Happening::Scsi {
             node,
@@ -113,7 +115,26 @@ impl World {
             disk,
             command,
         };
-        self.queue.push(self.now + PATH_DELAY, arrival);
+        match is_stuck {
+            true => self.stuck_io.push(arrival),
+            false => self.queue.push(self.now + PATH_DELAY, arrival),
+        }
+    }
+
+    /// Sends the reads and writes that are not stuck any more, and drops those of services that
+    /// have ended.
+    pub(super) fn release_stuck_io(&mut self) {
+        for held in std::mem::take(&mut self.stuck_io) {
+            match held {
+                Happening::Scsi {
+                    node, incarnation, ..
+                } if self.state.machines[node.index()].incarnation != incarnation => {}
+                Happening::Scsi { node, disk, .. } if self.is_stuck(node, disk) => {
+                    self.stuck_io.push(held);
+                }
+                _ => self.queue.push(self.now + PATH_DELAY, held),
+            }
+        }
     }
 
     fn scsi_lost(&mut self, node: NodeId, io: IoId) {

@@ -4,7 +4,7 @@
 use std::thread;
 use std::time::Instant;
 
-use base::{CallId, code};
+use base::{CallId, EntryName, code};
 use top::rcm::{EntryPoint, EntryResult};
 
 use super::{Instance, Work};
@@ -33,6 +33,7 @@ impl Instance {
     }
 
     pub(super) fn go_on(&mut self) {
+        self.follow_stuck_io();
         let hangs = |entry| self.hung || self.shared.script(self.resource, entry).hung;
         let now = Instant::now();
         for held in self.held.release(|it| it.call.2 <= now && !hangs(it.entry)) {
@@ -43,6 +44,19 @@ impl Instance {
                     .returned(call, self.resource, EntryResult::Failure { code });
             } else {
                 self.carry_out(call, entry);
+            }
+        }
+    }
+
+    /// Stops the resource's programs while its I/O is stuck, as a driver that never returns does.
+    fn follow_stuck_io(&mut self) {
+        let is_stuck = self
+            .shared
+            .script(self.resource, EntryName::Terminate)
+            .stuck;
+        if std::mem::replace(&mut self.is_stuck, is_stuck) != is_stuck {
+            for program in self.program.iter().chain(&self.started_by_script) {
+                program.set_stopped(is_stuck);
             }
         }
     }

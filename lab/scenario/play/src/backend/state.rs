@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{DiskId, Generation, NodeId, NodeSet, Notice, RequestId, Timestamp};
-use middle::settings::functional_level;
+use middle::settings::{Witness, functional_level};
 use node::NodeSnapshot;
 use plan::Plan;
 use surroundings::RunState;
@@ -19,7 +19,7 @@ use top::api::AdminCommand;
 use super::{Asked, Unable};
 use crate::MachineState;
 use crate::checkers::{Change, Checkers, Scene, is_active};
-use crate::faults::ActiveFaults;
+use crate::faults::{ActiveFaults, disk_of};
 use crate::log::Log;
 
 /// What is constant about a backend.
@@ -170,6 +170,15 @@ impl LabState {
     #[must_use]
     pub fn serves(&self, node: NodeId, disk: DiskId) -> bool {
         self.disk_paths.reaches(node, disk, &self.networks) && self.disk_paths.is_healthy(disk)
+    }
+
+    /// Returns whether a node's reads and writes of a disk are stuck in a driver. Its commands for
+    /// reservations still pass, and so does the copy of the cluster database on a witness disk.
+    #[must_use]
+    pub fn is_stuck(&self, node: NodeId, disk: DiskId) -> bool {
+        let mut stuck = self.scripts.stuck_on(node);
+        stuck.any(|it| disk_of(&self.plan, it) == Some(disk))
+            && self.plan.settings.witness != Witness::Disk(disk)
     }
 
     /// An administrator's request and what became of it.

@@ -3,14 +3,17 @@
 
 use std::collections::BTreeSet;
 
-use base::{Generation, GroupId, GroupState, NodeId, NodeSet, NodeState, ResourceState};
+use base::{
+    Generation, GroupId, GroupState, NodeId, NodeSet, NodeState, ResourceId, ResourceState,
+};
 use file::model::{
     Bounds, Claim, ClusterState, GroupClaim, LunRef, NodeChange, Selector, WitnessState,
 };
 use surroundings::RunState;
 
 use super::{failover, status};
-use crate::observation::NodeSeen;
+use crate::observation::{NodeSeen, ResourceSeen};
+use crate::serving;
 use crate::session::{Session, Unfit};
 use crate::words;
 
@@ -167,6 +170,10 @@ impl Evaluator<'_> {
             };
             return Err(format!("{name} is {found}"));
         }
+        if let (Some(GroupState::Online), Some(owner)) = (claim.is, seen.owner()) {
+            serving::online_members(self.session.world(), owner, group)
+                .map_err(|why| format!("{name} serves no client: {why}"))?;
+        }
         let hung = self.hung_owners(group);
         if claim.is == Some(GroupState::Offline) && !hung.is_empty() {
             return Err(format!(
@@ -174,11 +181,11 @@ impl Evaluator<'_> {
                 self.where_(hung)
             ));
         }
-        let serving = self.serving(group).unwrap_or(seen.owners).union(hung);
+        let owning = self.primaries(group).unwrap_or(seen.owners).union(hung);
         if let Some(owners) = claim.owners
-            && !within(owners, serving.len())
+            && !within(owners, owning.len())
         {
-            let (count, on) = (serving.len(), self.where_(serving));
+            let (count, on) = (owning.len(), self.where_(owning));
             return Err(format!("{name} has {count} owners{on}"));
         }
         if let Some(wanted) = claim.failovers {
@@ -265,11 +272,13 @@ impl Evaluator<'_> {
         let id = plan.names.resource(group, resource);
         let id = id.filter(|it| plan.model.resources.contains_key(it));
         let id = id.ok_or_else(|| format!("there is no resource {group}/{resource}"))?;
-        let state = self.session.observer().resource(id).state();
+        let seen = self.session.observer().resource(id);
+        let state = seen.state();
         let label = state.map_or("on several nodes", ResourceState::label);
         if is.is_some() && state != is {
             return Err(format!("{group}/{resource} is {label}"));
         }
+        self.check_service(id, &seen, is)?;
         let Some(wanted) = status else {
             return Ok(());
         };
@@ -283,17 +292,30 @@ impl Evaluator<'_> {
         Err(format!("the status of {group}/{resource} is `{status}`"))
     }
 
+    /// A resource that is expected to be online has to serve where it is.
+    fn check_service(
+        &self,
+        id: ResourceId,
+        seen: &ResourceSeen,
+        is: Option<ResourceState>,
+    ) -> Found {
+        let mut nodes = seen.on.keys().filter(|_| is == Some(ResourceState::Online));
+        let served = nodes.try_for_each(|it| serving::resource(self.session.world(), *it, id));
+        served.map_err(|why| why.to_string())
+    }
+
     fn witness(&self, is: WitnessState) -> Found {
         let resource = self.session.world().plan.witness_resource;
         let resource = resource.ok_or_else(|| "the cluster has no witness".to_owned())?;
-        let state = self.session.observer().resource(resource).state();
+        let seen = self.session.observer().resource(resource);
+        let state = seen.state();
         let wanted = match is {
             WitnessState::Online => ResourceState::Online,
             WitnessState::Offline => ResourceState::Offline,
             WitnessState::Failed => ResourceState::Failed,
         };
         if state == Some(wanted) {
-            return Ok(());
+            return self.check_service(resource, &seen, state);
         }
         let found = state.map_or("on several nodes", ResourceState::label);
         Err(format!("the witness is {found}"))

@@ -42,6 +42,10 @@ impl Evaluator<'_> {
                 let name = plan.names.of_node(node);
                 return Err(format!("{group}/{resource} is {state} on {name}"));
             }
+            if state.is_usable() && self.session.world().is_stuck(node, disk) {
+                let name = plan.names.of_node(node);
+                return Err(format!("the I/O of {group}/{resource} is stuck on {name}"));
+            }
         }
         Ok(())
     }

@@ -7,11 +7,12 @@ use file::model::{
 use surroundings::RunState;
 
 use super::claim::{Evaluator, Found, text, within};
+use crate::serving;
 
 impl Evaluator<'_> {
     /// The owners of a group with an availability group are its primaries: a replica that stays
     /// RESOLVING serves nobody.
-    pub(super) fn serving(&self, group: GroupId) -> Option<NodeSet> {
+    pub(super) fn primaries(&self, group: GroupId) -> Option<NodeSet> {
         let world = self.session.world();
         let mut resources = world.plan.model.of_group(group);
         let model =
@@ -40,7 +41,11 @@ impl Evaluator<'_> {
                 model.ok_or_else(|| format!("{group}/{resource} has no replica on {name}"))?;
             let found = (model.role(node), model.state(node));
             if role.is_none_or(|it| it == found.0) && is.is_none_or(|it| it == found.1) {
-                return Ok(());
+                return match role {
+                    Some(ReplicaRole::Primary) => serving::resource(world, node, id)
+                        .map_err(|why| format!("the replica on {name} serves no client: {why}")),
+                    _ => Ok(()),
+                };
             }
             Err(match found {
                 (ReplicaRole::Unknown, _) => format!("SQL Server does not run on {name}"),
@@ -60,16 +65,15 @@ impl Evaluator<'_> {
         if !world.plan.model.resources.contains_key(&id) {
             return Err(format!("there is no resource {group}/{resource}"));
         }
-        let mut hosts = world.outside.runs(id).iter();
-        let paused = hosts.find(|it| world.inspect((*it).into()).is_paused);
-        if let (Some(host), Some(GuestState::Running)) = (paused, is) {
-            let host = world.plan.names.of_node(host);
-            return Err(format!("{host}, the host of {group}/{resource}, is frozen"));
-        }
         let guest = world.outside.products().guest(id);
         let (state, count) = guest.map_or((GuestState::Off, 0), |it| (it.state(), it.boots()));
         if is.is_none_or(|it| it == state) && boots.is_none_or(|it| within(it, count)) {
-            return Ok(());
+            return match is {
+                Some(GuestState::Running) => serving::guest(world, id)
+                    .map(drop)
+                    .map_err(|why| why.to_string()),
+                _ => Ok(()),
+            };
         }
         Err(format!(
             "the guest of {group}/{resource} is {state}; boots: {count}"

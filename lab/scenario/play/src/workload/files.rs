@@ -12,6 +12,7 @@ use surroundings::net::Station;
 use super::resolver::Resolver;
 use super::{Findings, Look, server_at};
 use crate::backend::Backend;
+use crate::serving;
 
 /// A client of a share.
 #[derive(Clone, Debug)]
@@ -90,9 +91,7 @@ impl Writer {
     /// Makes a request and checks its answer; how long that took, if there is one.
     fn send(&mut self, backend: &mut dyn Backend, io: FileIo) -> Option<Duration> {
         let (now, share, at) = (backend.now(), self.share.share, self.server(backend)?);
-        if backend.is_broken(at, share) {
-            return None;
-        }
+        serving::resource(backend, at, share).ok()?;
         let answer = backend.file_io(share, at, io).ok()??;
         match io {
             FileIo::Write { slot, value } => self.acknowledged[slot] = value,

@@ -12,6 +12,7 @@ use super::lost::{Lost, Suspects};
 use super::{Look, address_of, answering};
 use crate::backend::Backend;
 use crate::report::writes::{LostWrites, Writes};
+use crate::serving;
 
 /// A client of an availability group. Each write is acknowledged at once, or not stored at all.
 #[derive(Clone, Debug)]
@@ -53,7 +54,7 @@ impl SqlClient {
     fn server(&self, backend: &dyn Backend) -> Option<NodeId> {
         let model = backend.outside.products().availability_group(self.group)?;
         let addresses = listener(&backend.plan, self.group);
-        let works = |node: &NodeId| !backend.is_broken(*node, self.group);
+        let works = |node: &NodeId| serving::resource(backend, *node, self.group).is_ok();
         model.primaries().iter().filter(works).find(|node| {
             let answers =
                 |address: &ResourceId| answering(backend, self.station, *address) == Some(*node);

@@ -68,6 +68,15 @@ impl Guest {
         }
     }
 
+    /// Returns the node on which it runs; `None` while it is off, saved or paused.
+    #[must_use]
+    pub fn host(&self) -> Option<NodeId> {
+        match self.phase {
+            Phase::Running(node) | Phase::Migrated(node) => Some(node),
+            Phase::Off | Phase::Failed | Phase::Saved | Phase::Paused(_) => None,
+        }
+    }
+
     /// How often it has booted.
     #[must_use]
     pub fn boots(&self) -> u32 {
@@ -82,6 +91,10 @@ impl Guest {
 
     pub(super) fn has_failed(&self) -> bool {
         self.phase == Phase::Failed
+    }
+
+    pub(super) fn is_waiting(&self) -> bool {
+        self.handover.is_some() || (self.waits_since.is_some() && self.host().is_some())
     }
 
     pub(super) fn target(&self) -> Option<NodeId> {
@@ -129,7 +142,10 @@ impl Guest {
         if let Phase::Running(node) | Phase::Paused(node) = self.phase
             && turn.inputs.awake.contains(node)
         {
-            self.update_storage(node, of, turn);
+            match (turn.inputs.is_broken)(node, id) {
+                true => self.phase = Phase::Failed,
+                false => self.update_storage(node, of, turn),
+            }
         }
         for (node, event) in self.unlogged.drain(..) {
             turn.log(node, id, event);
@@ -229,7 +245,7 @@ fn free_memory(inputs: &Inputs<'_>) -> BTreeMap<NodeId, u64> {
 fn has_volume(node: NodeId, of: &VirtualMachine, inputs: &Inputs<'_>) -> bool {
     of.volume.is_none_or(|disk| {
         let known = inputs.member(node).and_then(|it| it.volumes.get(&disk));
-        known.is_some_and(|it| it.state.is_usable())
+        known.is_some_and(|it| it.state.is_usable()) && !(inputs.is_stuck)(node, disk)
     })
 }
 

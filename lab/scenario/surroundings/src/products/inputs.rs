@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use base::{NodeId, NodeSet, NodeState, ProductEvent, RequestId, ResourceId, Timestamp};
+use base::{DiskId, NodeId, NodeSet, NodeState, ProductEvent, RequestId, ResourceId, Timestamp};
 use file::model::SqlFault;
 use node::NodeSnapshot;
 use plan::Plan;
@@ -37,6 +37,10 @@ pub struct Inputs<'a> {
     pub active: NodeSet,
     /// What a node's cluster service shows.
     pub snapshot: &'a dyn Fn(NodeId) -> Option<&'a NodeSnapshot>,
+    /// Whether a fault has broken a resource on a node.
+    pub is_broken: &'a dyn Fn(NodeId, ResourceId) -> bool,
+    /// Whether a node's I/O to a disk is stuck in a driver.
+    pub is_stuck: &'a dyn Fn(NodeId, DiskId) -> bool,
     /// The reply to a request, once there is one.
     pub reply: &'a dyn Fn(RequestId) -> Option<&'a AdminReply>,
 }

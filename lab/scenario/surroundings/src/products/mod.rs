@@ -140,6 +140,19 @@ impl Products {
             || guest.is_some_and(Guest::has_failed)
     }
 
+    /// Returns whether the SQL Server of a resource answers no client on a node.
+    #[must_use]
+    pub fn is_sql_silent(&self, node: NodeId, resource: ResourceId) -> bool {
+        let has = |fault| self.has(ProductFault::Sql(resource, node, fault));
+        has(SqlFault::Stalled) || has(SqlFault::ServiceDown)
+    }
+
+    /// Returns whether a guest is being migrated, or waits for I/O that is queued.
+    #[must_use]
+    pub fn has_waiting_guest(&self) -> bool {
+        self.guests.values().any(Guest::is_waiting)
+    }
+
     /// A fault begins.
     pub fn add_fault(&mut self, id: FaultId, fault: ProductFault) {
         self.faults.push((id, fault));
