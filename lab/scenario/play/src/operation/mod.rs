@@ -1,8 +1,10 @@
 //! An administrator's operation from its request to its outcome, for steps, clients and the swarm.
 //!
 //! The cluster says what is left to do when it accepts a command, and how each such task ends
-//! (`task.rs`). What happens to a cluster service is seen on its machine (`service.rs`).
+//! (`task.rs`). A task that it reports as done must also have had its effect (`effect.rs`). What
+//! happens to a cluster service is seen on its machine (`service.rs`).
 
+mod effect;
 mod service;
 mod task;
 
@@ -10,10 +12,12 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use admin::Refusal;
-use base::{RequestId, Timestamp};
+use base::{NodeId, RequestId, Timestamp};
 use top::api::{AdminCommand, AdminReply};
 
 use crate::backend::Backend;
+use crate::requests;
+use effect::Before;
 pub(crate) use service::ServiceWait;
 use task::TaskWait;
 
@@ -63,6 +67,7 @@ pub struct Underway {
     left: VecDeque<Part>,
     /// The first refusal or failure so far.
     outcome: Outcome,
+    before: Before,
 }
 
 impl Underway {
@@ -73,6 +78,17 @@ impl Underway {
             left: requests.iter().copied().map(Part::Reply).collect(),
             requests,
             outcome: Outcome::Succeeded,
+            before: Before::default(),
+        }
+    }
+
+    /// Sends these commands to a member, and returns the operation that they make up.
+    pub(crate) fn begin(world: &mut dyn Backend, at: NodeId, commands: Vec<AdminCommand>) -> Self {
+        let before = Before::of(&commands, world);
+        let asked = commands.into_iter().map(|it| requests::ask(world, at, it));
+        Self {
+            before,
+            ..Self::of_requests(asked.collect())
         }
     }
 
@@ -113,7 +129,7 @@ impl Underway {
         while let Some(part) = self.left.front_mut() {
             let (outcome, next) = match part {
                 Part::Reply(request) => (refusal(world, *request), parts_after(world, *request)?),
-                Part::Task(task) => (task.poll(world)?, Vec::new()),
+                Part::Task(task) => (task.poll(world, &self.before)?, Vec::new()),
                 Part::Service(service) => (service.poll(world)?, Vec::new()),
             };
             self.left.pop_front();

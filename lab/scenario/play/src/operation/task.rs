@@ -8,6 +8,7 @@ use plan::Names;
 use top::api::{AdminCommand, AdminReply, Task, Work};
 
 use super::Outcome;
+use super::effect::Before;
 use crate::backend::Backend;
 use crate::checkers::is_active;
 use crate::observation::authority;
@@ -52,14 +53,18 @@ impl TaskWait {
         }
     }
 
-    pub(super) fn poll(&mut self, world: &mut dyn Backend) -> Option<Outcome> {
+    pub(super) fn poll(&mut self, world: &mut dyn Backend, before: &Before) -> Option<Outcome> {
         let now = world.now();
         if let State::Asked(member, request) = self.state
             && let Some(reply) = world.asked(request).and_then(|it| it.reply.clone())
         {
             requests::forget(world, request);
             match reply {
-                AdminReply::Done => return Some(Outcome::Succeeded),
+                AdminReply::Done => {
+                    let failed = |why| Outcome::failed(code::RESOURCE_FAILED, why);
+                    let effect = before.check(self.task.work, world);
+                    return Some(effect.map_or_else(failed, |()| Outcome::Succeeded));
+                }
                 AdminReply::Refused { code, reason, .. } if !is_transient(code) => {
                     return Some(Outcome::failed(code, reason));
                 }

@@ -13,7 +13,6 @@ use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, MoveRules};
 use super::{Session, Unfit};
 use crate::fault_domains;
 use crate::operation::Underway;
-use crate::requests;
 
 impl Session {
     /// Begins an operation at the lowest node that is an active member. The reply to a read stays
@@ -59,10 +58,7 @@ impl Session {
         let staying = quorate.difference(leaving.collect());
         let at = staying.first().or(quorate.first());
         let at = at.ok_or(Unfit::NobodyToAsk)?;
-        let asked = commands
-            .into_iter()
-            .map(|it| requests::ask(&mut self.world, at, it));
-        Ok(Underway::of_requests(asked.collect()))
+        Ok(Underway::begin(&mut self.world, at, commands))
     }
 
     pub(super) fn commands(&mut self, operation: &Operation) -> Result<Vec<AdminCommand>, Unfit> {
