@@ -4,6 +4,7 @@
 //! that state. One that is an event, such as `crash`, also needs something there to hit. Evidence
 //! may come late: a graceful stop takes its time, and real processes confirm a moment later.
 
+mod calls;
 mod machines;
 mod networks;
 mod resources;
@@ -11,6 +12,7 @@ mod storage;
 
 use file::model::FaultKind;
 use surroundings::Fault;
+use surroundings::script::{Behaviour, Scope};
 
 use super::fault::Made;
 use crate::backend::Backend;
@@ -54,6 +56,7 @@ enum Probe {
     Network(networks::Probe),
     Storage(storage::Probe),
     Resource(resources::Probe),
+    Calls(calls::Probe),
 }
 
 /// A target by its name.
@@ -70,7 +73,10 @@ pub struct Injection {
 impl Injection {
     /// Notes the targets and their state before the fault is made.
     pub(super) fn before(kind: &FaultKind, made: &[Made], world: &dyn Backend) -> Self {
-        let mut targets: Vec<Named> = made.iter().flat_map(|it| of(it, kind, world)).collect();
+        let mut targets: Vec<Named> = made
+            .iter()
+            .flat_map(|it| of(it, made, kind, world))
+            .collect();
         if targets.is_empty() {
             let nothing = Finding::missed("the lab has nothing of the kind");
             targets.push(("its target".to_owned(), Probe::Known(nothing)));
@@ -93,6 +99,7 @@ impl Injection {
                     Probe::Network(probe) => probe.check(world),
                     Probe::Storage(probe) => probe.check(world),
                     Probe::Resource(probe) => probe.check(world),
+                    Probe::Calls(probe) => probe.check(world),
                 };
             }
             if let (Finding::Told(observed), None) = (&finding, &self.unconfirmed) {
@@ -132,7 +139,8 @@ impl Injection {
     }
 }
 
-fn of(made: &Made, kind: &FaultKind, world: &dyn Backend) -> Vec<Named> {
+/// Returns the targets of one part of `whole`, which is all that a fault of the file amounts to.
+fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec<Named> {
     match made {
         Made::Fault(Fault::Machine(node, fault)) => {
             vec![machines::of((*node).into(), Some(*fault), world)]
@@ -166,6 +174,19 @@ fn of(made: &Made, kind: &FaultKind, world: &dyn Backend) -> Vec<Named> {
         Made::Fault(Fault::ArrayPower(array)) => {
             let restarted = Finding::hit("its target has lost its sessions and restarted");
             vec![(world.plan.names.of_array(*array), Probe::Known(restarted))]
+        }
+        Made::Fault(Fault::Resource(resource, behaviour, scope))
+            if *scope != Scope::ALL || *behaviour == Behaviour::FailingRestore =>
+        {
+            let nodes = whole.iter().filter_map(|it| match it {
+                Made::Fault(Fault::Resource(.., scope)) => Some(scope.node),
+                _ => None,
+            });
+            vec![calls::of(
+                (*resource, *behaviour, *scope),
+                nodes.collect(),
+                world,
+            )]
         }
         Made::Fault(
             fault @ (Fault::Resource(resource, ..)

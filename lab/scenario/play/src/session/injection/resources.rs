@@ -49,9 +49,6 @@ impl Probe {
         let places = plan.names.of_nodes(self.ran_on);
         match self.fault {
             Fault::FirstFileCorrupted(..) => Finding::hit("its first file is overwritten"),
-            Fault::Resource(_, Behaviour::FailingRestore, _) if settings.checkpoints.is_empty() => {
-                Finding::missed("it has no checkpoints")
-            }
             Fault::Resource(_, behaviour, scope) => Finding::shown(
                 is_unserved || world.scripts.has(resource, behaviour, scope),
                 &match (behaviour, scope) {

@@ -1,0 +1,203 @@
+//! Whether a fault of some calls of a resource has hit: only a call to which it applies does that.
+
+use std::collections::BTreeMap;
+
+use base::{EntryName, EntryResult, NodeId, Notice, ResourceId, ResourceState, Timestamp};
+use surroundings::script::{Behaviour, Scope};
+use surroundings::{Fault, FaultId};
+
+use super::{Finding, Named};
+use crate::backend::Backend;
+use crate::log::{Entry, What, WorldEvent};
+use crate::words::fault_text;
+
+/// Follows the log for a call that a fault applies to.
+#[derive(Clone, Debug)]
+pub(super) struct Probe {
+    resource: ResourceId,
+    behaviour: Behaviour,
+    scope: Scope,
+    /// The nodes of the whole fault: a call on one of them is enough.
+    nodes: Vec<Option<NodeId>>,
+    id: Option<FaultId>,
+    /// How many entries of the log were read.
+    read: usize,
+    /// Since when the resource has been online, during the fault, on each of those nodes.
+    online: BTreeMap<NodeId, Timestamp>,
+    is_called: bool,
+}
+
+/// Returns the target of a fault that is limited to an entry point or to `nodes`.
+pub(super) fn of(
+    (resource, behaviour, scope): (ResourceId, Behaviour, Scope),
+    nodes: Vec<Option<NodeId>>,
+    world: &dyn Backend,
+) -> Named {
+    let mut probe = Probe {
+        resource,
+        behaviour,
+        scope,
+        nodes,
+        id: None,
+        read: world.log.entries().len(),
+        online: BTreeMap::new(),
+        is_called: false,
+    };
+    for node in world
+        .plan
+        .all()
+        .iter()
+        .filter(|it| probe.covers(*it))
+        .collect::<Vec<_>>()
+    {
+        let state = world
+            .snapshot(node)
+            .and_then(|it| it.running.get(&resource));
+        match state {
+            // An Online that is pending ends as the fault says, though it is not slowed down.
+            Some(ResourceState::OnlinePending) if !matches!(behaviour, Behaviour::Slow(_)) => {
+                probe.call(EntryName::Online);
+            }
+            Some(ResourceState::Online) => probe.come_online(node, world.now()),
+            _ => {}
+        }
+    }
+    // Every node reads and writes a shared volume, without calling its entry points.
+    let settings = world.plan.model.resources.get(&resource);
+    let is_shared = settings.is_some_and(|it| it.parameters.shared_disk().is_some());
+    probe.is_called |= is_shared && behaviour == Behaviour::Stuck;
+    let name = world.plan.names.of_resource(resource);
+    (name, super::Probe::Calls(probe))
+}
+
+impl Probe {
+    pub(super) fn check(&mut self, world: &dyn Backend) -> Finding {
+        let Some(settings) = world.plan.model.resources.get(&self.resource) else {
+            return Finding::missed("it was deleted");
+        };
+        if self.behaviour == Behaviour::FailingRestore && settings.checkpoints.is_empty() {
+            return Finding::missed("it has no checkpoints");
+        }
+        let entries = world.log.entries();
+        let first = std::mem::replace(&mut self.read, entries.len());
+        let mut is_healed = false;
+        for entry in entries.iter().skip(first) {
+            self.poll_until(entry.at, world);
+            is_healed =
+                matches!(entry.what, What::World(WorldEvent::Healed(id)) if self.id == Some(id));
+            if is_healed {
+                break;
+            }
+            self.read_entry(entry);
+        }
+        if !is_healed {
+            self.poll_until(world.now(), world);
+        }
+        let fault = Fault::Resource(self.resource, self.behaviour, self.scope);
+        match (self.is_called, is_healed) {
+            (true, _) => Finding::Told(fault_text(&fault, &world.plan.names)),
+            (false, true) => Finding::Missed(self.not_called()),
+            (false, false) => Finding::Pending(self.not_called()),
+        }
+    }
+
+    fn read_entry(&mut self, entry: &Entry) {
+        let (node, notice) = match &entry.what {
+            What::Notice(node, notice) if self.covers(*node) => (*node, notice),
+            What::World(WorldEvent::Fault(id, _)) => return self.id = self.id.or(Some(*id)),
+            What::World(
+                WorldEvent::PowerOff(node)
+                | WorldEvent::BugCheck(node, _)
+                | WorldEvent::Frozen(node)
+                | WorldEvent::ServiceKilled(node)
+                | WorldEvent::ServiceEnded(node, _),
+            ) => return self.online.retain(|it, _| it != node),
+            _ => return,
+        };
+        match *notice {
+            Notice::ResourceState { resource, to, .. } if resource == self.resource => {
+                self.online.remove(&node);
+                match to {
+                    ResourceState::OnlinePending => self.call(EntryName::Online),
+                    ResourceState::OfflinePending => self.call(EntryName::Offline),
+                    ResourceState::Online => self.come_online(node, entry.at),
+                    _ => {}
+                }
+            }
+            Notice::EntryPointCalled {
+                resource, entry, ..
+            }
+            | Notice::EntryPointTimedOut {
+                resource, entry, ..
+            } if resource == self.resource => self.call(entry),
+            Notice::LooksAliveFailed { resource } if resource == self.resource => {
+                self.call(EntryName::LooksAlive);
+                self.call(EntryName::IsAlive);
+            }
+            Notice::IsAliveFailed { resource } if resource == self.resource => {
+                self.call(EntryName::IsAlive);
+            }
+            _ => {}
+        }
+    }
+
+    /// A fault of all entry points acts on a resource that is online at once.
+    fn come_online(&mut self, node: NodeId, at: Timestamp) {
+        self.is_called |= self.entry().is_none();
+        self.online.insert(node, at);
+    }
+
+    /// Nodes do not log a health check that passes, but call one in each of its intervals.
+    fn poll_until(&mut self, now: Timestamp, world: &dyn Backend) {
+        let plan = &world.plan;
+        let settings = plan.model.resources.get(&self.resource);
+        let intervals = settings.map(|it| plan.model.intervals(it, &plan.defaults));
+        let interval = match self.entry() {
+            Some(EntryName::LooksAlive) => intervals.map(|it| it.looks_alive_interval),
+            Some(EntryName::IsAlive) => intervals.map(|it| it.is_alive_interval),
+            _ => None,
+        };
+        let is_due = |since: &Timestamp| interval.is_some_and(|it| now.since(*since) >= it);
+        if !self.is_called && self.online.values().any(is_due) {
+            self.is_called = self.entry() == Some(EntryName::IsAlive) || !self.is_watched(world);
+            self.online.clear();
+        }
+    }
+
+    /// Returns whether the resource reports its failures by itself, and so gets no LooksAlive.
+    fn is_watched(&self, world: &dyn Backend) -> bool {
+        world.log.notices(0).any(|(.., notice)| {
+            matches!(notice, Notice::EntryPointReturned { resource, result: EntryResult::Watched, .. }
+                if *resource == self.resource)
+        })
+    }
+
+    fn call(&mut self, entry: EntryName) {
+        self.is_called |= self.entry().is_none_or(|it| it == entry);
+    }
+
+    /// Returns the one entry point that the fault applies to. Checkpoints are restored for Online.
+    fn entry(&self) -> Option<EntryName> {
+        let restore = (self.behaviour == Behaviour::FailingRestore).then_some(EntryName::Online);
+        self.scope.entry.or(restore)
+    }
+
+    fn covers(&self, node: NodeId) -> bool {
+        self.nodes.iter().any(|it| it.is_none_or(|it| it == node))
+    }
+
+    fn not_called(&self) -> String {
+        let there = if self.scope.node.is_some() {
+            " there"
+        } else {
+            ""
+        };
+        match self.entry() {
+            Some(entry) if entry.is_check() => {
+                format!("it was not online{there} for a whole interval of {entry} during the fault")
+            }
+            Some(entry) => format!("{entry} was not called{there} during the fault"),
+            None => format!("none of its entry points was called{there} during the fault"),
+        }
+    }
+}
