@@ -57,9 +57,8 @@ impl Tests {
     fn group(&self) -> &'static str {
         match (self.package.to_str(), self.name.as_str()) {
             (Some("lab/cli"), "docker") => "docker",
-            (Some("lab/cli"), "nics" | "sabotaged") => "slow",
-            (Some("lab/sim"), "published") | (Some("lab/audit"), _) => "slow",
-            (Some("lab/sim" | "lab/import"), _) => "virtual-time",
+            (Some("lab/cli"), "nics") => "slow",
+            (Some("lab/sim" | "lab/import" | "lab/audit"), _) => "virtual-time",
             (Some("conformance" | "xtask"), _) => "virtual-time",
             _ if self.package.starts_with("emulator/logic") => "virtual-time",
             _ => "wall-clock",
@@ -123,6 +122,19 @@ mod tests {
         assert_eq!(group("conformance/remote", "remote"), "wall-clock");
         assert_eq!(group("new/package", "docker"), "wall-clock");
         assert!(announced("lab/cli", "looksalive", false).is_none());
+    }
+
+    #[test]
+    fn what_decides_a_verdict_is_in_the_default_tier() {
+        for (package, name) in [
+            ("lab/audit", "audit"),
+            ("lab/cli", "sabotaged"),
+            ("lab/sim", "oracle"),
+            ("lab/sim", "published"),
+        ] {
+            let group = announced(package, name, true).unwrap().group();
+            assert!(matches!(group, "virtual-time" | "wall-clock"), "{name}");
+        }
     }
 
     #[test]
