@@ -62,6 +62,7 @@ impl Shape {
             waits_for_steps: true,
             stops_at_failure: true,
             within_includes_action: true,
+            waits_to_settle: true,
             text: String::new(),
             included: Vec::new(),
             file_directory: None,

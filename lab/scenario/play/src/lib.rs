@@ -24,6 +24,7 @@ pub mod report;
 pub mod requests;
 pub mod serving;
 pub mod session;
+mod settling;
 pub mod shell;
 pub mod state_dump;
 pub mod story;

@@ -139,6 +139,11 @@ impl Log {
             })
     }
 
+    /// Forgets all entries but the first `count`.
+    pub(crate) fn truncate(&mut self, count: usize) {
+        self.entries.truncate(count);
+    }
+
     fn add(&mut self, at: Timestamp, what: What) {
         if !self.keep && self.entries.len() >= 2 * RECENT_MAX {
             self.entries.drain(..RECENT_MAX);

@@ -215,7 +215,7 @@ pub fn thaw(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
     Ok(())
 }
 
-fn hang_policy(lab: &dyn Backend, node: NodeId) -> HangPolicy {
+pub(crate) fn hang_policy(lab: &dyn Backend, node: NodeId) -> HangPolicy {
     let hive = lab.snapshot(node).map(|snapshot| &*snapshot.hive);
     HangPolicy::read(hive.unwrap_or(&Hive::default()), lab.plan.generation)
 }

@@ -34,7 +34,9 @@ use top::restype::Check;
 use crate::backend::Stop;
 use crate::backend::{Backend, Unable};
 use crate::faults;
+use crate::log::Log;
 use crate::observation::{Observation, Observer};
+use crate::settling::{Reaction, Settling};
 use surroundings::Fault;
 use surroundings::FaultId;
 use surroundings::script::{Behaviour, Scope};
@@ -111,6 +113,7 @@ pub struct Session<W: ?Sized = dyn Backend> {
     is_mark_current: bool,
     health: BTreeMap<ResourceId, FaultId>,
     own_disks: BTreeMap<NodeId, FaultId>,
+    settling: Settling,
     world: W,
 }
 
@@ -143,6 +146,7 @@ impl<W: Backend> Session<W> {
             is_mark_current: false,
             health: BTreeMap::new(),
             own_disks: BTreeMap::new(),
+            settling: Settling::default(),
         };
         session.impair_for_good();
         session
@@ -185,6 +189,45 @@ impl Session {
     #[must_use]
     pub fn mark(&self) -> &Mark {
         &self.mark
+    }
+
+    /// Returns the cluster's reaction to the faults and actions so far; `None` once it has settled.
+    pub(crate) fn reaction(&mut self) -> Option<Reaction> {
+        self.settling.reaction(&self.world)
+    }
+
+    /// Returns a copy of this session on a copy of its backend.
+    #[must_use]
+    pub fn with_backend<W: Backend>(&self, world: W) -> Session<W> {
+        Session {
+            lab: self.lab.clone(),
+            context: OnceCell::new(),
+            rng: self.rng.clone(),
+            drawn: self.drawn.clone(),
+            open: self.open.clone(),
+            mark: self.mark.clone(),
+            is_mark_current: self.is_mark_current,
+            health: self.health.clone(),
+            own_disks: self.own_disks.clone(),
+            settling: self.settling.clone(),
+            world,
+        }
+    }
+
+    /// Calls `play` with a copy of the lab; `None` if the backend cannot be copied.
+    pub(crate) fn with_copy<T>(&mut self, play: impl FnOnce(&mut Self) -> T) -> Option<T> {
+        // The log grows with the run, so the copy borrows it.
+        let mut log = std::mem::replace(&mut self.world.state_mut().log, Log::new(true));
+        let count = log.entries().len();
+        let result = self.world.copy_session(self).map(|mut copy| {
+            std::mem::swap(&mut log, &mut copy.world.state_mut().log);
+            let result = play(&mut copy);
+            std::mem::swap(&mut log, &mut copy.world.state_mut().log);
+            result
+        });
+        log.truncate(count);
+        self.world.state_mut().log = log;
+        result
     }
 
     /// Runs until something changes that could be seen, at most to `limit`; faults heal in time.

@@ -10,7 +10,7 @@ use node::Event;
 use play::backend::{FaultCommand, MachineCommand};
 use play::checkers::Change;
 use play::log::WorldEvent;
-use play::{Backend, LabState, MachineSeen, Stop, Unable, memory};
+use play::{Backend, LabState, MachineSeen, Session, Stop, Unable, memory};
 use surroundings::files::{FileAnswer, FileIo};
 use surroundings::names::Clocks;
 use surroundings::net::{Rule, Station};
@@ -152,6 +152,10 @@ impl Backend for World {
         let nodes = u64::try_from(self.servers.len()).unwrap_or(u64::MAX);
         let share = memory::most_of(None).map(|all| all / nodes.max(1));
         share.ok_or_else(|| self.unable("tell how much memory this process has used"))
+    }
+
+    fn copy_session(&self, session: &Session) -> Option<Box<Session>> {
+        Some(Box::new(session.with_backend(self.clone())))
     }
 
     fn file_io(

@@ -20,3 +20,4 @@ mod types;
 mod verdicts;
 mod watchdog;
 mod weights;
+mod whole_run;

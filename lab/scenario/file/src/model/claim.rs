@@ -23,6 +23,8 @@ pub struct Expectation {
     pub text: String,
     /// When it must hold.
     pub timing: Timing,
+    /// Its step has a fault, an action or a `run` before it.
+    pub follows_action: bool,
     /// The statement to check.
     pub claim: Claim,
 }

@@ -121,6 +121,8 @@ pub struct Lab {
     pub stops_at_failure: bool,
     /// From `lab: 4`: `within` counts from the start of its step, not from the end of its action.
     pub within_includes_action: bool,
+    /// From `lab: 4`: a step waits until the cluster has settled, if its `within` depends on that.
+    pub waits_to_settle: bool,
     /// What to write at the end.
     pub report: Report,
 }

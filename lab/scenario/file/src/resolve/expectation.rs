@@ -53,6 +53,7 @@ pub(crate) fn resolve(
         position: decoder.position(spec.span),
         text: one_line(decoder.source.slice(spec.span)),
         timing,
+        follows_action: false,
         claim,
     })
 }

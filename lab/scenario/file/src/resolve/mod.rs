@@ -119,6 +119,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         waits_for_steps: version::defaults(file).waits_for_steps,
         stops_at_failure: version::defaults(file).stops_at_failure,
         within_includes_action: version::defaults(file).within_includes_action,
+        waits_to_settle: version::defaults(file).waits_to_settle,
         report: report(file),
     };
     let mut book = AddressBook::default();

@@ -70,9 +70,12 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     }
     if let Some(list) = &spec.expect {
         let claims = list.items.iter();
-        let claims = claims
+        let mut claims: Vec<Expectation> = claims
             .filter_map(|one| expectation::resolve(one, selecting, decoder))
             .collect();
+        for claim in &mut claims {
+            claim.follows_action = !parts.is_empty();
+        }
         parts.push(frame(list.span, StepKind::Expect(claims), decoder));
     }
     if let Some(kind) = group_of_steps(spec, selecting, decoder) {

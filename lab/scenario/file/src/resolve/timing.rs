@@ -253,13 +253,20 @@ fn check_vacuous(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
     }
     let last = last_step(steps);
     let known = Known::new(steps, lab);
+    // The run goes on until the cluster has reacted to a last fault or action.
+    let mut follows_change = false;
     for step in flatten(steps) {
-        let StepKind::Expect(claims) = &step.kind else {
-            continue;
+        let claims = match &step.kind {
+            StepKind::Expect(claims) => claims,
+            StepKind::Serial(_) => continue,
+            kind => {
+                follows_change = matches!(kind, StepKind::Fault(_) | StepKind::Do(..));
+                continue;
+            }
         };
         for expectation in claims {
             let at_end = expectation.timing.always && last.is_some_and(|it| std::ptr::eq(it, step));
-            let reason = if at_end {
+            let reason = if at_end && !follows_change {
                 Some("nothing comes after it, so it holds no time at all".to_owned())
             } else {
                 untouchable(&expectation.claim, &known, lab)

@@ -30,6 +30,7 @@ pub(super) struct Defaults {
     pub(super) needs_measurements: bool,
     pub(super) has_documented_defaults: bool,
     pub(super) within_includes_action: bool,
+    pub(super) waits_to_settle: bool,
     /// Later generations get the `SameSubnetThreshold` of this one.
     threshold_until: Option<Generation>,
 }
@@ -44,6 +45,7 @@ const VERSION_1: Defaults = Defaults {
     needs_measurements: false,
     has_documented_defaults: true,
     within_includes_action: false,
+    waits_to_settle: false,
     threshold_until: Some(Generation::V2016),
 };
 
@@ -66,6 +68,7 @@ const VERSION_3: Defaults = Defaults {
 
 const VERSION_4: Defaults = Defaults {
     within_includes_action: true,
+    waits_to_settle: true,
     ..VERSION_3
 };
 

@@ -25,6 +25,7 @@ use top::restype::CheckpointKey;
 use crate::Applications;
 use crate::checkers::Change;
 use crate::log::WorldEvent;
+use crate::session::Session;
 use crate::shell::Shell;
 use crate::workload::{Client, Look};
 
@@ -161,6 +162,10 @@ pub trait Backend: Any + Deref<Target = LabState> {
         _io: FileIo,
     ) -> Result<Option<FileAnswer>, Unable> {
         Err(self.unable("write to shares as a client"))
+    }
+    /// Copies `session`, whose backend this is, if the backend can be copied.
+    fn copy_session(&self, _session: &Session) -> Option<Box<Session>> {
+        None
     }
     /// What runs commands on machines; there is one if there are [`Self::applications`].
     fn shell(&mut self) -> Option<&mut dyn Shell> {

@@ -72,6 +72,8 @@ impl Player<'_> {
         }
         // What had to hold always was about the scenario alone.
         self.always.clear();
+        self.step_limits.clear();
+        self.confirm_before_step();
         let open = |row: &&mut crate::report::Step| {
             row.verdict == Verdict::Inconclusive && row.detail.is_none()
         };

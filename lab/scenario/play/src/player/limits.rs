@@ -2,42 +2,60 @@
 
 use file::model::Lab;
 
+use super::downtime::{Outage, RESOLUTION};
 use crate::backend::Backend;
 use crate::report::{Broken, Failover, Millis, Unchecked};
 
-/// What was exceeded.
-pub(super) fn exceeded(lab: &Lab, failovers: &[Failover], world: &dyn Backend) -> Vec<Broken> {
+/// What was exceeded. `outages` are those of roles that are longer than the limit of failovers.
+pub(super) fn exceeded(
+    lab: &Lab,
+    failovers: &[Failover],
+    outages: &[Outage],
+    world: &dyn Backend,
+) -> Vec<Broken> {
     let broken = |limit: &str, what: String| Broken {
         invariant: limit.to_owned(),
         clause: "invariants.limits of the lab file".to_owned(),
         at_us: world.now().0 / 1_000,
         what,
     };
-    let slow = too_slow(lab, failovers, world.now().into());
+    let slow = too_slow(lab, failovers, outages, world.now().into());
     let slow = slow.map(|what| broken("failover-p99", what));
     let big = too_big(lab, world).map(|what| broken("node-memory", what));
     slow.into_iter().chain(big).collect()
 }
 
 /// The limit of failover times, if the run had no failover to measure.
-pub(super) fn unchecked(lab: &Lab, failovers: &[Failover]) -> Option<Unchecked> {
-    let is_measured = percentile_99(failovers, Millis(0.0)).is_some();
+pub(super) fn unchecked(
+    lab: &Lab,
+    failovers: &[Failover],
+    outages: &[Outage],
+) -> Option<Unchecked> {
+    let is_measured = percentile_99(failovers, outages, Millis(0.0)).is_some();
     (lab.invariants.failover_max.is_some() && !is_measured).then(|| Unchecked {
         invariant: "failover-p99",
         why: "no group failed over".to_owned(),
     })
 }
 
-fn too_slow(lab: &Lab, failovers: &[Failover], elapsed: Millis) -> Option<String> {
+fn too_slow(
+    lab: &Lab,
+    failovers: &[Failover],
+    outages: &[Outage],
+    elapsed: Millis,
+) -> Option<String> {
     let most = Millis::from(lab.invariants.failover_max?);
-    let longest = percentile_99(failovers, elapsed)?;
-    (longest.0 > most.0).then(|| {
-        format!(
-            "99 of 100 failovers took up to {:.3} s, not {:.3} s",
-            longest.seconds(),
-            most.seconds()
-        )
-    })
+    let longest = percentile_99(failovers, outages, elapsed).filter(|it| it.0 > most.0)?;
+    let mut what = format!(
+        "99 of 100 failovers took up to {:.3} s, not {:.3} s",
+        longest.seconds(),
+        most.seconds()
+    );
+    if let Some(down) = outages.iter().find(|it| it.is_open) {
+        let since = Millis::from(down.time.start).seconds();
+        what += &format!("; {} stays down from {since:.1} s", down.role);
+    }
+    Some(what)
 }
 
 /// A limit that nobody can look at is not kept either.
@@ -55,8 +73,9 @@ fn too_big(lab: &Lab, world: &dyn Backend) -> Option<String> {
 }
 
 /// The nearest rank; a group that was not online before it went on to another node counts until it
-/// was, and one that never was until the end of the run.
-fn percentile_99(failovers: &[Failover], elapsed: Millis) -> Option<Millis> {
+/// was, and one that never was until the end of the run. An outage that no move has measured counts
+/// as a failover.
+fn percentile_99(failovers: &[Failover], outages: &[Outage], elapsed: Millis) -> Option<Millis> {
     let took = |(place, it): (usize, &Failover)| {
         let mut later = failovers[place..]
             .iter()
@@ -66,10 +85,28 @@ fn percentile_99(failovers: &[Failover], elapsed: Millis) -> Option<Millis> {
     };
     let all = failovers.iter().enumerate();
     let failed = all.filter(|(_, it)| it.cause == "failover");
-    let mut all: Vec<f64> = failed.map(took).collect();
+    let unmeasured = outages
+        .iter()
+        .filter(|it| !failovers.iter().any(|one| measures(one, it)));
+    let lengths = unmeasured.map(|it| Millis::from(it.time.end.since(it.time.start)).0);
+    let mut all: Vec<f64> = failed.map(took).chain(lengths).collect();
     all.sort_by(f64::total_cmp);
     let rank = (all.len() * 99).div_ceil(100);
     all.get(rank.checked_sub(1)?).copied().map(Millis)
+}
+
+/// Returns whether an outage has ended with this move, give or take the resolution of outages.
+fn measures(failover: &Failover, outage: &Outage) -> bool {
+    let (start, end) = (
+        Millis::from(outage.time.start).0,
+        Millis::from(outage.time.end).0,
+    );
+    let slack = 2.0 * Millis::from(RESOLUTION).0;
+    let is_over = |took: Millis| (failover.at.0 + took.0 - end).abs() <= slack;
+    failover.group == outage.role
+        && !outage.is_open
+        && failover.at.0 <= start + slack
+        && failover.total.is_some_and(is_over)
 }
 
 #[cfg(test)]
@@ -98,22 +135,22 @@ mod tests {
             .collect();
         all.push(failover("failover", 0.0, Some(5_000.0)));
         all.push(failover("move", 0.0, Some(9_000.0)));
-        assert_eq!(percentile_99(&all, end), Some(Millis(10.0)));
+        assert_eq!(percentile_99(&all, &[], end), Some(Millis(10.0)));
         all.push(failover("failover", 0.0, Some(6_000.0)));
-        assert_eq!(percentile_99(&all, end), Some(Millis(5_000.0)));
-        assert_eq!(percentile_99(&[], end), None);
+        assert_eq!(percentile_99(&all, &[], end), Some(Millis(5_000.0)));
+        assert_eq!(percentile_99(&[], &[], end), None);
     }
 
     #[test]
     fn a_group_that_stays_offline_counts_until_the_end() {
         let lost = [failover("failover", 1_000.0, None)];
         assert_eq!(
-            percentile_99(&lost, Millis(61_000.0)),
+            percentile_99(&lost, &[], Millis(61_000.0)),
             Some(Millis(60_000.0))
         );
         let chain = [lost[0].clone(), failover("failover", 2_000.0, Some(500.0))];
         assert_eq!(
-            percentile_99(&chain, Millis(61_000.0)),
+            percentile_99(&chain, &[], Millis(61_000.0)),
             Some(Millis(1_500.0))
         );
     }

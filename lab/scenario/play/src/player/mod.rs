@@ -8,7 +8,12 @@ mod action;
 mod acts;
 mod addresses;
 mod answers;
+mod check;
 mod claim;
+mod claim_kind;
+mod confirmation;
+mod downtime;
+mod ending;
 mod evidence;
 mod exec;
 mod expecting;
@@ -22,6 +27,7 @@ mod objects;
 mod products;
 mod shutdown;
 mod status;
+mod step_limit;
 mod summary;
 mod task;
 mod watch;
@@ -41,17 +47,19 @@ use crate::workload::Record;
 pub use action::is_disruptive;
 use acts::Hands;
 pub use acts::{Act, Acts};
+use check::Check;
+use confirmation::Unconfirmed;
+use downtime::Downtime;
 pub use expecting::Expecting;
 pub use lesson::{Answered, Asking, Attempt, Nobody, Pupil, ahead, picture};
 pub use status::messages as status_messages;
+use step_limit::StepLimit;
 use summary::is_wanted;
-use task::{Check, Task};
+use task::Task;
 use watch::Facts;
 
 /// How long a lab without a scenario is watched.
 const WITHOUT_SCENARIO: Duration = Duration::from_secs(300);
-/// How often the clients are asked whether they are done, after the scenario.
-const CLOSING_POLL: Duration = Duration::from_millis(250);
 
 /// Plays the scenario of a session's lab; `progress` hears of each step as it begins.
 #[must_use]
@@ -135,6 +143,14 @@ struct Player<'p> {
     session: &'p mut Session,
     rows: Vec<Step>,
     always: Vec<Check>,
+    /// The expectations that have passed before the cluster had settled.
+    unconfirmed: Vec<Unconfirmed>,
+    /// The limits of the expectations whose steps have begun.
+    step_limits: Vec<StepLimit>,
+    /// Present if the lab limits the time of failovers.
+    downtime: Option<Downtime>,
+    /// The run does not end before, so that its timeline shows what a look ahead has found.
+    shown_until: Timestamp,
     /// Rows whose evidence is still to come.
     awaited: Vec<(usize, evidence::Awaited)>,
     /// The rows of faults and disruptive actions, with the times at which they began.
@@ -153,16 +169,14 @@ struct Player<'p> {
 
 impl<'p> Player<'p> {
     fn new(session: &'p mut Session, (progress, watch, pupil): Audience<'p>) -> Self {
-        let rules = session.lab().invariants.rules.clone();
-        session
-            .world_mut()
-            .state_mut()
-            .checkers
-            .keep(|name| is_wanted(name, &rules));
         Self {
             session,
             rows: Vec::new(),
             always: Vec::new(),
+            unconfirmed: Vec::new(),
+            step_limits: Vec::new(),
+            downtime: None,
+            shown_until: Timestamp::ZERO,
             awaited: Vec::new(),
             disruptions: Vec::new(),
             unawaited: Vec::new(),
@@ -176,6 +190,9 @@ impl<'p> Player<'p> {
     }
 
     fn play(&mut self, lab: &Lab, acts: &Acts) {
+        let checkers = &mut self.session.world_mut().state_mut().checkers;
+        checkers.keep(|name| is_wanted(name, &lab.invariants.rules));
+        self.downtime = lab.invariants.failover_max.map(Downtime::new);
         if lab.scenario.is_empty() && acts.list.is_empty() {
             let until = acts.until.max(self.now() + WITHOUT_SCENARIO);
             while self.run_to_change(until) == Stop::Changed && self.goes_on() {
@@ -188,23 +205,22 @@ impl<'p> Player<'p> {
         loop {
             self.hear_clients();
             self.collect_evidence();
+            self.watch_step_limits();
             let rests = hands.poll(self);
             if self.taken_over {
                 task = Task::Done;
             }
             let done = task.poll(self) && rests;
             // An outage begins with the step that causes it, not with the next change.
-            self.hear_clients();
-            self.watch_always();
-            self.watch_unawaited();
+            self.watch_all();
             if done || !self.goes_on() {
                 break;
             }
             let by_hand = hands.deadline(self.now());
             let deadline = [
                 task.deadline(),
-                self.always_deadline(),
-                self.unawaited_deadline(),
+                self.watch_deadline(),
+                self.step_limit_deadline(),
                 self.evidence_deadline(),
                 by_hand,
             ];
@@ -362,38 +378,26 @@ impl<'p> Player<'p> {
         self.always = watches;
     }
 
-    fn always_deadline(&self) -> Option<Timestamp> {
-        self.always.iter().filter_map(Check::deadline).min()
+    /// Checks everything that is watched beside the steps.
+    fn watch_all(&mut self) {
+        self.hear_clients();
+        self.watch_always();
+        self.watch_unconfirmed();
+        self.watch_unawaited();
+        if let Some(downtime) = &mut self.downtime {
+            downtime.poll(self.session.world());
+        }
     }
 
-    /// The scenario is over: what always held, held. Commands that still run are waited for, and
-    /// so are the final reads of workloads.
-    fn close(&mut self) {
-        let ended = self.now();
-        let mut checks = std::mem::take(&mut self.always);
-        for record in &mut self.clients {
-            record.finish(self.session.world_mut());
-        }
-        loop {
-            // What must always hold is watched for as long as the run goes on.
-            let is_over = self.has_evidence(ended) && self.clients.iter().all(Record::is_done);
-            checks.retain_mut(|check| {
-                if is_over {
-                    !check.close(self)
-                } else {
-                    !check.poll(self)
-                }
-            });
-            if (is_over && checks.is_empty()) || !self.goes_on() {
-                checks.retain_mut(|check| !check.close(self));
-                for record in &mut self.clients {
-                    record.read_back(self.session.world_mut());
-                }
-                return self.give_up_evidence();
-            }
-            // A client may be done without any change in the lab.
-            self.run_to_change(self.now() + CLOSING_POLL);
-            self.hear_clients();
-        }
+    /// Returns when [`Self::watch_all`] is due even if nothing changes.
+    fn watch_deadline(&self) -> Option<Timestamp> {
+        let downtime = self.downtime.as_ref();
+        let others = [
+            self.unconfirmed_deadline(),
+            self.unawaited_deadline(),
+            downtime.and_then(|it| it.deadline(self.session.world())),
+        ];
+        let always = self.always.iter().map(Check::deadline);
+        always.chain(others).flatten().min()
     }
 }

@@ -3,6 +3,7 @@
 use base::Timestamp;
 use file::model::{Invariant, Keep, Lab, Skipped};
 
+use super::downtime::Outage;
 use super::{Player, failover, limits};
 use crate::backend::Backend;
 use crate::checkers::{Overlap, Violation};
@@ -104,9 +105,16 @@ impl Player<'_> {
     /// A limit or `verify` rule of the lab file for which the run has no measurement.
     fn unmeasured(&self, lab: &Lab, report: &RunReport) -> Option<String> {
         let rules = self.clients.iter().flat_map(Record::unchecked);
-        let mut all = rules.chain(limits::unchecked(lab, &report.failovers));
+        let mut all = rules.chain(limits::unchecked(lab, &report.failovers, &self.outages()));
         let Unchecked { invariant, why } = all.next().filter(|_| lab.needs_measurements)?;
         Some(format!("`{invariant}` was not checked: {why}"))
+    }
+
+    fn outages(&self) -> Vec<Outage> {
+        let downtime = self.downtime.iter();
+        downtime
+            .flat_map(|it| it.too_long(self.session.world()))
+            .collect()
     }
 
     fn expectations(&self, verdict: Verdict) -> usize {
@@ -153,7 +161,7 @@ impl Player<'_> {
             .copied()
             .map(checker)
             .collect();
-        all.extend(limits::unchecked(lab, failovers));
+        all.extend(limits::unchecked(lab, failovers, &self.outages()));
         all.extend(self.clients.iter().flat_map(Record::unchecked));
         all.sort_by(|one, other| (&one.why, one.invariant).cmp(&(&other.why, other.invariant)));
         all
@@ -164,7 +172,7 @@ impl Player<'_> {
         let world = self.session.world();
         let (entries, plan) = (world.log.entries(), &world.plan);
         let failovers = failover::breakdown(entries, plan);
-        let mut violations = limits::exceeded(lab, &failovers, world);
+        let mut violations = limits::exceeded(lab, &failovers, &self.outages(), world);
         violations.extend(self.clients.iter().flat_map(Record::broken));
         let applications = world.applications();
         let logged = applications.filter(|_| lab.report.keep_logs != Keep::Never);

@@ -10,13 +10,12 @@ use file::model::{
 use super::Player;
 use super::action::{action_text, is_disruptive};
 use super::answers::Answers;
-use super::claim::Found;
+use super::check::Check;
 use super::exec::Run;
 use super::shutdown::Shutdown;
 use super::watch::Watch;
 use crate::report::{StepType, Verdict};
 use crate::session::{Drawing, Unfit};
-use crate::workload::Record;
 
 /// A step under way.
 pub(super) enum Task<'s> {
@@ -60,6 +59,12 @@ impl<'s> Task<'s> {
         }
     }
 
+    /// Begins the parts of one step, from whose start their `within` may count.
+    fn parts(steps: &'s [Step], player: &mut Player<'_>) -> Self {
+        player.begin_step_limits(steps);
+        Self::serial(steps)
+    }
+
     /// Goes on as far as possible now; whether the step is over.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         loop {
@@ -73,8 +78,15 @@ impl<'s> Task<'s> {
     /// What it has become, if its present part is over.
     fn advance(&mut self, player: &mut Player<'_>) -> Option<Self> {
         let is_over = match self {
-            Self::Waiting(_) if player.stop_after_failure() => true,
-            Self::Waiting(step) => return Some(begin(step, player)),
+            Self::Waiting(step) => {
+                if changes_lab(step) {
+                    player.confirm_before_step();
+                }
+                if !player.stop_after_failure() {
+                    return Some(begin(step, player));
+                }
+                true
+            }
             Self::Serial { left } => {
                 while left.front_mut().is_some_and(|first| first.poll(player)) {
                     left.pop_front();
@@ -109,20 +121,15 @@ impl<'s> Task<'s> {
             Self::Command { run, row } => run.poll_action(player, *row),
             Self::Guarded { check, steps } => {
                 let is_decided = check.poll(player);
-                return is_decided.then(|| Self::guarded(player.has_passed(check.row), steps));
+                return is_decided.then(|| match player.has_passed(check.row) {
+                    true => Self::parts(steps, player),
+                    false => Self::Done,
+                });
             }
             Self::Asked(asked) => asked.poll(player),
             Self::Done => false,
         };
         is_over.then_some(Self::Done)
-    }
-
-    /// What follows a condition that was waited for.
-    fn guarded(holds: bool, steps: &'s [Step]) -> Self {
-        match holds {
-            true => Self::serial(steps),
-            false => Self::Done,
-        }
     }
 
     /// When it has to be polled even if nothing changes.
@@ -145,6 +152,14 @@ impl<'s> Task<'s> {
     }
 }
 
+/// Returns whether a step injects a fault or acts on the cluster.
+fn changes_lab(step: &Step) -> bool {
+    matches!(
+        step.kind,
+        StepKind::Fault(_) | StepKind::Do(..) | StepKind::Random(_)
+    )
+}
+
 /// Begins a step.
 pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
     if !step.backends.includes(player.session.world().info.name) {
@@ -153,7 +168,7 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
     }
     let name = step.name.as_ref();
     match &step.kind {
-        StepKind::Serial(steps) => Task::serial(steps),
+        StepKind::Serial(steps) => Task::parts(steps, player),
         StepKind::Parallel(steps) => Task::Parallel(steps.iter().map(Task::Waiting).collect()),
         StepKind::Repeat { times, steps } => {
             let rounds = (0..*times).map(|_| Task::serial(steps));
@@ -279,7 +294,7 @@ impl<'s> Asked<'s> {
         let name = step.name.as_ref();
         let row = player.begin(question.position, name, StepType::Ask, &question.text);
         let given = player.put(step, question);
-        let inner = Box::new(Task::serial(steps));
+        let inner = Box::new(Task::parts(steps, player));
         Self {
             step,
             question,
@@ -301,6 +316,7 @@ impl<'s> Asked<'s> {
                 position: self.question.position,
                 text: String::new(),
                 timing: Timing::default(),
+                follows_action: false,
                 claim: claim.clone(),
             };
             Box::new(Watch::new(now, player.now()))
@@ -344,84 +360,5 @@ pub(super) fn verdict_of(why: &Unfit) -> Verdict {
         | Unfit::UpAlready(_)
         | Unfit::Unplanned(_)
         | Unfit::Unknown(_) => Verdict::Inconclusive,
-    }
-}
-
-/// An expectation or condition with its row of the report.
-#[derive(Debug)]
-pub(super) struct Check {
-    pub(super) watch: Watch,
-    row: usize,
-    /// Steps wait for it: nothing was proved if it does not hold.
-    is_condition: bool,
-}
-
-impl Check {
-    /// `None` if the backend cannot check it.
-    fn begin(
-        expectation: &Expectation,
-        name: Option<&String>,
-        step_type: StepType,
-        player: &mut Player<'_>,
-    ) -> Option<Self> {
-        let row = player.begin(expectation.position, name, step_type, &expectation.text);
-        let is_condition = step_type == StepType::When;
-        if let Err(why) = player.can_evaluate(&expectation.claim) {
-            let verdict = match is_condition {
-                true => Verdict::Inconclusive,
-                false => Verdict::NotApplicable,
-            };
-            player.decide(row, verdict, Some(why.to_string()));
-            return None;
-        }
-        Some(Self {
-            watch: Watch::new(expectation.clone(), player.now()),
-            row,
-            is_condition,
-        })
-    }
-
-    pub(super) fn deadline(&self) -> Option<Timestamp> {
-        self.watch.deadline()
-    }
-
-    /// Checks it now; whether its verdict is known.
-    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
-        let found = self.watch.poll(&mut player.facts());
-        found.map(|it| self.decide(player, it)).is_some()
-    }
-
-    /// The scenario is over. Decides it, unless its command or its workload still runs; whether
-    /// it did.
-    pub(super) fn close(&mut self, player: &mut Player<'_>) -> bool {
-        let is_client_done = self.watch.client(&player.clients).map(Record::is_done);
-        let may_change = self.watch.is_running() || is_client_done.is_some();
-        let last = may_change.then(|| self.watch.collect(&mut player.facts()));
-        match last.flatten() {
-            Some(found) => self.decide(player, found),
-            None if self.watch.is_running() || is_client_done == Some(false) => return false,
-            None if self.watch.holds() => self.decide(player, Ok(())),
-            None => {
-                let why = "the scenario ended before it had to hold".to_owned();
-                player.decide(self.row, Verdict::Inconclusive, Some(why));
-            }
-        }
-        true
-    }
-
-    fn decide(&self, player: &mut Player<'_>, found: Found) {
-        match found {
-            Ok(()) => {
-                player.decide(self.row, Verdict::Passed, None);
-                if !self.is_condition {
-                    player.await_answer(self.row, self.watch.claim());
-                }
-            }
-            Err(found) if self.is_condition => {
-                let why = format!("the step is left out: {found}");
-                player.decide(self.row, Verdict::Inconclusive, Some(why));
-            }
-            Err(found) => player.decide(self.row, Verdict::Failed, Some(found)),
-        }
     }
 }

@@ -6,8 +6,10 @@ use base::{GroupId, Timestamp};
 use file::model::{Claim, Expectation};
 
 use super::claim::{self, Found};
+use super::claim_kind::{awaits_settling, needs_view};
 use super::exec::{Probe, Schedule};
 use crate::session::Session;
+use crate::settling::is_regrouping;
 use crate::workload::Record;
 
 /// How long after `within` the success of a command still counts.
@@ -53,12 +55,30 @@ pub(super) fn check_pause(client: &Record, least: Duration, most: Option<Duratio
     ))
 }
 
+/// Whether a claim that holds counts, while the cluster may still be reacting to a fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Evidence {
+    /// It has not been checked yet.
+    Unchecked,
+    /// It has been checked, and owes nothing to the time before a fault.
+    Own,
+    /// It counts once the cluster has settled, which is asked again at this time.
+    Provisional(Option<Timestamp>),
+    /// It counts the moment that it holds.
+    Immediate,
+}
+
 /// An expectation that is being checked.
 #[derive(Debug)]
 pub(super) struct Watch {
     expectation: Expectation,
     began: Timestamp,
+    /// When the time of `within` starts.
+    counted_from: Timestamp,
     holds_since: Option<Timestamp>,
+    evidence: Evidence,
+    /// When a provisional claim stopped holding.
+    lost_at: Option<Timestamp>,
     /// The command of an `exec`.
     probe: Option<Probe>,
     /// It holds so far, but its workload may be in an outage that has not ended.
@@ -78,14 +98,71 @@ impl Watch {
             } => Some(Probe::new(command, nodes, *exit, *timeout)),
             _ => None,
         };
+        let evidence = match expectation.timing.within {
+            Some(_) => Evidence::Unchecked,
+            None => Evidence::Immediate,
+        };
         Self {
             expectation,
             began: now,
+            counted_from: now,
+            evidence,
+            lost_at: None,
             holds_since: None,
             probe,
             awaits_write: false,
             blocker: GroupId(0),
         }
+    }
+
+    /// Lets the claim count the moment that it holds, as the condition of a step does.
+    pub(super) fn count_at_once(&mut self) {
+        self.evidence = Evidence::Immediate;
+    }
+
+    /// Counts `within` from an earlier time.
+    pub(super) fn count_from(&mut self, start: Timestamp) {
+        self.counted_from = start;
+    }
+
+    /// Returns a watch that goes on in place of this one.
+    pub(super) fn hand_over(&mut self) -> Self {
+        Self {
+            expectation: self.expectation.clone(),
+            probe: self.probe.take(),
+            ..*self
+        }
+    }
+
+    pub(super) fn expectation(&self) -> &Expectation {
+        &self.expectation
+    }
+
+    pub(super) fn began(&self) -> Timestamp {
+        self.began
+    }
+
+    pub(super) fn holds_since(&self) -> Option<Timestamp> {
+        self.holds_since
+    }
+
+    /// Returns whether it would have passed by now, had the cluster settled.
+    pub(super) fn only_awaits_settling(&self) -> bool {
+        matches!(self.evidence, Evidence::Provisional(Some(_)))
+    }
+
+    pub(super) fn needs_clients(&self) -> bool {
+        matches!(self.claim(), Claim::Workload { .. })
+    }
+
+    /// Checks the claim without deciding anything. A command is not run for that, and so has not
+    /// succeeded. A claim about the members' view is not checked during a regroup.
+    pub(super) fn check_in_passing(&mut self, facts: &mut Facts<'_>) -> Found {
+        let found = facts.check(&self.expectation.claim, &mut self.blocker);
+        found.or_else(|why| match self.is_unknown(facts.session) {
+            true => Ok(()),
+            false => Err(why),
+        })
     }
 
     pub(super) fn claim(&self) -> &Claim {
@@ -157,11 +234,64 @@ impl Watch {
         }
         if found.is_ok() {
             // Even if the poll is late: one that came in time and found nothing has failed it.
-            self.holds_since.get_or_insert(now);
-            return self.decided_at().filter(|at| now >= *at).map(|_| found);
+            return self.note_holding(facts.session).then_some(found);
         }
-        let is_broken = self.holds_since.take().is_some() && self.expectation.timing.always;
-        (is_broken || (now >= self.first_by() && !self.is_running())).then_some(found)
+        if self.only_awaits_settling() && self.is_unknown(facts.session) {
+            let reaction = facts.session.reaction();
+            self.evidence = Evidence::Provisional(reaction.map(|it| it.next_check));
+            if reaction.is_some() {
+                return None;
+            }
+        }
+        let has_held = self.holds_since.take().is_some();
+        self.evidence = match self.evidence {
+            Evidence::Unchecked => Evidence::Own,
+            Evidence::Provisional(_) => {
+                self.lost_at = has_held.then_some(now).or(self.lost_at);
+                Evidence::Provisional(None)
+            }
+            other => other,
+        };
+        let is_broken = has_held && self.expectation.timing.always;
+        let is_over = is_broken || (now >= self.first_by() && !self.is_running());
+        is_over.then(|| found.map_err(|why| self.explain(why)))
+    }
+
+    /// Takes in that the claim holds now; returns whether it has passed.
+    fn note_holding(&mut self, session: &mut Session) -> bool {
+        let now = session.world().now();
+        let is_first_check = self.evidence == Evidence::Unchecked;
+        if !self.holds() && (is_first_check || self.evidence == Evidence::Own) {
+            self.evidence = match awaits_settling(self.claim(), is_first_check, session) {
+                true => Evidence::Provisional(None),
+                false => Evidence::Own,
+            };
+        }
+        let (since, timing) = (
+            *self.holds_since.get_or_insert(now),
+            self.expectation.timing,
+        );
+        if timing.always || now < since + timing.held_for.unwrap_or_default() {
+            return false;
+        }
+        if let Evidence::Provisional(next_check) = &mut self.evidence {
+            *next_check = session.reaction().map(|it| it.next_check);
+        }
+        !self.only_awaits_settling()
+    }
+
+    fn is_unknown(&self, session: &Session) -> bool {
+        needs_view(self.claim()) && is_regrouping(session.world())
+    }
+
+    fn explain(&self, found: String) -> String {
+        match self.lost_at {
+            Some(at) => format!(
+                "{found}; it held only until the cluster had reacted, at {:.1} s",
+                at.since(Timestamp::ZERO).as_secs_f64()
+            ),
+            None => found,
+        }
     }
 
     /// From `lab: 3`, a command that has waited past `within` for its success does not count. The
@@ -170,7 +300,7 @@ impl Watch {
         let (world, within) = (session.world(), self.expectation.timing.within);
         let is_late = world.now() > self.first_by() + LAST_RUN + world.info.lateness;
         if within.is_some() && is_late && !self.holds() && session.lab().needs_measurements {
-            let took = world.now().since(self.began).as_secs_f64();
+            let took = world.now().since(self.counted_from).as_secs_f64();
             return Err(format!("the command succeeded only after {took:.1} s"));
         }
         Ok(())
@@ -178,13 +308,16 @@ impl Watch {
 
     /// By when it must begin to hold.
     fn first_by(&self) -> Timestamp {
-        self.began + self.expectation.timing.within.unwrap_or_default()
+        self.counted_from + self.expectation.timing.within.unwrap_or_default()
     }
 
     /// When it is decided if things stay as they are.
     fn decided_at(&self) -> Option<Timestamp> {
         let timing = self.expectation.timing;
         match self.holds_since {
+            Some(_) if let Evidence::Provisional(Some(next_check)) = self.evidence => {
+                Some(next_check)
+            }
             Some(_) if timing.always => None,
             Some(since) => Some(since + timing.held_for.unwrap_or_default()),
             None => Some(self.first_by()),

@@ -41,11 +41,15 @@ impl Session {
         let faults = self.translate(&fault.kind, stays_off)?;
         let mut injection = Injection::before(&fault.kind, &faults, &self.world);
         let id = faults::next_id(&mut self.world);
+        let is_repair = faults.iter().any(Made::is_repair);
         for fault in faults {
             if let Err(unable) = self.make(id, fault) {
                 faults::heal(&mut self.world, id);
                 return Err(unable.into());
             }
+        }
+        if is_repair {
+            self.settling.note_repair(&self.world);
         }
         let heals_at = fault.heal_after.map(|after| self.world.now() + after);
         self.open.push(Open { id, heals_at });
@@ -394,6 +398,15 @@ pub(super) enum Made {
     Other(Station, Option<MachineFault>),
     /// A machine was named to which this fault cannot happen, and why.
     Nothing(Station, &'static str),
+}
+
+impl Made {
+    fn is_repair(&self) -> bool {
+        matches!(
+            self,
+            Self::Lift(_) | Self::PowerOn(_) | Self::Other(_, None)
+        )
+    }
 }
 
 fn down_or_up(rules: Vec<Rule>, to: UpDown) -> Made {

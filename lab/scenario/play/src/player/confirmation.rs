@@ -1,0 +1,124 @@
+//! Confirms expectations that have passed before the cluster had settled.
+//!
+//! Before `lab: 4` a step does not wait for that, so its expectation is watched on beside the later
+//! steps. A later fault or action would change what it is about. The simulator therefore first
+//! plays the rest of the reaction on a copy of the lab; on other backends a loss after such a step
+//! is inconclusive.
+
+use base::Timestamp;
+
+use super::watch::Watch;
+use super::{Nobody, Player, Watcher};
+use crate::report::{Step, Verdict};
+
+/// An expectation whose row has passed for the time being.
+#[derive(Debug)]
+pub(super) struct Unconfirmed {
+    pub(super) row: usize,
+    watch: Watch,
+    /// A later step has begun while a fault before the expectation was not detected.
+    is_overtaken: bool,
+}
+
+impl Player<'_> {
+    /// Goes on watching the expectation of a row until the cluster has settled.
+    pub(super) fn confirm_later(&mut self, row: usize, watch: Watch) {
+        self.unconfirmed.push(Unconfirmed {
+            row,
+            watch,
+            is_overtaken: false,
+        });
+    }
+
+    /// Checks the unconfirmed expectations now, and corrects the rows of those that are lost.
+    pub(super) fn watch_unconfirmed(&mut self) {
+        for (lost, found) in self.poll_unconfirmed() {
+            match lost.is_overtaken {
+                false => self.decide(lost.row, Verdict::Failed, Some(found)),
+                true => {
+                    let why = format!(
+                        "{found}; a later step began before the cluster had reacted, and may be \
+                         the cause: write `lab: 4`, or put a `run` before the expectation"
+                    );
+                    self.decide(lost.row, Verdict::Inconclusive, Some(why));
+                }
+            }
+        }
+    }
+
+    pub(super) fn unconfirmed_deadline(&self) -> Option<Timestamp> {
+        let watches = self.unconfirmed.iter();
+        watches.filter_map(|it| it.watch.deadline()).min()
+    }
+
+    /// Decides the unconfirmed expectations, as far as possible, before a fault or an action.
+    pub(super) fn confirm_before_step(&mut self) {
+        self.watch_unconfirmed();
+        if self.unconfirmed.is_empty() || self.look_ahead() {
+            return;
+        }
+        let is_undetected = self.session.reaction().is_some_and(|it| it.is_undetected);
+        // With every fault detected, the claims that hold have outlasted them.
+        self.unconfirmed.retain_mut(|it| {
+            let was_overtaken = std::mem::replace(&mut it.is_overtaken, true);
+            is_undetected || was_overtaken || !it.watch.holds()
+        });
+    }
+
+    /// Decides the unconfirmed expectations on a copy of the lab to which nothing more is done.
+    /// Returns whether the backend can make one.
+    pub(super) fn look_ahead(&mut self) -> bool {
+        if self.unconfirmed.is_empty() {
+            return true;
+        }
+        let (unconfirmed, clients) = (&mut self.unconfirmed, &self.clients);
+        let lost = self.session.with_copy(|copy| {
+            let (mut progress, mut pupil) = (|_: &Step| {}, Nobody);
+            let watcher: &mut Watcher<'_> = &mut |_| true;
+            let mut player = Player::new(copy, (&mut progress, watcher, &mut pupil));
+            player.unconfirmed = std::mem::take(unconfirmed);
+            if player.unconfirmed.iter().any(|it| it.watch.needs_clients()) {
+                player.clients.clone_from(clients);
+            }
+            player.play_to_confirmation()
+        });
+        let Some(lost) = lost else {
+            return false;
+        };
+        for (row, found, at) in lost {
+            self.decide(row, Verdict::Failed, Some(found));
+            if let Some(row) = self.rows.get_mut(row) {
+                row.until = at.into();
+            }
+            self.shown_until = self.shown_until.max(at);
+        }
+        true
+    }
+
+    /// Runs until all are decided; returns the lost ones, each with its row and time.
+    fn play_to_confirmation(&mut self) -> Vec<(usize, String, Timestamp)> {
+        let mut all = Vec::new();
+        loop {
+            self.hear_clients();
+            let lost = self.poll_unconfirmed().into_iter();
+            all.extend(lost.map(|(it, found)| (it.row, found, self.now())));
+            let Some(deadline) = self.unconfirmed_deadline() else {
+                return all;
+            };
+            self.run_to_change(deadline.max(self.now()));
+        }
+    }
+
+    /// Removes those that are decided; returns the lost ones with what was found instead.
+    fn poll_unconfirmed(&mut self) -> Vec<(Unconfirmed, String)> {
+        let mut lost = Vec::new();
+        for mut unconfirmed in std::mem::take(&mut self.unconfirmed) {
+            match unconfirmed.watch.poll(&mut self.facts()) {
+                None => self.unconfirmed.push(unconfirmed),
+                Some(Ok(())) => {}
+                Some(Err(found)) => lost.push((unconfirmed, found)),
+            }
+        }
+        lost
+    }
+}

@@ -1,0 +1,117 @@
+//! Measures how long each role is not served, for the limit `failover-p99`.
+//!
+//! The log has a failover only for a role that has got another owner. This finds the roles that
+//! stay down, or come back late on their old node.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::time::Duration;
+
+use base::{GroupId, Timestamp};
+
+use crate::backend::Backend;
+use crate::serving;
+
+/// The least time between two checks of all roles.
+pub(super) const RESOLUTION: Duration = Duration::from_millis(100);
+
+/// A time in which a role was not served although no administrator had taken it offline.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Outage {
+    pub(super) role: String,
+    pub(super) time: Range<Timestamp>,
+    /// It lasted to the end of the run.
+    pub(super) is_open: bool,
+}
+
+/// The outages of a run that are longer than a limit.
+#[derive(Debug)]
+pub(super) struct Downtime {
+    limit: Duration,
+    served: BTreeSet<GroupId>,
+    down_since: BTreeMap<GroupId, Timestamp>,
+    ended: Vec<Outage>,
+    /// The time and the backend's count of changes at the latest check.
+    checked: (Timestamp, u64),
+}
+
+impl Downtime {
+    pub(super) fn new(limit: Duration) -> Self {
+        Self {
+            limit,
+            served: BTreeSet::new(),
+            down_since: BTreeMap::new(),
+            ended: Vec::new(),
+            checked: (Timestamp::ZERO, 0),
+        }
+    }
+
+    /// Returns when a change that has not been checked yet will be.
+    pub(super) fn deadline(&self, world: &dyn Backend) -> Option<Timestamp> {
+        (world.changes != self.checked.1).then(|| self.checked.0 + RESOLUTION)
+    }
+
+    /// Checks every role, if that is due.
+    pub(super) fn poll(&mut self, world: &dyn Backend) {
+        if self.deadline(world).is_some_and(|it| it <= world.now()) {
+            self.check(world);
+        }
+    }
+
+    /// Checks every role now.
+    pub(super) fn check(&mut self, world: &dyn Backend) {
+        let (now, model) = (world.now(), &world.plan.model);
+        self.checked = (now, world.changes);
+        let is_wanted = |id: &GroupId| {
+            let mut resources = model.of_group(*id);
+            model.groups.get(id).is_some_and(|it| it.persistent_state)
+                && resources.all(|(_, it)| it.persistent_state != Some(false))
+        };
+        self.served.retain(is_wanted);
+        let unwanted = self.down_since.keys().copied().filter(|it| !is_wanted(it));
+        for role in unwanted.collect::<Vec<_>>() {
+            self.end_outage(role, world);
+        }
+        for role in model.groups.keys().copied().filter(is_wanted) {
+            if serving::group(world, role).is_ok() {
+                self.served.insert(role);
+                self.end_outage(role, world);
+            } else if self.served.remove(&role) {
+                self.down_since.insert(role, now);
+            }
+        }
+    }
+
+    /// Returns whether a role is down that could still come back within the limit.
+    pub(super) fn is_undecided(&self, now: Timestamp) -> bool {
+        let mut all = self.down_since.values();
+        all.any(|since| now.since(*since) <= self.limit)
+    }
+
+    /// Returns the outages that are longer than the limit, those that go on included.
+    pub(super) fn too_long(&self, world: &dyn Backend) -> Vec<Outage> {
+        let open = self.down_since.iter();
+        let open = open.filter_map(|(role, since)| self.outage(*role, *since, true, world));
+        self.ended.iter().cloned().chain(open).collect()
+    }
+
+    fn end_outage(&mut self, role: GroupId, world: &dyn Backend) {
+        let since = self.down_since.remove(&role);
+        let outage = since.and_then(|since| self.outage(role, since, false, world));
+        self.ended.extend(outage);
+    }
+
+    fn outage(
+        &self,
+        role: GroupId,
+        since: Timestamp,
+        is_open: bool,
+        world: &dyn Backend,
+    ) -> Option<Outage> {
+        (world.now().since(since) > self.limit).then(|| Outage {
+            role: world.plan.names.of_group(role),
+            time: since..world.now(),
+            is_open,
+        })
+    }
+}

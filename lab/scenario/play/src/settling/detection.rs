@@ -1,0 +1,283 @@
+//! How long a cluster may take to detect each fault, and which faults it has detected.
+
+use std::time::Duration;
+
+use base::{DiskId, EntryName, NodeId, Notice, ResourceId, ResourceState, Timestamp};
+use surroundings::net::Rule;
+use surroundings::products::ProductFault;
+use surroundings::script::{Behaviour, Scope};
+use surroundings::storage::{self, ANSWER_DEADLINE};
+use surroundings::{Fault, FaultId, MachineFault};
+use top::rcm::ResourceParameters;
+use top::rcm::model::ResourceSettings;
+
+use super::QUIET;
+use crate::backend::Backend;
+use crate::log::{Entry, What, WorldEvent};
+use crate::machines::hang_policy;
+use crate::observation::really_on;
+use crate::serving::{has_failed, is_believed_online};
+
+/// How long a node takes to miss a disk: it renews its reservation every 3 s, and waits for the
+/// answer.
+const DISK_DETECTION: Duration = ANSWER_DEADLINE.saturating_add(Duration::from_secs(3));
+/// After how many times DeadlockTimeout a resource host that cannot be ended stops its machine.
+const WATCHDOG_TIMEOUTS: u32 = 4;
+
+/// What shows that a fault was detected before its time has passed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Sign {
+    /// No running node has this one in its view.
+    Removed(NodeId),
+    /// The resource has failed, or is not online on this node, or with `None` on any.
+    Failed(ResourceId, Option<NodeId>),
+    /// The watchdog has stopped this machine.
+    BugCheck(NodeId),
+    /// Only the time tells.
+    None,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Undetected {
+    /// The fault whose healing ends the wait; `None` if the cluster reacts even after that.
+    fault: Option<FaultId>,
+    sign: Sign,
+    until: Timestamp,
+}
+
+/// The faults that the cluster may not have detected yet.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Detection {
+    undetected: Vec<Undetected>,
+}
+
+impl Detection {
+    /// Returns the earliest end of a detection time; `None` if every fault is detected.
+    pub(super) fn until(&mut self, world: &dyn Backend) -> Option<Timestamp> {
+        self.undetected.retain(|it| it.until > world.now());
+        let open = self.undetected.iter().filter(|it| !it.sign.shows(world));
+        open.map(|it| it.until).min()
+    }
+
+    /// Takes in the next entry of the log.
+    pub(super) fn read(&mut self, entry: &Entry, world: &dyn Backend) {
+        let mut add = |fault, (sign, time): (Sign, Duration)| {
+            let until = entry.at + time + world.info.lateness;
+            let new = Undetected { fault, sign, until };
+            // A partition is a fault for every pair of machines.
+            if until > world.now() && !self.undetected.contains(&new) {
+                self.undetected.push(new);
+            }
+        };
+        match &entry.what {
+            What::World(WorldEvent::Fault(id, fault)) => {
+                let fault_id = Some(*id).filter(|_| !matches!(fault, Fault::Machine(..)));
+                let times = detection_times(*fault, world);
+                times.into_iter().for_each(|it| add(fault_id, it));
+            }
+            What::World(WorldEvent::Healed(id)) => {
+                self.undetected.retain(|it| it.fault != Some(*id));
+            }
+            What::World(WorldEvent::ServiceKilled(node) | WorldEvent::ServiceEnded(node, _)) => {
+                add(None, (Sign::Removed(*node), node_time(world)));
+            }
+            What::World(WorldEvent::BugCheck(node, _)) => {
+                add(None, (Sign::Removed(*node), node_time(world)));
+                self.detect(|it| it == Sign::BugCheck(*node));
+            }
+            What::Notice(node, Notice::EntryPointTimedOut { resource, .. }) => {
+                let settings = world.plan.model.resources.get(resource);
+                if let Some(settings) = settings.filter(|_| is_stuck(world, *node, *resource)) {
+                    let watchdog = settings.deadlock_timeout * WATCHDOG_TIMEOUTS + QUIET;
+                    add(None, (Sign::BugCheck(*node), watchdog));
+                }
+                self.detect_failure(*resource, *node);
+            }
+            What::Notice(
+                node,
+                Notice::ResourceState {
+                    resource,
+                    to: ResourceState::Failed,
+                    ..
+                },
+            ) => self.detect_failure(*resource, *node),
+            _ => {}
+        }
+    }
+
+    fn detect_failure(&mut self, resource: ResourceId, node: NodeId) {
+        let signs = [None, Some(node)].map(|it| Sign::Failed(resource, it));
+        self.detect(|it| signs.contains(&it));
+    }
+
+    fn detect(&mut self, is_detected: impl Fn(Sign) -> bool) {
+        self.undetected.retain(|it| !is_detected(it.sign));
+    }
+}
+
+impl Sign {
+    fn shows(self, world: &dyn Backend) -> bool {
+        let mut live = world.live().iter();
+        match self {
+            Self::Removed(node) => {
+                let is_hung = world.machine(node).is_some_and(|it| it.hung);
+                let view = |other| Some(world.snapshot(other)?.view?.1);
+                !is_hung && !live.any(|it| view(it).is_some_and(|it| it.contains(node)))
+            }
+            Self::Failed(resource, on) => !live
+                .any(|it| on.is_none_or(|on| on == it) && is_believed_online(world, it, resource)),
+            Self::BugCheck(node) => world.scripts.stuck_on(node).next().is_none(),
+            Self::None => false,
+        }
+    }
+}
+
+/// Returns whether a resource has stopped working while its node still has it online, and the
+/// health check that would notice may still come.
+pub(super) fn has_failure(world: &dyn Backend, disturbed_at: Timestamp) -> bool {
+    let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
+    snapshots.any(|snapshot| {
+        let online = snapshot.running.iter();
+        let mut online = online.filter(|(_, state)| **state == ResourceState::Online);
+        online.any(|(id, _)| {
+            let node = snapshot.node;
+            (has_failed(world, node, *id) || !really_on(world, *id).contains(node))
+                && world.now() < disturbed_at + node_time(world) + poll_time(world, *id)
+        })
+    })
+}
+
+/// Returns the longest interval between heartbeats.
+pub(super) fn heartbeat(world: &dyn Backend) -> Duration {
+    let settings = &world.plan.settings;
+    let between = |one| {
+        let others = settings.nodes.keys();
+        others.map(move |other| settings.heartbeat(one, *other).delay)
+    };
+    let longest = settings.nodes.keys().copied().flat_map(between).max();
+    longest.unwrap_or(settings.same_subnet.delay)
+}
+
+fn is_stuck(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
+    world.scripts.stuck_on(node).any(|it| it == resource)
+}
+
+/// Returns how long each effect of a fault may go undetected.
+fn detection_times(fault: Fault, world: &dyn Backend) -> Vec<(Sign, Duration)> {
+    let polled = |id, on, more| (Sign::Failed(id, on), poll_time(world, id) + more);
+    let timed = |time| (Sign::None, time);
+    let sessions = || timed(session_time(world));
+    let of_disk = |disk: DiskId| {
+        let ids = resources(world, move |it| it.parameters.disk() == Some(disk));
+        ids.map(|id| polled(id, None, DISK_DETECTION)).collect()
+    };
+    match fault {
+        Fault::Machine(node, MachineFault::ServiceHangs) => {
+            let time = hang_policy(world, node).timeout + node_time(world);
+            vec![(Sign::Removed(node), time)]
+        }
+        Fault::Machine(_, MachineFault::KillMonitors | MachineFault::DatabaseDamaged(_))
+        | Fault::Product(ProductFault::Migration(_) | ProductFault::Drives(..)) => Vec::new(),
+        Fault::Machine(node, _) => vec![(Sign::Removed(node), node_time(world)), sessions()],
+        Fault::Network(rule) => {
+            let disks = (!world.plan.disks.is_empty()).then(|| timed(DISK_DETECTION));
+            let guests = resources(world, move |it| is_protected_from(it, rule));
+            let guests = guests.map(|id| polled(id, None, Duration::ZERO));
+            let all = [timed(node_time(world)), sessions()].into_iter();
+            all.chain(disks).chain(guests).collect()
+        }
+        Fault::Storage(storage::Rule::Slow(disk, _) | storage::Rule::Full(disk))
+        | Fault::VolumeCorrupted(disk)
+        | Fault::RootCorrupted(disk)
+        | Fault::TableCorrupted(disk) => of_disk(disk),
+        Fault::Storage(_)
+        | Fault::Preempt(..)
+        | Fault::ClearReservations(_)
+        | Fault::ArrayPower(_)
+        | Fault::WitnessUnreachable(_) => vec![timed(DISK_DETECTION)],
+        Fault::Resource(id, behaviour, scope) => {
+            let delay = call_delay(world, id, behaviour, scope);
+            let polled = delay.map(|more| polled(id, scope.node, more));
+            polled.into_iter().collect()
+        }
+        Fault::HangOnce(id) => vec![polled(id, None, deadlock_time(world, id))],
+        Fault::BreakOnce(id)
+        | Fault::ShareRemoved(id)
+        | Fault::Lost(id, _)
+        | Fault::FirstFileCorrupted(id, _) => vec![polled(id, None, Duration::ZERO)],
+        Fault::Directory(_) => {
+            let is_name = |it: &ResourceSettings| {
+                matches!(it.parameters, ResourceParameters::NetworkName { .. })
+            };
+            let names = resources(world, is_name).map(|id| poll_time(world, id));
+            names.max().map(timed).into_iter().collect()
+        }
+        Fault::Product(ProductFault::Sql(id, node, _)) => {
+            // At FailureConditionLevel 1, five reports may be missing.
+            let server = world.plan.products.sql.get(&id);
+            let reports = server.map(|it| it.health_check_timeout / 3 * 5);
+            let failure = polled(id, Some(node), reports.unwrap_or_default());
+            vec![failure, sessions()]
+        }
+    }
+}
+
+/// Returns how long a fault of calls holds up the health check that reveals it; `None` if no health
+/// check does.
+fn call_delay(
+    world: &dyn Backend,
+    resource: ResourceId,
+    behaviour: Behaviour,
+    scope: Scope,
+) -> Option<Duration> {
+    let deadlock = deadlock_time(world, resource);
+    match behaviour {
+        _ if !scope.entry.is_none_or(EntryName::is_check) => None,
+        Behaviour::Refusing(_) | Behaviour::Crashing | Behaviour::FailingRestore => None,
+        Behaviour::Hung | Behaviour::Stuck => Some(deadlock),
+        Behaviour::Slow(by) => Some(by.min(deadlock)),
+        Behaviour::Flapping | Behaviour::Answers { .. } => Some(Duration::ZERO),
+    }
+}
+
+/// Returns whether a rule takes away the protected network of a virtual machine.
+fn is_protected_from(settings: &ResourceSettings, rule: Rule) -> bool {
+    let (Rule::NetworkDown(network) | Rule::NicDown(_, network)) = rule else {
+        return false;
+    };
+    settings.parameters.hosted().and_then(|it| it.network()) == Some(network)
+}
+
+fn resources<'w>(
+    world: &'w dyn Backend,
+    is_wanted: impl Fn(&ResourceSettings) -> bool + 'w,
+) -> impl Iterator<Item = ResourceId> + 'w {
+    let all = world.plan.model.resources.iter();
+    all.filter(move |(_, it)| is_wanted(it)).map(|(id, _)| *id)
+}
+
+/// Returns how long a node can be silent before the others report it lost.
+fn node_time(world: &dyn Backend) -> Duration {
+    world.plan.detection_max + heartbeat(world) * 2
+}
+
+/// Returns how long a primary replica counts a secondary that does not answer as synchronized.
+fn session_time(world: &dyn Backend) -> Duration {
+    let servers = world.plan.products.sql.values();
+    let groups = servers.filter(|it| !it.replicas.is_empty());
+    let longest = groups.map(|it| it.session_timeout + QUIET).max();
+    longest.unwrap_or_default()
+}
+
+/// Returns how long a resource can go without its thorough health check.
+fn poll_time(world: &dyn Backend, resource: ResourceId) -> Duration {
+    let plan = &world.plan;
+    let settings = plan.model.resources.get(&resource);
+    let intervals = settings.map(|it| plan.model.intervals(it, &plan.defaults));
+    intervals.map_or(Duration::ZERO, |it| it.is_alive_interval + QUIET)
+}
+
+fn deadlock_time(world: &dyn Backend, resource: ResourceId) -> Duration {
+    let settings = world.plan.model.resources.get(&resource);
+    settings.map_or(Duration::ZERO, |it| it.deadlock_timeout)
+}

@@ -1,0 +1,185 @@
+//! Decides whether a cluster has finished reacting to the faults and actions so far.
+//!
+//! A cluster has settled when every fault is detected or its detection time has passed
+//! ([`detection`]), and no regroup, arbitration, restart or move is pending. Until then its state
+//! says little about the latest fault. The answer comes from the log and the nodes' snapshots, so it
+//! is the same on every backend.
+
+mod detection;
+
+use std::time::Duration;
+
+use base::{NodeSet, NodeStanding, NodeState, Notice, ResourceState, Timestamp};
+
+use crate::backend::Backend;
+use crate::checkers::is_active;
+use crate::log::{Entry, What, WorldEvent};
+use detection::Detection;
+
+/// How long after the latest fault or action a cluster counts as settled, whatever it still does.
+/// A resource can be restarted for ever. The slowest reaction at default settings, the watchdog of
+/// a resource host, takes 26 minutes.
+const SETTLING_MAX: Duration = Duration::from_secs(30 * 60);
+/// The longest pause between two steps of one reaction, such as a failure and the move after it.
+const QUIET: Duration = Duration::from_secs(1);
+/// How long a cluster service that has started gets to form or join a cluster.
+const JOIN_TIME: Duration = Duration::from_secs(30);
+
+/// A reaction of the cluster that has not ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Reaction {
+    /// When to ask again if nothing changes; always in the future.
+    pub(crate) next_check: Timestamp,
+    /// A fault has not been detected yet.
+    pub(crate) is_undetected: bool,
+    /// The latest fault or action has repaired something.
+    pub(crate) follows_repair: bool,
+}
+
+/// Follows the log of a lab for the reactions of its cluster.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Settling {
+    /// How many entries of the log were read.
+    read: usize,
+    /// The time of the latest fault, repair or action.
+    disturbed_at: Option<Timestamp>,
+    repaired_at: Option<Timestamp>,
+    follows_repair: bool,
+    /// The end of the latest activity, or of a wait that a node has announced.
+    active_until: Timestamp,
+    /// The nodes whose cluster service was asked to stop and has not started since.
+    stopped: NodeSet,
+    detection: Detection,
+}
+
+impl Settling {
+    /// Returns the reaction that is pending; `None` if the cluster has settled.
+    pub(crate) fn reaction(&mut self, world: &dyn Backend) -> Option<Reaction> {
+        self.read_log(world);
+        let (now, disturbed_at) = (world.now(), self.disturbed_at?);
+        if now >= disturbed_at + SETTLING_MAX {
+            return None;
+        }
+        let undetected = self.detection.until(world);
+        let is_undetected = undetected.is_some() || detection::has_failure(world, disturbed_at);
+        let timers = [undetected, Some(self.active_until), self.joins_by(world)];
+        let timer = timers.into_iter().flatten().filter(|it| *it > now).min();
+        let is_pending = is_undetected || timer.is_some() || is_busy(world);
+        is_pending.then(|| Reaction {
+            next_check: timer.unwrap_or(Timestamp::NEVER).min(now + QUIET),
+            is_undetected,
+            follows_repair: self.follows_repair,
+        })
+    }
+
+    /// Notes a repair that has no entry in the log, such as a network that is brought up.
+    pub(crate) fn note_repair(&mut self, world: &dyn Backend) {
+        self.read_log(world);
+        self.repair(world.now(), world);
+    }
+
+    fn read_log(&mut self, world: &dyn Backend) {
+        let entries = world.log.entries();
+        let first = std::mem::replace(&mut self.read, entries.len());
+        for entry in entries.iter().skip(first) {
+            self.detection.read(entry, world);
+            self.read_entry(entry, world);
+        }
+    }
+
+    fn read_entry(&mut self, entry: &Entry, world: &dyn Backend) {
+        let wait = match &entry.what {
+            What::World(WorldEvent::Healed(_)) => return self.repair(entry.at, world),
+            What::World(WorldEvent::ServiceStarted(node)) if self.stopped.contains(*node) => {
+                self.stopped.remove(*node);
+                return self.repair(entry.at, world);
+            }
+            What::World(WorldEvent::PowerOn(node)) => {
+                self.stopped.remove(*node);
+                None
+            }
+            What::World(
+                event @ (WorldEvent::Fault(..) | WorldEvent::Asked(..) | WorldEvent::StopAsked(_)),
+            ) => {
+                if let WorldEvent::StopAsked(node) = event {
+                    self.stopped.insert(*node);
+                }
+                (self.disturbed_at, self.follows_repair) = (Some(entry.at), false);
+                Some(Duration::ZERO)
+            }
+            What::World(_) => None,
+            What::Notice(_, notice) => activity(notice),
+        };
+        if let Some(wait) = wait {
+            self.extend(entry.at + wait, world);
+        }
+    }
+
+    /// Nodes notice a repair by their next heartbeats.
+    fn repair(&mut self, at: Timestamp, world: &dyn Backend) {
+        (self.disturbed_at, self.repaired_at) = (Some(at), Some(at));
+        self.follows_repair = true;
+        self.extend(at + detection::heartbeat(world) * 2, world);
+    }
+
+    fn extend(&mut self, until: Timestamp, world: &dyn Backend) {
+        self.active_until = self.active_until.max(until + QUIET + world.info.lateness);
+    }
+
+    /// Returns by when the nodes that a repair may bring back have joined, if one has not yet.
+    fn joins_by(&self, world: &dyn Backend) -> Option<Timestamp> {
+        let repaired_at = self.repaired_at?;
+        let machines = world.machines.iter();
+        let absent = machines.filter(|it| {
+            let is_member = world.snapshot(it.id).is_some_and(is_active);
+            it.powered && !it.frozen && !it.evicted && !self.stopped.contains(it.id) && !is_member
+        });
+        let start = absent.map(|it| it.service_restart).max()?;
+        Some(repaired_at + world.info.boot_time + start + JOIN_TIME)
+    }
+}
+
+/// Returns whether a member is in a regroup, or arbitrates for the witness.
+pub(crate) fn is_regrouping(world: &dyn Backend) -> bool {
+    let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
+    snapshots.any(|it| it.state != NodeState::Joining && !is_active(it))
+}
+
+/// Returns whether the cluster regroups, or is starting, stopping or moving something.
+fn is_busy(world: &dyn Backend) -> bool {
+    let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
+    let is_pending = |it: &ResourceState| it.is_pending();
+    let is_isolated = |it: &NodeStanding| *it == NodeStanding::Isolated;
+    is_regrouping(world)
+        || world.machines.iter().any(|it| it.stopping && !it.frozen)
+        || world.outside.products().has_waiting_guest()
+        || snapshots.any(|it| {
+            it.running.values().any(is_pending)
+                || (is_active(it) && it.standings.values().any(is_isolated))
+        })
+}
+
+/// Returns how long the step of a reaction that a notice reports goes on; `None` for other notices.
+///
+/// The stages of a regroup do not count, because a node without quorum repeats them for ever.
+fn activity(notice: &Notice) -> Option<Duration> {
+    match notice {
+        Notice::RestartScheduled { delay: wait, .. }
+        | Notice::LostOwnerAwaited { span: wait, .. } => Some(*wait),
+        Notice::PeerLost { .. }
+        | Notice::NodeRemoved { .. }
+        | Notice::NodeIsolationEnded { .. }
+        | Notice::Joined { .. }
+        | Notice::NetworkState { .. }
+        | Notice::InterfaceState { .. }
+        | Notice::DiskLost { .. }
+        | Notice::SharedVolume { .. }
+        | Notice::GroupMoved { .. }
+        | Notice::ResourceState { .. }
+        | Notice::LooksAliveFailed { .. }
+        | Notice::EntryPointTimedOut { .. }
+        | Notice::HostExited { .. }
+        | Notice::OfProduct { .. } => Some(Duration::ZERO),
+        _ => None,
+    }
+}

@@ -1,0 +1,155 @@
+//! What was true before a fault is no evidence about it.
+
+use play::report::{RunReport, StepType, Verdict};
+
+use super::{assert_fails, assert_passes, run};
+
+const LOST: &str = "it held only until the cluster had reacted";
+const MAJORITY_OFF: &str = "- fault: { node: [n2, n3], do: power-off }";
+
+#[test]
+fn a_claim_that_the_reaction_ends_fails_whatever_the_fault() {
+    for (fault, claim) in [
+        ("node: [n2, n3], do: power-off", "cluster: quorate"),
+        ("node: [n2, n3], do: freeze", "role: app, is: online"),
+        ("node: n3, do: power-off", "votes: { total: 3, have: 3 }"),
+        ("node: n3, do: power-off", "node: n3, is: up, where: n1"),
+        ("nic: n1/lan, do: down", "role: app, node: unchanged"),
+        ("nic: n1/lan, do: down", "vm: web/vm, boots: 1"),
+        ("node: n1, do: hang", "role: app, failovers: 0"),
+        ("lun: san/data, do: corrupt-root", "role: fs, is: online"),
+        ("array: san, do: power-off", "vm: web/vm, is: running"),
+        (
+            "resource: db/ag, do: unresponsive",
+            "role: db, node: n1, is: online, for: 1s",
+        ),
+        (
+            "node: n2, do: freeze",
+            "replica: db/ag, node: n2, is: synchronized",
+        ),
+    ] {
+        let steps = format!("- fault: {{ {fault} }}\n- expect: {{ {claim}, within: 25s }}");
+        assert_fails(&steps, LOST);
+    }
+}
+
+#[test]
+fn a_claim_that_returns_passes_only_if_that_is_in_time() {
+    let steps = |within| {
+        format!(
+            "- fault: {{ nic: n1/lan, do: down }}
+             - expect: {{ role: app, is: online, within: {within} }}"
+        )
+    };
+    assert_passes(&steps("2m"));
+    assert_fails(&steps("10s"), LOST);
+}
+
+#[test]
+fn what_a_fault_does_not_touch_passes_with_a_short_time() {
+    assert_passes(
+        "- fault: { node: n3, do: power-off }
+         - expect: [{ role: app, is: online, within: 5s }, { cluster: quorate, within: 1s }]",
+    );
+}
+
+#[test]
+fn a_claim_that_comes_true_before_another_fault_is_detected_waits_for_that() {
+    assert_fails(
+        &format!(
+            "{MAJORITY_OFF}
+             - fault: {{ resource: app/prog, do: fail }}
+             - expect: {{ role: app, is: online, within: 5m }}"
+        ),
+        LOST,
+    );
+}
+
+#[test]
+fn a_failure_that_a_fault_causes_counts_at_once_and_one_that_a_repair_ends_does_not() {
+    assert_passes(
+        "- fault: { resource: app/prog, do: fail }
+         - expect: { role: app, is: failed, within: 5s }
+         - expect: { role: app, is: online, within: 1m }",
+    );
+    assert_fails(
+        &format!(
+            "{MAJORITY_OFF}
+             - run: 2m
+             - fault: {{ node: n2, do: power-on }}
+             - expect: {{ cluster: not-quorate, within: 5m }}"
+        ),
+        LOST,
+    );
+}
+
+#[test]
+fn a_later_step_neither_saves_an_expectation_nor_fails_it() {
+    let quorate = "- expect: { cluster: quorate, within: 1m }";
+    assert_fails(&format!("{MAJORITY_OFF}\n{quorate}\n- do: heal"), LOST);
+    assert_passes(&format!(
+        "- fault: {{ node: n3, do: power-off }}
+         {quorate}
+         - fault: {{ node: [n1, n2], do: power-off }}
+         - run: 2m"
+    ));
+}
+
+#[test]
+fn only_a_new_file_waits_with_its_next_step() {
+    let steps = "- fault: { node: n3, do: power-off }
+                 - expect: { role: app, is: online, within: 5s }
+                 - do: heal";
+    let healed_at = |version| {
+        let report: RunReport = run(version, steps);
+        assert_eq!(report.verdict, Verdict::Passed);
+        let step = report.steps.iter().find(|it| it.step == StepType::Do);
+        step.unwrap().at.0 / 1e3 - 90.0
+    };
+    assert!(healed_at(3).abs() < f64::EPSILON);
+    assert!((20.0..30.0).contains(&healed_at(4)), "{}", healed_at(4));
+}
+
+#[test]
+fn within_includes_the_action_of_its_step_and_an_older_file_is_warned() {
+    let step = |claim| {
+        format!("- {{ do: migrate, role: web, to: n2, expect: {{ {claim}, is: online }} }}")
+    };
+    let late = step("role: web, node: n2, within: 5s");
+    assert_eq!(run(4, &late).verdict, Verdict::Failed);
+    let old = run(3, &late);
+    assert_eq!(old.verdict, Verdict::Passed);
+    let warning = old.steps.last().unwrap().warning.as_deref();
+    assert!(warning.unwrap().contains("from `lab: 4`"));
+    for in_time in ["role: web, node: n2, within: 15s", "role: app, within: 1s"] {
+        for version in [3, 4] {
+            let report = run(version, &step(in_time));
+            assert_eq!(report.verdict, Verdict::Passed);
+            assert_eq!(report.steps.last().unwrap().warning, None);
+        }
+    }
+}
+
+#[test]
+fn always_is_watched_until_the_cluster_has_reacted_to_the_last_fault() {
+    let always = "- expect: { role: app, is: online, always: true }";
+    assert_fails(&format!("{always}\n{MAJORITY_OFF}"), "app is");
+    assert_fails(&format!("{MAJORITY_OFF}\n{always}"), "app is");
+    assert_passes(&format!("{always}\n- fault: {{ node: n3, do: power-off }}"));
+}
+
+#[test]
+fn the_limit_of_failovers_counts_a_role_that_stays_down_or_returns_late() {
+    let limit = "invariants: { limits: { failover-p99: 1m } }";
+    let failover = "- fault: { resource: app/prog, do: fail, on: n1 }\n- run: 1m";
+    assert_passes(&format!("{failover}\n{limit}"));
+    assert_passes(&format!(
+        "{failover}\n- {{ do: offline, role: fs, run: 5m }}\n{limit}"
+    ));
+    assert_fails(
+        &format!("{failover}\n{MAJORITY_OFF}\n{limit}"),
+        "stays down",
+    );
+    let stuck = "- { fault: { resource: fs/disk, do: stuck-io, on: n1, for: 2m }, run: 3m }";
+    assert_fails(&format!("{failover}\n{stuck}\n{limit}"), "took up to 120");
+}
