@@ -47,6 +47,15 @@ check "it has the new owner's data" test "$stored" = newer
 
 "$program" cluster online db
 "$program" expect '{ group: db, is: online, within: 1m }'
+owner=$(grep " $LOOKSALIVE_STATE/.* ext4 " /proc/mounts | cut -d ' ' -f 2)
+"$program" fault '{ resource: db/disk, do: stuck-io, on: all }'
+"$program" expect '{ resource: db/disk, status-contains: online, for: 1s }'
+(echo stuck >"$owner/later" && sync "$owner/later" && touch "$folder/synced") &
+sleep 2
+check "a sync waits while the disk's I/O is stuck" test ! -e "$folder/synced"
+"$program" heal
+check "it ends when the fault is healed" within 10 test -e "$folder/synced"
+
 device=$(grep " $LOOKSALIVE_STATE/.* ext4 " /proc/mounts | cut -d ' ' -f 1)
 check "it is mounted once, on a loop device" losetup "$device"
 kill -KILL "$(cat "$LOOKSALIVE_STATE"/*/lock)"

@@ -2,7 +2,8 @@
 
 use std::fs;
 
-use crate::bench::{Bench, LAB};
+use crate::bench::{Bench, LAB, wait, with_argument};
+use crate::driven::outcome;
 
 const SCENARIO: &str = "
 scenario:
@@ -29,6 +30,53 @@ fn a_scenario_has_the_same_verdicts_on_the_wall_clock_as_in_virtual_time() {
     let bench = Bench::new("local");
     let verdicts = |backend| bench.verdicts(SCENARIO, backend);
     assert_eq!(verdicts("local"), verdicts("sim"));
+}
+
+#[test]
+fn quorum_from_before_a_fault_passes_neither_a_run_nor_the_command_expect() {
+    let bench = &Bench::new("local");
+    let (majority_off, quorate) = (
+        "{ node: [n2, n3], do: power-off }",
+        "{ cluster: quorate, within: 5s }",
+    );
+    let scenario = format!(
+        "scenario:
+  - expect: [{{ node: all, is: up, within: 90s }}, {{ group: app, is: online, within: 90s }}]
+  - fault: {majority_off}
+  - expect: {quorate}"
+    );
+    let lost = "it held only until the cluster had reacted";
+    fs::write(bench.file("lost.lab.yaml"), format!("{LAB}{scenario}")).unwrap();
+    let (code, text) = outcome(bench, &["run", "lost", "--backend", "local"]);
+    assert!(code == 1 && text.contains(lost), "{text}");
+
+    assert_eq!(outcome(bench, &["up", "lost", "--wait"]).0, 0);
+    assert_eq!(outcome(bench, &["fault", majority_off]).0, 0);
+    let (code, text) = outcome(bench, &["expect", quorate]);
+    assert_eq!(code, 1, "{text}");
+    assert_eq!(outcome(bench, &["down"]).0, 0);
+}
+
+#[test]
+fn a_program_stands_still_while_its_io_is_stuck() {
+    let bench = &Bench::new("local");
+    fs::write(bench.file("stuck.lab.yaml"), LAB).unwrap();
+    let status = bench.json(&["up", "stuck", "--wait"]);
+    let programs = with_argument(status["uid"].as_str().unwrap(), "600");
+    let await_state = |what, state: char| {
+        let states = || rhs::family::thread_states(programs[0]).next();
+        wait(what, || states().filter(|it| *it == state));
+    };
+    let stuck = "{ resource: app/prog, do: stuck-io, on: all }";
+    assert_eq!(outcome(bench, &["fault", stuck]).0, 0);
+    await_state("it is stopped", 'T');
+    assert_eq!(
+        outcome(bench, &["expect", "{ role: app, is: online }"]).0,
+        1
+    );
+    assert_eq!(outcome(bench, &["heal"]).0, 0);
+    await_state("it goes on", 'S');
+    assert_eq!(outcome(bench, &["down"]).0, 0);
 }
 
 /// Plays groups and a scenario on three real nodes that notice a loss soon.

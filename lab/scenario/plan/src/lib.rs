@@ -267,9 +267,17 @@ impl Plan {
     }
 
     /// From now on [`Self::follow`] has something to do, if this command changes objects or their
-    /// properties.
+    /// properties, of which PersistentState is one.
     pub fn expect_changes(&mut self, command: &AdminCommand) {
-        if command.changes_objects() || matches!(command, AdminCommand::SetProperty { .. }) {
+        let sets_property = matches!(
+            command,
+            AdminCommand::SetProperty { .. }
+                | AdminCommand::OnlineGroup { .. }
+                | AdminCommand::OfflineGroup { .. }
+                | AdminCommand::OnlineResource { .. }
+                | AdminCommand::OfflineResource { .. }
+        );
+        if command.changes_objects() || sets_property {
             self.followed.get_or_insert_default();
         }
     }

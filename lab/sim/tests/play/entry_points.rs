@@ -93,7 +93,9 @@ fn an_offline_that_hangs_on_the_owner_leaves_the_resource_pending() {
   - { do: offline, resource: app/p }
   - expect: { resource: app/p, is: offline, within: 10s }";
     let on = |node| format!("do: hang, entry: offline, on: {node}");
-    tells_apart(&on("n2"), &on("n1"), steps);
+    assert_eq!(verdict(&on("n1"), steps), Verdict::Failed);
+    // The resource goes offline in time, and no call has met the fault.
+    assert_eq!(verdict(&on("n2"), steps), Verdict::Inconclusive);
 }
 
 #[test]

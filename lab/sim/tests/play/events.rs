@@ -45,6 +45,8 @@ fn a_restore_cannot_fail_without_checkpoints() {
     for (resource, passes) in [("app/prog", true), ("files/disk", false)] {
         let lab = format!(
             "{head}  - fault: {{ resource: {resource}, do: fail-restore }}
+  - {{ do: offline, resource: {resource} }}
+  - {{ do: online, resource: {resource} }}
   - expect: {{ role: '*', is: online }}"
         );
         assert_eq!(verdict(&lab) == Verdict::Passed, passes, "{resource}");

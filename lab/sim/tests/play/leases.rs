@@ -7,8 +7,8 @@ const CUT_OFF: &str = "
   - fault: { node: n1, do: hang }
   - fault: { partition: { between: [n1, [n2, n3]] } }
   - run: 45s
-  - expect: { replica: orders/ag, node: n1, role: primary, within: 1s }
-  - expect: { replica: orders/ag, node: n2, role: primary, within: 1s }";
+  - expect: { replica: orders/ag, node: n1, role: primary }
+  - expect: { replica: orders/ag, node: n2, role: primary }";
 
 pub(crate) fn passed(scenario: &str) -> RunReport {
     let text = format!(

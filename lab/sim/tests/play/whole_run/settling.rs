@@ -28,7 +28,7 @@ fn a_claim_that_the_reaction_ends_fails_whatever_the_fault() {
             "replica: db/ag, node: n2, is: synchronized",
         ),
     ] {
-        let steps = format!("- fault: {{ {fault} }}\n- expect: {{ {claim}, within: 25s }}");
+        let steps = format!("- fault: {{ {fault} }}\n- expect: {{ {claim}, within: 15s }}");
         assert_fails(&steps, LOST);
     }
 }
