@@ -49,7 +49,8 @@ check "it has the new owner's data" test "$stored" = newer
 "$program" expect '{ group: db, is: online, within: 1m }'
 owner=$(grep " $LOOKSALIVE_STATE/.* ext4 " /proc/mounts | cut -d ' ' -f 2)
 "$program" fault '{ resource: db/disk, do: stuck-io, on: all }'
-"$program" expect '{ resource: db/disk, status-contains: online, for: 1s }'
+# The command does not wait for the node to confirm.
+sleep 1
 (echo stuck >"$owner/later" && sync "$owner/later" && touch "$folder/synced") &
 sleep 2
 check "a sync waits while the disk's I/O is stuck" test ! -e "$folder/synced"

@@ -108,7 +108,7 @@ impl Check {
             Ok(()) => {
                 player.decide(self.row, Verdict::Passed, None);
                 if !self.is_condition {
-                    player.await_answer(self.row, self.watch.claim());
+                    player.await_answer(self.row, self.watch.expectation());
                 }
                 if let Some(row) = player.rows.get_mut(self.row) {
                     row.warning = self.warning();

@@ -36,6 +36,7 @@ pub(super) fn awaits_settling(claim: &Claim, is_first_check: bool, session: &mut
 }
 
 /// Returns whether a claim is about what the members agree on, which is unknown during a regroup.
+/// The owner of a role that does not run is among that.
 pub(super) fn needs_view(claim: &Claim) -> bool {
     matches!(
         claim,
@@ -45,7 +46,7 @@ pub(super) fn needs_view(claim: &Claim) -> bool {
             | Claim::Votes { .. }
             | Claim::Network { .. }
             | Claim::Nic { .. }
-    )
+    ) || matches!(claim, Claim::Group(it) if it.is != Some(GroupState::Online))
 }
 
 /// Returns whether a claim names an owner that all its roles have got since the latest fault.

@@ -64,14 +64,14 @@ impl Player<'_> {
             let deadline = self.watch_deadline().into_iter();
             let limit = deadline.fold(self.now() + CLOSING_POLL, Ord::min);
             self.run_to_change(limit.max(self.now()));
-            self.collect_evidence();
             self.watch_all();
+            self.collect_evidence();
         }
     }
 
     fn needs_time(&mut self) -> bool {
         let now = self.now();
-        if !self.unconfirmed.is_empty() || now < self.shown_until {
+        if !self.unconfirmed.is_empty() || now < self.shown_until || self.expects_outage() {
             return true;
         }
         let downtime = self.downtime.as_ref();

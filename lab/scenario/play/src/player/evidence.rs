@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::Claim;
+use file::model::{Claim, Expectation};
 
 use super::Player;
 use super::watch::check_pause;
@@ -28,6 +28,9 @@ pub(super) enum Awaited {
         client: usize,
         since: Timestamp,
         at_most: Duration,
+        /// The time of a fault that was not detected yet. Its outage may begin until the cluster
+        /// has settled, or the next fault comes.
+        undetected: Option<Timestamp>,
     },
 }
 
@@ -53,22 +56,28 @@ impl Player<'_> {
     }
 
     /// An expectation holds. If it limits the outages of a client that has had no answer since the
-    /// latest fault, or has none now, then that outage counts too, however late it ends.
-    pub(super) fn await_answer(&mut self, row: usize, claim: &Claim) {
+    /// latest fault, or has none now, then that outage counts too, however late it ends. So does
+    /// the outage that an undetected fault will cause.
+    pub(super) fn await_answer(&mut self, row: usize, expectation: &Expectation) {
         let Claim::Workload {
             name,
             pause_max: Some(at_most),
             ..
-        } = claim
+        } = &expectation.claim
         else {
             return;
         };
-        if !self.session.lab().needs_measurements {
+        let (fault_at, reaction) = (self.session.mark().at, self.session.reaction());
+        let undetected = reaction
+            .is_some_and(|it| it.is_undetected)
+            .then_some(fault_at);
+        let is_early = undetected.is_some() && expectation.timing.within.is_some();
+        if !self.session.lab().needs_measurements && !is_early {
             return;
         }
-        let fault_at = self.session.mark().at;
         let waits = |it: &Record| {
-            it.name() == name && !it.runs_commands() && !it.is_answered_after(fault_at)
+            let is_open = !it.runs_commands() && !it.is_answered_after(fault_at);
+            it.name() == name && (is_open || undetected.is_some())
         };
         let awaited = self
             .clients
@@ -78,6 +87,7 @@ impl Player<'_> {
                 client,
                 since: self.now(),
                 at_most: *at_most,
+                undetected,
             });
         self.awaited.extend(awaited.map(|it| (row, it)));
     }
@@ -98,6 +108,20 @@ impl Player<'_> {
         };
         let soonest = self.awaited.iter().filter_map(interval).min();
         soonest.map(|it| self.now() + it)
+    }
+
+    /// Returns whether a client's outage may still begin.
+    pub(super) fn expects_outage(&self) -> bool {
+        let mut all = self.awaited.iter();
+        all.any(|(_, it)| {
+            matches!(
+                it,
+                Awaited::Answer {
+                    undetected: Some(_),
+                    ..
+                }
+            )
+        })
     }
 
     /// Whether no more evidence is waited for, after a scenario that ended at `ended`.
@@ -133,10 +157,14 @@ impl Player<'_> {
                 client,
                 since,
                 at_most,
+                undetected,
             } => {
+                undetected.take_if(|at| {
+                    *at != self.session.mark().at || self.session.reaction().is_none()
+                });
                 let client = &self.clients[*client];
                 let Err(found) = check_pause(client, Duration::ZERO, Some(*at_most)) else {
-                    return client.is_answered_after(*since);
+                    return undetected.is_none() && client.is_answered_after(*since);
                 };
                 self.decide(row, Verdict::Failed, Some(found));
                 true

@@ -274,7 +274,9 @@ impl Watch {
         if timing.always || now < since + timing.held_for.unwrap_or_default() {
             return false;
         }
-        if let Evidence::Provisional(next_check) = &mut self.evidence {
+        if let Evidence::Provisional(next_check) = &mut self.evidence
+            && next_check.is_none_or(|it| it <= now)
+        {
             *next_check = session.reaction().map(|it| it.next_check);
         }
         !self.only_awaits_settling()

@@ -49,7 +49,14 @@ fn a_claim_that_returns_passes_only_if_that_is_in_time() {
 fn what_a_fault_does_not_touch_passes_with_a_short_time() {
     assert_passes(
         "- fault: { node: n3, do: power-off }
-         - expect: [{ role: app, is: online, within: 5s }, { cluster: quorate, within: 1s }]",
+         - expect: [{ role: '*', is: online, within: 5s }, { cluster: quorate, within: 1s }]
+         - fault: { nic: n2/lan, impair: { delay: 5ms } }
+         - expect: [{ vm: web/vm, is: running, within: 1s }, { node: n1, is: up, within: 1s }]",
+    );
+    assert_passes(
+        "- { do: offline, role: app }
+         - fault: { node: n3, do: crash }
+         - expect: [{ role: app, node: n1, within: 1s }, { volume: vol/csv, is: direct, node: n1, within: 1s }]",
     );
 }
 
@@ -81,6 +88,19 @@ fn a_failure_that_a_fault_causes_counts_at_once_and_one_that_a_repair_ends_does_
         ),
         LOST,
     );
+}
+
+#[test]
+fn the_limit_of_a_pause_includes_the_outage_that_an_undetected_fault_will_cause() {
+    let steps = |nodes| {
+        format!(
+            "- fault: {{ node: {nodes}, do: power-off }}
+             - expect: {{ workload: w, pause: {{ at-most: 5s }} }}
+             workload: [{{ name: w, from: cli, kind: ping, target: fs/ip }}]"
+        )
+    };
+    assert_fails(&steps("[n2, n3]"), "w was without an answer");
+    assert_passes(&steps("n3"));
 }
 
 #[test]
