@@ -11,7 +11,7 @@ use surroundings::{Fault, FaultId, MachineFault};
 use top::rcm::ResourceParameters;
 use top::rcm::model::ResourceSettings;
 
-use super::QUIET;
+use super::{QUIET, SETTLING_MAX};
 use crate::backend::Backend;
 use crate::log::{Entry, What, WorldEvent};
 use crate::machines::hang_policy;
@@ -21,8 +21,6 @@ use crate::serving::{has_failed, is_believed_online};
 /// How long a node takes to miss a disk: it renews its reservation every 3 s, and waits for the
 /// answer.
 const DISK_DETECTION: Duration = ANSWER_DEADLINE.saturating_add(Duration::from_secs(3));
-/// After how many times DeadlockTimeout a resource host that cannot be ended stops its machine.
-const WATCHDOG_TIMEOUTS: u32 = 4;
 
 /// What shows that a fault was detected before its time has passed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +29,7 @@ enum Sign {
     Removed(NodeId),
     /// The resource has failed, or is not online on this node, or with `None` on any.
     Failed(ResourceId, Option<NodeId>),
-    /// The watchdog has stopped this machine.
+    /// The watchdog has stopped this machine, or no I/O is stuck on it any more.
     BugCheck(NodeId),
     /// Only the time tells.
     None,
@@ -86,10 +84,9 @@ impl Detection {
                 self.detect(|it| it == Sign::BugCheck(*node));
             }
             What::Notice(node, Notice::EntryPointTimedOut { resource, .. }) => {
-                let settings = world.plan.model.resources.get(resource);
-                if let Some(settings) = settings.filter(|_| is_stuck(world, *node, *resource)) {
-                    let watchdog = settings.deadlock_timeout * WATCHDOG_TIMEOUTS + QUIET;
-                    add(None, (Sign::BugCheck(*node), watchdog));
+                // Its restart is pending until the I/O completes or the watchdog acts.
+                if world.scripts.stuck_on(*node).any(|it| it == *resource) {
+                    add(None, (Sign::BugCheck(*node), SETTLING_MAX));
                 }
                 self.detect_failure(*resource, *node);
             }
@@ -156,10 +153,6 @@ pub(super) fn heartbeat(world: &dyn Backend) -> Duration {
     };
     let longest = settings.nodes.keys().copied().flat_map(between).max();
     longest.unwrap_or(settings.same_subnet.delay)
-}
-
-fn is_stuck(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
-    world.scripts.stuck_on(node).any(|it| it == resource)
 }
 
 /// Returns how long each effect of a fault may go undetected.
