@@ -1,6 +1,11 @@
 //! The declaration of a property: its type, bounds, default and releases, and how lab files set it.
 //!
-//! Private properties are declared in [`crate::restype`], common ones in `top::api`.
+//! Private properties are declared in [`crate::restype`], common ones by their [`Owner`].
+
+mod common;
+mod kept;
+
+pub use common::{HANG_ACTION, HANG_TIMEOUT, HANG_TIMEOUT_BEFORE_2012, Owner};
 
 use crate::{Defaults, Generation};
 
@@ -65,6 +70,8 @@ pub struct Property {
     pub listed: bool,
     /// Whether a resource is started with it. Its host gets the value, and it cannot be deleted.
     pub starts: bool,
+    /// Whether a private property is stored and has no effect, whoever sets it.
+    pub is_only_stored: bool,
     /// How a lab file sets it.
     pub in_lab: InLab,
 }
@@ -82,6 +89,7 @@ impl Property {
             writable: true,
             listed: true,
             starts: false,
+            is_only_stored: false,
             in_lab: InLab::No,
         }
     }
@@ -189,10 +197,23 @@ impl Property {
         self
     }
 
-    /// Lab files may give it under `properties`, without effect.
+    /// It has no effect, and lab files may give it under `properties`.
     #[must_use]
-    pub const fn ignored(mut self) -> Self {
+    pub const fn ignored(self) -> Self {
+        self.ignored_at_start().only_stored()
+    }
+
+    /// It has an effect when it is set on the running cluster, and none under `properties`.
+    #[must_use]
+    pub const fn ignored_at_start(mut self) -> Self {
         self.in_lab = InLab::Ignored;
+        self
+    }
+
+    /// It has no effect.
+    #[must_use]
+    pub const fn only_stored(mut self) -> Self {
+        self.is_only_stored = true;
         self
     }
 
@@ -200,6 +221,12 @@ impl Property {
     #[must_use]
     pub fn is_in(&self, generation: Generation) -> bool {
         (self.since..=self.until).contains(&generation)
+    }
+
+    /// Says why administrators cannot set it at all, if they cannot.
+    #[must_use]
+    pub fn refuses_writing(&self) -> Option<String> {
+        (!self.writable).then(|| format!("{} can only be read", self.name))
     }
 
     /// Why it cannot be this number, if it cannot.

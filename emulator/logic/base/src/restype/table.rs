@@ -103,26 +103,26 @@ types! {
         keys: &["lun", "mount"],
         properties: &[
             P::unmodelled("Signature").until(V2003),
-            P::dword("SkipChkdsk", 0, 1, 0).until(V2003).ignored(),
-            P::dword("ConditionalMount", 0, 1, 1).until(V2003).ignored(),
+            P::dword("SkipChkdsk", 0, 1, 0).until(V2003).ignored_at_start(),
+            P::dword("ConditionalMount", 0, 1, 1).until(V2003).ignored_at_start(),
             // The cluster has the signature among the common properties.
             P::unmodelled("DiskSignature"),
             // 0 is an MBR, which all disks of a lab have.
             P::dword("DiskIdType", 0, 5_000, 0).since(V2008).read_only().ignored(),
             P::unmodelled("DiskIdGuid"),
-            P::dword("DiskRunChkDsk", 0, 5, 0).since(V2008).ignored(),
+            P::dword("DiskRunChkDsk", 0, 5, 0).since(V2008).ignored_at_start(),
             P::dword("MaintenanceMode", 0, 1, 0).since(V2008).read_only(),
             // Our name: where Windows Server keeps it is unsourced.
             P::dword("IsClusterSharedVolume", 0, 1, 0).since(V2008R2).starts(),
             P::dword("DiskArbInterval", 1, NONE, 3).since(V2008).ignored(),
             P::unmodelled("DiskArbType"),
-            P::text("DiskPath").since(V2008),
+            P::text("DiskPath").since(V2008).only_stored(),
             P::dword("DiskReload", 0, 1, 0).since(V2008).ignored(),
             P::dword("MaxIoLatency", 0, NONE, 1_000).since(V2008).ignored(),
             P::unmodelled("FastOnlineArbitrate"),
             P::dword("DiskRecoveryAction", 0, 1, 0).since(V2012).ignored(),
-            P::dword("CsvEnforceWriteThrough", 0, 1, 0).since(V2012),
-            P::dword("EnableBlockCache", 0, 1, 0).since(V2012),
+            P::dword("CsvEnforceWriteThrough", 0, 1, 0).since(V2012).only_stored(),
+            P::dword("EnableBlockCache", 0, 1, 0).since(V2012).only_stored(),
         ],
     }
     FileShareWitness "File Share Witness" {
@@ -131,8 +131,8 @@ types! {
         listed_since: Some(V2008),
         runner: Runner::Witness,
         properties: &[
-            P::dword("ArbitrationDelay", 0, 60, 6),
-            P::dword("ImpersonateCNO", 0, 1, 1).since(V2012),
+            P::dword("ArbitrationDelay", 0, 60, 6).only_stored(),
+            P::dword("ImpersonateCNO", 0, 1, 1).since(V2012).only_stored(),
         ],
     }
     CloudWitness "Cloud Witness" {
@@ -182,7 +182,7 @@ types! {
         properties: &[
             // The NetBIOS name; the resource itself may be called differently.
             P::text("Name").read_only().key("name"),
-            P::text("DnsName").since(V2008).ignored(),
+            P::text("DnsName").since(V2008).ignored_at_start(),
             P::text("DnsSuffix").since(V2012).ignored(),
             P::dword("HostRecordTTL", 0, NONE, HOST_RECORD_TTL_SECONDS).applied(),
             P::dword("RegisterAllProvidersIP", 0, 1, 0).since(V2008).applied(),
@@ -203,7 +203,7 @@ types! {
             P::shown("LastDNSUpdateTime"),
             P::text("ObjectGUID").read_only(),
             P::text("CreatingDC").read_only(),
-            P::texts("ExcludeNetworks").since(V2012),
+            P::texts("ExcludeNetworks").since(V2012).only_stored(),
         ],
     }
     FileServer "File Server" {
@@ -232,7 +232,7 @@ types! {
             P::dword("HideSubDirShares", 0, 1, 0).ignored(),
             P::dword("IsDfsRoot", 0, 1, 0).ignored(),
             P::unmodelled("CSCCache"),
-            P::dword("CATimeout", 0, NONE, 0).since(V2012),
+            P::dword("CATimeout", 0, NONE, 0).since(V2012).only_stored(),
         ],
     }
     GenericApplication "Generic Application" {

@@ -6,28 +6,10 @@
 
 use std::time::Duration;
 
+use base::property::{HANG_ACTION, HANG_TIMEOUT, HANG_TIMEOUT_BEFORE_2012};
 use base::{Feature, Generation};
 use middle::database::Hive;
 use middle::settings::functional_level;
-
-use super::property::{Form, Property, Unset};
-
-/// How long the service may hang, under its name of the generation.
-pub(super) const TIMEOUT: &str = "ClusSvcHangTimeout";
-/// That name up to 2008 R2.
-pub(super) const TIMEOUT_BEFORE_2012: &str = "ClusSvcHeartbeatTimeout";
-/// What happens then.
-pub(super) const ACTION: &str = "HangRecoveryAction";
-
-/// HangRecoveryAction up to the last action that a generation knows.
-pub(super) const fn recovery(max: u32) -> Property {
-    let form = Form::Dword {
-        min: 0,
-        max,
-        also: max,
-    };
-    Property::of(ACTION, form, Unset::Of(|d| d.hang_recovery_action))
-}
 
 /// What is done about it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,14 +40,14 @@ impl HangPolicy {
     pub fn read(hive: &Hive, generation: Generation) -> Self {
         let generation = functional_level(hive).unwrap_or(generation);
         let name = match generation {
-            older if older.has(Feature::HeartbeatTimeoutProperty) => TIMEOUT_BEFORE_2012,
-            _ => TIMEOUT,
+            older if older.has(Feature::HeartbeatTimeoutProperty) => HANG_TIMEOUT_BEFORE_2012,
+            _ => HANG_TIMEOUT,
         };
         let defaults = generation.defaults();
         let timeout = hive
             .dword("", name)
             .map(|seconds| Duration::from_secs(seconds.into()));
-        let action = hive.dword("", ACTION);
+        let action = hive.dword("", HANG_ACTION);
         Self {
             timeout: timeout.unwrap_or(defaults.hang_timeout),
             recovery: match action.unwrap_or(defaults.hang_recovery_action) {

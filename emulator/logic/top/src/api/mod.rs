@@ -5,7 +5,6 @@
 mod description;
 pub mod fault_domains;
 mod hang;
-mod kept;
 pub mod private;
 pub mod property;
 pub mod replicas;

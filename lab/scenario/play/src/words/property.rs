@@ -70,27 +70,31 @@ fn texts(
     let mut found = std::collections::BTreeMap::<_, Vec<(Generation, String)>>::new();
     for release in Generation::ALL.iter().copied() {
         for property in of_release(release) {
-            let values = found.entry(property.name).or_default();
+            let values = found
+                .entry((property.name, property.is_only_stored))
+                .or_default();
             values.push((release, values_text(property, release)));
         }
     }
-    found.into_iter().map(move |(name, releases)| {
-        let span = |same: &[(Generation, String)]| match same {
-            [(first, text), .., (last, _)] => Some(format!("{first} to {last}: {text}")),
-            [(only, text)] => Some(format!("{only}: {text}")),
-            [] => None,
-        };
-        PropertyText {
-            name,
-            of: of.to_owned(),
-            values: releases
-                .chunk_by(|a, b| a.1 == b.1)
-                .filter_map(span)
-                .collect(),
-            key: None,
-            is_only_stored: false,
-        }
-    })
+    found
+        .into_iter()
+        .map(move |((name, is_only_stored), releases)| {
+            let span = |same: &[(Generation, String)]| match same {
+                [(first, text), .., (last, _)] => Some(format!("{first} to {last}: {text}")),
+                [(only, text)] => Some(format!("{only}: {text}")),
+                [] => None,
+            };
+            PropertyText {
+                name,
+                of: of.to_owned(),
+                values: releases
+                    .chunk_by(|a, b| a.1 == b.1)
+                    .filter_map(span)
+                    .collect(),
+                key: None,
+                is_only_stored,
+            }
+        })
 }
 
 fn values_text(property: &Property, release: Generation) -> String {

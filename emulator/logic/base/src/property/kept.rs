@@ -5,10 +5,8 @@
 //! property (reference section 0, sources RS, M and W; PSGC for what a cluster prints of itself).
 //! Where no page names a default, it is 0 or empty.
 
-use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};
-
-use super::Object;
-use super::property::{Form, NONE, Property, Unset};
+use super::{Form, NONE, Owner, Property, Unset};
+use crate::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};
 
 const DAY_SECONDS: u32 = 24 * 60 * 60;
 
@@ -150,14 +148,14 @@ const NETWORK: &[Property] = &[
 ];
 
 /// The common properties of an object that are only kept.
-pub(super) fn common(object: &Object) -> &'static [Property] {
-    match object {
-        Object::Cluster => CLUSTER,
-        Object::Group { .. } => GROUP,
-        Object::Resource { .. } => RESOURCE,
-        Object::Type { .. } => TYPE,
-        Object::Node { .. } => NODE,
-        Object::Network { .. } => NETWORK,
-        Object::Interface { .. } => &[],
+pub(super) fn common(owner: Owner) -> &'static [Property] {
+    match owner {
+        Owner::Cluster => CLUSTER,
+        Owner::Group => GROUP,
+        Owner::Resource => RESOURCE,
+        Owner::Type => TYPE,
+        Owner::Node => NODE,
+        Owner::Network => NETWORK,
+        Owner::Interface => &[],
     }
 }
