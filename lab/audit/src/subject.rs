@@ -68,13 +68,10 @@ impl Subject {
     /// # Errors
     /// The lab cannot be written without its scenario.
     pub fn of_lab(lab: &Lab) -> Result<Self, Error> {
-        let own = file::check("the lab", lab.text.as_bytes())
-            .lab
-            .unwrap_or_else(|| lab.clone());
-        let text = match own.scenario.as_slice() {
+        let text = match lab.scenario.as_slice() {
             [first] if first.name.as_deref() == Some(SETUP_STEP) => lab.text.clone(),
-            [first, second, ..] if first.name.as_deref() == Some(SETUP_STEP) => {
-                without_steps_from(&lab.text, second.position.line)
+            [first, ..] if first.name.as_deref() == Some(SETUP_STEP) => {
+                file::edit::with_first_step(&lab.text).map_err(Error::Lab)?
             }
             _ => {
                 extended(
@@ -137,17 +134,4 @@ pub(crate) fn extended(text: &str, overlays: &[String]) -> Result<Lab, Error> {
     checked
         .lab
         .ok_or_else(|| Error::Lab(error.map(|it| it.message.clone()).unwrap_or_default()))
-}
-
-/// Drops the lines from this one up to the next section.
-fn without_steps_from(text: &str, line: u32) -> String {
-    let mut lines = text.split_inclusive('\n');
-    let before: String = lines
-        .by_ref()
-        .take((line as usize).saturating_sub(1))
-        .collect();
-    before
-        + &lines
-            .skip_while(|it| !it.starts_with(char::is_alphabetic))
-            .collect::<String>()
 }

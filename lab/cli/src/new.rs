@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::Args;
+use file::edit::{Document, quote};
 
 use crate::built_in::ENDING;
 use crate::exit::Exit;
@@ -30,7 +31,7 @@ impl New {
             return Ok(Exit::Usage);
         };
         let name = self.name.strip_suffix(ENDING).unwrap_or(&self.name);
-        let text = renamed(&model.text, name);
+        let text = renamed(&model.text, name).map_err(anyhow::Error::msg)?;
         let checked = file::check(name, text.as_bytes());
         if !checked.is_good() {
             let shown = file::render::render(&checked, output::colour_on_error());
@@ -52,12 +53,11 @@ impl New {
 }
 
 /// The text of a lab under another name, without the note that leads editors to our schema.
-fn renamed(text: &str, name: &str) -> String {
+fn renamed(text: &str, name: &str) -> Result<String, String> {
+    let mut document = Document::as_written(text)?;
+    document.set(&["name"], &quote(name))?;
+    let text = document.text();
     let ours = |line: &&str| !line.starts_with("# yaml-language-server:");
     let lines = text.lines().filter(ours).skip_while(|line| *line == "#");
-    let named = lines.map(|line| match line.starts_with("name:") {
-        true => format!("name: {name}\n"),
-        false => format!("{line}\n"),
-    });
-    named.collect()
+    Ok(lines.flat_map(|line| [line, "\n"]).collect())
 }

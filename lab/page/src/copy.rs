@@ -14,7 +14,8 @@ const HINT: &str = "  # This is what came of it. Change it to what must be true.
 
 /// The lab file.
 pub(crate) fn lab_file(lab: &Lab, report: &RunReport, end: &Observation, names: &Names) -> String {
-    let mut text = without_scenario(&lab.text);
+    // The text has been read before, so it is YAML.
+    let mut text = file::edit::without_scenario(&lab.text).unwrap_or_default();
     let _ = writeln!(text, "scenario:");
     let mut now = 0;
     let done = report.steps.iter();
@@ -150,23 +151,6 @@ fn micros(millis: f64) -> u64 {
     (millis * 1e3).round() as u64
 }
 
-/// The text of a lab file up to its scenario, and what comes after that.
-fn without_scenario(text: &str) -> String {
-    let mut inside = false;
-    let mut kept = String::new();
-    for line in text.lines() {
-        let begins_key = line.starts_with(|first: char| !first.is_whitespace() && first != '#');
-        if begins_key && !line.starts_with('-') {
-            inside = line.starts_with("scenario:");
-        }
-        if !inside {
-            kept.push_str(line);
-            kept.push('\n');
-        }
-    }
-    kept
-}
-
 /// What a row of the report broke, as it goes on after `fault:`.
 fn words(file: &str, row: &Step) -> String {
     let is_whole = row.text.starts_with('{') && row.text.ends_with('}');
@@ -239,11 +223,5 @@ mod tests {
         assert!(copy.contains("{ role: 'SQL: A', is: "), "{copy}");
         let again = file::check("the copy", copy.as_bytes());
         assert!(again.is_good(), "{}", file::render::render(&again, false));
-    }
-
-    #[test]
-    fn all_but_the_scenario_stays() {
-        let file = "lab: 1\nscenario:\n  - run: 1s\n# about the end\n- run: 2s\nreport: {}\n";
-        assert_eq!(without_scenario(file), "lab: 1\nreport: {}\n");
     }
 }

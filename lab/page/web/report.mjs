@@ -96,6 +96,8 @@ export const RunReport = ({ report, chapters = [] }) => useMemo(() => html`
     <h2 id="report-title">Report <${Verdict} is=${report.verdict} />${skipped(report)}</h2>
     ${report.why && html`<p>Inconclusive: ${report.why}</p>`}
     ${report.not_tested && html`<p>Not tested: ${report.not_tested}</p>`}
+    ${report.short_timers?.map((it) => html`<p>Short timer: ${it.what}</p>`)}
+    ${report.properties_without_effect?.map((it) => html`<p>Not emulated: ${it.what}</p>`)}
     ${report.violations.map((it) => html`<p class="bad">
       ✕ Invariant ${it.invariant} broken at ${seconds(it.at_us / 1000, 3)}: ${it.what} (${it.clause})</p>`)}
     ${part("Failures of programs", ["Program", "What happened, and its last output", "#First, s", "#Times"],

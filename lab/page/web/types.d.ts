@@ -213,6 +213,8 @@ export interface Report {
   verdict: string;
   why?: string;
   not_tested?: string;
+  short_timers?: { what: string }[];
+  properties_without_effect?: { what: string }[];
   skipped_expectations: number;
   trace: string;
   elapsed: number;

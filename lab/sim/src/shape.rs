@@ -78,6 +78,7 @@ impl Shape {
             directory: None,
             endpoints: self.endpoint().into_iter().collect(),
             cluster: self.cluster(groups.chain(volumes).collect()),
+            setting_notes: file::model::SettingNotes::default(),
             invariants: Invariants {
                 rules: Invariant::STANDARD.to_vec(),
                 failover_max: None,

@@ -74,6 +74,7 @@ fn invariants(run: &RunReport) -> Case {
     let lines: Vec<String> = broken
         .chain(exempted.map(|it| format!("exempted: {it}")))
         .chain(run.not_tested.iter().map(|it| format!("not tested: {it}")))
+        .chain(run.settings.lines())
         .collect();
     let verdict = match run.violations.is_empty() {
         true => Verdict::Passed,

@@ -112,6 +112,7 @@ pub(super) fn caveats(run: &RunReport, all_overlaps: bool) -> String {
     exempted
         .chain(unchecked)
         .chain(not_tested)
+        .chain(run.settings.lines().map(|it| it + "\n"))
         .chain(why)
         .collect()
 }

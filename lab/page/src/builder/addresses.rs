@@ -77,6 +77,7 @@ impl Draft {
         });
         of_roles
             .chain(of_machines)
+            .chain(self.witness_server())
             .chain(self.cluster_addresses())
             .collect()
     }

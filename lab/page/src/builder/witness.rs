@@ -13,6 +13,13 @@ impl Draft {
         KINDS.iter().find_map(of_kind)
     }
 
+    /// Finds the server in the UNC path of a share, which may be an address.
+    pub(super) fn witness_server(&self) -> Option<String> {
+        let (_, path) = self.witness().filter(|it| it.0 == "share")?;
+        let server = path.split(['\\', '/']).find(|it| !it.is_empty());
+        server.map(str::to_owned)
+    }
+
     pub(super) fn has_endpoint(&self, network: &str) -> bool {
         let on = |it: &String| self.0.get(&["endpoints", it, "network"]);
         self.0

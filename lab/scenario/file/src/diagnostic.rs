@@ -103,9 +103,31 @@ impl Sink {
             return;
         }
         if self.has_room() {
+            return self.found.push(diagnostic);
+        }
+        self.omitted += 1;
+        // However many warnings there are, the first error has to refuse the file.
+        if diagnostic.severity == Severity::Error && !self.has_errors() {
+            self.found.pop();
             self.found.push(diagnostic);
-        } else {
-            self.omitted += 1;
+        }
+    }
+
+    /// Takes a finding about a value that other rules have seen. An error replaces theirs; nothing
+    /// is added to an error about the release of the whole setting, nor a warning to any error.
+    pub(crate) fn refine(&mut self, finding: Diagnostic) {
+        let (span, is_error) = (finding.span, finding.severity == Severity::Error);
+        let covers = |it: &Diagnostic| match it.rule {
+            Rule::Generation => it.span.start <= span.start && span.end <= it.span.end,
+            _ => it.span == span && !is_error,
+        };
+        let mut errors = self
+            .found
+            .iter()
+            .filter(|it| it.severity == Severity::Error);
+        if !errors.any(covers) {
+            self.found.retain(|it| !is_error || it.span != span);
+            self.report(finding);
         }
     }
 

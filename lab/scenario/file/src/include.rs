@@ -117,14 +117,14 @@ impl Includer<'_> {
         for name in self.names(&key, list) {
             if let Some(file) = self.file(&name, at) {
                 below = Some(match below {
-                    Some(lower) => layers::over(lower, file),
+                    Some(lower) => layers::file_over(lower, file),
                     None => file,
                 });
             }
         }
         self.open.pop();
         match below {
-            Some(lower) => layers::over(lower, root),
+            Some(lower) => layers::file_over(lower, root),
             None => root,
         }
     }

@@ -195,6 +195,20 @@ fn parse(name: &str, bytes: &[u8]) -> (Source, Result<yaml::Node, Diagnostic>) {
     (source, root)
 }
 
+/// Parses the text of a whole lab, as [`Lab::text`] has it.
+///
+/// # Errors
+/// It is not YAML, or includes a file; ready to print.
+fn parse_whole(text: &str) -> Result<(Source, yaml::Node), String> {
+    let (mut source, root) = parse("the lab", text.as_bytes());
+    let root = root.map_err(|problem| words::show(source.clone(), vec![problem]))?;
+    let mut sink = diagnostic::Sink::default();
+    match include::whole(&mut source, root, Home::Nowhere, &mut sink) {
+        Some(whole) => Ok((source, whole)),
+        None => Err(words::show(source, sink.finish().0)),
+    }
+}
+
 /// Reads and checks a lab file.
 ///
 /// # Errors
@@ -232,10 +246,31 @@ fn has_dropped_zeros(checked: &Checked) -> bool {
     diagnostics.any(|it| it.rule == Rule::BadRange && it.severity == Severity::Warning)
 }
 
-/// Whether an old file with leading zeros in its ranges is valid only if they are kept.
-fn needs_zeros(source: &Source, whole: &yaml::Node) -> bool {
-    let checked = check_tree(source.clone(), whole, false);
-    checked.is_good() && !has_dropped_zeros(&checked)
+/// Tells whether the ranges of a lab lose their leading zeros: it is of an old version, and not
+/// valid only with them.
+fn loses_zeros(source: &Source, whole: &yaml::Node) -> bool {
+    if !resolve::version::drops_zeros(whole) {
+        return false;
+    }
+    let checked = || check_tree(source.clone(), whole, false);
+    let needs_them = |it: Checked| it.is_good() && !has_dropped_zeros(&it);
+    !(source.text().contains("[0") && needs_them(checked()))
+}
+
+/// Decodes the tree of a whole lab. Everything that resolves a lab goes through here, so that no
+/// spelling reaches one reader and not another.
+fn decode(whole: &yaml::Node, drops_zeros: bool, decoder: &mut Decoder<'_>) -> Option<LabFile> {
+    decoder.is_lab = true;
+    decoder.has_available_storage = whole.names_group(AVAILABLE_STORAGE);
+    let mut root = variables::fill(whole, decoder);
+    decoder.drops_zeros = drops_zeros;
+    decoder.validates_settings = resolve::version::validates_settings(&root);
+    spelling::use_keys(&mut root, spelling::Reader::of(decoder));
+    spelling::declare_share(&mut root, decoder);
+    spelling::declare_agent(&mut root);
+    let mut file = LabFile::decode(&root, decoder)?;
+    resolve::leave_out(&mut file, decoder);
+    Some(file)
 }
 
 fn check_tree_with(
@@ -244,15 +279,9 @@ fn check_tree_with(
     (is_changed, drops_zeros): (bool, bool),
 ) -> Checked {
     let mut decoder = Decoder::new(&source);
-    decoder.has_available_storage = whole.names_group(AVAILABLE_STORAGE);
-    let mut root = variables::fill(whole, &mut decoder);
-    decoder.drops_zeros = drops_zeros;
-    spelling::use_keys(&mut root, &mut decoder.sink);
-    spelling::declare_share(&mut root, &mut decoder);
-    let file = LabFile::decode(&root, &mut decoder);
+    let file = decode(whole, drops_zeros, &mut decoder);
     let mut old_defaults = OldDefaults::default();
-    let lab = file.map(|mut file| {
-        resolve::leave_out(&mut file, &mut decoder);
+    let lab = file.map(|file| {
         let mut lab = resolve::resolve(&file, &mut decoder);
         old_defaults = resolve::version::old_defaults(&file, &lab);
         lab.included = source.included();

@@ -2,7 +2,15 @@
 
 /// The candidate that is a few slips of the keyboard away, if one is.
 pub fn nearest<'c>(word: &str, candidates: impl IntoIterator<Item = &'c str>) -> Option<&'c str> {
-    let slips_max = 1 + word.chars().count() / 4;
+    nearest_within(1 + word.chars().count() / 4, word, candidates)
+}
+
+/// Finds the nearest candidate that is at most so many slips away.
+pub(crate) fn nearest_within<'c>(
+    slips_max: usize,
+    word: &str,
+    candidates: impl IntoIterator<Item = &'c str>,
+) -> Option<&'c str> {
     candidates
         .into_iter()
         .map(|candidate| (distance(word, candidate), candidate))

@@ -5,11 +5,13 @@
 
 use std::time::Duration;
 
-use base::property::NONE;
+use base::property::{Form, NONE, Owner, Property};
 
 use crate::span_text;
+use crate::spelling::letters;
+use crate::syntax::{Period, Plain, Scalar};
 
-/// Largest count that a lab file takes.
+/// Largest count that every key takes.
 const COUNT_MAX: u64 = 1_000_000;
 
 /// How the value of a property is written under its key.
@@ -41,6 +43,48 @@ impl Unit {
             Self::Names => None,
         }
     }
+
+    /// Finds the number of a word, in any letter case and also as PowerShell prints it.
+    pub(crate) fn labelled(self, word: &str) -> Option<u64> {
+        let Self::Labels(labels) = self else {
+            return None;
+        };
+        let word = letters(word);
+        let found = labels.iter().find(|it| letters(it.1) == word);
+        found.map(|it| it.0.into())
+    }
+
+    /// Counts the units in a duration; `None` if it has no whole number of them. Fractions of a
+    /// millisecond are dropped, as the cluster database drops them.
+    pub(crate) fn count_in(self, time: Duration) -> Option<u64> {
+        let Self::Time(unit) = self else {
+            return None;
+        };
+        if time == Period::FOREVER && unit > 1 {
+            return Some(NONE.into());
+        }
+        let millis = u64::try_from(time.as_millis()).ok()?;
+        millis.is_multiple_of(unit).then(|| millis / unit)
+    }
+}
+
+/// Reads a number as Windows prints it: decimal, hexadecimal, or -1 for 0xFFFFFFFF.
+pub(crate) fn number(text: &str) -> Option<u64> {
+    match text.strip_prefix("0x") {
+        Some(digits) => u64::from_str_radix(digits, 16).ok(),
+        None if text == "-1" => Some(NONE.into()),
+        None => text.parse().ok(),
+    }
+}
+
+/// Reads the value of a numeric property in any form that its key takes.
+pub(crate) fn value_of(owner: Owner, property: &Property, text: &str) -> Option<u64> {
+    let is_flag = matches!(property.form, Form::Dword { max: 1, .. });
+    let units = Table::of_owner(owner).of(property.name).map(|it| it.2);
+    let quoted = false;
+    let time = Period::read(&Scalar { text, quoted }).ok();
+    let read = |unit: Unit| unit.labelled(text).or_else(|| unit.count_in(time?.0));
+    number(text).or_else(|| units.chain(is_flag.then_some(BOOLEAN)).find_map(read))
 }
 
 /// A property, the path of its key with dots between the parts, and its unit.
@@ -61,6 +105,18 @@ impl Table {
         equivalent: &[],
         initial: &[],
     };
+
+    /// Returns the table of a kind of object.
+    pub(crate) fn of_owner(owner: Owner) -> Self {
+        match owner {
+            Owner::Cluster => CLUSTER,
+            Owner::Group => GROUP,
+            Owner::Resource => RESOURCE,
+            Owner::Node => NODE,
+            Owner::Network => NETWORK,
+            Owner::Type | Owner::Interface => Self::EMPTY,
+        }
+    }
 
     /// All rows; a property has several if its values have different units.
     pub fn rows(&self) -> impl Iterator<Item = &'static Row> + use<> {

@@ -7,9 +7,9 @@
 use crate::model::{Action, Expectation, Fault, Lab, Selector, StartOption, Witness};
 use crate::resolve::running::{self, Resolved};
 use crate::source::Source;
-use crate::syntax::{Decode, Decoder, ExpectationSpec, LabFile, OneOrMany};
+use crate::syntax::{Decode, Decoder, ExpectationSpec, OneOrMany};
 use crate::yaml::{Node, Value};
-use crate::{Diagnostic, Severity, parse, render, resolve, variables};
+use crate::{Diagnostic, Severity, parse, render, spelling, variables};
 
 pub use crate::resolve::Known;
 
@@ -48,6 +48,10 @@ pub struct Context {
     root: Node,
     /// Absent if the file is not a lab; then nothing resolves.
     lab: Option<Resolved>,
+    /// As [`Decoder::drops_zeros`] for its file.
+    drops_zeros: bool,
+    /// As [`Decoder::validates_settings`] for its file.
+    validates_settings: bool,
     /// The names of the resource types that it registers.
     resource_types: Vec<String>,
 }
@@ -58,20 +62,17 @@ impl Context {
     /// # Errors
     /// It is not YAML.
     pub fn of(lab: &str) -> Result<Self, String> {
-        let (source, root) = parse("the lab", lab.as_bytes());
-        let root = root.map_err(|problem| show(source.clone(), vec![problem]))?;
+        let (source, root) = crate::parse_whole(lab)?;
         // Problems of the file itself were reported when it was checked.
         let mut ignored = Decoder::new(&source);
-        let filled = variables::fill(&root, &mut ignored);
-        let lab = LabFile::decode(&filled, &mut ignored).map(|mut file| {
-            resolve::leave_out(&mut file, &mut ignored);
-            Resolved::of(&file, &mut ignored)
-        });
-        let resource_types = ignored.resource_types;
+        let drops_zeros = crate::loses_zeros(&source, &root);
+        let file = crate::decode(&root, drops_zeros, &mut ignored);
         Ok(Self {
+            lab: file.map(|file| Resolved::of(&file, &mut ignored)),
             root,
-            lab,
-            resource_types,
+            drops_zeros,
+            validates_settings: ignored.validates_settings,
+            resource_types: ignored.resource_types,
         })
     }
 
@@ -131,7 +132,10 @@ impl Context {
         let root = root.map_err(|problem| show(source.clone(), vec![problem]))?;
         let mut decoder = Decoder::new(&source);
         decoder.resource_types.clone_from(&self.resource_types);
-        let root = variables::fill_aside(&self.root, root, &mut decoder);
+        decoder.drops_zeros = self.drops_zeros;
+        decoder.validates_settings = self.validates_settings;
+        let mut root = variables::fill_aside(&self.root, root, &mut decoder);
+        spelling::use_keys_in_steps(&mut root, &mut spelling::Reader::of(&mut decoder));
         let both = self.lab.as_ref().zip(S::decode(&root, &mut decoder));
         let read = both.and_then(|(lab, spec)| resolve(lab, &spec, &mut decoder));
         let good = !decoder.sink.has_errors();
@@ -185,7 +189,7 @@ fn is_given(what: &str, text: &str) -> Result<(), String> {
     }
 }
 
-fn show(source: Source, diagnostics: Vec<Diagnostic>) -> String {
+pub(crate) fn show(source: Source, diagnostics: Vec<Diagnostic>) -> String {
     let checked = crate::Checked {
         source,
         diagnostics,

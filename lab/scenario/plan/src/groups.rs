@@ -190,8 +190,9 @@ impl<'a> Planner<'a> {
             model::Priority::Low => Priority::Low,
             model::Priority::NoAutoStart => Priority::NoAutoStart,
         };
-        let limit = group.failover.limit;
-        settings.failover_threshold = limit.or(settings.failover_threshold);
+        if let Some(limit) = group.failover.limit {
+            settings.failover_threshold = (limit != base::property::NONE).then_some(limit);
+        }
         settings.failover_period = group.failover.within.unwrap_or(settings.failover_period);
         settings.failback = match group.failback {
             model::Failback::Never => Failback::Never,

@@ -5,6 +5,7 @@
 mod exempted;
 mod programs;
 mod run_log;
+mod settings;
 mod target;
 pub mod writes;
 
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 pub use exempted::Exempted;
 pub use programs::ProgramFailure;
 pub use run_log::RunLog;
+pub use settings::{Setting, Settings};
 pub use target::Target;
 
 /// Version of the JSON document.
@@ -399,6 +401,9 @@ pub struct RunReport {
     /// The programs that the backend did not run, in a sentence.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_tested: Option<String>,
+    /// The settings with which it differed from a real cluster.
+    #[serde(flatten)]
+    pub settings: Settings,
     /// Rules that were not checked.
     pub unchecked_invariants: Vec<Unchecked>,
     /// Overlaps that were exempt from a rule, in the order in which they began.

@@ -11,6 +11,7 @@ mod majority;
 mod operations;
 mod quarantine;
 mod secondaries;
+mod settings;
 mod sides;
 mod spelling;
 mod state_dump;

@@ -15,7 +15,7 @@ cluster: { name: C1, address: 10.0.0.100 #cluster, roles: { web: { resources: {
 ";
 
 /// The lab with these entries at the marks.
-fn text(entries: &[(&str, &str)]) -> String {
+pub(super) fn text(entries: &[(&str, &str)]) -> String {
     let marks = ["network", "node", "cluster", "resource", "role"];
     marks.iter().fold(LAB.to_owned(), |text, mark| {
         let own = entries.iter().filter(|it| it.0 == *mark);
@@ -182,6 +182,106 @@ fn words_of_other_tools_get_ours() {
         ("expect: { role: web, is: Running }", "mean `online`"),
     ];
     assert_hints(&in_lab, &steps);
+}
+
+#[test]
+fn a_key_in_the_wrong_place_or_after_a_comma_gets_where_it_belongs() {
+    let in_lab = [
+        ("resource", "depends: a, log", "`depends: a and log`"),
+        ("resource", "depends: a, name", "`depends: a and name`"),
+        ("resource", "depends: 'a, b'", "with `and`"),
+        ("role", "anti-affinity: a, b", "`anti-affinity: [a, b]`"),
+        ("resource", "pending: 3m", "`policy.pending`"),
+        ("role", "preferred: n1", "`owners.preferred`"),
+        ("cluster", "scenario: []", "a section of the file"),
+        ("role", "witness: none", "`cluster.witness`"),
+        ("resource", "data: x", "(\"known here"),
+    ];
+    let steps = [
+        ("{ run: 1s, within: 5s }", "`expect.within`"),
+        ("run: 1s\ndisks: {}", "mean `storage`"),
+        ("run: 1s\nsteps: []", "mean `scenario`"),
+        ("run: 1s\nroles: {}", "`cluster.roles`"),
+        ("run: 1s\nluns: {}", "`storage.NAME.luns`"),
+    ];
+    assert_hints(&in_lab, &steps);
+}
+
+#[test]
+fn an_included_file_is_overridden_in_any_spelling() {
+    let lower = text(&[
+        ("cluster", "SameSubnetThreshold: 9"),
+        ("role", "priority: low"),
+    ]);
+    let upper = "include: lower
+nodes: { n2: { NodeWeight: 0 } }
+cluster: { heartbeat: { same-subnet: { missed: 7 } }, groups: { web: { Priority: 3000 } } }";
+    let checked = file::check_among("upper", &[("upper", upper), ("lower", &lower)]);
+    let lab = checked.lab.unwrap();
+    assert_eq!(lab.cluster.heartbeat.same_subnet.missed, Some(7));
+    assert_eq!(lab.cluster.groups[0].priority, file::model::Priority::High);
+    assert_eq!(
+        lab.nodes.iter().map(|it| it.votes).collect::<Vec<_>>(),
+        [1, 0, 1]
+    );
+}
+
+#[test]
+fn the_agent_of_sql_server_needs_no_declaration_and_may_have_one() {
+    let agent = "agent: { type: SQL Server Agent, depends: prog }, prog:";
+    let steps = "scenario:
+  - expect: { resource: agent, is: online, within: 2m }
+  - fault: { resource: agent, do: fail }
+  - expect: { resource: agent, is: failed, within: 2m }";
+    for entries in [
+        &[][..],
+        &[("cluster", "resource-types: { SQL Server Agent: {} }")],
+    ] {
+        assert_eq!(
+            verdict(&(text(entries).replace("prog:", agent) + steps)),
+            Verdict::Passed
+        );
+    }
+}
+
+#[test]
+fn a_resource_is_pending_on_its_way_up_and_down() {
+    let steps = "scenario:
+  - expect: { role: web, is: online, within: 2m }
+  - fault: { resource: prog, do: slow, latency: 20s }
+  - { do: offline, role: web, wait: false, run: 10s }
+  - expect: { resource: prog, is: pending }
+  - expect: { resource: prog, is: offline, within: 2m }
+  - { do: online, role: web, wait: false, run: 10s }
+  - expect: { resource: prog, is: pending }";
+    assert_eq!(verdict(&(text(&[]) + steps)), Verdict::Passed);
+    let at_rest = steps.to_owned()
+        + "
+  - { run: 1m, expect: { resource: prog, is: pending } }";
+    assert_eq!(verdict(&(text(&[]) + &at_rest)), Verdict::Failed);
+}
+
+#[test]
+fn a_fault_on_a_site_is_one_on_its_machines() {
+    let rest = "sites: { east: {} }
+scenario:
+  - expect: { node: all, is: up, within: 2m }
+  - fault: { site: east, do: power-off }
+  - expect: { node: n3, is: down, where: n1, within: 2m }
+  - expect: { node: [n1, n2], is: up, for: 1m }";
+    let plain = text(&[("node", "site: east")]) + rest;
+    assert_eq!(
+        (verdict(&plain), checked(&plain).1.as_str()),
+        (Verdict::Passed, "")
+    );
+    let share = r"witness: \\10.0.1.50\w";
+    let entries = [
+        ("node", "site: east"),
+        ("network", "site: east"),
+        ("cluster", share),
+    ];
+    let (_, found) = checked(&(text(&entries) + rest));
+    assert!(found.contains("this fault spares it"), "{found}");
 }
 
 #[test]

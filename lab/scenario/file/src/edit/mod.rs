@@ -2,12 +2,15 @@
 //!
 //! It works on the YAML alone, so the lab need not be valid; [`crate::check`] says whether it is.
 
+mod scenario;
 mod text;
 
 use std::borrow::Cow;
 
+pub use scenario::{with_first_step, without_scenario};
+
 use crate::diagnostic::Sink;
-use crate::resolve::version::drops_zeros;
+use crate::resolve::version::validates_settings;
 use crate::source::{Source, Span};
 use crate::yaml::{self, Key, Node, Value};
 use crate::{spelling, template};
@@ -29,28 +32,36 @@ impl Document {
     /// # Errors
     /// It is not valid YAML; the message has the line.
     pub fn parse(text: &str) -> Result<Self, String> {
+        let mut document = Self::as_written(text)?;
+        // The keys that a change may touch have one place; mistakes are for `check` to report.
+        let (mut plain, mut sink) = (document.root.clone(), Sink::default());
+        let reader = spelling::Reader {
+            sink: &mut sink,
+            takes_none: validates_settings(&plain),
+            keeps_variables: true,
+        };
+        spelling::use_keys(&mut plain, reader);
+        if !sink.has_errors() {
+            document.root = plain;
+        }
+        if crate::loses_zeros(&document.source, &document.original) {
+            drop_zeros(&mut document.root);
+        }
+        Ok(document)
+    }
+
+    /// Reads it and leaves the names of properties where they stand, for changes to other keys.
+    ///
+    /// # Errors
+    /// As [`Self::parse`].
+    pub fn as_written(text: &str) -> Result<Self, String> {
         let (source, root) =
             crate::parse("the lab", (text.trim_end().to_owned() + "\n").as_bytes());
         let line = |at: Span| source.position(at.start).line;
         let root = root.map_err(|why| format!("line {}: {}", line(why.span), why.message))?;
-        let original = root.clone();
-        let mut root = root;
-        // The keys that a change may touch have one place; mistakes are for `check` to report.
-        let (mut plain, mut sink) = (root.clone(), Sink::default());
-        spelling::use_keys(&mut plain, &mut sink);
-        if !sink.has_errors() {
-            root = plain;
-        }
-        let mut without_zeros = root.clone();
-        if drops_zeros(&root)
-            && drop_zeros(&mut without_zeros)
-            && !crate::needs_zeros(&source, &original)
-        {
-            root = without_zeros;
-        }
         Ok(Self {
             source,
-            original,
+            original: root.clone(),
             root,
         })
     }
@@ -62,8 +73,16 @@ impl Document {
     }
 
     /// A path with the manual's word for a key of the cluster, unless this file has the other one.
+    /// A witness that is a UNC path is its own `share`.
     fn spelled<'p>(&self, path: &[&'p str]) -> Vec<&'p str> {
         let mut path = path.to_vec();
+        if path == ["cluster", "witness", "share"]
+            && self
+                .get(&path[..2])
+                .is_some_and(|it| spelling::is_unc_path(&it))
+        {
+            path.pop();
+        }
         if let ["cluster", key, ..] = path.as_mut_slice()
             && find(&self.root, &["cluster", key]).is_none()
         {
@@ -128,18 +147,16 @@ pub fn quote(text: &str) -> String {
     crate::write::word(&key(text))
 }
 
-/// Writes the ranges among the keys as an old version reads them; false if none has zeros.
-fn drop_zeros(node: &mut Node) -> bool {
-    let mut is_changed = false;
+/// Writes the ranges among the keys as an old version reads them.
+fn drop_zeros(node: &mut Node) {
     if let Value::Map(entries) = &mut node.value {
         for (key, child) in entries {
             if let Some(text) = template::without_zeros(&key.text) {
-                (key.text, is_changed) = (text, true);
+                key.text = text;
             }
-            is_changed |= drop_zeros(child);
+            drop_zeros(child);
         }
     }
-    is_changed
 }
 
 fn key(text: &str) -> Key {

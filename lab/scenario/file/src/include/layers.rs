@@ -28,8 +28,14 @@ pub(super) fn finished(root: Node) -> Node {
     root
 }
 
+/// Lays a whole file over another.
+pub(super) fn file_over(mut lower: Node, upper: Node) -> Node {
+    crate::spelling::make_room(&mut lower, &upper);
+    over(lower, upper)
+}
+
 /// What both say, where the upper one has final. The depth is bounded by the parser.
-pub(super) fn over(lower: Node, upper: Node) -> Node {
+fn over(lower: Node, upper: Node) -> Node {
     let span = upper.span;
     let value = match (lower.value, upper.value) {
         (Value::Map(lower), Value::Map(upper)) => Value::Map(merged(lower, upper)),

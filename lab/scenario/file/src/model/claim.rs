@@ -60,7 +60,7 @@ pub enum Claim {
         /// Its name.
         resource: String,
         /// Its state.
-        is: Option<ResourceState>,
+        is: Option<ResourceClaim>,
         /// Words in its status text.
         status_contains: Option<String>,
     },
@@ -211,6 +211,26 @@ pub enum Claim {
         /// On these nodes; absent: anywhere.
         node: Option<Selector>,
     },
+}
+
+/// How a resource is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ResourceClaim {
+    /// In this state.
+    State(ResourceState),
+    /// Online Pending or Offline Pending.
+    Pending,
+}
+
+impl ResourceClaim {
+    /// Tells whether it is true of a resource in a state.
+    #[must_use]
+    pub fn holds_in(self, state: ResourceState) -> bool {
+        match self {
+            Self::State(wanted) => state == wanted,
+            Self::Pending => state.is_pending(),
+        }
+    }
 }
 
 /// How a node is.

@@ -18,6 +18,7 @@ mod report;
 mod resource;
 mod scenario;
 mod selector;
+mod setting_notes;
 mod software;
 mod storage;
 mod support;
@@ -26,7 +27,7 @@ mod workload;
 pub use action::{Action, Ending, ObjectKind, Operation, PropertyValue, StartOption};
 pub use claim::{
     Bounds, Claim, ClusterState, EXEC_TIMEOUT, Expectation, GroupClaim, NodeChange, NodeClaim,
-    Timing, VolumeKeyword, WitnessState,
+    ResourceClaim, Timing, VolumeKeyword, WitnessState,
 };
 pub use cluster::{
     AccessPoint, Cluster, ColdStart, DiskArbitration, Failback, FailoverPolicy, Group, Heartbeat,
@@ -59,6 +60,7 @@ pub use scenario::{
     Sides, Step, StepKind, UpDown, Ways,
 };
 pub use selector::{NicSelector, Selector};
+pub use setting_notes::{SettingNote, SettingNotes};
 pub use software::{Bind, Port, Software};
 pub use storage::{
     Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, External, Lun, LunFormat,
@@ -104,6 +106,8 @@ pub struct Lab {
     pub directory: Option<Directory>,
     /// The cluster.
     pub cluster: Cluster,
+    /// The settings with which it differs from a real cluster.
+    pub setting_notes: SettingNotes,
     /// Rules that must hold all the time.
     pub invariants: Invariants,
     /// Clients that look at something all the time, in file order.

@@ -172,3 +172,20 @@ pub struct PollPolicy {
     /// `IsAlivePollInterval`
     pub is_alive: Option<Duration>,
 }
+
+impl ResourceKind {
+    /// Returns the entry of its type in the table of resource types.
+    pub(crate) fn of_type(&self) -> base::restype::ResourceKind {
+        use base::restype::ResourceKind as Type;
+        match self {
+            Self::PhysicalDisk { .. } | Self::ClusterSharedVolume { .. } => Type::PhysicalDisk,
+            Self::IpAddress { .. } => Type::IpAddress,
+            Self::Ipv6Address { .. } => Type::Ipv6Address,
+            Self::NetworkName { .. } => Type::NetworkName,
+            Self::DistributedNetworkName { .. } => Type::DistributedNetworkName,
+            Self::FileServer => Type::FileServer,
+            Self::FileShare { .. } => Type::FileShare,
+            Self::Hosted(hosted) => hosted.kind(),
+        }
+    }
+}

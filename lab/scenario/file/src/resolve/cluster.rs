@@ -63,6 +63,7 @@ pub(crate) fn resolve(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder:
     times::resolve(spec, lab, decoder);
     lab.cluster.resiliency = resiliency::resolve(spec, lab, decoder);
     lab.cluster.protection = protection(spec, lab, decoder);
+    super::settings::of_cluster(file, spec, lab, decoder);
     lab.cluster.resource_types = super::resource_type::registered(spec, decoder);
     group::groups(spec, lab, decoder);
 }

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use base::restype::ResourceKind as Kind;
-use base::{Generation, GroupState, InterfaceState, NetworkState, ResourceState};
+use base::{Generation, GroupState, InterfaceState, NetworkState};
 
 use super::cluster::since;
 use super::pools::check_is_pool;
@@ -14,8 +14,8 @@ use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
     Bounds, Claim, ClusterState, Expectation, GroupClaim, GuestState, NodeChange, NodeClaim,
-    PoolState, ReplicaRole, ReplicaState, ResourceKind, Selector, Timing, VirtualDiskState,
-    VolumeKeyword, Witness, WitnessState,
+    PoolState, ReplicaRole, ReplicaState, ResourceClaim, ResourceKind, Selector, Timing,
+    VirtualDiskState, VolumeKeyword, Witness, WitnessState,
 };
 use crate::rule::Rule;
 use crate::source::Span;
@@ -129,7 +129,7 @@ forms! {
             /// The resource, as `group/resource`.
             required resource: At<ResourceName>,
             /// Its state.
-            optional is: At<ResourceState>,
+            optional is: At<ResourceClaim>,
             /// Words in its status text.
             optional status_contains: At<Text>,
         } => {

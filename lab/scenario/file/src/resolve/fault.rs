@@ -1,6 +1,7 @@
 //! Faults: one target, and something that can happen to it.
 
 mod sides;
+mod site;
 mod words;
 
 use base::restype::{ResourceKind as Kind, Runner};
@@ -93,6 +94,7 @@ fn stays(kind: &FaultKind) -> Option<&'static str> {
 fn check_target(spec: &FaultSpec, decoder: &mut Decoder<'_>) -> Option<()> {
     let targets = [
         ("node", spec.node.is_some()),
+        ("site", spec.site.is_some()),
         ("network", spec.network.is_some()),
         ("nic", spec.nic.is_some()),
         ("link", spec.link.is_some()),
@@ -132,6 +134,14 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
         let nodes = cx.check(nodes, Domain::Nodes, decoder);
         let fault = NodeFaults::read(happens, cx, decoder)?;
         return Some(FaultKind::Node { nodes, fault });
+    }
+    if let Some(sites) = &spec.site {
+        let nodes = site::machines(sites, cx, decoder);
+        let fault = NodeFaults::read(happens, cx, decoder)?;
+        return Some(FaultKind::Node {
+            nodes: nodes?,
+            fault,
+        });
     }
     if let Some(networks) = &spec.network {
         let networks = cx.check(networks, Domain::Networks, decoder);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::{Generation, startable};
 
 use super::cluster::since;
-use super::{Names, name_list, resource};
+use super::{Names, name_list, resource, settings};
 use crate::diagnostic::Diagnostic;
 use crate::model::core::CORE_GROUP;
 use crate::model::{ColdStart, Failback, FailoverPolicy, Group, Lab, Owners, Priority, Witness};
@@ -140,6 +140,7 @@ fn group(
         since(Generation::V2016, "`cold-start`", cold.span, lab, decoder);
     }
     check_kind(entry, decoder);
+    settings::of_group(spec, lab, decoder);
     Group {
         name: entry.name.clone(),
         position: decoder.position(entry.span),
@@ -166,7 +167,7 @@ fn group(
                 .map(|limit| limit.value.0),
             within: failover
                 .and_then(|one| one.within.as_ref())
-                .map(|within| within.value),
+                .map(|within| within.value.0),
         },
         failback: failback(spec, &owners, decoder),
         resources: resource::resources(entry, lab, &owners, users, decoder),

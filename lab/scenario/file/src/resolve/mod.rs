@@ -41,6 +41,7 @@ pub(crate) mod running;
 mod scenario;
 mod selector;
 mod services;
+mod settings;
 mod software;
 mod start;
 mod storage;
@@ -50,7 +51,7 @@ mod timing;
 pub(crate) mod version;
 mod workload;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use addresses::AddressBook;
 use base::Feature;
@@ -61,7 +62,8 @@ pub use structure::Known;
 use crate::diagnostic::Diagnostic;
 use crate::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 use crate::model::{
-    About, Backend, BackendKind, Clock, Invariant, Invariants, Keep, Lab, Report, Skipped, Step,
+    About, Backend, BackendKind, Clock, Invariant, Invariants, Keep, Lab, Report, SettingNotes,
+    Skipped, Step,
 };
 use crate::rule::Rule;
 use crate::source::Span;
@@ -80,6 +82,10 @@ pub(crate) use selector::Selecting;
 pub(crate) fn resolve(file: &LabFile, decoder: &mut Decoder<'_>) -> Lab {
     let (mut lab, scope) = without_scenario(file, decoder);
     lab.scenario = scenario::steps(file, &lab, &scope, decoder);
+    lab.setting_notes = SettingNotes {
+        needs_effect: decoder.validates_settings,
+        ..std::mem::take(&mut decoder.notes)
+    };
     lab
 }
 
@@ -111,6 +117,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         endpoints: Vec::new(),
         directory: directory::resolve(file, &scope, decoder),
         cluster: cluster::empty(),
+        setting_notes: SettingNotes::default(),
         invariants: invariants(file),
         needs_measurements: version::defaults(file).needs_measurements,
         workloads: Vec::new(),
@@ -152,6 +159,8 @@ pub(crate) struct Scope {
     pub(crate) resources: BTreeMap<String, Names>,
     /// The disks that steps add, as `array/lun`.
     added_disks: Vec<String>,
+    /// The words of `do` in the scenario.
+    verbs: BTreeSet<String>,
 }
 
 impl Scope {
@@ -169,6 +178,7 @@ impl Scope {
             endpoints: Names::declared("endpoint", file.endpoints.as_ref()),
             groups: Names::declared("role", groups),
             added_disks: Vec::new(),
+            verbs: BTreeSet::new(),
             resources: groups
                 .iter()
                 .flat_map(|named| &named.entries)

@@ -1,43 +1,85 @@
 //! Checks the `properties` of a resource against the descriptor of its type.
 
 use base::Generation;
-use base::property::{Form, InLab, Property};
+use base::property::{Form, InLab, Owner, Property};
 use base::restype::Runner;
 
+use super::settings::{REMOVE, Validator};
 use crate::diagnostic::Diagnostic;
 use crate::model::Lab;
 use crate::nearest::nearest;
+use crate::properties::value_of;
 use crate::rule::Rule;
 use crate::syntax::{AnyScalar, At, Decoder, Entry, ResourceSpec, ResourceType};
 
-/// Reports private properties that the type of a resource does not have or that do nothing.
-pub(crate) fn check(entry: &Entry<ResourceSpec>, lab: &Lab, decoder: &mut Decoder<'_>) {
-    let Some(of_type) = entry.value.of_type() else {
-        return;
-    };
-    // A plug-in gets whatever it is given.
-    if let Runner::PlugIn { .. } = of_type.descriptor().runner {
-        return;
-    }
-    let pairs = entry.value.properties.iter().flat_map(|it| &it.entries);
-    for found in pairs.filter_map(|pair| problem(pair, of_type, lab.cluster.generation)) {
-        decoder.sink.report(found);
-    }
+/// The advice for a property that acts only when it is changed on the running cluster.
+const SET: &str = "set it in a step with `do: set`, where it has an effect";
+
+/// Resolves the private properties to names and values; reports those that the type of the resource
+/// does not have, that the release refuses, or that do nothing.
+pub(super) fn resolve(
+    spec: &ResourceSpec,
+    lab: &Lab,
+    decoder: &mut Decoder<'_>,
+) -> Vec<(String, String)> {
+    let pairs = spec.properties.iter().flat_map(|it| &it.entries);
+    let resolved = pairs.map(|pair| {
+        let number = spec.of_type().and_then(|it| check(pair, it, lab, decoder));
+        let value = number.map_or_else(|| pair.value.value.0.clone(), |it| it.to_string());
+        (pair.name.clone(), value)
+    });
+    resolved.collect()
 }
 
-fn problem(
+/// Checks one property; returns its value if that is a number.
+fn check(
+    pair: &Entry<At<AnyScalar>>,
+    of_type: &ResourceType,
+    lab: &Lab,
+    decoder: &mut Decoder<'_>,
+) -> Option<u64> {
+    // A plug-in gets whatever it is given.
+    if let Runner::PlugIn { .. } = of_type.descriptor().runner {
+        return None;
+    }
+    let property = declared(pair, of_type, lab.cluster.generation)
+        .map_err(|problem| decoder.sink.report(problem))
+        .ok()?;
+    let text = pair.value.value.0.as_str();
+    let number = match text {
+        _ if matches!(property.form, Form::Text | Form::Texts) => None,
+        _ if decoder.validates_settings => value_of(Owner::Resource, property, text),
+        "true" | "false" if matches!(property.form, Form::Dword { max: 1, .. }) => {
+            Some((text == "true").into())
+        }
+        _ => text.parse().ok(),
+    };
+    let mut validator = Validator::new(lab, decoder);
+    if property.listed {
+        validator.key(&[property], number, pair.value.span);
+    }
+    match (property.in_lab, property.is_only_stored) {
+        (InLab::Ignored, true) => validator.without_effect(property.name, pair.span, REMOVE),
+        (InLab::Ignored, false) => validator.without_effect(property.name, pair.span, SET),
+        _ => {}
+    }
+    number
+}
+
+/// Finds the declaration of a property that no version refuses in this place.
+fn declared(
     pair: &Entry<At<AnyScalar>>,
     of_type: &ResourceType,
     generation: Generation,
-) -> Option<Diagnostic> {
+) -> Result<&'static Property, Diagnostic> {
     let (name, span, label) = (&pair.name, pair.span, of_type.label());
     let declared = of_type.descriptor().property(name);
     let Some(property) = declared.filter(|it| it.in_lab != InLab::No) else {
         let message = format!("{label} has no property `{name}`");
         let error = Diagnostic::error(Rule::WrongProperty, span, message);
-        return Some(error.hint(hint(name, of_type)));
+        return Err(error.hint(hint(name, of_type)));
     };
-    Some(match property.in_lab {
+    Err(match property.in_lab {
         InLab::Key { key, .. } => {
             let message = format!("`{name}` of {label} has a key of its own");
             Diagnostic::error(Rule::WrongProperty, span, message)
@@ -48,15 +90,10 @@ fn problem(
             Diagnostic::error(Rule::Generation, span, message)
                 .hint(format!("the cluster is of release {generation}"))
         }
-        InLab::Applied => {
-            let message = invalid(property, &pair.value.value.0)?;
+        InLab::Applied if let Some(message) = invalid(property, &pair.value.value.0) => {
             Diagnostic::error(Rule::BadValue, pair.value.span, message)
         }
-        InLab::Ignored | InLab::No => {
-            let message = format!("this version does not act on `{name}`");
-            Diagnostic::warning(Rule::NoEffect, span, message)
-                .hint("it is a documented property; nothing in this lab depends on it")
-        }
+        _ => return Ok(property),
     })
 }
 

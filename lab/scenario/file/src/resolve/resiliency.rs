@@ -5,16 +5,17 @@ use std::time::Duration;
 use base::Generation;
 
 use super::cluster::since;
+use crate::diagnostic::Diagnostic;
 use crate::model::{Lab, Resiliency};
 use crate::rule::Rule;
-use crate::syntax::{At, ClusterSpec, Decoder, ResiliencyKeyword};
+use crate::syntax::{At, ClusterSpec, Decoder, Period, ResiliencyKeyword};
 
-/// The longest that a node may keep its virtual machines.
+/// The longest that a node may keep its virtual machines, before `lab: 4`.
 const PERIOD_MAX: Duration = Duration::from_secs(24 * 3_600);
+/// The longest quarantine, before `lab: 4`.
+const QUARANTINE_MAX: Duration = Duration::from_secs(30 * 24 * 3_600);
 /// The time within which departures count for QuarantineThreshold.
 const COUNTED_WITHIN: Duration = Duration::from_secs(3_600);
-/// The longest quarantine.
-const QUARANTINE_MAX: Duration = Duration::from_secs(30 * 24 * 3_600);
 
 pub(super) fn resolve(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Resiliency {
     let Some(given) = &spec.resiliency else {
@@ -36,23 +37,29 @@ pub(super) fn resolve(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) 
     let lasts = quarantine.and_then(|it| it.r#for.as_ref());
     Resiliency {
         level: given.level.as_ref().map(level),
-        period: seconds(given.period.as_ref(), PERIOD_MAX, "24h", decoder),
+        period: seconds(given.period.as_ref(), (PERIOD_MAX, "24h"), decoder),
         quarantine_after: after.map(|count| count.value.0),
-        quarantine_for: seconds(lasts, QUARANTINE_MAX, "30d", decoder),
+        quarantine_for: seconds(lasts, (QUARANTINE_MAX, "30d"), decoder),
     }
 }
 
-/// Windows Server keeps whole seconds.
+/// Resolves a time that Windows Server keeps in seconds; `most` bounds it before `lab: 4`.
 fn seconds(
-    given: Option<&At<Duration>>,
-    most: Duration,
-    most_words: &str,
+    given: Option<&At<Period>>,
+    (most, most_words): (Duration, &str),
     decoder: &mut Decoder<'_>,
 ) -> Option<Duration> {
-    let given = given?;
-    if given.value.subsec_nanos() != 0 || given.value > most {
+    let At { value, span } = given?;
+    if value.0.subsec_nanos() != 0 {
+        decoder
+            .sink
+            .error(Rule::BadNumber, *span, "this is whole seconds");
+    } else if value.0 > most && !decoder.validates_settings {
         let message = format!("this is whole seconds, at most {most_words}");
-        decoder.sink.error(Rule::BadNumber, given.span, message);
+        let problem = Diagnostic::error(Rule::BadNumber, *span, message);
+        decoder
+            .sink
+            .report(problem.hint("`lab: 4` takes every time that Windows takes"));
     }
-    Some(given.value)
+    Some(value.0)
 }

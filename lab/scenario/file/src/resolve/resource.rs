@@ -15,8 +15,8 @@ use crate::model::{Checkpoints, Lab, Owners, PollPolicy, Resource, ResourcePolic
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    At, Decoder, Entry, GroupSpec, MonitorKeyword, OneOrMany, PolicySpec, PollSpec, ResourceSpec,
-    ResourceType, Text,
+    At, Decoder, Entry, GroupSpec, MonitorKeyword, OneOrMany, Period, PolicySpec, PollSpec,
+    ResourceSpec, ResourceType, Text,
 };
 
 /// The shortest poll interval and PendingTimeout (reference section 1.1).
@@ -95,8 +95,9 @@ fn resource(
     decoder: &mut Decoder<'_>,
 ) -> Option<Resource> {
     check_properties(entry, decoder);
-    super::properties::check(entry, place.lab, decoder);
     let policy = policy(&entry.value, place.lab, decoder);
+    let properties = properties(&entry.value, place.lab, decoder);
+    super::settings::of_resource(&entry.value, place.lab, decoder);
     let kind = place.kind(entry, users, decoder)?;
     let mount = super::mount::path(&entry.value, &kind, place, users, decoder);
     let depends = entry.value.depends.as_ref();
@@ -106,7 +107,7 @@ fn resource(
         kind,
         mount,
         depends: depends.map(|one| one.value.0.clone()).unwrap_or_default(),
-        properties: properties(&entry.value, place.lab, decoder),
+        properties,
         memory_bytes: entry.value.memory.as_ref().map(|size| size.value.0),
         policy,
         checkpoints: checkpoints(&entry.value),
@@ -127,11 +128,8 @@ fn checkpoints(spec: &ResourceSpec) -> Checkpoints {
 
 /// Private properties, those included that have a key of their own here.
 fn properties(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<(String, String)> {
-    let pairs = spec.properties.iter().flat_map(|pairs| &pairs.entries);
-    let mut properties: Vec<(String, String)> = pairs
-        .map(|pair| (pair.name.clone(), pair.value.value.0.clone()))
-        .collect();
-    let seconds = |ttl: &At<Duration>| (ttl.value.as_secs().to_string(), ttl.span);
+    let mut properties = super::properties::resolve(spec, lab, decoder);
+    let seconds = |ttl: &At<Period>| (ttl.value.0.as_secs().to_string(), ttl.span);
     let number = |all: &At<bool>| (u32::from(all.value).to_string(), all.span);
     let by_key = [
         ("HostRecordTTL", spec.ttl.as_ref().map(seconds)),
@@ -155,7 +153,11 @@ fn properties(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<
         let ttl = of_all.map(|ttl| ("HostRecordTTL".to_owned(), ttl.as_secs().to_string()));
         properties.extend(ttl);
     }
-    if let Some(ttl) = spec.ttl.as_ref().filter(|ttl| ttl.value.subsec_nanos() > 0) {
+    if let Some(ttl) = spec
+        .ttl
+        .as_ref()
+        .filter(|ttl| ttl.value.0.subsec_nanos() > 0)
+    {
         let message = "this is whole seconds";
         decoder.sink.error(Rule::BadNumber, ttl.span, message);
     }
@@ -227,15 +229,15 @@ fn policy(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Resource
     let restart = given.restart.as_ref().map(|one| RestartPolicy {
         on_failure: one.on_failure.as_ref().map(|keyword| keyword.value),
         limit: one.limit.as_ref().map(|limit| limit.value.0),
-        within: one.within.as_ref().map(|within| within.value),
-        delay: one.delay.as_ref().map(|delay| delay.value),
+        within: one.within.as_ref().map(|within| within.value.0),
+        delay: one.delay.as_ref().map(|delay| delay.value.0),
         retry_after: one.retry_after.as_ref().map(|retry| retry.value.0),
     });
     check_minimum(given.pending.as_ref(), TEN_MILLIS, decoder);
     check_minimum(given.deadlock.as_ref(), Duration::from_secs(1), decoder);
     let policy = ResourcePolicy {
         restart: restart.unwrap_or_default(),
-        poll: poll(given.poll.as_ref(), decoder),
+        poll: poll(given.poll.as_ref(), TEN_MILLIS, decoder),
         pending: given.pending.as_ref().map(|pending| pending.value),
         deadlock: given.deadlock.as_ref().map(|deadlock| deadlock.value),
         separate_monitor: given
@@ -247,10 +249,14 @@ fn policy(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Resource
     policy
 }
 
-/// The poll intervals of a resource or a type.
-pub(super) fn poll(given: Option<&PollSpec>, decoder: &mut Decoder<'_>) -> PollPolicy {
+/// The poll intervals of a resource or a type, which are `min` at least.
+pub(super) fn poll(
+    given: Option<&PollSpec>,
+    min: Duration,
+    decoder: &mut Decoder<'_>,
+) -> PollPolicy {
     let mut interval = |every: Option<&At<Duration>>| {
-        check_minimum(every, TEN_MILLIS, decoder);
+        check_minimum(every, min, decoder);
         every.map(|it| it.value)
     };
     PollPolicy {
@@ -314,7 +320,12 @@ fn check_dependencies(entries: &[&Entry<ResourceSpec>], decoder: &mut Decoder<'_
             continue;
         };
         for name in depends.value.0.iter().flatten() {
-            if names.check(name, depends.span, decoder) {
+            if name.contains(',') && !names.has(name) {
+                let message = format!("there is no resource `{name}`");
+                let problem = Diagnostic::error(Rule::UnknownName, depends.span, message);
+                let hint = "join several names with `and`, not with commas";
+                decoder.sink.report(problem.hint(hint));
+            } else if names.check(name, depends.span, decoder) {
                 edges.entry(&entry.name).or_default().insert(name);
             }
         }

@@ -1,10 +1,15 @@
 //! The resource types that a lab registers.
 
+use std::time::Duration;
+
 use base::restype::{Dll, NAME_MAX, REGISTERED_MAX, invalid_name, keyword};
 
 use crate::model::RegisteredType;
 use crate::rule::Rule;
 use crate::syntax::{At, ClusterSpec, Decoder, Entry, ResourceType, ResourceTypeSpec, Text};
+
+/// The shortest poll interval of a type (reference section 1.1).
+const POLL_MIN: Duration = Duration::from_millis(1);
 
 pub(super) fn registered(spec: &ClusterSpec, decoder: &mut Decoder<'_>) -> Vec<RegisteredType> {
     let mut types: Vec<RegisteredType> = Vec::new();
@@ -49,7 +54,7 @@ fn resolve(entry: &Entry<ResourceTypeSpec>, decoder: &mut Decoder<'_>) -> Regist
         dll: text(&spec.dll).unwrap_or_else(|| format!("{}.dll", keyword(name))),
         program: dll_program(spec, decoder).or_else(|| text(&spec.program)),
         position: decoder.position(spec.dll.as_ref().map_or(entry.span, |it| it.span)),
-        poll: super::resource::poll(spec.poll.as_ref(), decoder),
+        poll: super::resource::poll(spec.poll.as_ref(), POLL_MIN, decoder),
     }
 }
 

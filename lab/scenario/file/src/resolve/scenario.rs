@@ -2,7 +2,7 @@
 
 use super::action::action;
 use super::selector::Selecting;
-use super::{Scope, ask, backends, expectation, fault, length, timing};
+use super::{Scope, ask, backends, expectation, fault, length, settings, timing};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
     Action, BackendKind, Backends, Ending, Expectation, Lab, Question, Step, StepKind,
@@ -62,9 +62,12 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     {
         parts.push(frame(fault.span, StepKind::Fault(resolved), decoder));
     }
-    if let Some((action, ending)) = action(spec, selecting, decoder) {
+    decoder.step = Some(decoder.position(spec.span));
+    if let Some((mut action, ending)) = action(spec, selecting, decoder) {
+        settings::of_step(spec, (&mut action, ending), selecting, decoder);
         parts.push(frame(spec.span, StepKind::Do(action, ending), decoder));
     }
+    decoder.step = None;
     if let Some(run) = &spec.run {
         parts.push(frame(spec.span, StepKind::Run(run.value), decoder));
     }

@@ -25,6 +25,11 @@ impl Scope {
         self.add_of(file.scenario.as_deref().unwrap_or_default());
     }
 
+    /// Tells whether some step of the scenario has this word of `do`.
+    pub(super) fn does(&self, verb: &str) -> bool {
+        self.verbs.contains(verb)
+    }
+
     /// Adds what a lab that is up has.
     pub(super) fn add_known(&mut self, known: &Known) {
         for (group, resources) in known {
@@ -50,6 +55,7 @@ impl Scope {
 
     /// What a step makes, moves or gives another name.
     fn add_step(&mut self, act: &Rest) {
+        self.verbs.extend(act.text("do").map(str::to_owned));
         let group = act.text("group");
         let resource = act.text("resource").and_then(|it| it.split_once('/'));
         match (act.text("do"), group, resource) {

@@ -97,6 +97,14 @@ pub(crate) fn drops_zeros(root: &Node) -> bool {
         .is_some_and(|it| it.is_text("1") || it.is_text("2"))
 }
 
+/// Tells whether settings have to be valid in the release and to have an effect, as they do from
+/// version 4. It is asked before the file is decoded.
+pub(crate) fn validates_settings(root: &Node) -> bool {
+    let version = root.child("lab").and_then(Node::text);
+    let version = version.and_then(crate::syntax::whole_number);
+    version.is_none_or(|it| it >= 4)
+}
+
 /// Reports a version that this program does not read.
 pub(super) fn check(file: &LabFile, decoder: &mut Decoder<'_>) {
     if let Some(version) = &file.lab

@@ -2,14 +2,20 @@
 //!
 //! Administrators type the words of Windows: `roles`, names of properties, a UNC path, cmdlets.
 
+mod agent;
 mod guess;
+mod overlay;
 mod properties;
 mod share;
 mod steps;
 
-pub(crate) use guess::meant;
-pub(crate) use properties::{as_other_property, instead_of_property, private_names, use_keys};
-pub(crate) use share::{UNC_PATTERN, declare_share};
+pub(crate) use agent::{AGENT, declare_agent};
+pub(crate) use guess::{letters, meant, mistyped, surely_meant};
+pub(crate) use overlay::make_room;
+pub(crate) use properties::{
+    Reader, as_other_property, instead_of_property, private_names, use_keys, use_keys_in_steps,
+};
+pub(crate) use share::{UNC_PATTERN, declare_share, is_unc_path};
 pub(crate) use steps::{instead_of_cmdlet, instead_of_verb};
 
 use crate::source::Span;
@@ -56,6 +62,13 @@ impl Node {
     fn child_mut(&mut self, key: &str) -> Option<&mut Self> {
         let found = self.entries_mut().find(|it| it.0.text == key);
         found.map(|it| &mut it.1)
+    }
+
+    fn entries(&self) -> &[(Key, Self)] {
+        match &self.value {
+            Value::Map(entries) => entries,
+            _ => &[],
+        }
     }
 
     fn entries_mut(&mut self) -> impl Iterator<Item = &mut (Key, Self)> {

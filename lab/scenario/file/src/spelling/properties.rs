@@ -1,31 +1,53 @@
 //! Names of properties in place of keys: `SameSubnetThreshold: 10`.
 
-use base::property::{InLab, NONE, Property};
+use base::Generation;
+use base::property::{InLab, NONE, Owner, Property, Unset};
 use base::restype::ResourceKind;
 
-use super::guess::letters;
 use crate::diagnostic::{Diagnostic, Sink};
 use crate::nearest::nearest;
-use crate::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Table, Unit};
+use crate::properties::{self, CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Table, Unit};
 use crate::rule::Rule;
+use crate::syntax::Decoder;
 use crate::yaml::{Key, Node, Value};
 
+/// Who has properties moved to their keys.
+pub(crate) struct Reader<'s> {
+    pub(crate) sink: &'s mut Sink,
+    /// From `lab: 4`: 0xFFFFFFFF means what it means to the cluster, and not the default.
+    pub(crate) takes_none: bool,
+    /// Variables are not filled in, so a property whose value has one stays where it is.
+    pub(crate) keeps_variables: bool,
+}
+
+impl<'s> Reader<'s> {
+    /// Makes the reader of a tree that is about to be decoded.
+    pub(crate) fn of(decoder: &'s mut Decoder<'_>) -> Self {
+        Self {
+            takes_none: decoder.validates_settings,
+            keeps_variables: false,
+            sink: &mut decoder.sink,
+        }
+    }
+}
+
 /// Moves every property of the lab to its key.
-pub(crate) fn use_keys(root: &mut Node, sink: &mut Sink) {
+pub(crate) fn use_keys(root: &mut Node, mut reader: Reader<'_>) {
+    let reader = &mut reader;
     for (key, section) in root.entries_mut() {
         match key.text.as_str() {
-            "defaults" => object(section, &NODE, sink),
-            "nodes" | "kinds" | "profiles" => each(section, |it| object(it, &NODE, sink)),
-            "networks" => each(section, |it| object(it, &NETWORK, sink)),
+            "defaults" => object(section, Owner::Node, reader),
+            "nodes" | "kinds" | "profiles" => each(section, |it| object(it, Owner::Node, reader)),
+            "networks" => each(section, |it| object(it, Owner::Network, reader)),
             "cluster" => {
-                object(section, &CLUSTER, sink);
+                object(section, Owner::Cluster, reader);
                 for (key, groups) in section.entries_mut() {
                     if super::preferred(&key.text) == "roles" {
-                        each(groups, |it| group(it, sink));
+                        each(groups, |it| group(it, reader));
                     }
                 }
             }
-            "scenario" | "+scenario" => steps(section, sink),
+            "scenario" | "+scenario" => use_keys_in_steps(section, reader),
             _ => {}
         }
     }
@@ -35,11 +57,11 @@ fn each(named: &mut Node, mut change: impl FnMut(&mut Node)) {
     named.entries_mut().for_each(|it| change(&mut it.1));
 }
 
-fn group(node: &mut Node, sink: &mut Sink) {
+fn group(node: &mut Node, reader: &mut Reader<'_>) {
     let has_type = node
         .entries_mut()
         .any(|it| it.0.text.eq_ignore_ascii_case("AutoFailbackType"));
-    object(node, &GROUP, sink);
+    object(node, Owner::Group, reader);
     // AutoFailbackType 1 is either mode; the hours tell them apart.
     if let Some(failback) = node.child_mut("failback")
         && has_type
@@ -50,86 +72,115 @@ fn group(node: &mut Node, sink: &mut Sink) {
     {
         *mode = mode.instead("window");
     }
-    resources(node, sink);
+    resources(node, reader);
 }
 
-fn resources(owner: &mut Node, sink: &mut Sink) {
+fn resources(owner: &mut Node, reader: &mut Reader<'_>) {
     if let Some(resources) = owner.child_mut("resources") {
-        each(resources, |it| {
-            private(it, sink);
-            object(it, &RESOURCE, sink);
-        });
+        each(resources, |it| object(it, Owner::Resource, reader));
     }
 }
 
-/// The resources that steps create. The depth is bounded by the parser.
-fn steps(node: &mut Node, sink: &mut Sink) {
+/// Does the same for the resources that steps create. The depth is bounded by the parser.
+pub(crate) fn use_keys_in_steps(node: &mut Node, reader: &mut Reader<'_>) {
     if node.child("do").is_some_and(|it| it.is_text("create")) {
-        resources(node, sink);
+        resources(node, reader);
+        if let Some(resource) = node.child_mut("as") {
+            object(resource, Owner::Resource, reader);
+        }
     }
-    match &mut node.value {
-        Value::List(items) => items.iter_mut().for_each(|it| steps(it, sink)),
-        Value::Map(entries) => entries.iter_mut().for_each(|it| steps(&mut it.1, sink)),
-        Value::Scalar { .. } => {}
+    if let Value::List(items) = &mut node.value {
+        items
+            .iter_mut()
+            .for_each(|it| use_keys_in_steps(it, reader));
     }
+    each(node, |it| use_keys_in_steps(it, reader));
 }
 
-/// Takes those entries out of a mapping whose key begins with a capital and has a path.
-fn take<P>(node: &mut Node, path_of: impl Fn(&str) -> Option<P>) -> Vec<(Key, Node, P)> {
+/// Finds the key that the name of a property stands for, with dots between its parts.
+pub(super) fn path_of(owner: Owner, name: &str) -> Option<String> {
+    if !name.starts_with(char::is_uppercase) {
+        return None;
+    }
+    let common = Table::of_owner(owner)
+        .of(name)
+        .next()
+        .map(|it| it.1.to_owned());
+    common.or_else(|| private_key(name).filter(|_| owner == Owner::Resource))
+}
+
+fn object(node: &mut Node, owner: Owner, reader: &mut Reader<'_>) {
     let Value::Map(entries) = &mut node.value else {
-        return Vec::new();
+        return;
     };
-    let is_property = |name: &str| name.starts_with(char::is_uppercase) && path_of(name).is_some();
-    entries
-        .extract_if(.., |it| is_property(&it.0.text))
-        .filter_map(|(key, value)| path_of(&key.text).map(|path| (key, value, path)))
-        .collect()
-}
-
-fn object(node: &mut Node, table: &Table, sink: &mut Sink) {
-    for (key, value, path) in take(node, |name| table.of(name).next().map(|it| it.1)) {
-        match converted(&key.text, table, value) {
-            Ok(Some(value)) => put(node, &key, path, value, sink),
-            Ok(None) => {}
-            Err(problem) => sink.report(problem),
+    let stays = |it: &Node| reader.keeps_variables && it.text().is_some_and(|it| it.contains("${"));
+    let moves =
+        |(key, value): &mut (Key, Node)| path_of(owner, &key.text).is_some() && !stays(value);
+    let taken: Vec<(Key, Node)> = entries.extract_if(.., moves).collect();
+    for (key, value) in taken {
+        let path = path_of(owner, &key.text);
+        if let Some((path, value)) = path.zip(converted(owner, &key.text, value, reader)) {
+            put(node, &key, &path, value, reader.sink);
         }
     }
 }
 
-/// The value as its key takes it; none for the number that stands for the default.
-fn converted(name: &str, table: &Table, value: Node) -> Result<Option<Node>, Diagnostic> {
-    let number = value.text().and_then(|text| match text.strip_prefix("0x") {
-        Some(digits) => u64::from_str_radix(digits, 16).ok(),
-        None if text == "-1" => Some(NONE.into()),
-        None => text.parse().ok(),
-    });
+/// Converts a value to what its key takes; none for a wrong one and one that means the default.
+fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> Option<Node> {
+    let table = Table::of_owner(owner);
     let units = || table.of(name).map(|it| it.2);
-    let mut labels = units().flat_map(|unit| match unit {
-        Unit::Labels(labels) => labels,
-        _ => &[],
+    let number = value.text().and_then(|text| {
+        let labelled = units().find_map(|unit| unit.labelled(text));
+        labelled.or_else(|| properties::number(text))
     });
-    let typed = value.text().map(letters);
-    if let Some((_, label)) = labels.find(|it| Some(letters(it.1)) == typed) {
-        return Ok(Some(value.instead(label)));
-    }
     // Anything else, such as `2s` or a list, is checked as the value of the key.
-    let Some(number) = number.filter(|_| !units().any(|it| matches!(it, Unit::Names))) else {
-        return Ok(Some(value));
+    let (Some(number), Some(unit)) = (number, units().last()) else {
+        return Some(value);
     };
-    if let Some(text) = units().find_map(|unit| unit.text(number)) {
-        return Ok(Some(value.instead(&text)));
-    }
-    let hint = match units().last() {
-        Some(Unit::Labels(labels)) => {
+    let is_none = number == u64::from(NONE);
+    let text = match (units().find_map(|unit| unit.text(number)), unit) {
+        (_, Unit::Names) => return Some(value),
+        (Some(text), _) => Ok(text),
+        (_, Unit::Labels(labels)) => {
             let labels = labels.iter().map(|it| format!("{} ({})", it.0, it.1));
-            format!("it takes {}", labels.collect::<Vec<_>>().join(", "))
+            Err(format!(
+                "it takes {}",
+                labels.collect::<Vec<_>>().join(", ")
+            ))
         }
-        _ if number == u64::from(NONE) => return Ok(None),
-        Some(Unit::Time(_)) if number == 0 => return Ok(Some(value.instead("0s"))),
-        _ => "leave it out for the default".to_owned(),
+        _ if is_none && leaves_default(owner, name, &value, reader) => return None,
+        _ if number > u64::from(NONE) => Err(format!("a property is at most {NONE}")),
+        (_, Unit::Count) => Ok(number.to_string()),
+        (_, Unit::Time(millis)) if is_none && millis > 1 => Ok("forever".to_owned()),
+        // Zero, or 0xFFFFFFFF milliseconds.
+        (_, Unit::Time(_)) => Ok(format!("{number}ms")),
     };
-    let message = format!("{name} cannot be {number}");
-    Err(Diagnostic::error(Rule::BadValue, value.span, message).hint(hint))
+    let refuse = |hint: &String| {
+        let message = format!("{name} cannot be {number}");
+        reader
+            .sink
+            .report(Diagnostic::error(Rule::BadValue, value.span, message).hint(hint));
+    };
+    text.inspect_err(refuse).ok().map(|it| value.instead(&it))
+}
+
+/// Tells whether 0xFFFFFFFF leaves a property at its default; warns where it should not.
+fn leaves_default(owner: Owner, name: &str, value: &Node, reader: &mut Reader<'_>) -> bool {
+    let property = owner
+        .declared()
+        .find(|it| it.name.eq_ignore_ascii_case(name));
+    match property.map(|it| it.unset) {
+        Some(Unset::Dword(NONE)) => return true,
+        _ if reader.takes_none => return false,
+        Some(Unset::Of(of)) if of(&Generation::NEWEST.defaults()) == NONE => return true,
+        _ => {}
+    }
+    let message = format!("{name} keeps its default, and is not set to {NONE}");
+    let warning = Diagnostic::warning(Rule::NoEffect, value.span, message);
+    reader
+        .sink
+        .report(warning.hint("`lab: 4` takes the value as `do: set` does"));
+    true
 }
 
 fn put(node: &mut Node, key: &Key, path: &str, value: Node, sink: &mut Sink) {
@@ -193,11 +244,4 @@ fn private_key(name: &str) -> Option<String> {
         InLab::Key { key, .. } => key.to_owned(),
         _ => format!("properties.{}", property.name),
     })
-}
-
-fn private(node: &mut Node, sink: &mut Sink) {
-    let path_of = |name: &str| private_key(name).filter(|_| RESOURCE.of(name).next().is_none());
-    for (key, value, path) in take(node, path_of) {
-        put(node, &key, &path, value, sink);
-    }
 }

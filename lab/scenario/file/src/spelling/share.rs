@@ -14,13 +14,18 @@ pub(crate) const UNC_PATTERN: &str = r"^(\\|//)";
 /// The name of the endpoint.
 const ENDPOINT: &str = "witness-share";
 
+/// Tells whether the value of a witness is a path.
+pub(crate) fn is_unc_path(text: &str) -> bool {
+    text.starts_with(['\\', '/'])
+}
+
 /// Replaces the path in `witness: PATH` or `witness: { share: PATH }` by an endpoint.
 pub(crate) fn declare_share(root: &mut Node, decoder: &mut Decoder<'_>) {
     let Some(witness) = witness_of(root) else {
         return;
     };
     let path = witness.child("share").unwrap_or(witness).clone();
-    let Some(text) = path.text().filter(|it| it.starts_with(['\\', '/'])) else {
+    let Some(text) = path.text().filter(|it| is_unc_path(it)) else {
         return;
     };
     // A path that is wrong leaves no witness, and so causes no second message.
@@ -75,10 +80,7 @@ type Host = Vec<(&'static str, String)>;
 
 /// The names in a section, each with what is written of it.
 fn named<'n>(root: &'n Node, section: &str) -> impl Iterator<Item = (String, &'n Node)> + use<'n> {
-    let entries = match root.child(section).map(|it| &it.value) {
-        Some(Value::Map(entries)) => entries.as_slice(),
-        _ => &[],
-    };
+    let entries = root.child(section).map_or(&[][..], Node::entries);
     let all = entries.iter().flat_map(|(key, node)| {
         let names = expand_word(&key.text).unwrap_or_default();
         names.into_iter().map(move |name| (name, node))

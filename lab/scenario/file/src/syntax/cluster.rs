@@ -10,10 +10,10 @@ use serde_json::json;
 
 use super::decode::{Decode, Decoder, to_schema};
 use super::macros::{keywords, record};
-use super::number::{Hour, Natural};
+use super::number::{Count, Hour, Natural};
 use super::plain::{LunName, Name, ObjectName, Text};
 use super::words::ModelKeyword;
-use super::{At, Objects, OneOrMany, ResourceSpec, ResourceTypes, TypeName};
+use super::{At, Objects, OneOrMany, Period, ResourceSpec, ResourceTypes, TypeName};
 use crate::model::{AccessPoint, ColdStart, Priority, Protection};
 use crate::yaml::{Node, Value};
 
@@ -181,9 +181,9 @@ record! {
     ResiliencySpec {
         /// special-heartbeat or always.
         optional level: At<ResiliencyKeyword>,
-        /// How long a lost node keeps its virtual machines, 1s to 24h; default 4m. Windows:
-        /// ResiliencyDefaultPeriod.
-        optional period: At<Duration>,
+        /// How long a lost node keeps its virtual machines, 0s for not at all; default 4m.
+        /// Windows: ResiliencyDefaultPeriod.
+        optional period: At<Period>,
         /// When a node is kept out.
         optional quarantine: QuarantineSpec,
     }
@@ -195,11 +195,11 @@ record! {
     QuarantineSpec {
         /// So many unplanned departures within an hour; 0 turns quarantine off; default 3.
         /// Windows: QuarantineThreshold.
-        optional after: At<Natural>,
+        optional after: At<Count>,
         /// Within this time departures are counted; Windows Server only has 1h.
         optional within: At<Duration>,
-        /// How long, at most 30d; default 2h. Windows: QuarantineDuration.
-        optional r#for as "for": At<Duration>,
+        /// How long, or `forever`; default 2h. Windows: QuarantineDuration.
+        optional r#for as "for": At<Period>,
     }
     later {}
 }
@@ -260,9 +260,10 @@ record! {
 record! {
     /// Interval and tolerance of heartbeats.
     HeartbeatPathSpec {
-        /// Time between two heartbeats, 50ms to 60s; Windows takes 250ms to 4s.
+        /// Time between two heartbeats, at most 2s within a subnet and 4s across. Windows takes
+        /// 250ms at least, a fast lab 50ms.
         optional every: At<Duration>,
-        /// So many missed in a row end the route, 2 to 1000; Windows takes 3 to 120.
+        /// So many missed in a row end the route, 3 to 120, and fewer before 2012.
         optional missed: At<Natural>,
     }
     later {}
@@ -340,9 +341,9 @@ record! {
     /// How often a group may fail over.
     FailoverSpec {
         /// So often within the window; default nodes minus one. Windows: FailoverThreshold.
-        optional limit: At<Natural>,
-        /// The window; default 6h. Windows: FailoverPeriod.
-        optional within: At<Duration>,
+        optional limit: At<Count>,
+        /// The window, in whole hours or less than one; default 6h. Windows: FailoverPeriod.
+        optional within: At<Period>,
     }
     later {}
 }

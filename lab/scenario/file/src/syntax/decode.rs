@@ -7,6 +7,8 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value as Json, json};
 
 use crate::diagnostic::{Diagnostic, Sink};
+use crate::model::SettingNotes;
+use crate::position::Position;
 use crate::rule::Rule;
 use crate::source::{Source, Span};
 use crate::spelling::meant;
@@ -28,6 +30,14 @@ pub(crate) struct Decoder<'s> {
     pub(crate) drops_zeros: bool,
     /// The machine that the UNC path of the witness has added.
     pub(crate) witness_server: Option<String>,
+    /// The text is a whole lab file, so a hint may name its sections.
+    pub(crate) is_lab: bool,
+    /// The file's version refuses the values that its release refuses.
+    pub(crate) validates_settings: bool,
+    /// What reports have to say about the settings that were resolved so far.
+    pub(crate) notes: SettingNotes,
+    /// The step whose action is being resolved.
+    pub(crate) step: Option<Position>,
 }
 
 impl<'s> Decoder<'s> {
@@ -41,6 +51,10 @@ impl<'s> Decoder<'s> {
             resource_types: Vec::new(),
             drops_zeros: false,
             witness_server: None,
+            is_lab: false,
+            validates_settings: false,
+            notes: SettingNotes::default(),
+            step: None,
         }
     }
 }
@@ -48,6 +62,12 @@ impl<'s> Decoder<'s> {
 /// Reads a value of the tree. Everything wrong goes to the sink; `None` means nothing was usable.
 pub(crate) trait Decode: Sized {
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self>;
+
+    /// Lists the paths, with dots between their parts, at which a value of this type has a key
+    /// below `depth` others. Hints for misplaced keys use them.
+    fn paths_to(_key: &str, _depth: usize) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 /// A single value as the file has it.
@@ -204,6 +224,10 @@ pub(crate) struct OneOrMany<T> {
 }
 
 impl<T: Decode> Decode for OneOrMany<T> {
+    fn paths_to(key: &str, depth: usize) -> Vec<String> {
+        T::paths_to(key, depth)
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         let items = match &node.value {
             Value::List(nodes) => nodes
@@ -231,6 +255,10 @@ impl<T: JsonSchema> JsonSchema for OneOrMany<T> {
 }
 
 impl<T: Decode> Decode for Vec<T> {
+    fn paths_to(key: &str, depth: usize) -> Vec<String> {
+        T::paths_to(key, depth)
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         let Value::List(nodes) = &node.value else {
             decoder.wrong_type(node, "a list");
@@ -265,6 +293,11 @@ pub(crate) struct Entry<T> {
 pub(crate) type Objects<T> = Named<T, true>;
 
 impl<T: Decode, const OBJECTS: bool> Decode for Named<T, OBJECTS> {
+    fn paths_to(key: &str, depth: usize) -> Vec<String> {
+        let paths = T::paths_to(key, depth).into_iter();
+        paths.map(|it| format!("NAME.{it}")).collect()
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         let mut entries: Vec<Entry<T>> = Vec::new();
         let mut names = BTreeSet::new();

@@ -11,7 +11,7 @@ use super::At;
 use super::decode::{Decode, Decoder, to_schema};
 use super::macros::{keywords, record};
 use super::number::Natural;
-use crate::model::{ClusterState, NodeClaim, VolumeKeyword, WitnessState};
+use crate::model::{ClusterState, NodeClaim, ResourceClaim, VolumeKeyword, WitnessState};
 use crate::resolve::Claims;
 use crate::yaml::{Node, Value};
 
@@ -81,12 +81,13 @@ keywords! {
 
 keywords! {
     /// The state of a resource.
-    ResourceState {
-        "online" => Self::Online, "It runs.";
-        "offline" => Self::Offline, "It does not run.";
-        "failed" => Self::Failed, "It has failed.";
-        "online-pending" => Self::OnlinePending, "It is coming online.";
-        "offline-pending" => Self::OfflinePending, "It is going offline.";
+    ResourceClaim {
+        "online" => Self::State(ResourceState::Online), "It runs.";
+        "offline" => Self::State(ResourceState::Offline), "It does not run.";
+        "failed" => Self::State(ResourceState::Failed), "It has failed.";
+        "online-pending" => Self::State(ResourceState::OnlinePending), "It is coming online.";
+        "offline-pending" => Self::State(ResourceState::OfflinePending), "It is going offline.";
+        "pending" => Self::Pending, "It is coming online or going offline.";
     }
     later {}
 }

@@ -2,12 +2,12 @@
 
 use super::decode::{Decode, Decoder};
 use super::forms::Rest;
+use super::unknown_key::{Known, PathsTo};
 use crate::diagnostic::Diagnostic;
-use crate::nearest::nearest;
 use crate::position::Position;
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::spelling::{self, instead_of_cmdlet, key_for, preferred};
+use crate::spelling::{instead_of_cmdlet, key_for, preferred};
 use crate::yaml::{Key, Node, Value};
 
 /// Whether a key of a mapping must be there.
@@ -77,6 +77,7 @@ impl Decoder<'_> {
         node: &'n Node,
         keys: &'static [KeySpec],
         others: &[String],
+        below: PathsTo,
     ) -> Option<(Fields<'n>, Rest)> {
         let mut taken: Vec<(String, &Node)> = Vec::new();
         let mut meant: Vec<String> = Vec::new();
@@ -86,8 +87,18 @@ impl Decoder<'_> {
         };
         let knows =
             |key: &str| keys.iter().any(|it| it.key() == key) || others.iter().any(|it| it == key);
-        let hint = || format!("its keys: {}", spelled(&key_names(keys, others)).join(", "));
-        for (key, value) in self.entries(node, "a mapping", hint)? {
+        let known = Known {
+            keys,
+            others,
+            below,
+        };
+        let hint = || format!("its keys: {}", known.words().join(", "));
+        let mut before: Option<&(Key, Node)> = None;
+        for entry @ (key, value) in self.entries(node, "a mapping", hint)? {
+            if before.is_some_and(|it| self.refuse_rest_of_value(it, entry)) {
+                continue;
+            }
+            before = Some(entry);
             let text = key_for(&key.text, node, knows).to_owned();
             let key = &Key { text, ..*key };
             match keys.iter().find(|spec| spec.key() == key.text) {
@@ -95,7 +106,7 @@ impl Decoder<'_> {
                 None if others.contains(&key.text) => {
                     rest.entries.push((key.clone(), value.clone()));
                 }
-                None => meant.extend(self.unknown_key(key, keys, others)),
+                None => meant.extend(self.unknown_key(key, &known)),
                 Some(spec) if spec.need == Need::Later => self.later_key(key),
                 Some(_) if taken.iter().any(|(name, _)| *name == key.text) => {
                     self.duplicate_key(&key.text, key.span);
@@ -131,43 +142,6 @@ impl Decoder<'_> {
         }
     }
 
-    /// Reports an unknown key; returns the known one that was probably meant.
-    fn unknown_key(&mut self, key: &Key, keys: &[KeySpec], others: &[String]) -> Option<String> {
-        let message = format!("unknown key `{}`", key.text);
-        if !self.sink.has_room() {
-            self.sink.error(Rule::UnknownKey, key.span, message);
-            return None;
-        }
-        let (text, names) = (key.text.as_str(), key_names(keys, others));
-        let words = spelled(&names);
-        let all = [words.clone(), names.iter().map(String::as_str).collect()].concat();
-        let near = spelling::meant(text, &all);
-        let is_typo = nearest(text, all.iter().copied()).is_some();
-        let allowed = words.join(", ");
-        let guess = near.map_or_else(String::new, |it| format!("did you mean `{it}`? "));
-        let hint = if let Some(step) = instead_of_cmdlet(text) {
-            step
-        } else if text == "<<" {
-            "YAML 1.2 has no merge keys; use `defaults` and `profiles`, or repeat it".to_owned()
-        } else if let Some(step) = spelling::instead_of_verb(text).filter(|_| all.contains(&"do")) {
-            step
-        } else if let Some(hint) = spelling::instead_of_property(text).filter(|_| !is_typo) {
-            hint
-        } else if let Some(step) = spelling::as_other_property(text).filter(|_| !is_typo) {
-            format!("{guess}{step}; known here: {allowed}")
-        } else {
-            format!("{guess}known here: {allowed}")
-        };
-        self.sink
-            .report(Diagnostic::error(Rule::UnknownKey, key.span, message).hint(hint));
-        near.and_then(|near| {
-            names
-                .iter()
-                .find(|it| *it == near || preferred(it) == near)
-                .cloned()
-        })
-    }
-
     fn later_key(&mut self, key: &Key) {
         let text = &key.text;
         let message = format!("`{text}` is not supported yet by any backend of this version");
@@ -194,19 +168,4 @@ impl Decoder<'_> {
         let found = Diagnostic::error(Rule::WrongType, node.span, message);
         self.sink.report(found.maybe_hint(hint.map(str::to_owned)));
     }
-}
-
-/// The keys that a mapping accepts.
-fn key_names(keys: &[KeySpec], others: &[String]) -> Vec<String> {
-    let known = keys.iter().filter(|spec| spec.need != Need::Later);
-    known.map(KeySpec::key).chain(others.to_vec()).collect()
-}
-
-/// Keys as the manual spells them, each once.
-fn spelled(keys: &[String]) -> Vec<&str> {
-    let mut words = Vec::new();
-    for word in keys.iter().map(|it| preferred(it)) {
-        words.extend((!words.contains(&word)).then_some(word));
-    }
-    words
 }

@@ -27,7 +27,7 @@ record! {
     /// A lab file of looksalive: a lab, what goes wrong in it, what must then be true, and how the
     /// result is reported.
     LabFile {
-        /// Version of the schema: 2, or 1 for the defaults of earlier releases.
+        /// Version of the schema: 4, or 1 to 3 for the defaults of earlier releases.
         required lab: At<Natural>,
         /// Name of the lab.
         required name: At<Name>,

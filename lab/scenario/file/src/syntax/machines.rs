@@ -33,7 +33,7 @@ record! {
         /// What the cluster may use it for; default cluster-and-client. Windows: Role.
         optional role: At<NetworkRole>,
         /// Preference, lower is better. Windows: Metric (AutoMetric off).
-        optional metric: At<Natural>,
+        optional metric: At<super::Count>,
         /// Largest packet in bytes, 576 to 9216; default 1500.
         optional mtu: At<Natural>,
         /// The site that it belongs to.

@@ -49,6 +49,12 @@ macro_rules! record {
         }
 
         impl crate::syntax::Decode for $record {
+            fn paths_to(key: &str, depth: usize) -> Vec<String> {
+                let fields: &[crate::syntax::unknown_key::PathsTo] =
+                    &[$(<$type as crate::syntax::Decode>::paths_to,)+];
+                crate::syntax::unknown_key::paths_in(Self::KEYS, fields, key, depth)
+            }
+
             fn decode(
                 node: &crate::yaml::Node,
                 decoder: &mut crate::syntax::Decoder<'_>,
@@ -60,7 +66,8 @@ macro_rules! record {
                     let forms = <$forms as crate::syntax::forms::Forms>::forms();
                     crate::syntax::forms::add_keys(&mut others, forms);
                 )+)?
-                let (mut fields, _rest) = decoder.fields(node, Self::KEYS, &others)?;
+                let below = <Self as crate::syntax::Decode>::paths_to;
+                let (mut fields, _rest) = decoder.fields(node, Self::KEYS, &others, below)?;
                 let mut record = Self {
                     span: node.span,
                     broken: false,

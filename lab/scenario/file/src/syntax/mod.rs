@@ -31,6 +31,7 @@ mod services;
 mod software;
 mod storage;
 mod subject;
+pub(crate) mod unknown_key;
 mod words;
 mod workload;
 
@@ -49,12 +50,12 @@ pub(crate) use lab::{AboutSpec, BackendSpec, LabFile, VariableSpec};
 pub(crate) use machines::{LinkSpec, NetworkSpec, NodeSpec, RouterSpec};
 #[cfg(test)]
 pub(crate) use number::is_number_or_boolean;
-pub(crate) use number::{ErrorNumber, Natural, VariableType};
+pub(crate) use number::{Count, ErrorNumber, Natural, VariableType, whole as whole_number};
 pub(crate) use pairs::Pairs;
 pub(crate) use plain::{AnyScalar, LunName, Name, ObjectName, ResourceName, Text};
 pub(crate) use products::{CommitMode, FailoverMode, ReplicaSpec};
-pub(crate) use quantity::ByteSize;
 pub use quantity::span_text;
+pub(crate) use quantity::{ByteSize, Period};
 pub(crate) use random::{BetweenSpec, HealSpec, PickSpec, RandomSpec};
 pub(crate) use resource::{PolicySpec, PollSpec, ResourceSpec};
 pub(crate) use resource_type::{ResourceType, ResourceTypeSpec, ResourceTypes, TypeName};

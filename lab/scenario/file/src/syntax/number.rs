@@ -30,6 +30,26 @@ impl Plain for Natural {
 
 const NATURAL_MAX: u32 = 1_000_000;
 
+/// The number of a property, which may be as large as a DWORD.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Count(pub(crate) u32);
+
+impl Plain for Count {
+    fn what() -> String {
+        Natural::what()
+    }
+    fn schema_id() -> Cow<'static, str> {
+        "Count".into()
+    }
+    fn schema() -> Json {
+        json!({ "type": "integer", "minimum": 0, "maximum": u32::MAX })
+    }
+    fn read(scalar: &Scalar<'_>) -> Result<Self, Problem> {
+        let number = read_integer(scalar, u32::MAX.into())?;
+        Ok(Self(u32::try_from(number).unwrap_or(u32::MAX)))
+    }
+}
+
 /// Whether an error is expected, and which.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ErrorNumber {
@@ -147,7 +167,7 @@ fn read_integer(scalar: &Scalar<'_>, max: u64) -> Result<u64, Problem> {
 
 /// The whole number that a YAML 1.2 reader sees in a plain word: `0x4`, `0o4` and `4.0` are 4
 /// (YAML 1.2.2, section 10.3.2; JSON Schema takes 4.0 for an integer).
-fn whole(text: &str) -> Option<u64> {
+pub(crate) fn whole(text: &str) -> Option<u64> {
     let radix = |prefix, radix| Some(u64::from_str_radix(text.strip_prefix(prefix)?, radix).ok());
     if let Some(number) = radix("0x", 16).or_else(|| radix("0o", 8)) {
         return number;

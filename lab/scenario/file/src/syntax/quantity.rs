@@ -80,7 +80,9 @@ fn read_plain_duration(text: &str) -> Result<Duration, Problem> {
             Rule::ZeroDuration,
             format!("`{text}` is zero, which is not allowed here"),
         )
-        .hint("leave the key out if nothing should be waited for")),
+        .hint(
+            "write a longer time; a key that is left out has its default, which may not be zero",
+        )),
         Some(micros) => Ok(Duration::from_micros(micros)),
     }
 }
@@ -222,6 +224,34 @@ text_form!(
     }
 );
 
+/// Reads a duration that may be zero.
+fn read_duration_or_zero(text: &str) -> Result<Duration, Problem> {
+    match read_duration(text) {
+        Err(problem) if problem.rule == Rule::ZeroDuration => Ok(Duration::ZERO),
+        other => other,
+    }
+}
+
+/// The time of a property that may be zero.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Period(pub(crate) Duration);
+
+impl Period {
+    /// 0xFFFFFFFF seconds, which the cluster takes for no end.
+    pub(crate) const FOREVER: Duration = Duration::from_secs(0xFFFF_FFFF);
+}
+
+text_form!(
+    Period,
+    "Period",
+    "a duration such as 0s, 500ms, 3m or 1h",
+    r"^(forever|([0-9]+(\.[0-9]{1,3})?)(ms|s|m|h|d)( *[*/] *[1-9][0-9]{0,3})?)$",
+    |text| match text {
+        "forever" => Ok(Self(Self::FOREVER)),
+        _ => read_duration_or_zero(text).map(Self),
+    }
+);
+
 /// A duration, or `never`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Retry(pub(crate) Option<Duration>);
@@ -233,7 +263,7 @@ text_form!(
     r"^(never|([0-9]+(\.[0-9]{1,3})?)(ms|s|m|h|d))$",
     |text| match text {
         "never" => Ok(Self(None)),
-        _ => read_duration(text).map(|duration| Self(Some(duration))),
+        _ => read_duration_or_zero(text).map(|duration| Self(Some(duration))),
     }
 );
 

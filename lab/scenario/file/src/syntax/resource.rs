@@ -4,9 +4,9 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use super::macros::record;
-use super::number::Natural;
+use super::number::Count;
 use super::plain::{AnyScalar, Dependency, LunName, Name, ObjectName, ResourceName, Text};
-use super::quantity::{ByteSize, Retry};
+use super::quantity::{ByteSize, Period, Retry};
 use super::software::UserName;
 use super::words::{MonitorKeyword, PublishKeyword};
 use super::{At, OneOrMany, Pairs, ReplicaSpec, ResourceType, TypeName};
@@ -36,7 +36,7 @@ record! {
         optional name: At<Text>,
         /// For network-name: how long others may remember its addresses, in whole seconds; default
         /// 20m. Windows: HostRecordTTL.
-        optional ttl: At<Duration>,
+        optional ttl: At<Period>,
         /// For network-name: the addresses of all its providers are published, online or not;
         /// default false. Windows: RegisterAllProvidersIP.
         optional register_all_ips: At<bool>,
@@ -215,11 +215,11 @@ record! {
         optional on_failure: At<OnFailure>,
         /// Restarts on one node within the window; default 1 (3 in 2003). Windows:
         /// RestartThreshold.
-        optional limit: At<Natural>,
+        optional limit: At<Count>,
         /// The window; default 15m. Windows: RestartPeriod.
-        optional within: At<Duration>,
+        optional within: At<Period>,
         /// Pause before a restart; default 500ms. Windows: RestartDelay.
-        optional delay: At<Duration>,
+        optional delay: At<Period>,
         /// One more try so long after giving up, or never; default 1h. Windows:
         /// RetryPeriodOnFailure.
         optional retry_after: At<Retry>,

@@ -14,6 +14,7 @@ use super::schemas::keywords_schema;
 use super::{At, Decode, Decoder, Pairs, Plain, PollSpec, Problem, Scalar, Text};
 use crate::diagnostic::Diagnostic;
 use crate::source::Span;
+use crate::spelling::AGENT;
 use crate::yaml::{Node, Value};
 
 const SHARED_VOLUME: &str = "cluster-shared-volume";
@@ -112,6 +113,7 @@ fn keywords() -> Vec<(&'static str, &'static str)> {
         let mut all: Vec<_> = built_in().map(entry).collect();
         let shared = "Physical Disk with a cluster shared volume (2008 R2 and later); needs `lun`.";
         all.insert(1, (SHARED_VOLUME.to_owned(), shared.to_owned()));
+        all.push((keyword(AGENT), format!("{AGENT}; a model.")));
         all
     });
     ALL.iter()
@@ -143,7 +145,9 @@ impl Plain for ResourceType {
     fn schema() -> Json {
         let mut schema = keywords_schema("The type of a resource.", &keywords(), &LATER);
         let names = built_in().map(Kind::label);
-        let names: Vec<&str> = names.chain(["Cluster Shared Volume", "Plug In"]).collect();
+        let names: Vec<&str> = names
+            .chain(["Cluster Shared Volume", "Plug In", AGENT])
+            .collect();
         if let Some(options) = schema["oneOf"].as_array_mut() {
             options.push(json!({ "enum": names, "description": "As administrators call it." }));
         }
@@ -167,7 +171,9 @@ impl Decode for TypeName {
             return Some(Self { value, span });
         }
         let own = registered.map(|it| (it.as_str(), ""));
-        let allowed: Vec<_> = keywords().into_iter().chain(own).collect();
+        // A command cannot register the type of the agent, as a file does by using it.
+        let usable = keywords().into_iter().filter(|it| it.0 != keyword(&name));
+        let allowed: Vec<_> = usable.chain(own).collect();
         let problem = Problem::unknown_keyword(&name, &allowed);
         let error = Diagnostic::error(problem.rule, span, problem.message);
         decoder.sink.report(error.maybe_hint(problem.hint));

@@ -90,6 +90,8 @@ record! {
     FaultSpec {
         /// The nodes.
         optional node: SelectorSpec,
+        /// All machines of these sites; they take the faults of `node`.
+        optional site: OneOrMany<At<Name>>,
         /// Whole networks.
         optional network: SelectorSpec,
         /// Adapters as `node/network`.

@@ -7,7 +7,8 @@ use base::{
     Generation, GroupId, GroupState, NodeId, NodeSet, NodeState, ResourceId, ResourceState,
 };
 use file::model::{
-    Bounds, Claim, ClusterState, GroupClaim, LunRef, NodeChange, Selector, WitnessState,
+    Bounds, Claim, ClusterState, GroupClaim, LunRef, NodeChange, ResourceClaim, Selector,
+    WitnessState,
 };
 use surroundings::RunState;
 
@@ -265,7 +266,7 @@ impl Evaluator<'_> {
         &self,
         group: &str,
         resource: &str,
-        is: Option<ResourceState>,
+        is: Option<ResourceClaim>,
         status: Option<&str>,
     ) -> Found {
         let plan = &self.session.world().plan;
@@ -275,10 +276,10 @@ impl Evaluator<'_> {
         let seen = self.session.observer().resource(id);
         let state = seen.state();
         let label = state.map_or("on several nodes", ResourceState::label);
-        if is.is_some() && state != is {
+        if is.is_some_and(|is| !state.is_some_and(|it| is.holds_in(it))) {
             return Err(format!("{group}/{resource} is {label}"));
         }
-        self.check_service(id, &seen, is)?;
+        self.check_service(id, &seen, is.and(state))?;
         let Some(wanted) = status else {
             return Ok(());
         };

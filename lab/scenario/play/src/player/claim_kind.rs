@@ -3,7 +3,7 @@
 use base::{GroupState, InterfaceState, NetworkState, NodeStanding, NodeState, ResourceState};
 use file::model::{
     Claim, ClusterState, GroupClaim, GuestState, NodeChange, NodeClaim, PoolState, ReplicaRole,
-    ReplicaState, VirtualDiskState, VolumeKeyword, WitnessState,
+    ReplicaState, ResourceClaim, VirtualDiskState, VolumeKeyword, WitnessState,
 };
 
 use crate::session::Session;
@@ -81,8 +81,9 @@ fn kind(claim: &Claim) -> Kind {
         },
         Claim::Group(claim) => group_kind(claim),
         Claim::Resource { is, .. } => match is {
-            Some(ResourceState::Online) => Kind::Healthy,
-            Some(ResourceState::Offline | ResourceState::Failed) => Kind::Failed,
+            Some(ResourceClaim::State(state)) if !state.is_pending() => {
+                healthy_if(*state == ResourceState::Online)
+            }
             _ => Kind::Momentary,
         },
         Claim::Volume { is, .. } => match is {

@@ -72,6 +72,7 @@ impl Player<'_> {
         match self
             .doubt(lab, &report.workloads)
             .or_else(|| self.unmeasured(lab, report))
+            .or_else(|| report.settings.doubt(lab))
         {
             _ if any(Verdict::Failed) => (Verdict::Failed, None),
             _ if any(Verdict::Inconclusive) => (Verdict::Inconclusive, None),
@@ -185,6 +186,7 @@ impl Player<'_> {
         });
         RunReport {
             not_tested,
+            settings: crate::report::Settings::of(lab, &self.rows),
             program_failures: applications.map(Applications::failures).unwrap_or_default(),
             program_logs: logged.map(Applications::logs).unwrap_or_default(),
             version: VERSION,

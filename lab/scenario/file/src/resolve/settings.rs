@@ -1,0 +1,141 @@
+//! The one validation of properties, whether a key or `do: set` gives them their value.
+//!
+//! It reads the tables that the cluster goes by ([`base::property`]). From `lab: 4` what the
+//! release refuses is an error, before that a warning. The limits of the emulator itself, which
+//! hold in every version, are checked where the keys are resolved.
+
+mod keys;
+mod step;
+
+use std::time::Duration;
+
+use base::Generation;
+use base::property::{Form, NONE, Property, Unset};
+
+pub(super) use keys::{of_cluster, of_group, of_resource};
+pub(super) use step::of_step;
+
+use crate::diagnostic::Diagnostic;
+use crate::model::{Lab, SettingNote};
+use crate::properties::Unit;
+use crate::rule::Rule;
+use crate::source::Span;
+use crate::span_text;
+use crate::syntax::Decoder;
+
+/// The advice for a property that has no effect in any place.
+pub(super) const REMOVE: &str = "remove it";
+
+/// Validates settings for the release of a lab.
+pub(super) struct Validator<'d, 's> {
+    release: Generation,
+    decoder: &'d mut Decoder<'s>,
+}
+
+impl<'d, 's> Validator<'d, 's> {
+    pub(super) fn new(lab: &Lab, decoder: &'d mut Decoder<'s>) -> Self {
+        let release = lab.cluster.generation;
+        Self { release, decoder }
+    }
+
+    /// Validates the value of a key. `rows` declare its property, and `number` is absent for a
+    /// text.
+    pub(super) fn key(&mut self, rows: &[&Property], number: Option<u64>, span: Span) {
+        let Some(name) = rows.first().map(|it| it.name) else {
+            return;
+        };
+        match rows.iter().find(|it| it.is_in(self.release)) {
+            Some(property) => {
+                if let Some(why) = objection(property, number) {
+                    self.refuse_value(name, &why, span);
+                }
+            }
+            None => self.refuse_name(name, span, "remove it, or change `cluster.release`"),
+        }
+    }
+
+    /// Validates a time, which may be shorter than the release allows so that the lab runs fast.
+    fn timer(&mut self, rows: &[&Property], millis: u64, time: Duration, span: Span) {
+        let count = Unit::Time(millis).count_in(time);
+        let property = rows.iter().find(|it| it.is_in(self.release));
+        if let Some(Property {
+            name,
+            form: Form::Dword { min, .. },
+            ..
+        }) = property
+        {
+            let shortest = Duration::from_millis(millis) * (*min).max(1);
+            if !time.is_zero() && time < shortest {
+                let (time, shortest) = (span_text(time), span_text(shortest));
+                let release = self.release;
+                let what = format!("{name} is {time}; release {release} takes {shortest} at least");
+                let note = self.note(name, span, what);
+                self.decoder.notes.short_timers.insert(note);
+                return;
+            }
+            if count.is_none() {
+                let unit = span_text(Duration::from_millis(millis));
+                return self.refuse_value(name, &format!("{name} is a multiple of {unit}"), span);
+            }
+        }
+        self.key(rows, count, span);
+    }
+
+    /// Warns of a property that nothing acts on, and notes it for the verdict.
+    pub(super) fn without_effect(&mut self, name: &str, span: Span, advice: &str) {
+        let hint = match self.decoder.validates_settings {
+            true => format!("a run that sets it is inconclusive; {advice}"),
+            false => format!("from `lab: 4` a run that sets it is inconclusive; {advice}"),
+        };
+        let message = format!("this version does not act on `{name}`");
+        let warning = Diagnostic::warning(Rule::NoEffect, span, message);
+        self.decoder.sink.report(warning.hint(hint));
+        let note = self.note(name, span, format!("{name} is set, and has no effect here"));
+        self.decoder.notes.without_effect.insert(note);
+    }
+
+    fn note(&self, name: &str, span: Span, what: String) -> SettingNote {
+        SettingNote {
+            position: self.decoder.position(span),
+            property: name.to_owned(),
+            step: self.decoder.step,
+            what,
+        }
+    }
+
+    fn refuse_value(&mut self, name: &str, why: &str, span: Span) {
+        let advice = format!("`looksalive explain {name}` lists the values of each release");
+        self.refuse(Rule::BadNumber, why, span, &advice);
+    }
+
+    fn refuse_name(&mut self, name: &str, span: Span, advice: &str) {
+        let why = format!("there is no property `{name}` here");
+        self.refuse(Rule::Generation, &why, span, advice);
+    }
+
+    fn refuse(&mut self, rule: Rule, why: &str, span: Span, advice: &str) {
+        let message = format!("release {} refuses this: {why}", self.release);
+        let finding = match self.decoder.validates_settings {
+            true => Diagnostic::error(rule, span, message).hint(advice),
+            false => Diagnostic::warning(rule, span, message)
+                .hint(format!("from `lab: 4` this is an error; {advice}")),
+        };
+        self.decoder.sink.refine(finding);
+    }
+}
+
+/// Says why a property cannot be set to a number, or to a text if there is none.
+fn objection(property: &Property, number: Option<u64>) -> Option<String> {
+    let mut property = *property;
+    // Where the default depends on the release, 0xFFFFFFFF is a number like any other.
+    if let (Form::Dword { max, also, .. }, Unset::Of(_)) = (&mut property.form, property.unset) {
+        *also = *max;
+    }
+    let of_value = || match (property.form, number.map(u32::try_from)) {
+        (Form::Text | Form::Texts, _) => None,
+        (_, None) => Some(property.expected()),
+        (_, Some(Ok(number))) => property.refuses(number),
+        (_, Some(Err(_))) => Some(format!("{} is at most {NONE}", property.name)),
+    };
+    property.refuses_writing().or_else(of_value)
+}

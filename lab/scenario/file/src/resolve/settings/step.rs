@@ -1,0 +1,136 @@
+//! The property and value of `do: set` for the [`Validator`].
+//!
+//! What depends on the state of the cluster, such as a name that is taken, is left to the cluster.
+
+use admin::{Kind, Operation, Target, Value};
+use base::property::{Form, Owner, Property};
+use base::restype::ResourceKind;
+
+use super::{REMOVE, Validator, objection};
+use crate::model::{Action, Ending};
+use crate::nearest::nearest;
+use crate::properties::{Table, Unit, value_of};
+use crate::resolve::Selecting;
+use crate::rule::Rule;
+use crate::source::Span;
+use crate::syntax::{Decoder, StepSpec};
+
+/// Validates a step that sets a property, unless it expects a refusal. From `lab: 4` its value may
+/// have any form that the key takes, and becomes the number for the cluster.
+pub(in crate::resolve) fn of_step(
+    spec: &StepSpec,
+    (action, ending): (&mut Action, Ending),
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) {
+    let (Action::Operation(operation) | Action::Selected { operation, .. }) = action else {
+        return;
+    };
+    let (
+        Operation::SetProperty {
+            target,
+            name,
+            value,
+        },
+        Ending::Accepted | Ending::Succeeds,
+    ) = (operation, ending)
+    else {
+        return;
+    };
+    let span = |key| spec.act.get(key).map_or(spec.span, |it| it.span);
+    let (owner, known) = (owner(target.kind), properties_of(target, cx));
+    let mut validator = Validator::new(cx.lab, decoder);
+    let rows: Vec<_> = known
+        .iter()
+        .filter(|it| it.name.eq_ignore_ascii_case(name))
+        .collect();
+    let Some(first) = rows.first() else {
+        let advice = match nearest(name, known.iter().map(|it| it.name)) {
+            Some(near) => format!("did you mean `{near}`?"),
+            None => format!(
+                "`looksalive explain {name}` says which objects and releases have it; a step \
+                 names the object with `role`, `resource`, `type`, `node` or `network`"
+            ),
+        };
+        return validator.refuse_name(name, span("property"), &advice);
+    };
+    let (text, is_strict) = (value.to_string(), validator.decoder.validates_settings);
+    let number = match first.form {
+        Form::Text | Form::Texts => None,
+        _ if is_strict => value_of(owner, first, &text),
+        _ => text.parse().ok(),
+    };
+    // One release or type that takes the value is enough.
+    if let Some(why) = rows.iter().map(|it| objection(it, number)).min().flatten() {
+        return validator.refuse_step((owner, first), number, &why, span("value"));
+    }
+    if let Some(number) = number.filter(|_| is_strict) {
+        *value = Value::Text(number.to_string());
+    }
+    if rows
+        .iter()
+        .all(|it| it.is_only_stored || owner.only_keeps(it.name))
+    {
+        validator.without_effect(first.name, span("property"), REMOVE);
+    }
+}
+
+impl Validator<'_, '_> {
+    /// Refuses the value of a step; a timer that is too short may still be valid as a key.
+    fn refuse_step(
+        &mut self,
+        (owner, property): (Owner, &Property),
+        number: Option<u64>,
+        why: &str,
+        span: Span,
+    ) {
+        let is_short = matches!((property.form, number), (Form::Dword { min, .. }, Some(number))
+            if (1..u64::from(min)).contains(&number));
+        let mut keys = Table::of_owner(owner).of(property.name);
+        match keys.find(|it| is_short && matches!(it.2, Unit::Time(_))) {
+            Some((_, key, _)) => {
+                let advice =
+                    format!("a running cluster takes no shorter time; try the key `{key}`");
+                self.refuse(Rule::BadNumber, why, span, &advice);
+            }
+            None => self.refuse_value(property.name, why, span),
+        }
+    }
+}
+
+fn owner(kind: Kind) -> Owner {
+    match kind {
+        Kind::Cluster => Owner::Cluster,
+        Kind::Group => Owner::Group,
+        Kind::Resource => Owner::Resource,
+        Kind::Type => Owner::Type,
+        Kind::Node => Owner::Node,
+        Kind::Network => Owner::Network,
+        Kind::Interface => Owner::Interface,
+    }
+}
+
+/// Lists the properties that an object may have when the step runs.
+fn properties_of(target: &Target, cx: &Selecting<'_>) -> Vec<&'static Property> {
+    let release = cx.lab.cluster.generation;
+    let may_rise = cx.scope.does("update-functional-level");
+    let private = types_of(target, cx).into_iter();
+    let private = private.flat_map(|it| it.descriptor().properties);
+    let all = owner(target.kind).declared().chain(private);
+    all.filter(|it| it.listed && (it.is_in(release) || may_rise && it.since > release))
+        .collect()
+}
+
+/// Lists the types that a resource may have: its own, or all where the file does not tell.
+fn types_of(target: &Target, cx: &Selecting<'_>) -> Vec<ResourceKind> {
+    if target.kind != Kind::Resource {
+        return Vec::new();
+    }
+    let path = target.name.as_deref().and_then(|it| it.split_once('/'));
+    let declared = path.and_then(|(group, name)| cx.lab.group(group)?.resource(name));
+    // After a deletion the name may be that of another resource.
+    match declared.filter(|_| !cx.scope.does("delete")) {
+        Some(resource) => vec![resource.kind.of_type()],
+        None => ResourceKind::ALL.to_vec(),
+    }
+}

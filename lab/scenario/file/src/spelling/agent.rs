@@ -1,0 +1,43 @@
+//! The resource type `SQL Server Agent`, which a lab registers by using it.
+//!
+//! It is no built-in type, so that files which register it themselves keep their own declaration.
+
+use base::restype::keyword;
+
+use crate::source::Span;
+use crate::yaml::{Node, Value};
+
+/// The name of the type.
+pub(crate) const AGENT: &str = "SQL Server Agent";
+
+/// Registers the type as a model if the lab names it and does not declare it.
+pub(crate) fn declare_agent(root: &mut Node) {
+    let types = root
+        .child("cluster")
+        .and_then(|it| it.child("resource-types"));
+    if types.is_some_and(|it| it.entries().iter().any(|it| is_agent(&it.0.text))) {
+        return;
+    }
+    let sections = ["cluster", "scenario"].into_iter();
+    let used = sections.filter_map(|it| root.child(it)).find_map(first_use);
+    if let Some((span, cluster)) = used.zip(root.child_mut("cluster")) {
+        let value = Value::Map(Vec::new());
+        cluster.add(&["resource-types", AGENT], span, Node { span, value });
+    }
+}
+
+fn is_agent(name: &str) -> bool {
+    name.len() == AGENT.len() && keyword(name) == keyword(AGENT)
+}
+
+/// Finds the first `type` that names it. The depth is bounded by the parser.
+fn first_use(node: &Node) -> Option<Span> {
+    match &node.value {
+        Value::Scalar { .. } => None,
+        Value::List(items) => items.iter().find_map(first_use),
+        Value::Map(entries) => entries.iter().find_map(|(key, value)| {
+            let is_it = key.text == "type" && value.text().is_some_and(is_agent);
+            is_it.then_some(value.span).or_else(|| first_use(value))
+        }),
+    }
+}

@@ -1,0 +1,107 @@
+//! Lets a file override the settings of those that it includes, however each of them spells them.
+
+use base::property::Owner;
+
+use super::properties::path_of;
+use crate::template;
+use crate::yaml::{Key, Node, VALUES_MAX, Value};
+
+/// The mapping that a file replaces whole, and the key in it that stands for all of it.
+const FAILBACK: (&str, &str) = ("failback", "failback.mode");
+
+/// Takes out of `lower` what `upper` sets in other words, and splits its ranges around the names
+/// that `upper` has.
+pub(crate) fn make_room(lower: &mut Node, upper: &Node) {
+    let mut overlay = Overlay { copied: 0 };
+    for (key, section) in upper.entries() {
+        let Some(below) = lower.child_mut(&key.text) else {
+            continue;
+        };
+        match key.text.as_str() {
+            "defaults" => overlay.object(Owner::Node, below, section),
+            "nodes" | "kinds" | "profiles" => overlay.each(Owner::Node, below, section),
+            "networks" => overlay.each(Owner::Network, below, section),
+            "cluster" => overlay.object(Owner::Cluster, below, section),
+            _ => {}
+        }
+    }
+}
+
+struct Overlay {
+    /// The values that splitting has copied, against [`VALUES_MAX`].
+    copied: usize,
+}
+
+impl Overlay {
+    fn each(&mut self, owner: Owner, lower: &mut Node, upper: &Node) {
+        for (name, object) in upper.entries() {
+            if lower.child(&name.text).is_none() {
+                self.split(lower, &name.text);
+            }
+            if let Some(below) = lower.child_mut(&name.text) {
+                self.object(owner, below, object);
+            }
+        }
+    }
+
+    /// Gives a name of a range an entry of its own.
+    fn split(&mut self, named: &mut Node, name: &str) {
+        let Value::Map(entries) = &mut named.value else {
+            return;
+        };
+        if self.copied > VALUES_MAX {
+            return;
+        }
+        let mut ranges = entries
+            .iter()
+            .enumerate()
+            .filter(|it| it.1.0.text.contains('['));
+        let found = ranges.find_map(|(at, (key, node))| {
+            Some((at, key.span, template::split(&key.text, node, name)?))
+        });
+        if let Some((at, span, parts)) = found {
+            self.copied += parts.iter().map(|it| it.1.weight()).sum::<usize>();
+            let parts = parts.into_iter().map(|(text, it)| (Key { text, span }, it));
+            entries.splice(at..=at, parts);
+        }
+    }
+
+    fn object(&mut self, owner: Owner, lower: &mut Node, upper: &Node) {
+        let other_word = |key: &Key| match (owner, key.text.as_str()) {
+            (Owner::Node, "release") => Some("version".to_owned()),
+            (_, name) => path_of(owner, name),
+        };
+        let words = upper.entries().iter().filter_map(|it| other_word(&it.0));
+        let paths: std::collections::BTreeSet<String> = words.collect();
+        for path in &paths {
+            remove(lower, if path == FAILBACK.1 { FAILBACK.0 } else { path });
+        }
+        let is_set = |path: &str| {
+            let whole = Some(FAILBACK.0).filter(|it| path.starts_with(it));
+            let mut parts = whole.unwrap_or(path).split('.');
+            paths.contains(path) || parts.try_fold(upper, Node::child).is_some()
+        };
+        if let Value::Map(entries) = &mut lower.value {
+            entries.retain(|it| !other_word(&it.0).is_some_and(|path| is_set(&path)));
+        }
+        let (key, inner) = match owner {
+            Owner::Cluster => ("groups", Owner::Group),
+            Owner::Group => ("resources", Owner::Resource),
+            _ => return,
+        };
+        if let Some((below, above)) = lower.child_mut(key).zip(upper.child(key)) {
+            self.each(inner, below, above);
+        }
+    }
+}
+
+/// Removes the entry at a path with dots between its parts.
+fn remove(node: &mut Node, path: &str) {
+    if let Some((first, rest)) = path.split_once('.') {
+        if let Some(child) = node.child_mut(first) {
+            remove(child, rest);
+        }
+    } else if let Value::Map(entries) = &mut node.value {
+        entries.retain(|it| it.0.text != path);
+    }
+}

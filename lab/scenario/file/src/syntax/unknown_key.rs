@@ -1,0 +1,155 @@
+//! The hint at a key that its mapping does not know: another word for it, a typing mistake, the
+//! place where it belongs, or the rest of a value that a comma has cut off.
+
+use super::fields::{KeySpec, Need};
+use super::{Decode, Decoder, LabFile};
+use crate::diagnostic::Diagnostic;
+use crate::rule::Rule;
+use crate::spelling::{self, instead_of_cmdlet, preferred};
+use crate::yaml::{Key, Node};
+
+/// Most keys that a hint puts between a mapping and a key below it.
+const DEPTH_MAX: usize = 2;
+/// Most places that a hint names.
+const PLACES_MAX: usize = 3;
+
+/// [`Decode::paths_to`] of some type.
+pub(crate) type PathsTo = fn(&str, usize) -> Vec<String>;
+
+/// Implements [`Decode::paths_to`] for a mapping; `fields` are the types of its `keys`.
+pub(crate) fn paths_in(
+    keys: &[KeySpec],
+    fields: &[PathsTo],
+    key: &str,
+    depth: usize,
+) -> Vec<String> {
+    let mut paths = Vec::new();
+    for (spec, below) in keys.iter().zip(fields) {
+        let own = spec.key();
+        let word = preferred(&own);
+        match depth.checked_sub(1) {
+            None if key == own || key == word => paths.push(word.to_owned()),
+            None => {}
+            Some(depth) => paths.extend(below(key, depth).iter().map(|it| format!("{word}.{it}"))),
+        }
+    }
+    paths
+}
+
+/// The keys of a mapping.
+pub(super) struct Known<'k> {
+    pub(super) keys: &'k [KeySpec],
+    /// Those that go with `do`.
+    pub(super) others: &'k [String],
+    /// Finds the keys of its values.
+    pub(super) below: PathsTo,
+}
+
+impl Known<'_> {
+    fn names(&self) -> Vec<String> {
+        let known = self.keys.iter().filter(|spec| spec.need != Need::Later);
+        known
+            .map(KeySpec::key)
+            .chain(self.others.to_vec())
+            .collect()
+    }
+
+    /// Lists them as the manual spells them, each once.
+    pub(super) fn words(&self) -> Vec<String> {
+        let mut words = Vec::new();
+        for name in self.names() {
+            let word = preferred(&name).to_owned();
+            if !words.contains(&word) {
+                words.push(word);
+            }
+        }
+        words
+    }
+}
+
+impl Decoder<'_> {
+    /// Reports an unknown key; returns the known one that was probably meant.
+    pub(super) fn unknown_key(&mut self, key: &Key, known: &Known<'_>) -> Option<String> {
+        let message = format!("unknown key `{}`", key.text);
+        if !self.sink.has_room() {
+            self.sink.error(Rule::UnknownKey, key.span, message);
+            return None;
+        }
+        let (text, names, words) = (key.text.as_str(), known.names(), known.words());
+        let all: Vec<&str> = words.iter().chain(&names).map(String::as_str).collect();
+        let is_sure = spelling::surely_meant(text, &all).is_some();
+        let place = (!is_sure).then(|| self.place_of(text, known)).flatten();
+        let near = spelling::meant(text, &all).filter(|_| place.is_none());
+        let is_typo = spelling::mistyped(text, &all).is_some();
+        let allowed = words.join(", ");
+        let guess = near.map_or_else(String::new, |it| format!("did you mean `{it}`? "));
+        let hint = if let Some(step) = instead_of_cmdlet(text) {
+            step
+        } else if text == "<<" {
+            "YAML 1.2 has no merge keys; use `defaults` and `profiles`, or repeat it".to_owned()
+        } else if let Some(step) = spelling::instead_of_verb(text).filter(|_| all.contains(&"do")) {
+            step
+        } else if let Some(place) = place {
+            format!("{place}; known here: {allowed}")
+        } else if let Some(hint) = spelling::instead_of_property(text).filter(|_| !is_typo) {
+            hint
+        } else if let Some(step) = spelling::as_other_property(text).filter(|_| !is_typo) {
+            format!("{guess}{step}; known here: {allowed}")
+        } else {
+            format!("{guess}known here: {allowed}")
+        };
+        self.sink
+            .report(Diagnostic::error(Rule::UnknownKey, key.span, message).hint(hint));
+        let near = near?;
+        let mut names = names.iter();
+        names
+            .find(|it| *it == near || preferred(it) == near)
+            .cloned()
+    }
+
+    /// Says where a key belongs: below its mapping, or else among the sections or in the cluster.
+    fn place_of(&self, key: &str, known: &Known<'_>) -> Option<String> {
+        let mut depths = (1..=DEPTH_MAX).map(|depth| (known.below)(key, depth));
+        if let Some(paths) = depths.find(|it| !it.is_empty()) {
+            let paths = paths.iter().take(PLACES_MAX).map(|it| format!("`{it}`"));
+            let paths: Vec<String> = paths.collect();
+            return Some(format!(
+                "it belongs further down, at {}",
+                paths.join(" or ")
+            ));
+        }
+        if !self.is_lab {
+            return None;
+        }
+        if !LabFile::paths_to(key, 0).is_empty() {
+            return Some("it is a section of the file, and stands without indentation".to_owned());
+        }
+        let mut paths = LabFile::paths_to(key, 1).into_iter();
+        let path = paths.find(|it| it.starts_with("cluster."))?;
+        Some(format!("it belongs to the cluster, at `{path}`"))
+    }
+
+    /// Reports an entry without a colon that follows a single value, as `b` in `{ key: a, b }`.
+    /// Returns whether it is one.
+    pub(super) fn refuse_rest_of_value(
+        &mut self,
+        (owner, first): &(Key, Node),
+        (key, value): &(Key, Node),
+    ) -> bool {
+        let after = self.source.text().get(key.span.end..).unwrap_or_default();
+        let is_bare = value.is_null() && after.trim_start().starts_with([',', '}']);
+        let Some(first) = first.text().filter(|_| is_bare && !first.is_null()) else {
+            return false;
+        };
+        let (owner, word) = (&owner.text, &key.text);
+        let advice = match owner.as_str() {
+            "depends" => format!("join the names with `and`: `depends: {first} and {word}`"),
+            _ => format!("write a list as `{owner}: [{first}, {word}]`, and a text in quotes"),
+        };
+        let problem =
+            Diagnostic::error(Rule::UnknownKey, key.span, format!("`{word}` has no value"));
+        let hint = format!("between braces a comma ends the value of `{owner}`; {advice}");
+        self.sink.report(problem.hint(hint));
+        true
+    }
+}

@@ -1,0 +1,83 @@
+//! The settings with which a run differed from a real cluster.
+
+use std::collections::BTreeSet;
+
+use file::Position;
+use file::model::{Lab, SettingNote};
+use serde::Serialize;
+
+use super::{Step, StepType, Verdict};
+
+/// Short timers and properties without effect, each once.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Settings {
+    /// The timers that were shorter than the release allows.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub short_timers: Vec<Setting>,
+    /// The properties that were set and had no effect.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub properties_without_effect: Vec<Setting>,
+}
+
+/// One of them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Setting {
+    /// The name of the property.
+    pub property: String,
+    /// The file that first has it, if the lab file includes that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file: Option<String>,
+    /// Its line in that file.
+    pub line: u32,
+    /// The description for people.
+    pub what: String,
+}
+
+impl Settings {
+    /// Collects those of a lab that held from the start, or whose step is among `steps` and ran.
+    pub(crate) fn of(lab: &Lab, steps: &[Step]) -> Self {
+        let has_run = |it: &&Step| it.step == StepType::Do && it.verdict != Verdict::NotApplicable;
+        let places = steps.iter().filter(has_run);
+        let places: BTreeSet<_> = places
+            .map(|it| (it.file.as_deref(), it.line, it.column))
+            .collect();
+        let ran = |it: Position| places.contains(&(lab.included_at(it), it.line, it.column));
+        let list = |notes: &BTreeSet<SettingNote>| {
+            let mut seen = BTreeSet::new();
+            let notes = notes.iter().filter(|it| it.step.is_none_or(ran));
+            let notes = notes.filter(|it| seen.insert(it.what.clone()));
+            let setting = |it: &SettingNote| Setting {
+                property: it.property.clone(),
+                file: lab.included_at(it.position).map(str::to_owned),
+                line: it.position.line,
+                what: it.what.clone(),
+            };
+            notes.map(setting).collect()
+        };
+        Self {
+            short_timers: list(&lab.setting_notes.short_timers),
+            properties_without_effect: list(&lab.setting_notes.without_effect),
+        }
+    }
+
+    /// Says why they make a run of this lab inconclusive, if they do.
+    pub(crate) fn doubt(&self, lab: &Lab) -> Option<String> {
+        let all = self.properties_without_effect.iter();
+        let names: Vec<&str> = all.map(|it| it.property.as_str()).collect();
+        (lab.setting_notes.needs_effect && !names.is_empty()).then(|| {
+            let names = names.join(", ");
+            format!("the lab sets {names} without effect, so a real cluster may behave differently")
+        })
+    }
+
+    /// Returns a line for each.
+    pub fn lines(&self) -> impl Iterator<Item = String> {
+        let timers = self.short_timers.iter().map(|it| ("short timer", it));
+        let others = self.properties_without_effect.iter();
+        let all = timers.chain(others.map(|it| ("not emulated", it)));
+        all.map(|(title, it)| match &it.file {
+            Some(file) => format!("{title}: {} ({file} line {})", it.what, it.line),
+            None => format!("{title}: {} (line {})", it.what, it.line),
+        })
+    }
+}
