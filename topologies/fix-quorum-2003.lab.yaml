@@ -1,4 +1,4 @@
-lab: 3
+lab: 4
 name: fix-quorum-2003
 about:
   title: The quorum disk of a cluster of 2003 is gone, and its administrator names another one

@@ -1,4 +1,4 @@
-lab: 3
+lab: 4
 name: force-quorum
 about:
   title: Two of five nodes are all that is left, and an administrator forces quorum

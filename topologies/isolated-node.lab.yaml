@@ -1,4 +1,4 @@
-lab: 3
+lab: 4
 name: isolated-node
 about:
   title: A node that loses its networks keeps its virtual machines for a while

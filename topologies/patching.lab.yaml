@@ -1,4 +1,4 @@
-lab: 3
+lab: 4
 name: patching
 about: Two SQL Server nodes with a share witness are drained, restarted and resumed in turn.
 networks:

@@ -1,4 +1,4 @@
-lab: 3
+lab: 4
 name: quarantine
 about:
   title: A node that leaves three times within an hour is kept out until somebody lets it in

@@ -2,7 +2,7 @@
 #
 # Redis keeps every acknowledged write through power-off, partition, freeze and move if it syncs
 # each one. With `--var appendfsync=no` it does not, and the lab names the writes that were lost.
-lab: 3
+lab: 4
 name: redis
 about: Redis on a clustered disk loses no acknowledged write when it fails over
 include: [failovers.yaml]

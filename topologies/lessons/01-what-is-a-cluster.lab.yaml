@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 3
+lab: 4
 name: what-is-a-cluster
 about:
   title: "1. What is a cluster?"

@@ -1,4 +1,4 @@
-lab: 3
+lab: 4
 name: app
 vars:
   command: { default: sleep 3600 }

@@ -15,7 +15,7 @@ pub use roles::RoleType;
 
 /// The lab that "start empty" begins with.
 pub const EMPTY: &str = "\
-lab: 3
+lab: 4
 name: my-cluster
 networks:
   lan: { subnet: 10.0.1.0/24 }
