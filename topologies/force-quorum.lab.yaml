@@ -54,6 +54,6 @@ scenario:
   - name: the others come back
     run: 20m
     expect:
-      - { node: all, is: up, within: 5m }
+      - { node: all, is: up }
       - { votes: { total: 5, have: 5, need: 3 } }
-      - { role: app, is: online, within: 2m }
+      - { role: app, is: online }

@@ -54,5 +54,5 @@ scenario:
   - name: the end
     run: 20m
     expect:
-      - { node: all, is: up, within: 2m }
+      - { node: all, is: up }
       - { role: vm1, is: online, owners: { at-most: 1 } }

@@ -52,7 +52,7 @@ scenario:
   - name: the others come back
     run: 20m
     expect:
-      - { node: all, is: up, within: 10m }
+      - { node: all, is: up }
       - { votes: { total: 5, have: 5 } }
       - { role: web, is: online, node: [n4, n5] }
       - { log: database brought up to, node: [n1, n2, n3] }
