@@ -5,11 +5,13 @@
 
 use std::fmt;
 
-use base::{GroupId, NodeId, ResourceId, ResourceState};
+use base::{DiskId, GroupId, NodeId, ResourceId, ResourceState};
 use file::model::GuestState;
+use plan::Plan;
 use top::rcm::{ResourceParameters, is_elsewhere};
 
 use crate::backend::Backend;
+use crate::faults::disk_of;
 use crate::observation::really_on;
 
 /// Why clients get no answer, in words.
@@ -87,11 +89,14 @@ pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Resu
         _ if is_stuck(world, node, resource) => {
             format!("the I/O of {} is stuck on {}", name(), on())
         }
-        _ if products.is_sql_silent(node, resource) => {
-            format!("SQL Server on {} does not answer", on())
-        }
         _ if products.guest(resource).is_some_and(is_paused) => {
             format!("the guest of {} is Paused-Critical", name())
+        }
+        _ if let Some(disk) = lost_disk(world, node, resource) => {
+            format!("{} has lost {} on {}", name(), names.of_disk(disk), on())
+        }
+        _ if products.is_sql_silent(node, resource) => {
+            format!("SQL Server on {} does not answer", on())
         }
         _ if lacks_share(world, node, resource) => {
             format!("the share of {} is gone on {}", name(), on())
@@ -136,17 +141,36 @@ pub(crate) fn has_failed(world: &dyn Backend, node: NodeId, resource: ResourceId
 
 /// Returns whether the resource's own I/O is stuck on a node, or that of a disk with its data.
 fn is_stuck(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
-    if world.scripts.stuck_on(node).next().is_none() {
-        return false;
-    }
+    let mut stuck = world.scripts.stuck_on(node).peekable();
+    stuck.peek().is_some()
+        && (stuck.any(|it| it == resource)
+            || data_disks(&world.plan, resource).any(|it| world.is_stuck(node, it)))
+}
+
+/// Returns a disk with a resource's data that does not answer. The I/O of a shared volume goes
+/// through another node where it has to, and waits while the volume changes its coordinator.
+fn lost_disk(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Option<DiskId> {
     let plan = &world.plan;
-    let mut needs = plan.model.providers_of(resource, |_| true);
-    needs.retain(|it| crate::faults::disk_of(plan, *it).is_some());
-    needs.push(resource);
-    let machine = plan.products.machines.get(&resource);
-    let volume = machine.and_then(|it| it.volume);
-    world.scripts.stuck_on(node).any(|it| needs.contains(&it))
-        || volume.is_some_and(|it| world.is_stuck(node, it))
+    let volume = plan
+        .products
+        .machines
+        .get(&resource)
+        .and_then(|it| it.volume);
+    data_disks(plan, resource).find(|disk| match volume == Some(*disk) {
+        true => !world.awake().iter().any(|it| world.serves(it, *disk)),
+        false => !world.serves(node, *disk),
+    })
+}
+
+/// Returns the disks that a resource depends on, and the volume of a virtual machine.
+fn data_disks(plan: &Plan, resource: ResourceId) -> impl Iterator<Item = DiskId> {
+    let providers = plan.model.providers_of(resource, |_| true).into_iter();
+    let volume = plan
+        .products
+        .machines
+        .get(&resource)
+        .and_then(|it| it.volume);
+    providers.filter_map(|it| disk_of(plan, it)).chain(volume)
 }
 
 fn lacks_share(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {

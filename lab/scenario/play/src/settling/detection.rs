@@ -47,14 +47,21 @@ struct Undetected {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Detection {
     undetected: Vec<Undetected>,
+    /// The faults of calls that a restart does not end, each with its detection time.
+    lasting: Vec<(FaultId, Sign, Duration)>,
+    /// Those faults again, for each resource that has come online under them.
+    recurring: Vec<Undetected>,
 }
 
 impl Detection {
     /// Returns the earliest end of a detection time; `None` if every fault is detected.
     pub(super) fn until(&mut self, world: &dyn Backend) -> Option<Timestamp> {
-        self.undetected.retain(|it| it.until > world.now());
-        let open = self.undetected.iter().filter(|it| !it.sign.shows(world));
-        open.map(|it| it.until).min()
+        earliest(&mut self.undetected, world)
+    }
+
+    /// As [`Self::until`], for the faults that were detected and will fail their resource again.
+    pub(super) fn recurs_until(&mut self, world: &dyn Backend) -> Option<Timestamp> {
+        earliest(&mut self.recurring, world)
     }
 
     /// Takes in the next entry of the log.
@@ -71,10 +78,17 @@ impl Detection {
             What::World(WorldEvent::Fault(id, fault)) => {
                 let fault_id = Some(*id).filter(|_| !matches!(fault, Fault::Machine(..)));
                 let times = detection_times(*fault, world);
-                times.into_iter().for_each(|it| add(fault_id, it));
+                times.iter().for_each(|it| add(fault_id, *it));
+                if let Fault::Resource(..) | Fault::Product(_) = fault {
+                    let times = times.into_iter();
+                    self.lasting
+                        .extend(times.map(|(sign, time)| (*id, sign, time)));
+                }
             }
             What::World(WorldEvent::Healed(id)) => {
                 self.undetected.retain(|it| it.fault != Some(*id));
+                self.recurring.retain(|it| it.fault != Some(*id));
+                self.lasting.retain(|it| it.0 != *id);
             }
             What::World(WorldEvent::ServiceKilled(node) | WorldEvent::ServiceEnded(node, _)) => {
                 add(None, (Sign::Removed(*node), node_time(world)));
@@ -90,21 +104,32 @@ impl Detection {
                 }
                 self.detect_failure(*resource, *node);
             }
-            What::Notice(
-                node,
-                Notice::ResourceState {
-                    resource,
-                    to: ResourceState::Failed,
-                    ..
-                },
-            ) => self.detect_failure(*resource, *node),
+            What::Notice(node, Notice::ResourceState { resource, to, .. }) => match to {
+                ResourceState::Failed => self.detect_failure(*resource, *node),
+                ResourceState::Online => self.recur(*resource, *node, entry.at),
+                _ => {}
+            },
             _ => {}
         }
     }
 
     fn detect_failure(&mut self, resource: ResourceId, node: NodeId) {
-        let signs = [None, Some(node)].map(|it| Sign::Failed(resource, it));
-        self.detect(|it| signs.contains(&it));
+        self.detect(|it| it.is_about(resource, node));
+    }
+
+    fn recur(&mut self, resource: ResourceId, node: NodeId, at: Timestamp) {
+        self.recurring
+            .retain(|it| !it.sign.is_about(resource, node));
+        let lasting = self
+            .lasting
+            .iter()
+            .filter(|it| it.1.is_about(resource, node));
+        self.recurring
+            .extend(lasting.map(|&(id, sign, time)| Undetected {
+                fault: Some(id),
+                sign,
+                until: at + time,
+            }));
     }
 
     fn detect(&mut self, is_detected: impl Fn(Sign) -> bool) {
@@ -112,7 +137,17 @@ impl Detection {
     }
 }
 
+fn earliest(all: &mut Vec<Undetected>, world: &dyn Backend) -> Option<Timestamp> {
+    all.retain(|it| it.until > world.now());
+    let open = all.iter().filter(|it| !it.sign.shows(world));
+    open.map(|it| it.until).min()
+}
+
 impl Sign {
+    fn is_about(self, resource: ResourceId, node: NodeId) -> bool {
+        matches!(self, Self::Failed(id, on) if id == resource && on.is_none_or(|it| it == node))
+    }
+
     fn shows(self, world: &dyn Backend) -> bool {
         let mut live = world.live().iter();
         match self {

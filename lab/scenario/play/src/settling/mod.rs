@@ -62,7 +62,12 @@ impl Settling {
         }
         let undetected = self.detection.until(world);
         let is_undetected = undetected.is_some() || detection::has_failure(world, disturbed_at);
-        let timers = [undetected, Some(self.active_until), self.joins_by(world)];
+        let timers = [
+            undetected,
+            self.detection.recurs_until(world),
+            Some(self.active_until),
+            self.joins_by(world),
+        ];
         let timer = timers.into_iter().flatten().filter(|it| *it > now).min();
         let is_pending = is_undetected || timer.is_some() || is_busy(world);
         is_pending.then(|| Reaction {
@@ -154,7 +159,12 @@ fn is_busy(world: &dyn Backend) -> bool {
         || world.machines.iter().any(|it| it.stopping && !it.frozen)
         || world.outside.products().has_waiting_guest()
         || snapshots.any(|it| {
+            // A member stays active in its old view during the first stages of a regroup.
+            let misses_member = it
+                .view
+                .is_some_and(|(_, all)| !all.difference(it.reachable).is_empty());
             it.running.values().any(is_pending)
+                || (is_active(it) && misses_member)
                 || (is_active(it) && it.standings.values().any(is_isolated))
         })
 }

@@ -15,6 +15,16 @@ fn what_answers_no_client_is_not_online_although_the_cluster_has_not_noticed() {
         (stuck("vol/csv"), "vm: web/vm, is: running", "stuck"),
         (stuck("vol/csv"), "role: web, is: online", "stuck"),
         (stuck("vol/csv"), "volume: vol/csv, is: direct", "stuck"),
+        (
+            "lun: san/data, do: offline".to_owned(),
+            "resource: fs/data, is: online",
+            "has lost san/data",
+        ),
+        (
+            "lun: san/vms, do: offline".to_owned(),
+            "vm: web/vm, is: running",
+            "has lost san/vms",
+        ),
         (stall.clone(), "role: db, is: online", "does not answer"),
         (
             stall,
@@ -41,6 +51,15 @@ fn what_answers_no_client_is_not_online_although_the_cluster_has_not_noticed() {
         let steps = format!("- fault: {{ {fault} }}\n- expect: {{ {claim} }}");
         assert_fails(&steps, reason);
     }
+}
+
+#[test]
+fn a_guest_is_served_while_another_node_reaches_its_volume() {
+    assert_passes(
+        "- { do: migrate, role: web, to: n2 }
+         - fault: { path: { array: san, from: n2 }, do: drop }
+         - expect: { vm: web/vm, is: running, for: 2m }",
+    );
 }
 
 #[test]

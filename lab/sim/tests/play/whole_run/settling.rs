@@ -18,7 +18,7 @@ fn a_claim_that_the_reaction_ends_fails_whatever_the_fault() {
         ("nic: n1/lan, do: down", "vm: web/vm, boots: 1"),
         ("node: n1, do: hang", "role: app, failovers: 0"),
         ("lun: san/data, do: corrupt-root", "role: fs, is: online"),
-        ("array: san, do: power-off", "vm: web/vm, is: running"),
+        ("array: san, do: power-off", "role: vol, failovers: 0"),
         (
             "resource: db/ag, do: unresponsive",
             "role: db, node: n1, is: online, for: 1s",
@@ -31,6 +31,15 @@ fn a_claim_that_the_reaction_ends_fails_whatever_the_fault() {
         let steps = format!("- fault: {{ {fault} }}\n- expect: {{ {claim}, within: 15s }}");
         assert_fails(&steps, LOST);
     }
+}
+
+#[test]
+fn a_fault_that_outlasts_a_restart_is_waited_for_again() {
+    assert_fails(
+        "- fault: { resource: app/prog, do: fail, entry: is-alive }
+         - expect: { role: app, is: online, within: 90s }",
+        LOST,
+    );
 }
 
 #[test]
