@@ -2,31 +2,22 @@
 
 use std::fmt::Write;
 
-use play::report::{Millis, RunReport, Verdict};
-use play::story::{Sentence, Topic};
-
-/// Most sentences; of a longer run the first and the last ones are told.
-const SENTENCES_MAX: usize = 19;
+use play::report::{RunReport, Verdict};
+use play::story::Topic;
+use play::story::summary::{Line, Row, shorten};
 
 /// The text.
 pub(super) fn render(run: &RunReport, colour: bool) -> String {
     let mut text = format!("{}, seed {}\n\n", run.lab, run.seed);
-    let story = run.log.story();
-    let told: Vec<_> = story.iter().filter(|(_, it)| is_worth(it)).collect();
-    let left_out = told.len().saturating_sub(SENTENCES_MAX);
-    let first = if left_out == 0 {
-        told.len()
-    } else {
-        SENTENCES_MAX / 2
-    };
-    for (at, sentence) in told.iter().take(first) {
-        line(&mut text, *at, sentence, colour);
-    }
-    if left_out > 0 {
-        let _ = writeln!(text, "{:>9}  {left_out} more", "…");
-        for (at, sentence) in told.iter().skip(first + left_out) {
-            line(&mut text, *at, sentence, colour);
-        }
+    for row in shorten(&run.summary()) {
+        text.push_str(&match row {
+            Row::Line(it) => line(it, "", colour),
+            Row::Repeated(it, times, until) => {
+                let until = until.0 / 1_000.0;
+                line(it, &format!(" ({times} times until {until:.1} s)"), colour)
+            }
+            Row::Folded(count) => format!("{:>9}  {count} more\n", "…"),
+        });
     }
     text.push('\n');
     let open = run.steps.iter().filter(|it| it.verdict != Verdict::Passed);
@@ -51,14 +42,15 @@ pub(super) fn render(run: &RunReport, colour: bool) -> String {
     text
 }
 
-/// What the cluster does with its own group, and how it starts, is for the timeline.
-fn is_worth(sentence: &Sentence) -> bool {
-    !sentence.say.contains("Cluster Group") && !sentence.say.ends_with("starts.")
-}
-
-fn line(text: &mut String, at: Millis, sentence: &Sentence, colour: bool) {
-    let say = paint(&sentence.say, of_topic(sentence.topic), colour);
-    let _ = writeln!(text, "{:>7.1} s  {say}", at.0 / 1_000.0);
+fn line(line: &Line, note: &str, colour: bool) -> String {
+    let say = paint(&line.sentence.say, of_topic(line.sentence.topic), colour);
+    let ids: String = line.ids.iter().map(|id| format!(" [{id}]")).collect();
+    let mut text = format!("{:>7.1} s  {say}{ids}{note}\n", line.at.0 / 1_000.0);
+    let is_failure = line.is_decisive && line.sentence.topic != Topic::Wait;
+    if let Some(names) = line.names.as_ref().filter(|_| is_failure) {
+        let _ = writeln!(text, "{:>9}    {names}", "");
+    }
+    text
 }
 
 const RED: u8 = 31;
@@ -67,10 +59,10 @@ const YELLOW: u8 = 33;
 
 fn of_topic(topic: Topic) -> Option<u8> {
     match topic {
-        Topic::Fault => Some(RED),
+        Topic::Fault | Topic::Failure => Some(RED),
         Topic::Repair => Some(GREEN),
         Topic::Order => Some(YELLOW),
-        Topic::Node | Topic::Votes | Topic::Disk | Topic::Group => None,
+        Topic::Node | Topic::Votes | Topic::Disk | Topic::Group | Topic::Wait => None,
     }
 }
 

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use play::report::{Event, Failover, Millis, RunReport, Step, StepType, Verdict, WorkloadSeen};
+use play::story::Topic;
 
 /// Failures of programs that are shown: the first one, and the last of the others.
 const CAUSES_MAX: usize = 4;
@@ -24,6 +25,7 @@ pub(super) fn render(run: &RunReport, all_overlaps: bool) -> String {
     events
         .iter()
         .for_each(|event| text.push_str(&timeline(event, width)));
+    text.push_str(&waits(run));
     text.push_str("\nsteps\n");
     run.steps.iter().for_each(|step| text.push_str(&line(step)));
     if !run.failovers.is_empty() {
@@ -134,6 +136,20 @@ pub(super) fn skipped(run: &RunReport) -> String {
     run.skipped()
         .map(|it| format!(", {it}"))
         .unwrap_or_default()
+}
+
+/// Lists the long waits, each at the time of its end; empty if there was none.
+fn waits(run: &RunReport) -> String {
+    let mut text = String::new();
+    for line in run.summary() {
+        if line.sentence.topic == Topic::Wait {
+            if text.is_empty() {
+                text.push_str("\nwaits of more than 5 s, by their ends\n");
+            }
+            let _ = writeln!(text, "{:>12.3}  {}", line.at.0, line.sentence.say);
+        }
+    }
+    text
 }
 
 fn workload(seen: &WorkloadSeen) -> String {

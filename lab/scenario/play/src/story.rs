@@ -8,7 +8,10 @@ mod nodes;
 mod placement;
 mod products;
 mod roles;
+mod subjects;
+pub mod summary;
 mod votes;
+mod waits;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -43,6 +46,10 @@ pub enum Topic {
     Disk,
     /// A group or one of its resources changed.
     Group,
+    /// The cluster has waited for long; only in a summary.
+    Wait,
+    /// A step has failed, or an invariant was broken; only in a summary.
+    Failure,
 }
 
 /// One sentence.

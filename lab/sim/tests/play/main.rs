@@ -17,6 +17,7 @@ mod spelling;
 mod state_dump;
 mod steps;
 mod story;
+mod summary;
 mod types;
 mod verdicts;
 mod watchdog;

@@ -3,9 +3,10 @@
 use base::WallTime;
 use plan::Plan;
 
-use super::{Event, Millis};
+use super::{Event, Millis, RunReport};
 use crate::backend::Backend;
 use crate::log::Entry;
+use crate::story::summary::{self, Line};
 use crate::story::{Sentence, Story};
 use crate::{cluster_log, words};
 
@@ -38,9 +39,15 @@ impl RunLog {
     /// The timeline as a story, with the times of its sentences.
     #[must_use]
     pub fn story(&self) -> Vec<(Millis, Sentence)> {
+        self.told().map(|(_, at, it)| (at, it)).collect()
+    }
+
+    /// Tells the story, with the place and the time of each sentence's entry.
+    fn told(&self) -> impl Iterator<Item = (usize, Millis, Sentence)> {
         let mut story = Story::default();
-        let told = |entry: &Entry| Some((entry.at.into(), story.tell(entry, &self.plan)?));
-        self.entries.iter().filter_map(told).collect()
+        let entries = self.entries.iter().enumerate();
+        entries
+            .filter_map(move |(place, it)| Some((place, it.at.into(), story.tell(it, &self.plan)?)))
     }
 
     /// The cluster log of each node, by its name.
@@ -54,6 +61,16 @@ impl RunLog {
     pub fn cluster_log_sections(&self) -> Vec<String> {
         let of = |node| cluster_log::sections(&self.plan, node, &self.entries, self.start);
         self.plan.members.iter().map(|it| of(it.id)).collect()
+    }
+}
+
+impl RunReport {
+    /// Returns the lines that matter in the run.
+    #[must_use]
+    pub fn summary(&self) -> Vec<Line> {
+        let log = &self.log;
+        let story = log.told().map(|(place, _, it)| (place, it));
+        summary::of(&log.entries, story.collect(), &log.plan, self)
     }
 }
 

@@ -84,6 +84,32 @@ impl Nodes {
         self.stopping.contains(node)
     }
 
+    pub(super) fn runs(&self, node: NodeId) -> bool {
+        self.started.contains_key(&node)
+    }
+
+    pub(super) fn members(&self) -> NodeSet {
+        self.members
+    }
+
+    /// Returns whether the silence of a peer is news to a node. Heartbeats that it has missed while
+    /// it was frozen say nothing about the peer, and one that is outside its view was detected
+    /// before.
+    pub(super) fn has_missed(&self, node: NodeId, peer: NodeId, last_heard: Timestamp) -> bool {
+        let was_frozen = self.thawed.get(&node).is_some_and(|it| last_heard < *it);
+        !was_frozen && self.view_of(node).contains(peer)
+    }
+
+    /// Returns the plural of the verb with which a machine goes off.
+    pub(super) fn how_they_go_off(&self, node: NodeId) -> &'static str {
+        match self.faults.get(&node) {
+            Some(MachineFault::PowerOff) => " lose power",
+            Some(MachineFault::ShutDown) => " are shut down",
+            Some(MachineFault::Crash) => " crash and restart",
+            _ => " restart",
+        }
+    }
+
     pub(super) fn view_of(&self, node: NodeId) -> NodeSet {
         self.views.get(&node).copied().unwrap_or(NodeSet::one(node))
     }
@@ -189,18 +215,14 @@ impl Nodes {
         (last_heard, at): (Timestamp, Timestamp),
         plan: &Plan,
     ) -> Option<Wording> {
-        let is_since = |times: &BTreeMap<NodeId, Timestamp>, of| {
-            times.get(&of).is_some_and(|it| last_heard < *it)
-        };
-        // Heartbeats that a node has missed while it was frozen say nothing about the peer, and one
-        // that is outside its view was detected before.
-        if is_since(&self.thawed, node) || !self.view_of(node).contains(peer) {
+        if !self.has_missed(node, peer, last_heard) {
             return None;
         }
         let silence = at.since(last_heard);
         let is_early = silence < plan.settings.heartbeat(node, peer).detection();
         let (me, name) = (plan.names.of_node(node), plan.names.of_node(peer));
-        let why = match is_early && is_since(&self.started, peer) {
+        let is_new = self.started.get(&peer).is_some_and(|it| last_heard < *it);
+        let why = match is_early && is_new {
             true => format!("{me} hears from a new cluster service there, so the old one is gone."),
             false => format!(
                 "{me} had the last answer to its heartbeats {} ago.",

@@ -1,0 +1,104 @@
+//! What a line of the summary is about, and how several such things are named together.
+
+use base::{DiskId, GroupId, NodeId, ResourceId};
+use plan::Plan;
+use top::restype::ResourceKind;
+
+/// A list of names with more characters is left to a line of its own.
+const LIST_LENGTH_MAX: usize = 48;
+/// So many roles, resources or disks are listed; more are counted.
+const LISTED_MAX: usize = 3;
+const MACHINES: &str = "virtual machines";
+
+/// An object of a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Subject {
+    Node(NodeId),
+    Group(GroupId),
+    Resource(ResourceId),
+    Disk(DiskId),
+}
+
+impl Subject {
+    pub(super) fn name(self, plan: &Plan) -> String {
+        match self {
+            Self::Node(it) => plan.names.of_node(it),
+            Self::Group(it) => plan.names.of_group(it),
+            Self::Resource(it) => plan.names.of_resource(it),
+            Self::Disk(it) => plan.names.of_disk(it),
+        }
+    }
+
+    pub(super) fn is_machine(self, plan: &Plan) -> bool {
+        self.noun(plan) == MACHINES
+    }
+
+    /// Returns the plural noun for its kind. Only subjects with the same one share a line.
+    pub(super) fn noun(self, plan: &Plan) -> &'static str {
+        let of_kind = |kind: ResourceKind| match kind {
+            _ if kind.is_machine() => Some(MACHINES),
+            _ if kind.is_replicated() => Some("availability groups"),
+            _ => None,
+        };
+        let model = &plan.model;
+        match self {
+            Self::Node(_) => "nodes",
+            Self::Disk(_) => "disks",
+            Self::Group(it) => {
+                let noun = model.of_group(it).find_map(|it| of_kind(it.1.kind()));
+                noun.unwrap_or("roles")
+            }
+            Self::Resource(it) => {
+                let noun = model.resources.get(&it).and_then(|it| of_kind(it.kind()));
+                noun.unwrap_or("resources")
+            }
+        }
+    }
+}
+
+/// Names subjects, which are sorted. Returns their list apart if it is too long for a sentence.
+pub(super) fn named(subjects: &[Subject], plan: &Plan) -> (String, Option<String>) {
+    let list = listed(subjects.iter().map(|it| it.name(plan)));
+    let is_short = list.chars().count() <= LIST_LENGTH_MAX;
+    let noun = subjects.first().map_or("", |it| it.noun(plan));
+    let is_one_kind = subjects.iter().all(|it| it.noun(plan) == noun);
+    let counted = format!(
+        "{} {}",
+        subjects.len(),
+        if is_one_kind { noun } else { "roles" }
+    );
+    match subjects {
+        _ if subjects.len() <= LISTED_MAX => (list, None),
+        [Subject::Node(_), ..] if is_short => (list, None),
+        _ if is_short => (format!("{counted} ({list})"), None),
+        _ => (counted, Some(list)),
+    }
+}
+
+/// Lists names with their runs shortened: `n1–n8, n12`.
+fn listed(names: impl Iterator<Item = String>) -> String {
+    let mut runs: Vec<Vec<String>> = Vec::new();
+    for name in names {
+        match runs.last_mut() {
+            Some(run) if run.last().and_then(|it| successor(it)).as_ref() == Some(&name) => {
+                run.push(name);
+            }
+            _ => runs.push(vec![name]),
+        }
+    }
+    let text = |run: &Vec<String>| match run.as_slice() {
+        [first, _, _, .., last] => format!("{first}–{last}"),
+        _ => run.join(", "),
+    };
+    runs.iter().map(text).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns the name with the next number. That of a resource has it in the name of its role.
+fn successor(name: &str) -> Option<String> {
+    let is_digit = |it: char| it.is_ascii_digit();
+    let head = name.trim_end_matches(|it| !is_digit(it));
+    let stem = head.trim_end_matches(is_digit);
+    let (digits, tail) = (head.strip_prefix(stem)?, name.strip_prefix(head)?);
+    let (next, width) = (digits.parse::<u64>().ok()?.checked_add(1)?, digits.len());
+    Some(format!("{stem}{next:0width$}{tail}"))
+}

@@ -1,0 +1,126 @@
+//! Selects what matters in a run: the lines that `run` prints and the page steps through.
+//!
+//! They are the sentences of the story without its details, the warnings and errors of the event
+//! log, every wait of more than 5 s, and what has failed. What repeats for many objects is one
+//! line.
+
+mod forms;
+mod grouping;
+mod items;
+mod shorten;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::Timestamp;
+use plan::Plan;
+use serde::Serialize;
+
+use super::nodes::Nodes;
+use super::waits::Waits;
+use super::{Sentence, Topic};
+use crate::log::{Entry, What, WorldEvent};
+use crate::report::{Millis, RunReport, Verdict};
+use grouping::Grouping;
+use items::{Item, Selector};
+
+pub use shorten::{Row, shorten};
+
+/// One line of a summary.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Line {
+    /// When it became true of everything that it names.
+    pub at: Millis,
+    /// Its words.
+    #[serde(flatten)]
+    pub sentence: Sentence,
+    /// The numbers under which Windows logs it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ids: Vec<u16>,
+    /// The names of the objects that it only counts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub names: Option<String>,
+    /// Whether even a shortened summary has it: a cause, quorum, a failure or a long wait.
+    #[serde(skip)]
+    pub is_decisive: bool,
+    /// How many entries of the log come before it, its own included.
+    #[serde(skip)]
+    pub heard: usize,
+    /// Whether it stands for the sentence of the last of those entries, and for nothing else.
+    #[serde(skip)]
+    pub is_sentence: bool,
+}
+
+/// Summarises a run. `story` has the sentences that were told, by the places of their entries.
+#[must_use]
+pub fn of(
+    entries: &[Entry],
+    mut story: BTreeMap<usize, Sentence>,
+    plan: &Plan,
+    report: &RunReport,
+) -> Vec<Line> {
+    let (mut nodes, mut waits) = (Nodes::default(), Waits::default());
+    let (mut selector, mut grouping) = (Selector::default(), Grouping::default());
+    for (place, entry) in entries.iter().enumerate() {
+        if entry.is_routine() {
+            continue;
+        }
+        nodes.note(entry);
+        for wait in waits.hear(entry, &nodes, plan) {
+            let heard = place + usize::from(wait.until >= entry.at);
+            if let Some(item) = selector.select_wait(wait, heard) {
+                grouping.add(item, plan);
+            }
+        }
+        if let Some(item) = selector.select(entry, place, story.remove(&place), &nodes, plan) {
+            grouping.add(item, plan);
+        }
+    }
+    for wait in waits.finish(Timestamp::ZERO + report.elapsed.duration()) {
+        grouping.add(Item::of_wait(wait, entries.len()), plan);
+    }
+    let mut lines = grouping.lines(plan);
+    for failure in failures(entries, report) {
+        let is_before = |it: &Line| it.heard <= failure.heard && it.at <= failure.at;
+        lines.insert(lines.partition_point(is_before), failure);
+    }
+    lines
+}
+
+/// Returns a line for each step that has failed and each invariant that was broken.
+fn failures(entries: &[Entry], report: &RunReport) -> Vec<Line> {
+    let steps = report
+        .steps
+        .iter()
+        .filter(|it| it.verdict == Verdict::Failed);
+    let steps = steps.map(|it| {
+        let say = format!("The step in {} fails: {}.", it.place(), it.text);
+        (it.until, say, it.detail.clone())
+    });
+    let broken = report.violations.iter().map(|it| {
+        let say = format!("The invariant {} is broken.", it.invariant);
+        (
+            Duration::from_micros(it.at_us).into(),
+            say,
+            Some(it.what.clone()),
+        )
+    });
+    let line = |(at, say, why): (Millis, String, Option<String>)| {
+        // A scenario that fails ends, and heals its faults in the same moment.
+        let is_later = |entry: &Entry| match entry.what {
+            What::World(WorldEvent::Healed(_)) => Millis::from(entry.at) >= at,
+            _ => Millis::from(entry.at) > at,
+        };
+        let topic = Topic::Failure;
+        Line {
+            at,
+            sentence: Sentence { topic, say, why },
+            ids: Vec::new(),
+            names: None,
+            is_decisive: true,
+            heard: entries.iter().position(is_later).unwrap_or(entries.len()),
+            is_sentence: false,
+        }
+    };
+    steps.chain(broken).map(line).collect()
+}

@@ -1,0 +1,224 @@
+//! Makes one line of items that say the same of several objects at about the same time.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use base::Timestamp;
+use plan::Plan;
+
+use super::Line;
+use super::forms::Form;
+use super::items::{Item, Source};
+use crate::story::subjects::{Subject, named};
+use crate::story::waits::Ending;
+use crate::story::{ECHO, Topic};
+
+/// Faults within this time are simultaneous. Of others, the order and the pause may decide.
+const SIMULTANEOUS: Duration = Duration::from_millis(250);
+/// Virtual machines start and migrate one after another, with pauses up to this.
+const MACHINE_GAP: Duration = Duration::from_secs(60);
+/// Fewer roles or resources keep their own sentences, which give reasons.
+const ROLES_MIN: usize = 3;
+/// How long after its detection a node may be removed.
+const REMOVAL_GAP: Duration = Duration::from_secs(30);
+
+/// What items of one line have in common: their words, the kind of subject, and the event.
+type Key = (String, String, &'static str, Option<u16>, bool);
+
+/// Items with the same key, each with its place among all items.
+#[derive(Debug, Default)]
+struct Group {
+    items: Vec<(usize, Item)>,
+    subjects: BTreeSet<Subject>,
+    /// The event that has removed its nodes from the cluster.
+    removal: Option<u16>,
+}
+
+impl Group {
+    fn last_at(&self) -> Timestamp {
+        self.items.last().map_or(Timestamp::ZERO, |it| it.1.at)
+    }
+}
+
+/// Collects items in the order of the log.
+#[derive(Debug, Default)]
+pub(super) struct Grouping {
+    groups: Vec<Group>,
+    /// The groups that can still grow, by their places.
+    open: BTreeMap<Key, usize>,
+    /// The last group that says of each node that it is detected as down.
+    detections: BTreeMap<Subject, usize>,
+    count: usize,
+}
+
+impl Grouping {
+    pub(super) fn add(&mut self, item: Item, plan: &Plan) {
+        if let Source::Removal(node) = item.source
+            && let Some(place) = self.detections.get(&Subject::Node(node))
+            && let Some(group) = self.groups.get_mut(*place)
+            && item.at.since(group.last_at()) <= REMOVAL_GAP
+        {
+            group.removal = item.id;
+            return;
+        }
+        let is_cause = matches!(item.sentence.topic, Topic::Fault | Topic::Repair);
+        if is_cause {
+            // What follows a fault is not put together with what came before it.
+            let groups = &self.groups;
+            let is_recent = |it: &Group| item.at.since(it.last_at()) <= SIMULTANEOUS;
+            let is_same = |it: &Group| {
+                it.items
+                    .iter()
+                    .all(|it| it.1.sentence.topic == item.sentence.topic)
+            };
+            self.open.retain(|_, it| {
+                groups
+                    .get(*it)
+                    .is_some_and(|it| is_recent(it) && is_same(it))
+            });
+        }
+        let Some(place) = self.place_for(&item, plan) else {
+            return;
+        };
+        self.count += 1;
+        if let Some(group) = self.groups.get_mut(place) {
+            if let Some(form) = &item.form {
+                group.subjects.insert(form.subject);
+                // Of sentences about nodes, only a detection says where it happened.
+                if matches!(form.subject, Subject::Node(_)) && form.place.is_some() {
+                    self.detections.insert(form.subject, place);
+                }
+            }
+            group.items.push((self.count, item));
+        }
+    }
+
+    /// Returns the place of an item's group, which may be new; nothing if the item is an echo.
+    fn place_for(&mut self, item: &Item, plan: &Plan) -> Option<usize> {
+        let new = self.groups.len();
+        if let Some(form) = &item.form {
+            let noun = form.subject.noun(plan);
+            let is_open = matches!(item.source, Source::Wait(it) if it.ending == Ending::Open);
+            let key = (
+                form.before.clone(),
+                form.after.clone(),
+                noun,
+                item.id,
+                is_open,
+            );
+            let known = self.open.get(&key).copied();
+            if let Some(group) = known.and_then(|it| self.groups.get(it)) {
+                let gap = item.at.since(group.last_at());
+                if !group.subjects.contains(&form.subject) {
+                    if gap <= longest_gap(item, form, plan) {
+                        return known;
+                    }
+                } else if gap < ECHO && !matches!(item.source, Source::Story | Source::Failure) {
+                    return None;
+                }
+            }
+            self.open.insert(key, new);
+        }
+        self.groups.push(Group::default());
+        Some(new)
+    }
+
+    /// Returns the lines. That of a group stands where its last item does.
+    pub(super) fn lines(self, plan: &Plan) -> Vec<Line> {
+        let mut lines: Vec<(usize, Line)> = Vec::new();
+        for group in &self.groups {
+            let is_of_roles = |it: &Subject| !matches!(it, Subject::Node(_));
+            let is_wait = |it: &(usize, Item)| matches!(it.1.source, Source::Wait(_));
+            let stays_apart = group.items.len() < ROLES_MIN
+                && group.subjects.iter().any(is_of_roles)
+                && !group.items.iter().any(is_wait);
+            let size = if stays_apart { 1 } else { group.items.len() };
+            let parts = group.items.chunks(size.max(1));
+            lines.extend(parts.filter_map(|it| line(it, group.removal, plan)));
+        }
+        lines.sort_by_key(|it| it.0);
+        lines.into_iter().map(|it| it.1).collect()
+    }
+}
+
+/// Returns how long after the last item of a group another one may join it.
+fn longest_gap(item: &Item, form: &Form, plan: &Plan) -> Duration {
+    match item.sentence.topic {
+        Topic::Fault | Topic::Repair => SIMULTANEOUS,
+        _ if form.subject.is_machine(plan) => MACHINE_GAP,
+        _ => ECHO,
+    }
+}
+
+fn line(items: &[(usize, Item)], removal: Option<u16>, plan: &Plan) -> Option<(usize, Line)> {
+    let ((_, first), (place, last)) = (items.first()?, items.last()?);
+    let all = || items.iter().map(|it| &it.1);
+    let (mut sentence, mut names) = (last.sentence.clone(), None);
+    let lead = wait_lead(all());
+    if let Some(form) = last
+        .form
+        .as_ref()
+        .filter(|_| items.len() > 1 || lead.is_some())
+    {
+        let forms = || all().filter_map(|it| it.form.as_ref());
+        let (subjects, list) = named(&sorted(forms().map(|it| it.subject)), plan);
+        let places = sorted(forms().filter_map(|it| it.place.map(Subject::Node)));
+        let (lead, places) = (lead.unwrap_or_default(), named(&places, plan).0);
+        let since = match last.at.since(first.at) > ECHO {
+            true => format!(
+                ", the first at {:.1} s",
+                first.at.since(Timestamp::ZERO).as_secs_f64()
+            ),
+            false => String::new(),
+        };
+        sentence.say = format!(
+            "{lead}{}{subjects}{}{places}{since}.",
+            form.before, form.after
+        );
+        sentence
+            .why
+            .take_if(|why| all().any(|it| it.sentence.why.as_ref() != Some(why)));
+        names = list;
+    }
+    let lost = sorted(all().flat_map(|it| it.lost.iter().copied()));
+    if !lost.is_empty() {
+        let (roles, list) = named(&lost, plan);
+        let verb = if lost.len() == 1 { "goes" } else { "go" };
+        sentence.say = format!("{} {roles} {verb} down.", sentence.say);
+        names = list.or(names);
+    }
+    let line = Line {
+        at: last.at.into(),
+        sentence,
+        ids: last.id.into_iter().chain(removal).collect(),
+        names,
+        is_decisive: removal.is_some() || all().any(|it| it.is_decisive),
+        heard: last.heard,
+        is_sentence: items.len() == 1 && matches!(last.source, Source::Story),
+    };
+    Some((*place, line))
+}
+
+fn sorted(subjects: impl Iterator<Item = Subject>) -> Vec<Subject> {
+    subjects.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+/// Returns the words with which the line of these items begins, if they are waits.
+fn wait_lead<'a>(items: impl Iterator<Item = &'a Item>) -> Option<String> {
+    let waits = items.filter_map(|it| match it.source {
+        Source::Wait(wait) => Some(wait),
+        _ => None,
+    });
+    let waits: Vec<_> = waits.collect();
+    let spans = || waits.iter().map(|it| it.span);
+    let [least, most] =
+        [spans().min()?, spans().max()?].map(|it| format!("{:.1}", it.as_secs_f64()));
+    let span = match least == most {
+        true => most,
+        false => format!("{least} to {most}"),
+    };
+    Some(match waits.first()?.ending {
+        Ending::Open => format!("Still waiting after {span} s for "),
+        Ending::Expired | Ending::Early => format!("Waited {span} s for "),
+    })
+}

@@ -1,0 +1,248 @@
+//! Finds the long waits of a run in its log, each with the property that sets or limits it.
+//!
+//! Lengths are measured between two entries, so they are right also after a property has changed.
+
+mod groups;
+mod nodes;
+mod products;
+mod reasons;
+mod resources;
+mod routes;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::{NodeId, Timestamp};
+use plan::Plan;
+
+use super::nodes::Nodes;
+use super::subjects::Subject;
+use crate::log::{Entry, What, WorldEvent};
+
+pub(super) use reasons::{Limit, Reason};
+pub(super) use resources::fault_resource;
+
+/// Longer waits are named. The margin leaves out timers of 5 s that fire a little late.
+const LONG: Duration = Duration::from_millis(5_050);
+
+/// How a wait has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Ending {
+    /// Its time was over.
+    Expired,
+    /// Something else ended it before its limit.
+    Early,
+    /// The run ended first.
+    Open,
+}
+
+impl Ending {
+    fn of(has_expired: bool) -> Self {
+        match has_expired {
+            true => Self::Expired,
+            false => Self::Early,
+        }
+    }
+}
+
+/// A wait of more than 5 s.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Wait {
+    pub(super) subject: Subject,
+    pub(super) reason: Reason,
+    pub(super) ending: Ending,
+    pub(super) span: Duration,
+    pub(super) until: Timestamp,
+}
+
+/// Tells apart the waits that one subject can have at the same time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Slot {
+    Heartbeats,
+    Regroup,
+    Quorum,
+    Join,
+    Sponsors,
+    Start,
+    Stop,
+    Watchdog,
+    Admission,
+    Challenge,
+    Coordinator,
+    Placement,
+    Isolation,
+    LostOwner,
+    Provider,
+    Queue,
+    Restart,
+    Pending,
+    Check,
+    Session,
+    Product,
+}
+
+/// The node whose cluster service waits, if the wait ends with that service; its slot and subject.
+type Key = (Option<NodeId>, Slot, Subject);
+
+#[derive(Clone, Copy, Debug)]
+struct Begun {
+    since: Timestamp,
+    reason: Reason,
+    /// The part of it that is named as other waits.
+    covered: Duration,
+    /// When it expires, if the log does not say so.
+    due: Option<Timestamp>,
+}
+
+/// The waits that have begun, and the long ones that have just ended.
+#[derive(Debug, Default)]
+struct Timers {
+    now: Timestamp,
+    /// When the last fault began.
+    last_fault: Option<Timestamp>,
+    begun: BTreeMap<Key, Begun>,
+    next_due: Option<Timestamp>,
+    ended: Vec<Wait>,
+}
+
+impl Timers {
+    /// Begins a wait, in place of one with the same key.
+    fn begin(&mut self, key: Key, reason: Reason) {
+        self.begin_until(key, reason, None);
+    }
+
+    fn begin_until(&mut self, key: Key, reason: Reason, due: Option<Timestamp>) {
+        let begun = Begun {
+            since: self.now,
+            reason,
+            covered: Duration::ZERO,
+            due,
+        };
+        self.begun.insert(key, begun);
+        self.next_due = self.next_due.into_iter().chain(due).min();
+    }
+
+    fn has(&self, key: Key) -> bool {
+        self.begun.contains_key(&key)
+    }
+
+    /// Returns how long a wait has lasted so far.
+    fn lasted(&self, key: Key) -> Option<Duration> {
+        self.begun.get(&key).map(|it| self.now.since(it.since))
+    }
+
+    /// Ends a wait, which has expired if it has lasted for `limit`; returns its length. The timer
+    /// of a node may have begun a moment before the entry that shows it.
+    fn end_by(&mut self, key: Key, limit: Duration) -> Option<Duration> {
+        let has_expired = self.lasted(key)? >= limit - limit / 100;
+        self.end(key, Ending::of(has_expired))
+    }
+
+    /// Forgets a wait without naming it; returns when it began.
+    fn cancel(&mut self, key: Key) -> Option<Timestamp> {
+        self.begun.remove(&key).map(|it| it.since)
+    }
+
+    /// Ends a wait, if it has begun; returns its length.
+    fn end(&mut self, key: Key, ending: Ending) -> Option<Duration> {
+        let begun = self.begun.remove(&key)?;
+        let span = self.now.since(begun.since);
+        if span.saturating_sub(begun.covered) > LONG {
+            self.add(key.2, begun.reason, ending, span);
+        }
+        Some(span)
+    }
+
+    fn end_all(&mut self, ending: Ending, wanted: impl Fn(&Key) -> bool) {
+        let keys: Vec<Key> = self.begun.keys().copied().filter(wanted).collect();
+        for key in keys {
+            self.end(key, ending);
+        }
+    }
+
+    /// Adds a wait that ends now.
+    fn add(&mut self, subject: Subject, reason: Reason, ending: Ending, span: Duration) {
+        if span > LONG {
+            self.ended.push(Wait {
+                subject,
+                reason,
+                ending,
+                span,
+                until: self.now,
+            });
+        }
+    }
+
+    /// Notes that a part of a wait is named as another one.
+    fn cover(&mut self, key: Key, span: Duration) {
+        if let Some(begun) = self.begun.get_mut(&key) {
+            begun.covered += span;
+        }
+    }
+
+    /// Lets time pass, in which waits may expire.
+    fn advance(&mut self, to: Timestamp) {
+        while let Some(due) = self.next_due.filter(|it| *it <= to) {
+            self.now = self.now.max(due);
+            let over = self.begun.iter().filter(|it| it.1.due == Some(due));
+            for key in over.map(|it| *it.0).collect::<Vec<_>>() {
+                self.end(key, Ending::Expired);
+            }
+            self.next_due = self.begun.values().filter_map(|it| it.due).min();
+        }
+        self.now = self.now.max(to);
+    }
+}
+
+/// Follows a log, entry by entry.
+#[derive(Debug, Default)]
+pub(super) struct Waits {
+    timers: Timers,
+    groups: groups::Groups,
+    resources: resources::Resources,
+    products: products::Products,
+    routes: routes::Routes,
+    evicted_at: Option<Timestamp>,
+}
+
+impl Waits {
+    /// Returns the long waits that have ended until an entry, or with it. `nodes` has noted it.
+    pub(super) fn hear(&mut self, entry: &Entry, nodes: &Nodes, plan: &Plan) -> Vec<Wait> {
+        let timers = &mut self.timers;
+        timers.advance(entry.at);
+        match &entry.what {
+            What::World(event) => {
+                if matches!(event, WorldEvent::Fault(..)) {
+                    timers.last_fault = Some(entry.at);
+                }
+                nodes::of_world(timers, event, self.evicted_at, nodes, plan);
+                self.groups.of_world(event);
+                self.resources.of_world(timers, event);
+                self.products.of_world(timers, event, plan);
+            }
+            What::Notice(node, notice) => {
+                if matches!(notice, base::Notice::NodeEvicted { .. }) {
+                    self.evicted_at = Some(entry.at);
+                }
+                nodes::of_notice(timers, *node, notice, nodes, plan);
+                self.routes.of_notice(timers, *node, notice, plan);
+                self.groups.of_notice(timers, *node, notice, plan);
+                self.resources.of_notice(timers, *node, notice, plan);
+                self.products.of_notice(timers, *node, notice, plan);
+            }
+        }
+        if nodes.members().is_empty() {
+            let is_of_cluster =
+                |slot| matches!(slot, Slot::Placement | Slot::Isolation | Slot::Queue);
+            timers.end_all(Ending::Early, |key| is_of_cluster(key.1));
+        }
+        std::mem::take(&mut timers.ended)
+    }
+
+    /// Returns the long waits that are left when the run ends.
+    pub(super) fn finish(mut self, end: Timestamp) -> Vec<Wait> {
+        self.timers.advance(end);
+        self.timers.end_all(Ending::Open, |_| true);
+        self.timers.ended
+    }
+}

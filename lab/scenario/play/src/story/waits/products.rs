@@ -1,0 +1,103 @@
+//! Waits of availability groups, virtual machines and Storage Spaces Direct.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use base::{NodeId, Notice, ProductEvent, ResourceId};
+use plan::Plan;
+
+use super::Ending::{Early, Expired};
+use super::{Slot, Timers, reasons};
+use crate::log::WorldEvent;
+use crate::story::subjects::Subject;
+
+#[derive(Debug, Default)]
+pub(super) struct Products {
+    primaries: BTreeMap<ResourceId, NodeId>,
+    /// The secondaries that commits wait for.
+    synchronized: BTreeSet<(NodeId, ResourceId)>,
+}
+
+impl Products {
+    /// Begins the waits of the primaries whose secondary stops, which cannot log their end.
+    pub(super) fn of_world(&mut self, timers: &mut Timers, event: &WorldEvent, plan: &Plan) {
+        let (WorldEvent::PowerOff(node) | WorldEvent::BugCheck(node, _)) = *event else {
+            return;
+        };
+        self.primaries.retain(|_, primary| *primary != node);
+        for (_, resource) in self.synchronized.extract_if(.., |it| it.0 == node) {
+            let server = plan.products.sql.get(&resource);
+            if let Some((primary, server)) = self.primaries.get(&resource).zip(server) {
+                let key = (Some(*primary), Slot::Session, Subject::Resource(resource));
+                let due = Some(timers.now + server.session_timeout);
+                timers.begin_until(key, reasons::SESSION, due);
+            }
+        }
+    }
+
+    pub(super) fn of_notice(
+        &mut self,
+        timers: &mut Timers,
+        node: NodeId,
+        notice: &Notice,
+        plan: &Plan,
+    ) {
+        let Notice::OfProduct { resource, event } = *notice else {
+            return;
+        };
+        let subject = Subject::Resource(resource);
+        let (here, anywhere) = (
+            (Some(node), Slot::Product, subject),
+            (None, Slot::Product, subject),
+        );
+        match event {
+            ProductEvent::ReplicaPrimary => {
+                self.primaries.insert(resource, node);
+                self.synchronized.remove(&(node, resource));
+                timers.end(here, Early);
+            }
+            ProductEvent::Synchronizing => {
+                let server = plan.products.sql.get(&resource);
+                let pair = server.zip(self.primaries.get(&resource));
+                if pair.is_some_and(|(server, primary)| server.is_synchronous(node, *primary)) {
+                    timers.begin(here, reasons::CATCH_UP);
+                }
+            }
+            ProductEvent::Synchronized => {
+                self.synchronized.insert((node, resource));
+                timers.end(here, Expired);
+            }
+            ProductEvent::NotSynchronizing | ProductEvent::Suspended => {
+                timers.end(here, Early);
+                if self.synchronized.remove(&(node, resource)) {
+                    session_ended(timers, resource, plan);
+                }
+            }
+            ProductEvent::GuestPausedCritical => timers.begin(here, reasons::PAUSED_GUEST),
+            ProductEvent::GuestTurnedOff => drop(timers.end(here, Expired)),
+            ProductEvent::GuestResumed | ProductEvent::GuestSaved | ProductEvent::GuestBooted => {
+                timers.end(here, Early);
+                timers.end(anywhere, Early);
+            }
+            ProductEvent::LiveMigrationStarted => timers.begin(anywhere, reasons::MIGRATION),
+            ProductEvent::SpaceInService => timers.begin(anywhere, reasons::REPAIR),
+            ProductEvent::LiveMigrationCompleted | ProductEvent::SpaceHealthy => {
+                timers.end(anywhere, Expired);
+            }
+            ProductEvent::MigrationFailed
+            | ProductEvent::SpaceDegraded
+            | ProductEvent::SpaceDetached => drop(timers.end(anywhere, Early)),
+            _ => {}
+        }
+    }
+}
+
+/// Names the wait of a primary that gives up a secondary one session timeout after a fault.
+fn session_ended(timers: &mut Timers, resource: ResourceId, plan: &Plan) {
+    let server = plan.products.sql.get(&resource);
+    if let Some((server, fault)) = server.zip(timers.last_fault)
+        && timers.now.since(fault).abs_diff(server.session_timeout) < server.session_timeout / 10
+    {
+        let subject = Subject::Resource(resource);
+        timers.add(subject, reasons::SESSION, Expired, server.session_timeout);
+    }
+}

@@ -1,0 +1,89 @@
+//! What a cluster can wait for, and which property decides how long.
+
+use middle::settings::Distance;
+
+/// What decides the length of a wait.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::story) enum Limit {
+    /// A property of Windows, or a key of lab files.
+    Property(&'static str),
+    /// No property does; this says what else.
+    Other(&'static str),
+}
+
+/// What is waited for: the words before and after its subject.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::story) struct Reason {
+    pub(in crate::story) before: &'static str,
+    pub(in crate::story) after: &'static str,
+    pub(in crate::story) limit: Limit,
+}
+
+impl Reason {
+    /// Returns the same wait with another property.
+    pub(super) const fn by(self, property: &'static str) -> Self {
+        Self {
+            limit: Limit::Property(property),
+            ..self
+        }
+    }
+}
+
+macro_rules! reasons {
+    ($($name:ident: $before:literal, $after:literal, $kind:ident $limit:literal;)*) => {
+        $(pub(super) const $name: Reason = Reason {
+            before: $before,
+            after: $after,
+            limit: Limit::$kind($limit),
+        };)*
+    };
+}
+
+reasons! {
+    HEARTBEATS: "heartbeats of ", "", Property "SameSubnetDelay × SameSubnetThreshold";
+    REGROUP: "the regroup on ", "", Property "ClusSvcRegroupStageTimeout";
+    QUORUM: "quorum on ", "", Property "QuorumArbitrationTimeMax";
+    WITNESS: "the witness to vote for ", "", Property "QuorumArbitrationTimeMax";
+    JOIN: "", " to form or join a cluster", Other "no limit";
+    SPONSORS: "a sponsor of ", "", Other "fixed in this release";
+    BOOT: "", " to boot", Other "the boot time of the lab";
+    SERVICE_RESTART: "the cluster service of ", " to restart", Property "service-restart";
+    STOP: "the cluster service of ", " to stop", Property "ShutdownTimeoutInMinutes";
+    HANG: "the hanging cluster service of ", "", Property "ClusSvcHangTimeout";
+    HOST_END: "a resource host on ", " to end", Property "4 × DeadlockTimeout";
+    QUARANTINE: "the quarantine of ", " to end", Property "QuarantineDuration";
+    ADDITION: "", " to be added after an eviction", Property "AddEvictDelay";
+    CHALLENGE: "the owner of ", " to defend its reservation", Property "2 × DiskArbInterval";
+    RESERVATION: "a check of the reservation of ", "", Property "DiskArbInterval + timeout";
+    COORDINATOR: "a coordinator of ", "", Other "I/O is paused for a minute at most";
+    PREFERRED: "the preferred owner of ", "", Property "ClusterGroupWaitDelay";
+    ISOLATED: "the isolated host of ", "", Property "ResiliencyDefaultPeriod";
+    LOST_OWNER: "the lost owner of ", " to stop", Other "emulator-wait, not in Windows";
+    PROVIDER: "the roles that start before ", "", Property "GroupDependencyTimeout";
+    VOLUME: "the shared volume of ", "", Other "no limit";
+    ROOM: "room for ", "", Other "until a node has some; looksalive looks every 10 s";
+    QUEUE: "the target of the queued move of ", "", Other "no limit";
+    FAILBACK: "the failback window of ", "", Property "FailbackWindowStart";
+    RESTART: "the restart of ", "", Property "RestartDelay";
+    RETRY: "another try of ", "", Property "RetryPeriodOnFailure";
+    ONLINE: "", " to come online", Property "PendingTimeout";
+    OFFLINE: "", " to go offline", Property "PendingTimeout";
+    CALL: "a hanging call of ", "", Property "DeadlockTimeout";
+    CHECK: "a health check of ", "", Property "IsAlivePollInterval";
+    HEALTH_REPORT: "a health report of ", "", Property "HealthCheckTimeout";
+    LEASE: "the lease of ", " to expire", Property "LeaseTimeout / 2";
+    SESSION: "a synchronous secondary of ", "", Property "SESSION_TIMEOUT";
+    CATCH_UP: "a secondary of ", " to catch up", Property "catch-up";
+    PAUSED_GUEST: "the volume of ", " to return", Property "AutomaticCriticalErrorActionTimeout";
+    MIGRATION: "the live migration of ", "", Other "the time to copy memory";
+    REPAIR: "the repair of ", "", Property "repair-time";
+}
+
+/// Returns the wait for heartbeats over a distance.
+pub(super) fn heartbeats(distance: Distance) -> Reason {
+    match distance {
+        Distance::SameSubnet => HEARTBEATS,
+        Distance::CrossSubnet => HEARTBEATS.by("CrossSubnetDelay × CrossSubnetThreshold"),
+        Distance::CrossSite => HEARTBEATS.by("CrossSiteDelay × CrossSiteThreshold"),
+    }
+}
