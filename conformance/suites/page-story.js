@@ -69,11 +69,20 @@
     return [found[1], ...(found.groups ? also : [])].every((first) => holds(first, ...found.slice(2)));
   }
 
+  /** Lines that only the summary has. The sentences that one of them groups are checked one by one. */
+  const SUMMARY_CLAIMS = [
+    [/^(\d+) .* are Unmonitored/, (count) => all(".card .chip").filter((it) => it.textContent.includes("Unmonitored")).length >= count],
+    [/^(.+) is Unmonitored/, (role) => text(`.card [data-key="group ${role}"]`).includes("Unmonitored")],
+    [/^([\w, ]+) lose power/, (nodes) => nodes.split(", ").every((it) => word(it) === "off")],
+    [/^([\w, ]+) have no quorum/, (nodes) => nodes.split(", ").every((it) => tally(it).includes("no quorum"))],
+  ];
+  const isTrueLine = (said) => SUMMARY_CLAIMS.every(([pattern, holds]) => !pattern.test(said) || holds(pattern.exec(said)[1]));
+
   const contradicted = [];
-  for (const [sentence, { frame, also }] of state.run.sentences.entries()) {
-    await go(frame, { sentence });
+  for (const [sentence, { frame, also, time, number }] of state.run.sentences.entries()) {
+    await go(frame, { sentence, time });
     const said = text("#story .say");
-    if (!isTrue(said, also)) contradicted.push(`${state.time} ms: ${said} | ${tallies().join(" | ")}`);
+    if (!(number === undefined ? isTrueLine(said) : isTrue(said, also))) contradicted.push(`${state.time} ms: ${said} | ${tallies().join(" | ")}`);
   }
   return [state.run.sentences.length, contradicted];
 })();

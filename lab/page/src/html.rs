@@ -27,11 +27,11 @@ macro_rules! modules {
 /// Our ES modules, by the names of their files.
 #[rustfmt::skip]
 const MODULES: &[(&str, &str)] = modules![
-    "actions", "audit", "axis", "backend", "builder", "cables", "cards", "dialogs", "editing",
-    "editor", "header", "health", "keys", "lanes", "latency", "layout", "lesson", "link", "live",
-    "main", "map", "mechanism", "menu", "notebook", "picture", "player", "properties", "question",
-    "recording", "report", "runs", "scrubber", "shapes", "sheet", "store", "story", "tables",
-    "text", "timeline", "ui", "votes",
+    "actions", "audit", "axis", "backend", "builder", "cables", "cards", "cuts", "dialogs",
+    "editing", "editor", "header", "health", "keys", "lanes", "latency", "layout", "lesson", "link",
+    "live", "lost", "main", "map", "mechanism", "menu", "notebook", "picture", "player",
+    "properties", "question", "recording", "report", "runs", "scrubber", "shapes", "sheet", "store",
+    "story", "summary", "tables", "text", "timeline", "ui", "votes",
 ];
 
 macro_rules! vendored {

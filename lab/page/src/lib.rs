@@ -6,9 +6,11 @@
 
 pub mod ask;
 pub mod builder;
+mod clients;
 mod cmdlets;
 mod copy;
 pub mod course;
+mod highlights;
 pub mod html;
 mod length;
 pub mod listing;
@@ -17,6 +19,7 @@ mod logged;
 mod mechanism;
 #[cfg(target_family = "wasm")]
 pub mod module;
+mod network_faults;
 mod properties;
 pub mod recording;
 pub mod run_request;

@@ -11,6 +11,8 @@ use play::{Backend, Session, words};
 use serde::Serialize;
 
 use crate::ask::{self, Ask};
+use crate::clients::{Clients, Service};
+use crate::highlights::{self, Highlight};
 use crate::logged::{News, is_outdated};
 use crate::mechanism::{Polls, Wait};
 use crate::properties::{Properties, Values};
@@ -61,6 +63,8 @@ pub struct Recording {
     pub topology: Topology,
     /// Every moment at which something was said or changed, in order.
     pub frames: Vec<Frame>,
+    /// The lines that `looksalive run` prints, none of them folded.
+    pub(crate) summary: Vec<Highlight>,
     /// LooksAlive and IsAlive calls, by `group/resource`.
     pub(crate) polls: BTreeMap<String, Polls>,
     /// Questions of the lab, with their answers.
@@ -145,6 +149,12 @@ pub struct Frame {
     /// The properties of each object that has other values than before.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     properties: BTreeMap<String, Values>,
+    /// The roles whose clients fare differently than before.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    served: BTreeMap<String, Service>,
+    /// Nothing else has changed. Links of version 2 do not count such a frame.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    only_served: bool,
     /// It ends with a question, whose step begins in the next frame at the same time.
     #[serde(skip)]
     pub(crate) asks: bool,
@@ -183,6 +193,8 @@ impl Frame {
         self.events.extend(next.events);
         self.changes.extend(next.changes);
         self.properties.extend(next.properties);
+        self.served.extend(next.served);
+        self.only_served &= next.only_served;
     }
 }
 
@@ -201,17 +213,22 @@ pub struct TimelineLine {
     wait: Option<Wait>,
     #[serde(skip)]
     news: Option<News>,
+    /// The place of its entry in the log.
+    #[serde(skip)]
+    pub(crate) entry: usize,
 }
 
 impl Recording {
     fn new(lab: &Lab, world: &dyn Backend, report: RunReport, frames: Vec<Frame>) -> Self {
+        let cut_short = frames.len() >= FRAMES_MAX;
         Self {
             version: VERSION,
             program: env!("CARGO_PKG_VERSION"),
             lab: Card::of(lab),
             seed: report.seed.to_string(),
             topology: Topology::of(lab, world),
-            cut_short: frames.len() >= FRAMES_MAX,
+            cut_short,
+            summary: highlights::all(&frames, cut_short, world, &report),
             frames,
             polls: Polls::all(world),
             task: None,
@@ -237,6 +254,7 @@ pub struct Recorder {
     seen: Option<u64>,
     scenery: Scenery,
     properties: Properties,
+    clients: Clients,
     story: Story,
 }
 
@@ -259,7 +277,9 @@ impl Recorder {
             return;
         }
         let changes = self.scenery.look(world);
-        if events.is_empty() && changes.is_empty() {
+        let served = self.clients.changes(world);
+        let only_served = events.is_empty() && changes.is_empty();
+        if only_served && served.is_empty() {
             return;
         }
         let at = millis(world.now());
@@ -271,6 +291,8 @@ impl Recorder {
             changes,
             // They make no frame of their own: links refer to frames by number.
             properties: self.properties.changes(world),
+            served,
+            only_served,
             asks,
         };
         let is_coarse = !self.is_live && world.plan.members.len() > FINE_NODES_MAX;
@@ -298,9 +320,10 @@ impl Recorder {
     fn hear(&mut self, world: &dyn Backend) -> Vec<TimelineLine> {
         let entries = world.log.entries();
         let new = entries.get(self.heard..).unwrap_or_default();
-        self.heard = entries.len();
+        let first = std::mem::replace(&mut self.heard, entries.len());
         let plan = &world.plan;
-        let timeline_line = |entry: &Entry| TimelineLine {
+        let timeline_line = |(place, entry): (usize, &Entry)| TimelineLine {
+            entry: place,
             event: words::event(entry, &plan.names),
             told: Some(entry)
                 .filter(|it| !is_outdated(it, world))
@@ -310,8 +333,9 @@ impl Recorder {
             wait: Wait::of(entry, plan),
         };
         new.iter().for_each(|it| self.scenery.hear(it));
-        new.iter()
-            .filter(|it| !it.is_routine())
+        (first..)
+            .zip(new)
+            .filter(|it| !it.1.is_routine())
             .map(timeline_line)
             .collect()
     }

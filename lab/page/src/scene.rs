@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use base::{
-    GroupState, NodeId, NodeSet, NodeStanding, PaxosTag, QuorumState, ResourceId, ResourceState,
+    GroupId, GroupState, NodeId, NodeSet, NodeStanding, PaxosTag, QuorumState, ResourceId,
+    ResourceState,
 };
 use file::model::ReplicaRole;
 use middle::quorum;
@@ -18,7 +19,8 @@ use surroundings::{FaultId, RunState};
 
 use crate::logged::{Logged, Votes};
 use crate::mechanism::{Heartbeats, Silence};
-use crate::topology::{Configuration, NetworkFaults};
+use crate::network_faults::NetworkFaults;
+use crate::topology::Configuration;
 
 /// The count of votes with which a node found that it has no quorum.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -79,6 +81,9 @@ pub struct GroupScene {
     /// Of a virtual machine: the state of its guest.
     #[serde(skip_serializing_if = "Option::is_none")]
     guest: Option<&'static str>,
+    /// Its virtual machine is left to its owner, which is isolated.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unmonitored: bool,
 }
 
 /// What is not as it was. A group that is gone is nothing.
@@ -183,7 +188,7 @@ impl Scenery {
     /// Looks at the world; what is not as it was at the last look.
     pub(crate) fn look(&mut self, world: &dyn Backend) -> Changes {
         let mut seen = Observation::of(world);
-        forget_lost_owners(world, &mut seen);
+        let lost = forget_lost_owners(world, &mut seen);
         self.logged.complete(&mut seen);
         let names = &world.plan.names;
         let mut nodes = BTreeMap::new();
@@ -193,7 +198,8 @@ impl Scenery {
             }
         }
         let groups = seen.groups.keys();
-        let groups = groups.map(|it| (names.of_group(*it), Some(group_scene(world, &seen, *it))));
+        let scene = |it| group_scene(world, &seen, it, lost.get(&it).copied());
+        let groups = groups.map(|it| (names.of_group(*it), Some(scene(*it))));
         let mut groups: BTreeMap<_, _> = groups.collect();
         for known in self.groups.keys() {
             groups.entry(known.clone()).or_insert(None);
@@ -278,13 +284,15 @@ impl Scenery {
 }
 
 /// The table of a new view names the lost owner of a role until the role is placed. A node outside
-/// the view owns only what it really runs.
-fn forget_lost_owners(world: &dyn Backend, seen: &mut Observation) {
+/// the view owns only what it really runs. Returns the owners that are forgotten.
+fn forget_lost_owners(world: &dyn Backend, seen: &mut Observation) -> BTreeMap<GroupId, NodeId> {
     let view = authority(world).and_then(|snapshot| snapshot.view);
     let members = view.map_or(NodeSet::EMPTY, |(_, members)| members);
-    for group in seen.groups.values_mut() {
-        group.table_owner.take_if(|owner| !members.contains(*owner));
-    }
+    let lost = seen.groups.iter_mut().filter_map(|(id, group)| {
+        let owner = group.table_owner.take_if(|it| !members.contains(*it))?;
+        Some((*id, owner))
+    });
+    lost.collect()
 }
 
 /// Who holds each disk and the witness share, and whether each disk serves no node.
@@ -327,7 +335,12 @@ fn news<T: Clone + PartialEq>(
     now
 }
 
-fn group_scene(world: &dyn Backend, seen: &Observation, group: base::GroupId) -> GroupScene {
+fn group_scene(
+    world: &dyn Backend,
+    seen: &Observation,
+    group: GroupId,
+    lost_owner: Option<NodeId>,
+) -> GroupScene {
     let plan = &world.plan;
     let resources = plan.model.of_group(group).map(|(id, settings)| {
         let state = seen.resources.get(&id).map(|it| it.state());
@@ -348,7 +361,18 @@ fn group_scene(world: &dyn Backend, seen: &Observation, group: base::GroupId) ->
         .filter_map(|it| seen.resources.get(&it.0));
     let ids = || plan.model.of_group(group).map(|it| it.0);
     let guest = ids().find_map(|it| world.outside.products().guest(it));
+    let is_isolated = |node: &NodeId| {
+        let standing = seen.nodes.get(node).map(|it| it.standing);
+        standing == Some(NodeStanding::Isolated) && seen.owner(group).is_none_or(|it| it == *node)
+    };
+    let is_machine = plan
+        .model
+        .of_group(group)
+        .any(|it| it.1.kind().is_machine());
+    let isolated_host = lost_owner.filter(|it| is_machine && is_isolated(it));
+    let owner = seen.owner(group).or(isolated_host);
     GroupScene {
+        unmonitored: isolated_host.is_some(),
         replicas: ids().flat_map(|it| replicas(world, it)).collect(),
         guest: guest.map(|it| it.state().label()),
         owners: owners.map(|it| plan.names.of_node(it)).collect(),
@@ -358,7 +382,7 @@ fn group_scene(world: &dyn Backend, seen: &Observation, group: base::GroupId) ->
             .get(&group)
             .and_then(|it| it.state)
             .map(GroupState::label),
-        owner: seen.owner(group).map(|node| plan.names.of_node(node)),
+        owner: owner.map(|node| plan.names.of_node(node)),
         resources: resources.collect(),
     }
 }

@@ -1,4 +1,4 @@
-//! Everything that there is in a lab, for a drawing of it, and what is wrong with its networks.
+//! Everything that there is in a lab, for a drawing of it.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,6 @@ use plan::Plan;
 use play::observation::authority;
 use play::{Backend, CORE_GROUP};
 use serde::Serialize;
-use surroundings::net::{Networks, Rule, Station};
 use top::rcm::ResourceParameters;
 
 /// Everything that there is.
@@ -320,117 +319,4 @@ fn groups(world: &dyn Backend) -> Vec<Group> {
         resources: resources(*id),
     });
     groups.collect()
-}
-
-/// What is wrong with the networks of a lab.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct NetworkFaults {
-    /// Machines that can exchange packets, if that is not all of them.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    islands: Vec<Vec<String>>,
-    /// The networks that something is wrong with.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    networks: BTreeMap<String, NetworkFault>,
-    /// Machines outside the cluster that are `off` or `frozen`.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    stopped: BTreeMap<String, &'static str>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-struct NetworkFault {
-    /// No packet gets through.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    down: bool,
-    /// Packets on it are late or get lost.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    slow: bool,
-    /// Some links on it are cut, though that may leave no machines apart.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    cut: bool,
-    /// Machines whose adapter on it is down.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    unplugged: Vec<String>,
-    /// Machines that reach each other on it, if that is not all of them.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    islands: Vec<Vec<String>>,
-}
-
-impl NetworkFaults {
-    /// Those of now.
-    #[must_use]
-    pub fn of(world: &dyn Backend) -> Self {
-        let networks = &world.networks;
-        let names = &world.plan.names;
-        let count = names.nodes.len() + names.others.len();
-        let all = (0..count).filter_map(|place| u8::try_from(place).ok());
-        let all: Vec<Station> = all.map(Station).collect();
-        let named = |islands: Vec<Vec<Station>>| -> Vec<Vec<String>> {
-            let name = |it: &Station| names.of_machine(usize::from(it.0));
-            let islands = islands.iter().map(|it| it.iter().map(name).collect());
-            islands.collect()
-        };
-        let stopped = all.iter().filter_map(|station| {
-            let states = [
-                (Rule::Off(*station), "off"),
-                (Rule::Paused(*station), "frozen"),
-            ];
-            let (_, state) = states.into_iter().find(|(rule, _)| networks.has(*rule))?;
-            Some((names.of_machine(usize::from(station.0)), state))
-        });
-        let mut network_faults = Self {
-            stopped: stopped.collect(),
-            islands: named(islands(&all, |a, b| networks.exchange(a, b))),
-            networks: BTreeMap::new(),
-        };
-        for (network, name) in (0..).map(NetworkId).zip(&names.networks) {
-            let on_it = |it: &Station| networks.of(*it).any(|other| other == network);
-            let attached: Vec<Station> = all.iter().copied().filter(on_it).collect();
-            let reaches = |a, b| networks.reaches(network, a, b) && networks.reaches(network, b, a);
-            let unplugged = attached
-                .iter()
-                .filter(|it| !networks.is_linked(**it, network));
-            let network_fault = NetworkFault {
-                unplugged: unplugged
-                    .map(|it| names.of_machine(usize::from(it.0)))
-                    .collect(),
-                islands: named(islands(&attached, reaches)),
-                ..network_fault(networks, network)
-            };
-            if network_fault != NetworkFault::default() {
-                network_faults.networks.insert(name.clone(), network_fault);
-            }
-        }
-        network_faults
-    }
-}
-
-fn network_fault(networks: &Networks, network: NetworkId) -> NetworkFault {
-    let mut network_fault = NetworkFault::default();
-    for (_, rule) in networks.rules() {
-        match rule {
-            Rule::NetworkDown(it) if *it == network => network_fault.down = true,
-            Rule::Cut { network: it, .. } if *it == network => network_fault.cut = true,
-            Rule::Impair { network: it, .. } if *it == network => network_fault.slow = true,
-            _ => {}
-        }
-    }
-    network_fault
-}
-
-/// Parts of `stations` that `linked` ties together; nothing if that is one part.
-fn islands(stations: &[Station], linked: impl Fn(Station, Station) -> bool) -> Vec<Vec<Station>> {
-    let mut islands: Vec<Vec<Station>> = Vec::new();
-    for station in stations {
-        let touches = |island: &Vec<Station>| island.iter().any(|it| linked(*it, *station));
-        let (near, far): (Vec<_>, Vec<_>) = islands.into_iter().partition(touches);
-        islands = far;
-        islands.push(near.into_iter().flatten().chain([*station]).collect());
-    }
-    islands.iter_mut().for_each(|it| it.sort_unstable());
-    islands.sort_unstable();
-    if islands.len() > 1 {
-        islands
-    } else {
-        Vec::new()
-    }
 }

@@ -1,6 +1,7 @@
 // The lines of the picture: networks, cables, the heartbeats on them, and who holds each disk.
 
-/** @import { Bar, Cable, Layout, Line, Scene, Status, View } from "./types.js" */
+/** @import { Bar, Cable, Layout, Line, NetworkFault, Scene, Status, View } from "./types.js" */
+import { cutLinks, cutsOf } from "./cuts.mjs";
 import { diskStatus, networkStatus, routerStatus } from "./health.mjs";
 import { icon, ink, label, path, rectangle, selectable, textWidth } from "./shapes.mjs";
 import { html } from "./ui.mjs";
@@ -24,8 +25,11 @@ const plug = (
 const isUnplugged = ({ now }, { from, to }) =>
   Boolean(now.wounds.networks?.[to]?.unplugged?.includes(from));
 
-/** @type {(bar: Bar, status?: Status) => View} */
-const barLine = ({ x, y, width }, { health } = { health: "good", word: "" }) =>
+/**
+ * A bar is dashed only if all of it is down; its cuts are drawn over it.
+ * @type {(bar: Bar, fault?: NetworkFault) => View}
+ */
+const barLine = ({ x, y, width }, { down, slow } = {}) =>
   wire(
     [
       [x, y],
@@ -33,11 +37,22 @@ const barLine = ({ x, y, width }, { health } = { health: "good", word: "" }) =>
     ],
     {
       class: "bar",
-      stroke: health === "good" ? SOFT : ink(health),
-      "stroke-width": health === "warning" ? 1.5 : 4,
-      "stroke-dasharray": health === "bad" ? "9 5" : undefined,
+      stroke: down ? ink("bad") : slow ? ink("warning") : SOFT,
+      "stroke-width": slow && !down ? 1.5 : 4,
+      "stroke-dasharray": down ? "9 5" : undefined,
     },
   );
+
+/**
+ * A line that is cut, with a ✕ in its middle. It hides the bar that it lies on.
+ * @type {(line: Line) => View}
+ */
+function gap(line) {
+  const [[left, y], [right]] = line.slice(line.length / 2 - 1);
+  return html`<g class="gap">${line.length === 2 && wire(line, { stroke: "var(--card)", "stroke-width": 5 })}
+    ${wire(line, { stroke: ink("bad"), "stroke-dasharray": "3 4" })}
+    ${icon("bad", (left + right) / 2 - 5, y, 10)}</g>`;
+}
 
 /**
  * The title of a bar, above the cables that cross it. A fault takes the place of the details.
@@ -79,7 +94,7 @@ export function networkTitles({ run: { topology }, now }, { networks, routers })
         "router",
         routers[at],
         ["router", ...(delay ? [`${delay} ms`] : [])],
-        routerStatus(now),
+        routerStatus(now, at),
       ),
     ),
     topology.networks.map(({ name, subnet, role }, at) =>
@@ -116,7 +131,9 @@ export function wiring(scene, layout, isShown) {
   const cables = layout.cables.filter((it) => isShown(it.kind, it.from));
   const hasNoPath = (/** @type {Cable} */ it) =>
     now.nodes[it.from]?.life !== "off" && now.cluster.pathless?.[it.to]?.includes(it.from);
-  const cut = [...cables.filter((it) => isUnplugged(scene, it)), ...layout.paths.filter(hasNoPath)];
+  const unplugged = cables.filter((it) => isUnplugged(scene, it));
+  const cuts = cutsOf(now, layout, cables.filter((it) => !unplugged.includes(it)));
+  const cut = [...unplugged, ...cuts.cables, ...layout.paths.filter(hasNoPath)];
   const whole = [...cables, ...layout.uplinks, ...layout.paths].filter((it) => !cut.includes(it));
   const named = (/** @type {Cable} */ it) => ({ "data-cable": it.from, "data-to": it.to });
   const shares = layout.stations.flatMap(({ name, shares, below }) =>
@@ -137,8 +154,9 @@ export function wiring(scene, layout, isShown) {
       wire(it.line, { ...named(it), class: "cut", stroke: ink("bad"), "stroke-dasharray": "3 4" }))}
     ${whole.map((it) => [wire(it.line, named(it)), plug(it.line)])}
     ${layout.disks.map((it) => [wire(it.line), plug(it.line)])}${shares}
-    ${layout.routers.map((it) => barLine(it, routerStatus(now)))}
-    ${layout.networks.map((it) => barLine(it, networkStatus(now, it.name)))}
+    ${layout.routers.map((it) => barLine(it))}
+    ${layout.networks.map((it) => barLine(it, now.wounds.networks?.[it.name]))}
+    ${[...cuts.gaps, ...cutLinks(now, layout)].map(gap)}
     ${layout.arrays.map((it) => [
       barLine(it),
       label(`${it.name}${it.more > 0 ? `, ${it.more} more disks` : ""}`, it.x, it.y + 10, {

@@ -4,7 +4,7 @@
 import * as health from "./health.mjs";
 import { partitionOf } from "./recording.mjs";
 import { background, flow, icon, ink, label, rectangle, selectable, textWidth } from "./shapes.mjs";
-import { gibibytes } from "./text.mjs";
+import { counted, gibibytes } from "./text.mjs";
 import { html } from "./ui.mjs";
 
 const SOFT = "var(--soft)";
@@ -111,7 +111,7 @@ function chip({ now }, role, box, style) {
   const [full, room] = [`${name} · ${status.word}`, box.width - font - 9];
   const text = status.health === "good" || textWidth(full, font * 0.85, !core) > room ? name : full;
   const resources =
-    box.height > head && status.word !== "node down"
+    box.height > head && !["node down", "Unmonitored"].includes(status.word)
       ? Object.entries(now.groups[name]?.resources ?? {})
       : [];
   const states = new Map(resources);
@@ -196,10 +196,13 @@ export function unowned(scene, roles, box, style) {
   const places = flow(widths, box.width - left);
   const height = chipHeight({ ...roles[0], core: true }, style, 0);
   const row = { x: box.x + left, y: y - TILE / 2, width: box.width - left, height: TILE };
+  const names = counted(roles.map((it) => it.name));
+  const room = Math.min(textWidth(names, 13) + 8, row.width / 2);
   return html`<g class="unowned">${label(title, box.x, y, { bold: true, fill: ink("bad") })}
     ${
       places.at(-1)?.line || widths[0] > row.width
-        ? tiles(scene, roles, row)
+        ? [label(names, row.x, y, { room: room - 6 }),
+          tiles(scene, roles, { ...row, x: row.x + room, width: row.width - room })]
         : roles.map((role, at) =>
             chip(
               scene,

@@ -52,10 +52,11 @@ export function nodeSummary(now, name) {
 
 /** @type {(now: Snapshot, name: string) => Status} */
 export function roleStatus(now, name) {
-  const { state, owner, guest = "Running", split_brain: runsTwice } = now.groups[name] ?? {};
+  const { state, owner, guest = "Running", split_brain: runsTwice, unmonitored } = now.groups[name] ?? {};
   if (runsTwice) return { word: "split brain", health: "bad" };
   if (!state) return { word: "on several nodes", health: "warning" };
   if (!owner) return { word: state, health: "bad" };
+  if (unmonitored) return { word: "Unmonitored", health: hasLiveOwner(now, name) ? "warning" : "bad" };
   if (!hasLiveOwner(now, name)) return { word: "node down", health: "bad" };
   if (now.nodes[owner].life === "frozen") return { word: "frozen", health: "warning" };
   if (state === "Online" && guest !== "Running") return { word: guest, health: "warning" };
@@ -94,17 +95,21 @@ const cut = (partitions) => `cut: ${partitions.map(listed).join(" ✕ ")}`;
 
 /** @type {(now: Snapshot, name: string) => Status} */
 export function networkStatus({ wounds }, name) {
-  const { down, slow, islands, cut: hasCuts } = wounds.networks?.[name] ?? {};
+  const { down, slow, islands, links = [] } = wounds.networks?.[name] ?? {};
   if (down) return { word: "down", health: "bad" };
   if (islands) return { word: cut(islands), health: "bad" };
-  // Where the router's bar says who is cut off from whom, that is enough.
-  if (hasCuts && !wounds.islands) return { word: "some links are cut", health: "bad" };
+  // Where a router or another network says who is cut off from whom, that is enough.
+  const own = links.filter((ends) => !wounds.routers && (wounds.islands ?? [ends.flat()])
+    .some((island) => ends.every((end) => end.some((it) => island.includes(it)))));
+  if (own.length) return { word: own.map(cut).join("; "), health: "bad" };
   return slow ? { word: "slow or lossy", health: "warning" } : { word: "Up", health: "good" };
 }
 
-/** @type {(now: Snapshot) => Status} */
-export const routerStatus = ({ wounds: { islands } }) =>
-  islands ? { word: cut(islands), health: "bad" } : { word: "Up", health: "good" };
+/** @type {(now: Snapshot, place: number) => Status} */
+export function routerStatus({ wounds }, place) {
+  const parts = wounds.routers?.[place];
+  return parts ? { word: cut(parts), health: "bad" } : { word: "Up", health: "good" };
+}
 
 /**
  * How many nodes and how many roles have each status, the worst first.

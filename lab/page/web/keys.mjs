@@ -23,8 +23,10 @@ function toggleTheme() {
 /** @type {Keys} A running lab does not have these. */
 const TIME_KEYS = {
   " ": ["space", "play or stop", toggle],
-  ArrowRight: ["→", "one sentence on", () => step(1)],
-  ArrowLeft: ["←", "one sentence back", () => step(-1)],
+  ArrowRight: ["→", "on to what matters next", () => step(1)],
+  ArrowLeft: ["←", "back to what mattered last", () => step(-1)],
+  ">": [">", "one sentence on, details included", () => step(1, true)],
+  "<": ["<", "one sentence back, details included", () => step(-1, true)],
   ".": [".", "one second on", () => goToTime(state.time + 1000)],
   ",": [",", "one second back", () => goToTime(state.time - 1000)],
   "+": ["+", "play faster", () => changeSpeed(1)],

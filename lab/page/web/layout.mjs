@@ -292,7 +292,8 @@ export function layOut(run, wanted) {
     Object.values(it.groups ?? {}).some((role) => role?.split_brain),
   );
   const summaryLines = width < 560 ? 2 : 1;
-  const top = 22 * (summaryLines + Number(hasAlarm));
+  const lost = { x: 2, y: 22 * (summaryLines + Number(hasAlarm)), width: width - 4, height: 24 };
+  const top = lost.y + lost.height;
   const routers = stackBars(
     topology.routers.map((it) => [it.name, [{ x: 1, width: width - 2 }]]),
     top,
@@ -314,7 +315,7 @@ export function layOut(run, wanted) {
   });
   return {
     width,
-    height: bottom + 32,
+    height: bottom + 8,
     summaryLines,
     style,
     routers,
@@ -324,6 +325,6 @@ export function layOut(run, wanted) {
     sites: columns.flatMap((it) => (it.site ? [{ name: it.site, box: frame(it) }] : [])),
     cables: stations.flatMap((it) => networkCables(it, networks)),
     uplinks: uplinks(run, routers, networks),
-    unowned: { x: 2, y: bottom + 6, width: width - 4, height: 26 },
+    lost,
   };
 }

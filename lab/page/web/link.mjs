@@ -8,8 +8,12 @@ import { openLab, simulate } from "./runs.mjs";
 import { data, state, update } from "./store.mjs";
 import { fromBase64, toBase64 } from "./text.mjs";
 
-/** Version 2 refers to the questions of a lesson by their index, so that lessons can be reworded. */
-const VERSION = 2;
+/**
+ * Version 2 refers to the questions of a lesson by their index, so that lessons can be reworded.
+ * Version 3 counts the lines of the summary among the sentences, and frames in which only the
+ * service of clients changes.
+ */
+const VERSION = 3;
 
 /** @type {(input: BlobPart, how: GenericTransformStream) => Response} */
 const through = (input, how) => new Response(new Blob([input]).stream().pipeThrough(how));

@@ -2,15 +2,12 @@
 
 /** @import { LogEvent, Role, Run, Silence, Snapshot, Workload } from "./types.js" */
 import { useMemo } from "preact/hooks";
-import { roleStatus } from "./health.mjs";
 import { histories, lastIndex } from "./recording.mjs";
-import { grouped, listed, seconds } from "./text.mjs";
+import { counted, grouped, listed, seconds } from "./text.mjs";
 import { html } from "./ui.mjs";
 
 /** Lines of each kind. */
 const LINES_MAX = 3;
-/** Characters of a list of roles. */
-const NAMES_LENGTH_MAX = 60;
 
 /** @param {{ kind: string, part: number, children: unknown }} props `part` is from 0 to 1 */
 const Countdown = ({ kind, part, children }) => html`
@@ -57,28 +54,15 @@ function Polls({ run, frame, role, time }) {
 }
 
 /**
- * The nodes from which a client that reaches a role's owner node gets an answer; empty if none.
- * @type {(now: Snapshot, name: string, run: Run) => string}
+ * The node that serves the clients of a role; empty if none does.
+ * @type {(now: Snapshot, name: string) => string}
  */
-function servers(now, name, { topology }) {
-  const { owner = "", owners, guest, split_brain: runsTwice } = now.groups[name] ?? {};
-  if (runsTwice) return listed(owners ?? [owner]);
-  const isLinked = (/** @type {string} */ network) => {
-    const { down, unplugged } = now.wounds.networks?.[network] ?? {};
-    return !down && !unplugged?.includes(owner) && topology.networks.some((it) => it.name === network && it.role === "clients");
-  };
-  const isReached = () =>
-    topology.machines.some((it) => it.name === owner && it.networks.some(isLinked));
-  const { health, word } = roleStatus(now, name);
-  // A guest that migrates live runs on while its role is pending.
-  const runs = health === "good" || (word === "Pending" && guest === "Running");
-  return runs && isReached() ? owner : "";
-}
+const server = (now, name) => now.served[name]?.by ?? "";
 
 /**
  * The clients of a role. They have been served, or have waited, `since` a time; `isAffected` if
  * they were served by another node or not at all after the role's first start.
- * @typedef {{ role: Role, by: string, since: number, isAffected: boolean }} Clients
+ * @typedef {{ role: Role, by: string, since: number, isAffected: boolean, outage?: string }} Clients
  */
 
 /**
@@ -86,7 +70,7 @@ function servers(now, name, { topology }) {
  * @type {(run: Run, frame: number) => Clients[]}
  */
 function clientsOf(run, frame) {
-  const all = histories(run, "groups", servers);
+  const all = histories(run, "served", server);
   const roles = run.topology.groups
     .filter((it) => !it.core && run.snapshots[frame].groups[it.name]);
   const clients = roles.map((role) => {
@@ -94,7 +78,7 @@ function clientsOf(run, frame) {
     const at = lastIndex(periods, (it) => it.frame <= frame);
     const first = periods.findIndex((it) => it.value);
     const { value: by, from: since } = periods[at];
-    return { role, by, since, isAffected: first >= 0 && first < at };
+    return { role, by, since, isAffected: first >= 0 && first < at, outage: run.snapshots[frame].served[role.name]?.outage };
   });
   const rank = (/** @type {Clients} */ it) => (it.isAffected ? it.since : 0);
   return clients.length <= LINES_MAX ? clients
@@ -103,19 +87,17 @@ function clientsOf(run, frame) {
 
 /** @param {{ alike: Clients[], time: number, isRest?: boolean }} props */
 function ClientLine({ alike, time, isRest }) {
-  const [{ by, since, isAffected }, isOne] = [alike[0], alike.length === 1];
+  const [{ by, since, isAffected, outage }, isOne] = [alike[0], alike.length === 1];
   const names = alike.map((it) => it.role.name)
     .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
-  const roles = isRest && !isOne ? `${names.length} other roles`
-    : listed(names).length > NAMES_LENGTH_MAX ? `${names[0]} and ${names.length - 1} more roles`
-      : listed(names);
+  const roles = isRest && !isOne ? `${names.length} other roles` : counted(names);
   const nodes = [...new Set(alike.map((it) => it.by))];
   const wait = isOne ? "waits" : "wait";
   const what = by
     ? html`<b class="good">${isOne ? "is" : "are"} served</b> by ${
       nodes.length > 2 ? `${nodes.length} nodes` : listed(nodes)}`
     : isRest ? html`<b class="bad">${wait}</b>`
-    : isAffected ? html`<b class="bad">${wait}</b>, for ${seconds(time - since, 0)}`
+    : isAffected ? html`<b class="bad">${wait}</b>, for ${seconds(time - since, 0)} ${isOne && html`<small>${outage}</small>`}`
     : `${wait} for ${isOne ? "it" : "them"} to start`;
   return html`<li class="client">${isOne ? "A client" : "Clients"} of ${roles} ${what}</li>`;
 }

@@ -2,8 +2,9 @@
 
 /** @import { Layout, Placed, Role, Scene, View } from "./types.js" */
 import { networkTitles, wiring } from "./cables.mjs";
-import { arrayBox, diskBox, machineBox, nodeCard, unowned } from "./cards.mjs";
+import { arrayBox, diskBox, machineBox, nodeCard } from "./cards.mjs";
 import { summary } from "./health.mjs";
+import { lostRoles } from "./lost.mjs";
 import { icon, ink, label, rectangle, selectable, textWidth } from "./shapes.mjs";
 import { listed } from "./text.mjs";
 import { html } from "./ui.mjs";
@@ -103,12 +104,11 @@ export function picture(scene, layout) {
   };
   const shares = (/** @type {Placed} */ { shares, below }) =>
     shares.map((name, at) => isShown("witness", name) && diskBox(scene, name, below[at]));
-  const ownerless = owned.get("");
   return html`<g>
     ${healthSummary(scene, layout)}${alarm(scene, layout)}${sites(scene, layout)}
     ${wiring(scene, layout, isShown)}${networkTitles(scene, layout)}
     ${layout.stations.map((it) => [station(it), shares(it)])}
     ${layout.disks.map((it) => diskBox(scene, it.name, it.box))}
-    ${ownerless && unowned(scene, ownerless, layout.unowned, layout.style)}
+    ${lostRoles(scene, owned.get(""), layout.lost, layout.style)}
   </g>`;
 }

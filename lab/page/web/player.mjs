@@ -3,6 +3,7 @@
 import { openQuestion } from "./notebook.mjs";
 import { frameAt, lastIndex } from "./recording.mjs";
 import { data, state, update } from "./store.mjs";
+import { nextSentence } from "./summary.mjs";
 
 /** Milliseconds between two drawings while the clock runs. */
 const TICK = 80;
@@ -31,20 +32,24 @@ export function go(wanted, { sentence = Infinity, time = 0 } = {}) {
   if (!run) return;
   const last = hiddenAfter() ?? run.frames.length - 1;
   const frame = data.live ? last : Math.max(0, Math.min(wanted, last));
-  update({
-    frame,
-    time: Math.max(run.frames[frame].at, Math.min(time, run.frames[Math.min(frame + 1, last)].at)),
-    sentence: Math.min(sentence, lastIndex(run.sentences, (it) => it.frame <= frame)),
-  });
+  const now = Math.max(run.frames[frame].at, Math.min(time, run.frames[Math.min(frame + 1, last)].at));
+  const told = lastIndex(run.sentences, (it) => it.frame < frame || (it.frame === frame && (it.time ?? 0) <= now));
+  update({ frame, time: now, sentence: Math.min(sentence, told) });
 }
 
 /** @param {number} time */
 export const goToTime = (time) => state.run && go(frameAt(state.run, time), { time });
 
-/** @param {number} by sentences */
-export function step(by) {
-  const sentence = Math.max(0, state.sentence + by);
-  go(state.run?.sentences[sentence]?.frame ?? Infinity, { sentence });
+/**
+ * Goes to the next line of the summary, or to the next sentence of any kind if `isEach`.
+ * @param {1 | -1} by the direction
+ */
+export function step(by, isEach = false) {
+  const all = state.run?.sentences ?? [];
+  const next = nextSentence(all, state.sentence, by, isEach);
+  if (next < 0 && by > 0) return go(Infinity);
+  const sentence = Math.max(0, next);
+  go(all[sentence]?.frame ?? 0, { sentence, time: all[sentence]?.time });
 }
 
 export function pause() {
@@ -63,14 +68,15 @@ export function toggle() {
 }
 
 /**
- * Lets the clock run to the next sentence, so that countdowns can be watched.
+ * Lets the clock run to the next line of the summary, so that countdowns can be watched.
  * @param {number} [stride] virtual milliseconds for each tick, at normal speed
  */
 function sweep(stride) {
   const { run, time, sentence } = state;
   if (!run) return pause();
-  const next = Math.min(run.sentences[sentence + 1]?.frame ?? Infinity, hiddenAfter() ?? run.frames.length - 1);
-  const left = run.frames[next].at - time;
+  const next = run.sentences[nextSentence(run.sentences, sentence, 1)];
+  const last = run.frames[hiddenAfter() ?? run.frames.length - 1].at;
+  const left = Math.min(next ? next.time ?? run.frames[next.frame].at : last, last) - time;
   stride ??= TICK * Math.max(SPEED, left / SWEEP_MAX);
   if (left <= stride * state.speed) return tellNext();
   goToTime(time + stride * state.speed);
@@ -81,6 +87,7 @@ function tellNext() {
   const before = state.sentence;
   step(1);
   if (state.sentence === before) return pause();
-  const { say = "", why = "" } = state.run?.sentences[state.sentence].event ?? {};
-  timer = setTimeout(sweep, (900 + 32 * (say.length + why.length)) / state.speed);
+  const { event, waits = [] } = state.run?.sentences[state.sentence] ?? {};
+  const { length } = [event?.say, event?.why, ...waits.map((it) => it.say)].join("");
+  timer = setTimeout(sweep, (900 + 32 * length) / state.speed);
 }

@@ -133,7 +133,7 @@ const FACTS = {
     topology.routers
       .filter((it) => it.name === name)
       .flatMap((it) => [
-        ["Status", statusText(health.routerStatus(now))],
+        ["Status", statusText(health.routerStatus(now, topology.routers.indexOf(it)))],
         ["Networks", it.joins.join(", ")],
         ["Delay", `${it.delay} ms`],
       ]),

@@ -2,11 +2,12 @@
 
 /** @import { Frame, LogEvent, NodeState, Period, Recording } from "./types.js" */
 /** @import { Role, Run, Sentence, Snapshot } from "./types.js" */
+import { withSummary } from "./summary.mjs";
 
 /** @type {Snapshot} */
 const EMPTY = {
   nodes: {}, groups: {}, disks: {}, dead: {}, properties: {}, wounds: {}, silences: [], faults: [],
-  cluster: { members: [], networks: {} },
+  cluster: { members: [], networks: {} }, served: {},
 };
 /** What is said of several nodes within so many milliseconds is one sentence. */
 const SAME_TIME = 1500;
@@ -25,7 +26,8 @@ export function replay(recording) {
   const ever = new Set(frames.flatMap((it) => it.cluster?.members ?? []));
   const members = recording.topology.machines.filter((it) => it.member || ever.has(it.name)).map((it) => it.name);
   const topology = { ...recording.topology, groups: everyRole(recording) };
-  return { ...recording, topology, frames, snapshots, members, sentences: sentencesOf(recording, members) };
+  const sentences = withSummary(sentencesOf(recording, members), recording);
+  return { ...recording, topology, frames, snapshots, members, sentences };
 }
 
 /**
@@ -55,6 +57,7 @@ function after(before, frame) {
     groups: merged(before.groups, frame.groups),
     disks: merged(before.disks, frame.disks),
     dead: merged(before.dead, frame.dead),
+    served: merged(before.served, frame.served),
     properties: merged(before.properties, frame.properties),
     wounds: frame.wounds ?? before.wounds,
     cluster: frame.cluster ?? before.cluster,
@@ -83,7 +86,7 @@ function sentencesOf({ frames, asks }, members) {
       const form = words.filter((it) => it !== node).join(" ");
       const same = node && sentences.slice(-2).find((it) => it.form === form &&
         event.at - it.event.at < SAME_TIME && !asks.some((ask) => it.frame <= ask.frame && ask.frame < frame));
-      if (!same) sentences.push({ event, form, also: [], frame });
+      if (!same) sentences.push({ event, form, also: [], frame, number: sentences.length });
       else {
         same.also.push(node);
         // It is shown once it is true of all its nodes, and so is the sentence after it.
@@ -131,7 +134,7 @@ const knownHistories = new WeakMap();
  * For each node or each role, the periods in which a value stays the same. It is worked out again
  * only for what a frame changes, and for all roles when a node or a network changes.
  * @param {Run} run
- * @param {"nodes" | "groups"} kind
+ * @param {"nodes" | "groups" | "served"} kind
  * @param {(now: Snapshot, name: string, run: Run) => string} pick
  */
 export function histories(run, kind, pick) {

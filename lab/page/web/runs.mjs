@@ -57,7 +57,7 @@ export async function perform(act, label) {
   const row = run.report?.steps.findLast((it) => !it.line);
   show(run, { request: wanted, previous: state.run, undo: pushed(), teach: false });
   if (row?.detail && row.verdict !== "passed") update({ note: `${label}: ${row.detail}` });
-  const sentence = run.sentences.findIndex((it) => run.frames[it.frame].at >= act.at - JUST_AFTER / 2);
+  const sentence = run.sentences.findIndex((it) => it.matters && run.frames[it.frame].at >= act.at - JUST_AFTER / 2);
   if (act.offer || sentence < 0) goToTime(act.at);
   else go(run.sentences[sentence].frame, { sentence });
   if (act.offer) toggle();
@@ -105,11 +105,16 @@ export async function openLab(lab, place = {}, changes = {}) {
 function goToPlace(run, place, time) {
   const isSame = place.trace === run.report?.trace;
   const isExact = isSame && place.version !== undefined;
-  const frame = (isExact ? place.at : undefined) ?? frameAt(run, time);
+  const counted = [...run.frames.keys()].filter((it) => place.version !== 2 || !run.frames[it].only_served);
+  const linked = isExact ? counted[place.at ?? -1] : undefined;
+  // Frames that version 2 does not count may lie between its frame and its time.
+  const isPassed = (run.frames[(linked ?? -1) + 1]?.at ?? Infinity) < time;
+  const frame = linked === undefined || isPassed ? frameAt(run, time) : linked;
   // Whoever sends a moment wants it seen, though it answers a question.
   if (frame > (hiddenAfter() ?? Infinity)) update({ teach: false });
   if (!isSame) update({ note: "Another version of looksalive made this link: the run differs, and so may the moment." });
-  go(frame, { sentence: isExact ? place.stop : undefined, time });
+  const stop = place.version === 2 ? run.sentences.findIndex((it) => it.number === place.stop) : place.stop;
+  go(frame, { sentence: isExact ? stop : undefined, time });
 }
 
 /**

@@ -13,14 +13,16 @@ import { find, html, valueOf } from "./ui.mjs";
 /** @param {{ run: Run }} props */
 export function Story({ run: { sentences, members } }) {
   const current = sentences[state.sentence];
-  const before = sentences.slice(Math.max(0, state.sentence - (data.live ? 6 : 2)), Math.max(0, state.sentence));
+  const before = sentences.slice(0, Math.max(0, state.sentence)).filter((it) => it.matters).slice(data.live ? -6 : -2);
+  const { why, names, id, ids = id ? [id] : [] } = current?.event ?? {};
   const text = (/** @type {Sentence} */ { event, also }) => brief(event.say ?? "") +
     (also.length ? ` The same for ${listed(members.filter((it) => also.includes(it)))}.` : "");
   return html`<section id="story" class=${current?.event.topic} aria-label="What happens" tabindex="-1">
     <div id="before">${before.map((it) => html`<p>${text(it)}</p>`)}</div>
     <div aria-live="polite">
       <p class="say">${current ? text(current) : "The machines start."}</p>
-      <p class="why">${current?.event.why}</p>
+      <p class="why">${why ?? names}${ids.length > 0 && html` <span class="ids">Event ${ids.join(", ")}</span>`}</p>
+      ${current?.waits?.map((it) => html`<p class="waited">${it.say}</p>`)}
     </div>
   </section>`;
 }
@@ -40,9 +42,9 @@ function Controls({ run }) {
   const difference = useMemo(() => previous && firstDifference(run, previous, request.acts.at(-1)?.at ?? 0), [run, previous]);
   const isLesson = data.teach && !draft && data.labs.some((it) => it.text === run.lab.text);
   return [
-    button("back", "One sentence back (←)", "Back", () => step(-1)),
+    button("back", "Back to what mattered last (←)", "Back", () => step(-1)),
     button("play", "Play or stop (space)", playing ? "■ Stop" : "▶ Play", toggle, "main"),
-    button("next", "One sentence on (→)", "Next", () => step(1)),
+    button("next", "On to what matters next (→)", "Next", () => step(1)),
     button("second", "One second on (.)", "+ 1 s", () => goToTime(time + 1000)),
     speedControl(),
     html`<span key="clock" class="clock">${seconds(time, 3)}</span>`,

@@ -27,7 +27,8 @@ const quorateNode = (now) => Object.values(now.nodes).find((it) => it.life === "
 
 /** @type {(now: Snapshot, role: Role) => string} */
 function roleStatus(now, { name }) {
-  const { state, owner, guest } = now.groups[name] ?? {};
+  const { state, owner, guest, unmonitored } = now.groups[name] ?? {};
+  if (unmonitored) return "Unmonitored";
   if (owner && !hasLiveOwner(now, name)) return "Owner node is down";
   if (state === "Online" && guest) return guest;
   return state ? ROLE_STATUS[state] ?? state : "On several nodes";

@@ -51,6 +51,16 @@ export function listed(names) {
   return runs.map((it) => (it.length > 3 ? `${it[0]}–${it.at(-1)}` : it.join(", "))).join(", ");
 }
 
+/** Characters of a list of roles. */
+const NAMES_LENGTH_MAX = 60;
+
+/**
+ * The names of roles, or the first of them and the number of the others.
+ * @param {string[]} names
+ */
+export const counted = (names) =>
+  (listed(names).length > NAMES_LENGTH_MAX && names.length > 1 ? `${names[0]} and ${names.length - 1} more roles` : listed(names));
+
 /**
  * A text with its long lists of names shortened.
  * @param {string} text

@@ -76,11 +76,13 @@ export interface RoleState {
   resources: ByName<string>;
   replicas?: ByName<string>;
   guest?: string;
+  unmonitored?: boolean;
 }
 export interface NetworkFault {
   down?: boolean;
   slow?: boolean;
   cut?: boolean;
+  links?: [string[], string[]][];
   unplugged?: string[];
   islands?: string[][];
 }
@@ -99,9 +101,17 @@ export interface Snapshot {
   groups: ByName<RoleState | null>;
   disks: ByName<string | null>;
   dead: ByName<boolean>;
+  /** For each role: the node that serves its clients, or why none does. */
+  served: ByName<{ by?: string; outage?: string }>;
   /** By `cluster`, `node NAME`, `network NAME`, `group NAME` and `resource GROUP/NAME`. */
   properties: ByName<ByName<string>>;
-  wounds: { islands?: string[][]; networks?: ByName<NetworkFault>; stopped?: ByName<string> };
+  wounds: {
+    islands?: string[][];
+    networks?: ByName<NetworkFault>;
+    /** By the place of each router that is cut: its networks that still reach each other. */
+    routers?: Record<number, string[][]>;
+    stopped?: ByName<string>;
+  };
   cluster: {
     members: string[];
     witness?: Witness;
@@ -124,10 +134,33 @@ export interface LogEvent {
   fault?: number;
   wait?: { kind: string; of: string; length: number };
 }
-export interface Frame extends Partial<Snapshot> { at: number; events?: LogEvent[] }
+export interface Frame extends Partial<Snapshot> {
+  at: number;
+  events?: LogEvent[];
+  /** Links of version 2 do not count such a frame. */
+  only_served?: boolean;
+}
+
+/** The words of an event, or of a line of the summary. */
+export interface Words extends Omit<LogEvent, "text"> { ids?: number[]; names?: string }
+/** A line of the summary; `event` is the place in its frame of the sentence that it stands for. */
+export interface Highlight extends Words { frame: number; event?: number }
 
 /** A sentence of the story, the other nodes that it is true of, and the frame that shows it. */
-export interface Sentence { event: LogEvent; form: string; also: string[]; frame: number }
+export interface Sentence {
+  event: Words;
+  form: string;
+  also: string[];
+  frame: number;
+  /** Its place among the sentences of events, by which links of version 2 refer to it. */
+  number?: number;
+  /** It is a line of the summary, at which Next stops. */
+  matters?: boolean;
+  /** The long waits that end with it. */
+  waits?: Words[];
+  /** Its time, if that is after the time of its frame. */
+  time?: number;
+}
 
 export interface Question {
   at: number;
@@ -233,6 +266,7 @@ export interface Recording {
   seed?: string;
   topology: Topology;
   frames: Frame[];
+  summary?: Highlight[];
   polls?: ByName<{ looks_alive: number[]; is_alive: number[] }>;
   asks: Question[];
   copy?: string;
@@ -312,7 +346,8 @@ export interface Layout {
   cables: Cable[];
   uplinks: Cable[];
   paths: Cable[];
-  unowned: Box;
+  /** The line with the roles that are lost. */
+  lost: Box;
 }
 
 /** A fault, a step, or a question's "what if", at a time. */

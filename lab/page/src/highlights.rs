@@ -1,0 +1,54 @@
+//! The summary of a run, with the place of each line among the frames of its recording.
+
+use play::Backend;
+use play::report::RunReport;
+use play::story::summary::{self, Line};
+use serde::Serialize;
+
+use crate::recording::Frame;
+
+/// A line of the summary.
+#[derive(Debug, Serialize)]
+pub(crate) struct Highlight {
+    #[serde(flatten)]
+    line: Line,
+    /// The last frame before it, or with it.
+    frame: usize,
+    /// The place in that frame of the event whose sentence it stands for, if it stands for one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    event: Option<usize>,
+}
+
+/// Summarises the sentences that the frames have. What follows a recording that was cut short is
+/// left out.
+pub(crate) fn all(
+    frames: &[Frame],
+    is_cut_short: bool,
+    world: &dyn Backend,
+    report: &RunReport,
+) -> Vec<Highlight> {
+    let events = frames.iter().enumerate().flat_map(|(frame, it)| {
+        let events = it.events.iter().enumerate();
+        events.map(move |(event, line)| (frame, event, line))
+    });
+    let events: Vec<_> = events.collect();
+    let story = events
+        .iter()
+        .filter_map(|(.., it)| Some((it.entry, it.told.clone()?)));
+    let lines = summary::of(world.log.entries(), story.collect(), &world.plan, report);
+    let end = frames.last().map(|it| it.at).filter(|_| is_cut_short);
+    let placed = |line: Line| {
+        let heard = events.partition_point(|it| it.2.entry < line.heard);
+        let (frame, event, _) = events.get(heard.checked_sub(1)?)?;
+        // Frames without events may follow, until the time of the line.
+        let reached = frames.partition_point(|it| it.at < line.at.0);
+        Some(Highlight {
+            frame: reached.saturating_sub(1).max(*frame),
+            event: line.is_sentence.then_some(*event),
+            line,
+        })
+    };
+    let lines = lines.into_iter();
+    let recorded = lines.filter(|it| end.is_none_or(|end| it.at.0 <= end));
+    recorded.filter_map(placed).collect()
+}

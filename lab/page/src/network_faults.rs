@@ -1,0 +1,172 @@
+//! What is wrong with the networks of a lab, for a drawing of it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use base::NetworkId;
+use play::Backend;
+use serde::Serialize;
+use surroundings::net::{Networks, Rule, Station, Stations};
+
+/// What is wrong with the networks of a lab.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct NetworkFaults {
+    /// Machines that can exchange packets, if that is not all of them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    islands: Vec<Vec<String>>,
+    /// The networks that something is wrong with.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    networks: BTreeMap<String, NetworkFault>,
+    /// By the place of each router that is cut: its networks that still reach each other.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    routers: BTreeMap<usize, Vec<Vec<String>>>,
+    /// Machines outside the cluster that are `off` or `frozen`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    stopped: BTreeMap<String, &'static str>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+struct NetworkFault {
+    /// No packet gets through.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    down: bool,
+    /// Packets on it are late or get lost.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    slow: bool,
+    /// Some links on it are cut, though that may leave no machines apart.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    cut: bool,
+    /// The two ends of each of those links.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    links: Vec<[Vec<String>; 2]>,
+    /// Machines whose adapter on it is down.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unplugged: Vec<String>,
+    /// Machines that reach each other on it, if that is not all of them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    islands: Vec<Vec<String>>,
+}
+
+impl NetworkFaults {
+    /// Those of now.
+    pub(crate) fn of(world: &dyn Backend) -> Self {
+        let networks = &world.networks;
+        let names = &world.plan.names;
+        let count = names.nodes.len() + names.others.len();
+        let all = (0..count).filter_map(|place| u8::try_from(place).ok());
+        let all: Vec<Station> = all.map(Station).collect();
+        let machine = |it: &Station| names.of_machine(usize::from(it.0));
+        let named = |islands: Vec<Vec<Station>>| -> Vec<Vec<String>> {
+            let islands = islands.iter().map(|it| it.iter().map(machine).collect());
+            islands.collect()
+        };
+        let stopped = all.iter().filter_map(|station| {
+            let states = [
+                (Rule::Off(*station), "off"),
+                (Rule::Paused(*station), "frozen"),
+            ];
+            let (_, state) = states.into_iter().find(|(rule, _)| networks.has(*rule))?;
+            Some((names.of_machine(usize::from(station.0)), state))
+        });
+        let mut network_faults = Self {
+            stopped: stopped.collect(),
+            islands: named(islands(&all, |a, b| networks.exchange(a, b))),
+            networks: BTreeMap::new(),
+            routers: cut_routers(world),
+        };
+        for (network, name) in (0..).map(NetworkId).zip(&names.networks) {
+            let on_it = |it: &Station| networks.of(*it).any(|other| other == network);
+            let attached: Vec<Station> = all.iter().copied().filter(on_it).collect();
+            let reaches = |a, b| networks.reaches(network, a, b) && networks.reaches(network, b, a);
+            let unplugged = attached
+                .iter()
+                .filter(|it| !networks.is_linked(**it, network));
+            let network_fault = NetworkFault {
+                unplugged: unplugged
+                    .map(|it| names.of_machine(usize::from(it.0)))
+                    .collect(),
+                islands: named(islands(&attached, reaches)),
+                links: cut_links(networks, network, &all)
+                    .iter()
+                    .map(|ends| ends.each_ref().map(|end| end.iter().map(machine).collect()))
+                    .collect(),
+                ..network_fault(networks, network)
+            };
+            if network_fault != NetworkFault::default() {
+                network_faults.networks.insert(name.clone(), network_fault);
+            }
+        }
+        network_faults
+    }
+}
+
+fn network_fault(networks: &Networks, network: NetworkId) -> NetworkFault {
+    let mut network_fault = NetworkFault::default();
+    for (_, rule) in networks.rules() {
+        match rule {
+            Rule::NetworkDown(it) if *it == network => network_fault.down = true,
+            Rule::Cut { network: it, .. } if *it == network => network_fault.cut = true,
+            Rule::Impair { network: it, .. } if *it == network => network_fault.slow = true,
+            _ => {}
+        }
+    }
+    network_fault
+}
+
+/// Returns the machines at the two ends of each link of a network that is cut in any direction.
+fn cut_links(networks: &Networks, network: NetworkId, all: &[Station]) -> Vec<[Vec<Station>; 2]> {
+    let machines = |end: Stations| all.iter().copied().filter(|it| end.contains(*it)).collect();
+    let cuts = networks.rules().iter().filter_map(|it| it.1.cut());
+    let links = cuts.filter(|it| it.2 == network).map(|(from, to, _)| {
+        let mut ends: [Vec<Station>; 2] = [machines(from), machines(to)];
+        ends.sort_unstable();
+        ends
+    });
+    links.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+/// Returns the parts into which each router's networks fall. A network on which nobody has a link
+/// is in none.
+fn cut_routers(world: &dyn Backend) -> BTreeMap<usize, Vec<Vec<String>>> {
+    let (networks, plan) = (&world.networks, &world.plan);
+    let linked = |network| {
+        let attached = networks.attached(network).iter();
+        attached.filter(move |it| networks.is_linked(*it, network))
+    };
+    // A machine on both networks does not need the router.
+    let only_on =
+        |one, other| linked(one).filter(move |it| !networks.attached(other).contains(*it));
+    let are_joined = |one, other| {
+        let mut pairs = only_on(one, other)
+            .flat_map(|a| only_on(other, one).map(move |b| (a, b)))
+            .peekable();
+        pairs.peek().is_none()
+            || pairs.any(|(a, b)| networks.reaches(one, a, b) && networks.reaches(other, b, a))
+    };
+    let parts = plan.routers.iter().enumerate().map(|(place, router)| {
+        let mut used = router.joins.clone();
+        used.retain(|it| linked(*it).next().is_some());
+        let named =
+            |part: Vec<NetworkId>| part.iter().map(|it| plan.names.of_network(*it)).collect();
+        let parts: Vec<Vec<String>> = islands(&used, are_joined).into_iter().map(named).collect();
+        (place, parts)
+    });
+    parts.filter(|it| !it.1.is_empty()).collect()
+}
+
+/// Parts of `stations` that `linked` ties together; nothing if that is one part.
+fn islands<T: Copy + Ord>(stations: &[T], linked: impl Fn(T, T) -> bool) -> Vec<Vec<T>> {
+    let mut islands: Vec<Vec<T>> = Vec::new();
+    for station in stations {
+        let touches = |island: &Vec<T>| island.iter().any(|it| linked(*it, *station));
+        let (near, far): (Vec<_>, Vec<_>) = islands.into_iter().partition(touches);
+        islands = far;
+        islands.push(near.into_iter().flatten().chain([*station]).collect());
+    }
+    islands.iter_mut().for_each(|it| it.sort_unstable());
+    islands.sort_unstable();
+    if islands.len() > 1 {
+        islands
+    } else {
+        Vec::new()
+    }
+}
