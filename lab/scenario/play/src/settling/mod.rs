@@ -2,8 +2,8 @@
 //!
 //! A cluster has settled when every fault is detected or its detection time has passed
 //! ([`detection`]), and no regroup, arbitration, restart or move is pending. Until then its state
-//! says little about the latest fault. The answer comes from the log and the nodes' snapshots, so it
-//! is the same on every backend.
+//! says little about the latest fault. The answer comes from the log and the nodes' snapshots, so
+//! it is the same on every backend.
 
 mod detection;
 

@@ -65,7 +65,8 @@ fn what_a_fault_does_not_touch_passes_with_a_short_time() {
     assert_passes(
         "- { do: offline, role: app }
          - fault: { node: n3, do: crash }
-         - expect: [{ role: app, node: n1, within: 1s }, { volume: vol/csv, is: direct, node: n1, within: 1s }]",
+         - expect: [{ role: app, node: n1, within: 1s }, \
+            { volume: vol/csv, is: direct, node: n1, within: 1s }]",
     );
 }
 

@@ -166,10 +166,16 @@ impl Probe {
 
     /// Returns whether the resource reports its failures by itself, and so gets no LooksAlive.
     fn is_watched(&self, world: &dyn Backend) -> bool {
-        world.log.notices(0).any(|(.., notice)| {
-            matches!(notice, Notice::EntryPointReturned { resource, result: EntryResult::Watched, .. }
-                if *resource == self.resource)
-        })
+        let mut results = world
+            .log
+            .notices(0)
+            .filter_map(|(.., notice)| match notice {
+                Notice::EntryPointReturned {
+                    resource, result, ..
+                } => Some((*resource, *result)),
+                _ => None,
+            });
+        results.any(|it| it == (self.resource, EntryResult::Watched))
     }
 
     fn call(&mut self, entry: EntryName) {
