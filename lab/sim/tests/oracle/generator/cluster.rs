@@ -13,7 +13,7 @@ const PROGRAMS: Table = &[
     (4, "type: generic-application, command: demo, depends: ip"),
     (1, "type: generic-service, service: Demo"),
     (1, "type: generic-script, script: demo"),
-    (1, "type: SQL Server Agent"),
+    (1, "type: sql-server-agent"),
     (1, "type: plug-in, program: demo"),
     (1, "type: ipv6-address, address: \"fd00::1\", network: lan"),
     (1, "type: distributed-network-name, name: FARM"),
