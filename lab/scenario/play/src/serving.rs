@@ -5,12 +5,14 @@
 
 use std::fmt;
 
-use base::{DiskId, GroupId, NodeId, ResourceId, ResourceState};
+use base::{DiskId, GroupId, NodeId, ResourceId, ResourceState, VolumeState};
 use file::model::GuestState;
 use plan::Plan;
+use top::rcm::model::ResourceSettings;
 use top::rcm::{ResourceParameters, is_elsewhere};
 
 use crate::backend::Backend;
+use crate::checkers::is_active;
 use crate::faults::disk_of;
 use crate::observation::really_on;
 
@@ -157,9 +159,28 @@ fn lost_disk(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Option<
         .get(&resource)
         .and_then(|it| it.volume);
     data_disks(plan, resource).find(|disk| match volume == Some(*disk) {
-        true => !world.awake().iter().any(|it| world.serves(it, *disk)),
+        true => {
+            is_gone(world, node, *disk) || !world.awake().iter().any(|it| world.serves(it, *disk))
+        }
         false => !world.serves(node, *disk),
     })
+}
+
+/// Returns whether a member has no such shared volume, or waits for one that no node will start.
+fn is_gone(world: &dyn Backend, node: NodeId, disk: DiskId) -> bool {
+    let Some(member) = world.snapshot(node).filter(|it| is_active(it)) else {
+        return false;
+    };
+    let model = &world.plan.model;
+    let is_kept_offline = |it: &ResourceSettings| {
+        let group = model.groups.get(&it.group).map(|it| it.persistent_state);
+        it.parameters.disk() == Some(disk) && it.persistent_state.or(group) == Some(false)
+    };
+    match member.volumes.get(&disk).map(|it| it.state) {
+        None | Some(VolumeState::Offline | VolumeState::Inaccessible) => true,
+        Some(VolumeState::Paused { .. }) => model.resources.values().any(is_kept_offline),
+        Some(_) => false,
+    }
 }
 
 /// Returns the disks that a resource depends on, and the volume of a virtual machine.

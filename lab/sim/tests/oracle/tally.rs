@@ -68,7 +68,7 @@ impl fmt::Display for Tally {
             writeln!(f, "{count:6} {:3}% {label}", self.percent(*class))?;
             for ((_, kind), Found { seeds, .. }) in self.kinds.iter().filter(|it| it.0.0 == *class)
             {
-                let first: Vec<_> = seeds.iter().take(4).collect();
+                let first: Vec<_> = seeds.iter().take(12).collect();
                 writeln!(f, "{:16}  {kind}; first seeds {first:?}", seeds.len())?;
             }
         }

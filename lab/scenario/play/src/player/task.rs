@@ -264,7 +264,11 @@ fn watches(
     for expectation in expectations {
         let check = Check::begin(expectation, name, StepType::Expect, player);
         match expectation.timing.always {
-            true => player.always.extend(check),
+            // The next step may change at this very instant what it is about.
+            true => {
+                let open = check.and_then(|mut it| (!it.poll(player)).then_some(it));
+                player.always.extend(open);
+            }
             false => waiting.extend(check),
         }
     }

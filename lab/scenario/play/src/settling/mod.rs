@@ -5,6 +5,7 @@
 //! says little about the latest fault. The answer comes from the log and the nodes' snapshots, so
 //! it is the same on every backend.
 
+mod decisions;
 mod detection;
 
 use std::time::Duration;
@@ -14,6 +15,7 @@ use base::{NodeSet, NodeStanding, NodeState, Notice, ResourceState, Timestamp};
 use crate::backend::Backend;
 use crate::checkers::is_active;
 use crate::log::{Entry, What, WorldEvent};
+use decisions::Decisions;
 use detection::Detection;
 
 /// How long after the latest fault or action a cluster counts as settled, whatever it still does.
@@ -50,6 +52,7 @@ pub(crate) struct Settling {
     /// The nodes whose cluster service was asked to stop and has not started since.
     stopped: NodeSet,
     detection: Detection,
+    decisions: Decisions,
 }
 
 impl Settling {
@@ -61,7 +64,9 @@ impl Settling {
             return None;
         }
         let undetected = self.detection.until(world);
-        let is_undetected = undetected.is_some() || detection::has_failure(world, disturbed_at);
+        let is_undetected = undetected.is_some()
+            || world.outside.products().has_waiting_guest()
+            || detection::has_failure(world, disturbed_at);
         let timers = [
             undetected,
             self.detection.recurs_until(world),
@@ -69,7 +74,8 @@ impl Settling {
             self.joins_by(world),
         ];
         let timer = timers.into_iter().flatten().filter(|it| *it > now).min();
-        let is_pending = is_undetected || timer.is_some() || is_busy(world);
+        let is_pending =
+            is_undetected || timer.is_some() || self.decisions.is_open(world) || is_busy(world);
         is_pending.then(|| Reaction {
             next_check: timer.unwrap_or(Timestamp::NEVER).min(now + QUIET),
             is_undetected,
@@ -88,6 +94,7 @@ impl Settling {
         let first = std::mem::replace(&mut self.read, entries.len());
         for entry in entries.iter().skip(first) {
             self.detection.read(entry, world);
+            self.decisions.read(entry);
             self.read_entry(entry, world);
         }
     }
@@ -157,7 +164,7 @@ fn is_busy(world: &dyn Backend) -> bool {
     let is_isolated = |it: &NodeStanding| *it == NodeStanding::Isolated;
     is_regrouping(world)
         || world.machines.iter().any(|it| it.stopping && !it.frozen)
-        || world.outside.products().has_waiting_guest()
+        || world.outside.products().has_migrating_guest()
         || snapshots.any(|it| {
             // A member stays active in its old view during the first stages of a regroup.
             let misses_member = it
@@ -174,8 +181,7 @@ fn is_busy(world: &dyn Backend) -> bool {
 /// The stages of a regroup do not count, because a node without quorum repeats them for ever.
 fn activity(notice: &Notice) -> Option<Duration> {
     match notice {
-        Notice::RestartScheduled { delay: wait, .. }
-        | Notice::LostOwnerAwaited { span: wait, .. } => Some(*wait),
+        Notice::LostOwnerAwaited { span, .. } => Some(*span),
         Notice::PeerLost { .. }
         | Notice::NodeRemoved { .. }
         | Notice::NodeIsolationEnded { .. }

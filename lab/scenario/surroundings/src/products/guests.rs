@@ -94,7 +94,7 @@ impl Guest {
     }
 
     pub(super) fn is_waiting(&self) -> bool {
-        self.handover.is_some() || (self.waits_since.is_some() && self.host().is_some())
+        self.waits_since.is_some() && self.host().is_some()
     }
 
     pub(super) fn target(&self) -> Option<NodeId> {

@@ -147,7 +147,13 @@ impl Products {
         has(SqlFault::Stalled) || has(SqlFault::ServiceDown)
     }
 
-    /// Returns whether a guest is being migrated, or waits for I/O that is queued.
+    /// Returns whether a guest is on its way to another node.
+    #[must_use]
+    pub fn has_migrating_guest(&self) -> bool {
+        self.guests.values().any(|it| it.target().is_some())
+    }
+
+    /// Returns whether a guest runs, and waits for I/O to a volume that it has lost.
     #[must_use]
     pub fn has_waiting_guest(&self) -> bool {
         self.guests.values().any(Guest::is_waiting)

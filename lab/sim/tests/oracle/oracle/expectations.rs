@@ -112,7 +112,8 @@ impl<'a> Expected<'a> {
             let cause = periods.iter().filter_map(|it| it.denial).max();
             return Some(self.object(Rule::NotSo, cause, deadline));
         };
-        if !self.is_about_service() && !self.has_held_throughout(&periods[held]) {
+        let is_lasting = !self.is_about_pending() && self.has_held_throughout(&periods[held]);
+        if !self.is_about_service() && !is_lasting {
             return None;
         }
         let is_lost = |it: &&Period| {
@@ -140,6 +141,19 @@ impl<'a> Expected<'a> {
         self.reading == Reading::Lenient
             && samples[loss.first].recoveries > before
             && !(is_final && self.is_about_service())
+    }
+
+    /// Tells whether the claim is that something is on its way, which has to end.
+    fn is_about_pending(&self) -> bool {
+        match &self.expectation.claim {
+            Claim::Group(it) => it.is == Some(GroupState::Pending),
+            Claim::Resource {
+                is: Some(ResourceClaim::State(state)),
+                ..
+            } => state.is_pending(),
+            Claim::Resource { is, .. } => *is == Some(ResourceClaim::Pending),
+            _ => false,
+        }
     }
 
     /// Tells whether the claim is that something works, which no passing moment can show.

@@ -65,7 +65,9 @@ pub(super) fn objection(
         Some(Operation::DrainNode { .. }) => {
             let mut roles = performed.before.roles.iter();
             roles.find_map(|(role, it)| {
-                let is_drained = it.online_on == selected;
+                // A role that had failed before only has to leave.
+                let has_served = Answer::any(it.serves.iter().copied()) == Answer::Yes;
+                let is_drained = has_served && it.online_on == selected;
                 is_drained.then(|| performed.arrives(*role, None, true))?
             })
         }

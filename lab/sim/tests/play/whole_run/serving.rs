@@ -63,6 +63,21 @@ fn a_guest_is_served_while_another_node_reaches_its_volume() {
 }
 
 #[test]
+fn a_guest_is_served_while_its_volume_changes_hands_but_not_once_that_is_offline() {
+    let running = "- expect: { vm: web/vm, is: running, always: true }";
+    assert_passes(&format!(
+        "{running}
+         - {{ do: move, role: vol, to: n3 }}
+         - fault: {{ node: n3, do: power-off }}"
+    ));
+    assert_fails(
+        "- { do: offline, role: vol }
+         - expect: { vm: web/vm, is: running }",
+        "has lost san/vms",
+    );
+}
+
+#[test]
 fn a_client_waits_while_the_disk_of_its_share_is_stuck() {
     assert_passes(
         "- { fault: { resource: fs/disk, do: stuck-io, on: n1, for: 30s }, run: 1m }

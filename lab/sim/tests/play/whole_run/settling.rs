@@ -43,6 +43,24 @@ fn a_fault_that_outlasts_a_restart_is_waited_for_again() {
 }
 
 #[test]
+fn a_restart_that_waits_for_a_silent_disk_is_pending() {
+    assert_fails(
+        "- fault: { lun: san/data, do: offline }
+         - expect: { resource: fs/name, is: online, within: 5s }",
+        LOST,
+    );
+}
+
+#[test]
+fn always_is_checked_before_the_next_step() {
+    assert_fails(
+        "- expect: { dns: FS1, resolves: none, always: true }
+         - fault: { directory: dns, do: down }",
+        "FS1 resolves to",
+    );
+}
+
+#[test]
 fn a_claim_that_returns_passes_only_if_that_is_in_time() {
     let steps = |within| {
         format!(

@@ -1,0 +1,59 @@
+//! The restarts and failovers that a node has decided on and has not begun.
+//!
+//! Both wait for Terminate of the failed resource, which can take seconds and changes no state.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use base::{GroupId, NodeId, Notice, ResourceId, ResourceState, Timestamp};
+
+use crate::backend::Backend;
+use crate::log::{Entry, What};
+
+/// How long a role may take to leave for the owner that was chosen. The move may also be given up
+/// without a notice.
+const DEPARTURE_MAX: Duration = Duration::from_secs(30);
+
+/// What has been decided and is still to be done.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Decisions {
+    restarts: BTreeSet<(NodeId, ResourceId)>,
+    /// Each with the time at which its next owner was chosen.
+    moves: BTreeMap<GroupId, Timestamp>,
+}
+
+impl Decisions {
+    /// Takes in the next entry of the log.
+    pub(super) fn read(&mut self, entry: &Entry) {
+        let What::Notice(node, notice) = &entry.what else {
+            return;
+        };
+        match *notice {
+            Notice::RestartScheduled { resource, .. } => {
+                self.restarts.insert((*node, resource));
+            }
+            Notice::ResourceState { resource, .. } => {
+                self.restarts.remove(&(*node, resource));
+            }
+            Notice::OwnerChosen { group, .. } => {
+                self.moves.insert(group, entry.at);
+            }
+            Notice::GroupMoved { group, .. } => {
+                self.moves.remove(&group);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns whether a restart or a move is still to begin.
+    pub(super) fn is_open(&self, world: &dyn Backend) -> bool {
+        let is_failed = |(node, resource): &(NodeId, ResourceId)| {
+            let snapshot = world
+                .snapshot(*node)
+                .filter(|_| world.live().contains(*node));
+            snapshot.and_then(|it| it.running.get(resource)) == Some(&ResourceState::Failed)
+        };
+        let mut moves = self.moves.values();
+        self.restarts.iter().any(is_failed) || moves.any(|at| world.now() < *at + DEPARTURE_MAX)
+    }
+}
