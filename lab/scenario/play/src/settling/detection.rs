@@ -43,13 +43,23 @@ struct Undetected {
     until: Timestamp,
 }
 
+/// A fault of a resource that a restart does not end.
+#[derive(Clone, Copy, Debug)]
+struct Lasting {
+    fault: FaultId,
+    sign: Sign,
+    /// Its detection time, from each Online of the resource.
+    time: Duration,
+    /// A health check has failed or timed out under it.
+    was_found: bool,
+}
+
 /// The faults that the cluster may not have detected yet.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Detection {
     undetected: Vec<Undetected>,
-    /// The faults of calls that a restart does not end, each with its detection time.
-    lasting: Vec<(FaultId, Sign, Duration)>,
-    /// Those faults again, for each resource that has come online under them.
+    lasting: Vec<Lasting>,
+    /// Those that a health check has found before, for each resource that is online again.
     recurring: Vec<Undetected>,
 }
 
@@ -81,14 +91,18 @@ impl Detection {
                 times.iter().for_each(|it| add(fault_id, *it));
                 if let Fault::Resource(..) | Fault::Product(_) = fault {
                     let times = times.into_iter();
-                    self.lasting
-                        .extend(times.map(|(sign, time)| (*id, sign, time)));
+                    self.lasting.extend(times.map(|(sign, time)| Lasting {
+                        fault: *id,
+                        sign,
+                        time,
+                        was_found: false,
+                    }));
                 }
             }
             What::World(WorldEvent::Healed(id)) => {
                 self.undetected.retain(|it| it.fault != Some(*id));
                 self.recurring.retain(|it| it.fault != Some(*id));
-                self.lasting.retain(|it| it.0 != *id);
+                self.lasting.retain(|it| it.fault != *id);
             }
             What::World(WorldEvent::ServiceKilled(node) | WorldEvent::ServiceEnded(node, _)) => {
                 add(None, (Sign::Removed(*node), node_time(world)));
@@ -102,7 +116,10 @@ impl Detection {
                 if world.scripts.stuck_on(*node).any(|it| it == *resource) {
                     add(None, (Sign::BugCheck(*node), SETTLING_MAX));
                 }
-                self.detect_failure(*resource, *node);
+                self.note_finding(*resource, *node);
+            }
+            What::Notice(node, Notice::IsAliveFailed { resource }) => {
+                self.note_finding(*resource, *node)
             }
             What::Notice(node, Notice::ResourceState { resource, to, .. }) => match to {
                 ResourceState::Failed => self.detect_failure(*resource, *node),
@@ -117,19 +134,32 @@ impl Detection {
         self.detect(|it| it.is_about(resource, node));
     }
 
+    fn note_finding(&mut self, resource: ResourceId, node: NodeId) {
+        for lasting in &mut self.lasting {
+            lasting.was_found |= lasting.sign.is_about(resource, node);
+        }
+        self.detect_failure(resource, node);
+    }
+
+    /// Starts the detection times of a resource's lasting faults again, because it has come online.
     fn recur(&mut self, resource: ResourceId, node: NodeId, at: Timestamp) {
         self.recurring
             .retain(|it| !it.sign.is_about(resource, node));
-        let lasting = self
+        for lasting in self
             .lasting
             .iter()
-            .filter(|it| it.1.is_about(resource, node));
-        self.recurring
-            .extend(lasting.map(|&(id, sign, time)| Undetected {
-                fault: Some(id),
-                sign,
-                until: at + time,
-            }));
+            .filter(|it| it.sign.is_about(resource, node))
+        {
+            let list = match lasting.was_found {
+                true => &mut self.recurring,
+                false => &mut self.undetected,
+            };
+            list.push(Undetected {
+                fault: Some(lasting.fault),
+                sign: lasting.sign,
+                until: at + lasting.time,
+            });
+        }
     }
 
     fn detect(&mut self, is_detected: impl Fn(Sign) -> bool) {

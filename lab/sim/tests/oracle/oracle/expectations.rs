@@ -127,6 +127,13 @@ impl<'a> Expected<'a> {
     fn has_held_throughout(&self, period: &Period) -> bool {
         let record = self.record;
         let latest = (0..self.item).rfind(|it| record.items[*it].1.disturbs());
+        // Faults and actions of one instant are one change.
+        let is_together = |latest: usize| {
+            (0..latest).find(|it| {
+                record.items[*it].1.disturbs() && record.begins[*it] == record.begins[latest]
+            })
+        };
+        let latest = latest.map(|it| is_together(it).unwrap_or(it));
         let before = latest.map_or(period.first, |it| record.first_sample(it) - 1);
         let mut answers = self.answers[before.min(period.first)..=period.first].iter();
         self.reading == Reading::Strict || answers.all(|it| *it == Answer::Yes)

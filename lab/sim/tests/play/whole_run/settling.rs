@@ -43,6 +43,16 @@ fn a_fault_that_outlasts_a_restart_is_waited_for_again() {
 }
 
 #[test]
+fn a_failure_with_another_cause_does_not_detect_a_fault() {
+    assert_fails(
+        "- fault: { resource: app/prog, do: hang, entry: is-alive }
+         - fault: { node: n1, do: monitor-kill }
+         - expect: { role: app, is: online, within: 1m }",
+        LOST,
+    );
+}
+
+#[test]
 fn a_restart_that_waits_for_a_silent_disk_is_pending() {
     assert_fails(
         "- fault: { lun: san/data, do: offline }
