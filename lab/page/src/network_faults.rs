@@ -124,13 +124,25 @@ fn cut_links(networks: &Networks, network: NetworkId, all: &[Station]) -> Vec<[V
     links.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
-/// Returns the parts into which each router's networks fall. A network on which nobody has a link
-/// is in none.
+/// Returns the parts into which each router's networks fall. Where a witness or a client still
+/// reaches both sides, a cut between the cluster's nodes counts.
 fn cut_routers(world: &dyn Backend) -> BTreeMap<usize, Vec<Vec<String>>> {
+    let nodes = world.plan.members.len();
+    let mut cuts = cuts_among(world, &|it| usize::from(it.0) < nodes);
+    cuts.extend(cuts_among(world, &|_| true));
+    cuts
+}
+
+/// As [`cut_routers`], for the machines that `counts`. A network on which none of them has a link
+/// is in no part.
+fn cuts_among(
+    world: &dyn Backend,
+    counts: &dyn Fn(Station) -> bool,
+) -> BTreeMap<usize, Vec<Vec<String>>> {
     let (networks, plan) = (&world.networks, &world.plan);
     let linked = |network| {
         let attached = networks.attached(network).iter();
-        attached.filter(move |it| networks.is_linked(*it, network))
+        attached.filter(move |it| counts(*it) && networks.is_linked(*it, network))
     };
     // A machine on both networks does not need the router.
     let only_on =
