@@ -62,7 +62,7 @@ fn with_predictions(times: &[Timed], predict: impl FnOnce() -> Vec<Timed>) -> Ve
     let predicted = has_bound.then(predict).unwrap_or_default();
     for time in times.iter_mut().filter(|it| it.bound.is_some()) {
         let same = predicted.iter().find(|it| it.what == time.what);
-        time.predicted_ms = same.map(|it| it.ms.saturating_sub(it.emulator_wait_ms));
+        time.predicted_ms = same.map(|it| it.ms);
     }
     times
 }

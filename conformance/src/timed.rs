@@ -17,13 +17,9 @@ pub struct Timed {
     /// What the cluster's settings allow; absent where the time is only recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bound: Option<Bound>,
-    /// The time in the simulator, with the same shape and settings, less its wait for a lost
-    /// owner.
+    /// The time in the simulator, with the same shape and settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub predicted_ms: Option<u64>,
-    /// The part of `ms` in which the emulator waited for a lost owner; Windows has no such wait.
-    #[serde(skip)]
-    pub emulator_wait_ms: u64,
 }
 
 /// The range of times that follows from a cluster's settings.
@@ -88,7 +84,6 @@ impl Timed {
             error_ms: millis(most.saturating_sub(least)).div_ceil(2),
             bound: None,
             predicted_ms: None,
-            emulator_wait_ms: 0,
         }
     }
 }

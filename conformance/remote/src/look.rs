@@ -34,9 +34,6 @@ pub(crate) struct Setup {
     /// The interfaces on `networks` that are not up.
     #[serde(default)]
     pub(crate) broken_interfaces: Vec<String>,
-    /// Whether it is a lab of ours that stands in for a cluster.
-    #[serde(default)]
-    pub(crate) is_lab: bool,
 }
 
 #[derive(Debug, Clone, Deserialize)]

@@ -14,7 +14,6 @@ use file::ClusterKind;
 
 use crate::operation::{RemoteOperation, Turn};
 use crate::script::{FORMS_NONE, Script};
-use crate::subject::LAB_WAIT;
 use crate::survey::Survey;
 use crate::undo::in_order;
 use crate::{dialect, unfit};
@@ -225,10 +224,6 @@ impl Subject for Rehearsal {
     fn health(&mut self, resource: &str, health: Health) -> Result<(), Refusal> {
         self.step(|script, _| script.health(resource, health))?;
         self.simulator.health(resource, health)
-    }
-
-    fn hidden_wait(&self) -> Duration {
-        LAB_WAIT * u32::from(!self.veil.has_logs)
     }
 
     fn elapsed(&mut self) -> Duration {

@@ -27,8 +27,6 @@ const MEMBER_MAX: Duration = Duration::from_secs(60);
 const HEALTH_MAX: Duration = Duration::from_secs(60);
 /// How long a cluster may take to be as healthy as before a case: the default PendingTimeout.
 const RECOVERY_MAX: Duration = Duration::from_secs(180);
-/// More than a lab waits for a lost owner.
-pub(crate) const LAB_WAIT: Duration = Duration::from_secs(90);
 /// A poll that takes longer is blocked in the cluster service.
 const BLOCKED: Duration = Duration::from_secs(3);
 /// A bound of this length is no documented time, and does not run while a node boots.
@@ -325,10 +323,6 @@ impl Subject for Real {
             }
             sleep(REST * 10);
         }
-    }
-
-    fn hidden_wait(&self) -> Duration {
-        LAB_WAIT * u32::from(self.script.survey.setup.is_lab)
     }
 
     fn caveat(&self) -> Option<String> {

@@ -85,8 +85,8 @@ pub trait Subject {
         None
     }
 
-    /// For a lab that stands in for a real cluster: how long the emulator may wait for a lost owner
-    /// without that being observed. Windows has no such wait, so bounds leave it out.
+    /// Has no effect: every subject is held to the bounds of Windows.
+    #[deprecated(note = "bounds have no allowance for the emulator")]
     fn hidden_wait(&self) -> Duration {
         Duration::ZERO
     }

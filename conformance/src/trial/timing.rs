@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use base::Notice;
-
 use super::Trial;
 use crate::case::Stop;
 use crate::measurement::Weight;
@@ -55,7 +53,7 @@ impl Trial<'_> {
         until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
         let took = self.time(watch, bound.range().1 + OVERTIME, until);
-        self.compare(watch, (what, bound), Duration::ZERO, took)
+        self.compare((what, bound), Duration::ZERO, took)
     }
 
     /// Asserts that a resource starts within the time that a `setting` allows, counted from the
@@ -69,20 +67,15 @@ impl Trial<'_> {
         (what, (setting, limit)): (&str, (&str, Duration)),
         until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
-        let ((least, most), hidden) = (watch.reached, self.subject.hidden_wait());
-        let took = self.time(watch, most + hidden + limit + OVERTIME, until);
-        let waits = emulator_waits(self.subject.observe(), watch.fault.0);
-        let end = waits.map(|(at, span)| at + span).max().unwrap_or_default();
-        let wait = hidden + end.saturating_sub(watch.fault.0 + most);
-        let bound = Bound::new(least, most, "the phase before".to_owned());
-        let bound = bound.plus("the emulator's wait", wait).plus(setting, limit);
-        self.compare(watch, (what, &bound), most.saturating_sub(least), took)
+        let (least, most) = watch.reached;
+        let took = self.time(watch, most + limit + OVERTIME, until);
+        let bound = Bound::new(least, most, "the phase before".to_owned()).plus(setting, limit);
+        self.compare((what, &bound), most.saturating_sub(least), took)
     }
 
     /// Compares a time with a bound, whose true end may be earlier by `doubt`.
     fn compare(
         &mut self,
-        watch: &Stopwatch,
         (what, bound): (&str, &Bound),
         doubt: Duration,
         took: Option<Span>,
@@ -95,12 +88,8 @@ impl Trial<'_> {
             self.offer((Weight::Phase, false), what, range, "never".to_owned());
             return self.check(&format!("{expected}, and it did not happen"), false);
         };
-        let seen = self.subject.observe();
-        let over = emulator_waits(seen, watch.fault.0).filter(|(at, span)| *at + *span <= seen.at);
-        let wait = over.map(|(_, span)| span).max().unwrap_or_default();
         self.times.push(Timed {
             bound: Some(bound.clone()),
-            emulator_wait_ms: u64::try_from(wait.as_millis()).unwrap_or(u64::MAX),
             ..Timed::between(what, (least, most))
         });
         let found = format!("it took {} to {}", least.words(), most.words());
@@ -144,17 +133,4 @@ impl Trial<'_> {
         watch.reached = (watch.reached.0.max(least), most);
         Some(watch.reached)
     }
-}
-
-/// When, and for how long, the emulator has begun to wait for a lost owner since a fault.
-fn emulator_waits(seen: &Observation, fault: Duration) -> impl Iterator<Item = Span> {
-    let recent = seen
-        .events
-        .iter()
-        .rev()
-        .take_while(move |it| it.at >= fault);
-    recent.filter_map(|it| match it.notice {
-        Notice::LostOwnerAwaited { span, .. } => Some((it.at, span)),
-        _ => None,
-    })
 }

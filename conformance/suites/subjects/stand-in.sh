@@ -55,7 +55,7 @@ stand_in() {
     *) witness="witness: { $2: $2 }" ;;
     esac
     cat >"$folder/stand-in.lab.yaml" <<EOF
-lab: 3
+lab: 4
 name: stand-in
 networks:
   front: { subnet: 10.93.1.0/24, role: cluster-and-client }

@@ -1,6 +1,6 @@
 //! The cluster before any failure: formed once, and cloned for each.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -10,7 +10,6 @@ use base::{GroupId, GroupState, ResourceId, ResourceState};
 use file::model::{Lab, Seed};
 use import::Location;
 use play::Backend;
-use play::observation::Observer;
 use play::report::{Step, Verdict};
 use play::serving;
 use sim::{Options, Session, World};
@@ -38,35 +37,14 @@ pub(crate) struct Role {
     pub(crate) main: Option<String>,
     /// Whether it has a disk, or is a virtual machine on a shared volume.
     pub(crate) has_storage: bool,
-    /// Those of its resources that are online and are no addresses, of which any one will do.
-    needs: Vec<ResourceId>,
-    /// Its virtual machines.
-    guests: Vec<ResourceId>,
+    /// Those of its resources that are online.
+    needs: BTreeSet<ResourceId>,
 }
 
 impl Role {
-    /// A virtual machine counts by its guest, which runs on through a live migration and may be
-    /// paused while its resource is online.
-    pub(crate) fn is_up(&self, id: GroupId, world: &World, observer: &Observer<'_>) -> bool {
-        if !self.guests.is_empty() {
-            return self
-                .guests
-                .iter()
-                .all(|it| serving::guest(world, *it).is_ok());
-        }
-        let is_online =
-            |it: &ResourceId| observer.resource(*it).state() == Some(ResourceState::Online);
-        let seen = observer.group(id);
-        let is_started = match self.state {
-            GroupState::Online => seen.state == Some(GroupState::Online),
-            _ => seen.state != Some(GroupState::Offline) && self.needs.iter().all(is_online),
-        };
-        let serves = |node| {
-            self.needs
-                .iter()
-                .all(|it| serving::resource(world, node, *it).is_ok())
-        };
-        is_started && seen.owners.iter().all(serves)
+    /// Returns whether it serves with all that it had online before the failure.
+    pub(crate) fn is_up(&self, id: GroupId, world: &World) -> bool {
+        serving::group_with(world, id, &|it| self.needs.contains(&it)).is_ok()
     }
 }
 
@@ -252,9 +230,6 @@ fn roles(session: &Session) -> BTreeMap<GroupId, Role> {
                 .of_group(*id)
                 .filter(|it| observer.resource(it.0).state() == Some(ResourceState::Online))
         };
-        let is_address = |it: &top::rcm::ResourceParameters| {
-            it.kind().descriptor().property("Network").is_some()
-        };
         let role = Role {
             name: settings.name.clone(),
             state,
@@ -270,14 +245,7 @@ fn roles(session: &Session) -> BTreeMap<GroupId, Role> {
                 it.kind().runner() == Runner::Disk
                     || machines.get(&id).is_some_and(|it| it.volume.is_some())
             }),
-            needs: online()
-                .filter(|it| !is_address(&it.1.parameters))
-                .map(|it| it.0)
-                .collect(),
-            guests: online()
-                .filter(|it| it.1.kind().is_machine())
-                .map(|it| it.0)
-                .collect(),
+            needs: online().map(|it| it.0).collect(),
         };
         Some((*id, role))
     };

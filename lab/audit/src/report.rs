@@ -122,6 +122,8 @@ pub struct Played {
     pub only_if: Option<String>,
     /// The invariant that did not hold, which makes the audit inconclusive.
     pub violation: Option<String>,
+    /// The longest time in which two nodes ran the same thing; only of a failure that was played.
+    pub overlap: Option<play::report::Finding>,
 }
 
 /// What a failure does to a role.
@@ -238,6 +240,7 @@ impl Report {
             undrained: case.outcome.undrained.iter().map(name).collect(),
             only_if: case.outcome.condition.map(str::to_owned),
             violation: case.outcome.violation.clone(),
+            overlap: case.outcome.overlap.clone().filter(|_| case.is_played),
         });
     }
 

@@ -175,8 +175,9 @@ impl Report {
     }
 
     /// What comes after the findings.
-    pub(crate) fn details(&self) -> [Section; 4] {
+    pub(crate) fn details(&self) -> [Section; 5] {
         [
+            ("Two owners at once, as on Windows", self.overlaps()),
             ("Survived", self.survived()),
             (
                 "Settings to check",
@@ -185,6 +186,20 @@ impl Report {
             self.notes_of(NoteKind::Assumed),
             self.notes_of(NoteKind::NotModelled),
         ]
+    }
+
+    /// The longest overlap of each kind of failure.
+    fn overlaps(&self) -> Vec<String> {
+        let all = self.failures.iter();
+        let mut all: Vec<_> = all
+            .filter_map(|it| Some((it, it.overlap.as_ref()?)))
+            .collect();
+        all.sort_by_key(|(played, it)| (played.kind, std::cmp::Reverse(it.took.duration())));
+        all.dedup_by_key(|(played, _)| played.kind);
+        let line = |(played, it): (&Played, &play::report::Finding)| {
+            format!("when {}: {}", played.failure, it.text)
+        };
+        all.into_iter().map(line).collect()
     }
 
     fn notes_of(&self, kind: NoteKind) -> Section {

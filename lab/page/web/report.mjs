@@ -100,6 +100,8 @@ export const RunReport = ({ report, chapters = [] }) => useMemo(() => html`
     ${report.properties_without_effect?.map((it) => html`<p>Not emulated: ${it.what}</p>`)}
     ${report.violations.map((it) => html`<p class="bad">
       ✕ Invariant ${it.invariant} broken at ${seconds(it.at_us / 1000, 3)}: ${it.what} (${it.clause})</p>`)}
+    ${part("Findings", ["Two owners at once", "#Begun, s", "#Took, s"],
+      report.findings.map((it) => [it.text, number(it.at), number(it.took)]))}
     ${part("Failures of programs", ["Program", "What happened, and its last output", "#First, s", "#Times"],
       (report.program_failures ?? []).map(programRow))}
     ${part("Steps", ["Verdict", "Step", "#Begun, s", "#Took, s", "Where"], stepRows(report.steps, chapters))}

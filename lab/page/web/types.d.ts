@@ -257,6 +257,7 @@ export interface Report {
   program_failures?: ProgramFailure[];
   violations: { invariant: string; clause: string; at_us: number; what: string }[];
   unchecked_invariants: { invariant: string; why: string }[];
+  findings: { text: string; at: number; took: number }[];
   exempted_overlaps: { invariant: string; what: string; reason: string; at: number; took: number }[];
 }
 

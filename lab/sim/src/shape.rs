@@ -164,6 +164,8 @@ impl Shape {
             generation: self.generation,
             // A seed keeps its meaning when defaults change.
             has_documented_defaults: true,
+            waits_for_sql_server: true,
+            tolerates_leases: true,
             members: (1..=self.nodes).map(node_name).collect(),
             witness,
             quorum: Quorum {

@@ -14,7 +14,8 @@ use super::history::History;
 use super::processes::Strays;
 
 /// Invariants that hold in whatever order the nodes are heard.
-const IN_ANY_ORDER: [&str; 8] = [
+const IN_ANY_ORDER: [&str; 9] = [
+    "db-references",
     "epochs",
     "no-leaks",
     "no-lost-commit",

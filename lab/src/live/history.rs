@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use base::{DiskId, NodeId, NodeSet, ResourceId, Timestamp};
+use base::{DiskId, NodeId, NodeSet, Notice, ResourceId, Timestamp};
 use node::NodeSnapshot;
 use play::LabState;
 use play::checkers::{Change, Ended, Scene};
@@ -22,6 +22,8 @@ pub(super) type Instance = (NodeId, ResourceId);
 pub(super) enum Event {
     /// A cluster service reports its state.
     State(Box<NodeSnapshot>),
+    /// A cluster service records by when lost nodes have stopped.
+    Recorded(NodeId, Box<Notice>),
     /// A cluster service has halted; its process is about to end.
     Halted(NodeId),
     /// The process of a cluster service has ended, and with it its resource hosts.
@@ -99,6 +101,10 @@ impl History {
                 self.running.insert(snapshot.node);
                 self.check(&Change::NodeSnapshot(&snapshot), lab);
                 self.show(snapshot.node, Some(*snapshot));
+            }
+            Event::Recorded(node, notice) => {
+                let notice = &*notice;
+                self.check(&Change::Notice { node, notice }, lab);
             }
             Event::Halted(node) => {
                 self.show(node, None);
@@ -231,7 +237,7 @@ cluster: { name: C1, address: 10.0.0.100 }
             boot_time: Duration::ZERO,
             lateness: Duration::ZERO,
         };
-        let mut lab = LabState::new(info, plan, networks, Log::new(false));
+        let mut lab = LabState::new(info, plan, networks, Default::default(), Log::new(false));
         lab.checkers.defer(&["single-owner"]);
         let mut history = History::new(3);
         for (at, event) in events {

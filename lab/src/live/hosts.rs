@@ -201,13 +201,7 @@ impl Live {
         let (networks, left_over) = (&self.state.networks, self.virtual_machine(resource));
         match request {
             ToLab::Acquire(parameters) => {
-                let limit = self
-                    .state
-                    .plan
-                    .member(node)
-                    .and_then(|it| it.machine.memory_bytes);
-                let memory = (&self.state.plan.memory, limit);
-                if self.state.outside.is_crowded(memory, node, resource) {
+                if self.state.outside.is_crowded(node, resource) {
                     return Err(code::NO_SYSTEM_RESOURCES);
                 }
                 self.state

@@ -386,7 +386,8 @@ fn state(plan: Plan, networks: Networks, options: &LiveOptions, clock: Clock) ->
         boot_time: Duration::from_secs(2),
         lateness: Duration::from_millis(50) * clock.speed(),
     };
-    let mut state = LabState::new(info, plan, networks, Log::new(true));
+    // The directory is set up later.
+    let mut state = LabState::new(info, plan, networks, Default::default(), Log::new(true));
     state.tap = options.record_frames.then(Tap::default);
     checkers::select_checkers(&mut state.checkers);
     state

@@ -111,6 +111,10 @@ impl Live {
 
     fn noticed(&mut self, node: NodeId, at: Timestamp, notice: Notice) {
         match &notice {
+            Notice::StopDeadlines { .. } => {
+                let event = Event::Recorded(node, Box::new(notice.clone()));
+                self.checks.history.record(at, event);
+            }
             Notice::Halted { reason } => {
                 self.checks.history.record(at, Event::Halted(node));
                 if let Some(server) = self.servers.get_mut(node.index()) {

@@ -77,7 +77,6 @@ function Get-Setup {
         broken_interfaces = @(foreach ($it in Get-ClusterNetworkInterface) {
             if ("$($it.Network)" -in $used.Name -and "$($it.State)" -ne 'Up') { $it.Name }
         })
-        is_lab = @(Get-ClusterNode)[0].Manufacturer -eq 'looksalive'
     }
 }
 

@@ -64,6 +64,8 @@ codes! {
     BUSY = 170 ERROR_BUSY;
     /// The resource is in that group.
     ALREADY_EXISTS = 183 ERROR_ALREADY_EXISTS;
+    /// The call goes on, and ends later.
+    IO_PENDING = 997 ERROR_IO_PENDING;
     /// The disk has no file system that is known.
     UNRECOGNIZED_VOLUME = 1005 ERROR_UNRECOGNIZED_VOLUME;
     /// The dependency would make a resource depend on itself.

@@ -214,6 +214,8 @@ events! {
         SpaceDetached = 0, "the virtual disk is Detached";
         /// Too few drives of the pool are left.
         PoolQuorumLost = 0, "the pool has lost its quorum and is Read-only";
+        /// The cluster's computer object cannot log on, so hosts cannot authenticate a migration.
+        NoLogonToken = 1228, "the cluster's name has no logon token, which a live migration needs";
         /// An error of SQL Server.
         LeaseExpired = 19407, "the lease has expired";
         /// An event of Hyper-V-High-Availability; the guest goes on where it was.

@@ -266,6 +266,9 @@ pub enum Notice {
         node: NodeId,
         span: Duration,
     },
+    /// Each of these nodes is outside the view, and runs nothing any more after its time from now.
+    /// It replaces the last notice of this kind.
+    StopDeadlines { nodes: BTreeMap<NodeId, Duration> },
     /// A group could not be moved off a node that is drained (event 1137).
     DrainMoveFailed { group: GroupId },
     /// The drain of this node has ended; if it failed, something stayed (event 1677).

@@ -71,6 +71,8 @@ pub struct Facts {
     pub last_seen: [Timestamp; base::limits::NODES_MAX],
     /// resilience: nodes outside the view that keep their virtual machines, and until when.
     pub isolated: BTreeMap<NodeId, Timestamp>,
+    /// resilience: until when each departure counts towards a quarantine.
+    pub departures: membership::Departures<Timestamp>,
     /// membership: when the current view was installed here.
     pub view_at: Timestamp,
 }
@@ -100,6 +102,7 @@ impl Facts {
             objects: Arc::default(),
             last_seen: [Timestamp::ZERO; base::limits::NODES_MAX],
             isolated: BTreeMap::new(),
+            departures: BTreeMap::new(),
             view_at: Timestamp::ZERO,
         }
     }

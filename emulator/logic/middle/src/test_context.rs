@@ -51,6 +51,7 @@ pub(crate) fn blank_report() -> MemberReport {
         forced: None,
         silent: BTreeMap::new(),
         formed_by_witness: None,
+        departures: Default::default(),
     }
 }
 

@@ -40,7 +40,7 @@ codec!(enum ProductEvent {
     12 = ComponentFailed, 13 = GuestBooted, 14 = GuestPausedCritical, 15 = GuestResumed,
     16 = GuestSaved, 17 = GuestTurnedOff, 18 = LiveMigrationStarted, 19 = LiveMigrationCompleted,
     20 = SpaceHealthy, 21 = SpaceDegraded, 22 = SpaceInService, 23 = SpaceDetached,
-    24 = PoolQuorumLost, 25 = LeaseExpired, 26 = MigrationFailed,
+    24 = PoolQuorumLost, 25 = LeaseExpired, 26 = MigrationFailed, 27 = NoLogonToken,
 });
 codec!(enum Migration { 0 = Live, 1 = Quick, 2 = Restart });
 codec!(enum ResourceEvent {
@@ -159,4 +159,5 @@ codec!(enum Notice {
     123 = SponsorsAsked { nodes },
     124 = SponsorsSilent,
     125 = OfProduct { resource, event },
+    126 = StopDeadlines { nodes },
 });

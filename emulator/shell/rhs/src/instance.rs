@@ -94,6 +94,8 @@ pub(crate) struct Instance {
     probes: u64,
     /// The one of them that still is.
     awaited: Option<u64>,
+    /// The lab's model of it is still starting, and is asked again with each probe.
+    is_starting: bool,
 }
 
 impl Instance {
@@ -131,6 +133,7 @@ impl Instance {
             checks: 0,
             probes: 0,
             awaited: None,
+            is_starting: false,
         })
     }
 
@@ -230,11 +233,14 @@ impl Instance {
         self.terminate();
         self.broken = false;
         self.online = true;
-        if let Err(code) = self.start() {
-            self.terminate();
-            return EntryResult::Failure { code };
+        match self.start().and_then(|()| self.acquire()) {
+            Ok(()) => self.await_health(),
+            Err(code::IO_PENDING) if self.is_starting => self.begin_probes(),
+            Err(code) => {
+                self.terminate();
+                EntryResult::Failure { code }
+            }
         }
-        self.await_health()
     }
 
     fn start(&mut self) -> Result<(), u32> {
@@ -251,8 +257,14 @@ impl Instance {
             let program = Program::start(&self.program_start(None), ended);
             self.program = Some(program.map_err(|error| self.complain(&error))?);
         }
-        self.adapters.acquire(&self.spec.parameters)?;
-        self.hold.acquire(&self.spec.parameters)?;
+        self.adapters.acquire(&self.spec.parameters)
+    }
+
+    /// Takes what the lab's model and the server service have for it.
+    fn acquire(&mut self) -> Result<(), u32> {
+        let held = self.hold.acquire(&self.spec.parameters);
+        self.is_starting = held == Err(code::IO_PENDING);
+        held?;
         self.offered.acquire(&self.spec.parameters)
     }
 
@@ -385,7 +397,7 @@ impl Instance {
     }
 
     fn terminate(&mut self) {
-        self.awaited = None;
+        (self.awaited, self.is_starting) = (None, false);
         for program in self
             .program
             .take()

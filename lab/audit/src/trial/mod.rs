@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{GroupId, GroupState, NodeSet, RequestId, Timestamp};
+use play::report::Finding as Overlap;
 use play::{Backend, Stop};
 use sim::Session;
 use top::api::AdminReply;
@@ -47,6 +48,8 @@ pub(crate) struct Outcome {
     /// Why the cluster refused a step.
     pub(crate) refusal: Option<String>,
     pub(crate) violation: Option<String>,
+    /// The longest time in which two nodes ran the same thing, of all variants.
+    pub(crate) overlap: Option<Overlap>,
     /// Whether a virtual disk is detached in the end.
     pub(crate) has_lost_pool: bool,
     pub(crate) variant: usize,
@@ -77,6 +80,10 @@ impl Outcome {
     }
 }
 
+fn longest(overlaps: Vec<Overlap>) -> Option<Overlap> {
+    overlaps.into_iter().max_by_key(|it| it.took.duration())
+}
+
 /// The worst outcome of all variants of a failure.
 pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, Error> {
     let (mut worst, mut best) = (None::<Outcome>, None);
@@ -86,13 +93,14 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
             it.roles.values().map(|it| it.total.as_secs()).max(),
         )
     };
-    let variants = variants(baseline, failure);
+    let (variants, mut overlaps) = (variants(baseline, failure), Vec::new());
     for (at, variant) in variants.iter().enumerate() {
         let outcome = Outcome {
             variant: at,
             condition: variant.condition,
             ..Trial::new(baseline).play(failure, &variant.steps)?
         };
+        overlaps.extend(outcome.overlap.clone());
         best = best.into_iter().chain([outcome.damage()]).min();
         worst = worst
             .filter(|it| rank(it) >= rank(&outcome))
@@ -104,6 +112,7 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
         .condition
         .or(other)
         .filter(|_| best < Some(worst.damage()));
+    worst.overlap = longest(overlaps);
     Ok(worst)
 }
 
@@ -284,7 +293,7 @@ impl<'a> Trial<'a> {
         let (now, observer) = (self.now(), self.session.observer());
         for (id, role) in &self.baseline.roles {
             match (
-                role.is_up(*id, self.session.world(), &observer),
+                role.is_up(*id, self.session.world()),
                 self.down.get(id).copied(),
             ) {
                 (false, None) => drop(self.down.insert(*id, now)),
@@ -338,6 +347,7 @@ impl<'a> Trial<'a> {
         self.outcome.has_lost_pool = disks.any(|it| {
             world.outside.products().spaces().disk(*it) == admin::VirtualDiskState::Detached
         });
+        self.outcome.overlap = longest(Overlap::all(world));
         self.outcome.violation = world
             .checkers
             .violations()

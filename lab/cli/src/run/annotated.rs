@@ -59,8 +59,13 @@ fn text(run: &RunReport) -> String {
     let passed = cases.len() - lines.len();
     let exempted = run.exempted_summary().map(|it| format!("exempted: {it}\n"));
     let exempted = exempted.unwrap_or_default();
+    let findings: String = run
+        .findings
+        .iter()
+        .map(|it| format!("finding: {it}\n"))
+        .collect();
     format!(
-        "{}{}{exempted}{passed} of {} passed\n",
+        "{}{}{findings}{exempted}{passed} of {} passed\n",
         lines.concat(),
         super::text::writes(run),
         cases.len()

@@ -66,12 +66,13 @@ fn of_workload(seen: &WorkloadSeen) -> Option<Case> {
     Some(of_run(name, verdict, Some(lines.join("\n"))))
 }
 
-/// Its detail has a line for each violation and exempted overlap, and for what was not tested.
+/// Its detail has a line for each violation, finding and exempted overlap, and for what was not tested.
 fn invariants(run: &RunReport) -> Case {
     let broken = run.violations.iter();
     let broken = broken.map(|it| format!("{}: {} ({})", it.invariant, it.what, it.clause));
     let exempted = run.exempted_overlaps.iter();
     let lines: Vec<String> = broken
+        .chain(run.findings.iter().map(|it| format!("finding: {it}")))
         .chain(exempted.map(|it| format!("exempted: {it}")))
         .chain(run.not_tested.iter().map(|it| format!("not tested: {it}")))
         .chain(run.settings.lines())

@@ -111,7 +111,9 @@ pub(super) fn caveats(run: &RunReport, all_overlaps: bool) -> String {
         .not_tested
         .iter()
         .map(|it| format!("not tested: {it}\n"));
-    exempted
+    let findings = run.findings.iter().map(|it| format!("finding: {it}\n"));
+    findings
+        .chain(exempted)
         .chain(unchecked)
         .chain(not_tested)
         .chain(run.settings.lines().map(|it| it + "\n"))

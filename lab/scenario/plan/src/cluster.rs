@@ -233,6 +233,7 @@ fn set_times(settings: &mut Settings, cluster: &model::Cluster) {
         .unwrap_or(cluster.defaults().regroup_stage_timeout);
     times.halt = given.halt.unwrap_or(times.halt);
     times.early |= given.early;
+    times.awaits_lost_owner = given.waits_for_lost_owner;
     if let Some(every) = cluster.disk_arbitration.every {
         settings.disk_arbitration_interval = every;
     }

@@ -140,6 +140,10 @@ pub struct Plan {
     pub directory: Option<Directory>,
     /// Whether network names have computer objects, where there is a domain.
     pub has_computer_objects: bool,
+    /// The Online of SQL Server waits for a server that is stalled, instead of failing at once.
+    pub waits_for_sql_server: bool,
+    /// A second primary replica whose lease has not expired is a finding, not a violation.
+    pub tolerates_leases: bool,
     /// What the cluster is reached under.
     pub access_point: AccessPoint,
     /// The machines that are domain controllers, by place among those that are no members.
@@ -208,6 +212,8 @@ impl Plan {
         let plan = Self {
             lab: lab.name.clone(),
             directory: lab.directory.clone(),
+            waits_for_sql_server: lab.cluster.waits_for_sql_server,
+            tolerates_leases: lab.cluster.tolerates_leases,
             has_computer_objects: lab.cluster.access_point != AccessPoint::Dns,
             access_point: lab.cluster.access_point,
             controllers: cluster::controllers(lab, &names, directory(|it| &it.controllers))?,

@@ -27,6 +27,8 @@ pub struct Products {
     pub sql: BTreeMap<ResourceId, SqlServer>,
     /// Virtual machines.
     pub machines: BTreeMap<ResourceId, VirtualMachine>,
+    /// The resource of each shared volume.
+    pub volumes: BTreeMap<DiskId, ResourceId>,
     /// Pools of Storage Spaces Direct.
     pub pools: Vec<Pool>,
 }
@@ -76,7 +78,10 @@ pub struct Pool {
 
 impl Products {
     pub(crate) fn of(model: &Model, names: &Names, pools: Vec<Pool>) -> Self {
+        let resources = model.resources.iter();
+        let volumes = resources.filter_map(|(id, it)| Some((it.parameters.shared_disk()?, *id)));
         let mut products = Self {
+            volumes: volumes.collect(),
             pools,
             ..Self::default()
         };

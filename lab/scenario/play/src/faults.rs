@@ -30,18 +30,11 @@ pub(crate) struct ActiveFaults {
     /// Faults of disks and shares that end when their resource is started again.
     until_restart: Vec<(FaultId, ResourceId)>,
     /// The resources that a fault has named so far; no other one can be broken.
-    named: BTreeSet<ResourceId>,
+    pub(crate) named: BTreeSet<ResourceId>,
     /// What faults have overwritten on disks.
     corruptions: Vec<(FaultId, DiskId, Corruption)>,
     /// The newest cluster database before one was damaged.
     pub(crate) backup: Option<(PaxosTag, Arc<Hive>)>,
-}
-
-impl ActiveFaults {
-    /// Returns whether a fault has ever broken or scripted a resource.
-    pub(crate) fn has_named(&self, resource: ResourceId) -> bool {
-        self.named.contains(&resource)
-    }
 }
 
 /// An id for faults that are about to be injected. All faults with one id heal together.

@@ -67,6 +67,7 @@ impl Entry {
             | Notice::Diagnostic { .. }
             | Notice::ViewClosed { .. }
             | Notice::CausallyDelivered { .. }
+            | Notice::StopDeadlines { .. }
             | Notice::ConnectionTried { .. }
             | Notice::EntryPointCalled { .. }
             | Notice::HostStarted { .. } => true,

@@ -2,6 +2,7 @@
 
 use base::{NodeId, Notice, Timestamp};
 use surroundings::products::{Effects, Inputs, Products};
+use surroundings::storage::Rule;
 
 use crate::backend::{Backend, MachineCommand};
 use crate::checkers::{Change, is_active};
@@ -41,19 +42,20 @@ fn update(world: &mut dyn Backend) {
 
 fn look(world: &dyn Backend, now: Timestamp, products: &mut Products) -> Effects {
     let is_member = |it: &NodeId| world.snapshot(*it).is_some_and(is_active);
+    let named = &world.faults.named;
     products.update(Inputs {
         now,
         changes: world.changes,
         plan: &world.plan,
         networks: &world.networks,
-        outside: &world.outside,
         powered: world.those(|it| it.powered),
         awake: world.awake(),
         killed: world.those(|it| it.was_killed && !it.runs),
-        hung: world.those(|it| it.hung),
         active: world.live().iter().filter(is_member).collect(),
         snapshot: &|node| world.snapshot(node),
-        is_broken: &|node, id| world.faults.has_named(id) && world.is_broken(node, id),
+        named,
+        is_broken: &|node, id| named.contains(&id) && world.is_broken(node, id),
+        is_full: &|disk| world.disk_paths.has(Rule::Full(disk)),
         is_stuck: &|node, disk| world.is_stuck(node, disk),
         reply: &|request| world.asked(request)?.reply.as_ref(),
     })

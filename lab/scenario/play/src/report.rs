@@ -3,6 +3,7 @@
 //! Times are milliseconds of virtual time with three decimals.
 
 mod exempted;
+mod findings;
 mod programs;
 mod run_log;
 mod settings;
@@ -13,6 +14,7 @@ use base::{Generation, Timestamp};
 use serde::{Deserialize, Serialize};
 
 pub use exempted::Exempted;
+pub use findings::Finding;
 pub use programs::ProgramFailure;
 pub use run_log::RunLog;
 pub use settings::{Setting, Settings};
@@ -408,6 +410,8 @@ pub struct RunReport {
     pub unchecked_invariants: Vec<Unchecked>,
     /// Overlaps that were exempt from a rule, in the order in which they began.
     pub exempted_overlaps: Vec<Exempted>,
+    /// Overlaps that follow from the cluster's settings, in the order in which they began.
+    pub findings: Vec<Finding>,
 }
 
 impl RunReport {

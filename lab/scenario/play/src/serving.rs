@@ -5,7 +5,8 @@
 
 use std::fmt;
 
-use base::{DiskId, GroupId, NodeId, ResourceId, ResourceState, VolumeState};
+use base::ResourceState::{Failed, Online};
+use base::{DiskId, GroupId, NodeId, NodeSet, ResourceId, VolumeState};
 use file::model::GuestState;
 use plan::Plan;
 use top::rcm::model::ResourceSettings;
@@ -26,34 +27,62 @@ impl fmt::Display for Outage {
     }
 }
 
-/// Returns the node that serves the clients of a role.
-///
-/// A role of virtual machines is served while its guests run, also during a live migration and on
-/// an isolated host. Any other role needs all resources that no administrator keeps offline, and
-/// one of its addresses.
+/// Returns the node that serves the clients of a role with all resources that no administrator
+/// keeps offline; see [`group_with`].
 ///
 /// # Errors
 /// No node serves it.
 pub fn group(world: &dyn Backend, group: GroupId) -> Result<NodeId, Outage> {
+    let plan = &world.plan;
+    let is_kept_offline = |it: &ResourceSettings| it.persistent_state == Some(false);
+    group_with(world, group, &|id| {
+        plan.witness_resource != Some(id)
+            && !plan.model.resources.get(&id).is_some_and(is_kept_offline)
+    })
+}
+
+/// Returns the node that serves the clients of a role with the resources that they need.
+///
+/// Each of those has to be online there and to work, except for an address that has a working
+/// alternative or belongs to another subnet. A role of virtual machines is served while its guests
+/// run, also during a live migration and on an isolated host, unless another resource has failed.
+///
+/// # Errors
+/// No node serves it.
+pub fn group_with(
+    world: &dyn Backend,
+    group: GroupId,
+    is_needed: &dyn Fn(ResourceId) -> bool,
+) -> Result<NodeId, Outage> {
     let members = || world.plan.model.of_group(group);
-    let mut host = None;
-    for (id, _) in members().filter(|(_, it)| it.kind().is_machine()) {
-        host = Some(guest(world, id)?);
+    let mut hosts = NodeSet::EMPTY;
+    for (id, _) in members().filter(|(id, it)| it.kind().is_machine() && is_needed(*id)) {
+        hosts.insert(guest(world, id)?);
     }
-    if let Some(host) = host {
-        return Ok(host);
+    if hosts.is_empty() {
+        let has_any = |node: &NodeId| members().any(|(id, _)| is_online(world, *node, id));
+        hosts = world.awake().iter().filter(has_any).collect();
     }
     let mut outage = None;
-    for node in world.awake().iter() {
-        if members().any(|(id, _)| is_online(world, node, id)) {
-            match check_members(world, node, group) {
-                Ok(()) => return Ok(node),
-                Err(why) => outage = outage.or(Some(why)),
-            }
+    for node in hosts.iter() {
+        match check_members(world, node, group, is_needed) {
+            Ok(()) => return Ok(node),
+            Err(why) => outage = outage.or(Some(why)),
         }
     }
     let name = || world.plan.names.of_group(group);
     Err(outage.unwrap_or_else(|| Outage(format!("{} is not online on any node", name()))))
+}
+
+/// Checks that a node serves a role with the resources that it has online; see [`group_with`].
+///
+/// # Errors
+/// One of them does not serve.
+pub fn online_members(world: &dyn Backend, node: NodeId, group: GroupId) -> Result<(), Outage> {
+    check_members(world, node, group, &|id| match world.snapshot(node) {
+        Some(_) => is_believed_online(world, node, id),
+        None => world.outside.runs(id).contains(node),
+    })
 }
 
 /// Returns the node on which the guest of a virtual machine runs and answers.
@@ -108,21 +137,6 @@ pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Resu
     Err(Outage(why))
 }
 
-/// Checks the resources of a role that a node has online; see [`resource`].
-///
-/// # Errors
-/// One of them does not serve.
-pub fn online_members(world: &dyn Backend, node: NodeId, group: GroupId) -> Result<(), Outage> {
-    let members = world.plan.model.of_group(group).map(|(id, _)| id);
-    let is_started = |id: &ResourceId| match world.snapshot(node) {
-        Some(_) => is_believed_online(world, node, *id),
-        None => world.outside.runs(*id).contains(node),
-    };
-    members
-        .filter(is_started)
-        .try_for_each(|id| resource(world, node, id))
-}
-
 /// Returns whether a resource has stopped working on a node in a way that fails its health check.
 pub(crate) fn has_failed(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
     if world.is_broken(node, resource) || world.outside.products().is_failing(node, resource) {
@@ -171,14 +185,12 @@ fn is_gone(world: &dyn Backend, node: NodeId, disk: DiskId) -> bool {
     let Some(member) = world.snapshot(node).filter(|it| is_active(it)) else {
         return false;
     };
-    let model = &world.plan.model;
-    let is_kept_offline = |it: &ResourceSettings| {
-        let group = model.groups.get(&it.group).map(|it| it.persistent_state);
-        it.parameters.disk() == Some(disk) && it.persistent_state.or(group) == Some(false)
-    };
+    let resource = world.plan.products.volumes.get(&disk);
     match member.volumes.get(&disk).map(|it| it.state) {
         None | Some(VolumeState::Offline | VolumeState::Inaccessible) => true,
-        Some(VolumeState::Paused { .. }) => model.resources.values().any(is_kept_offline),
+        Some(VolumeState::Paused { .. }) => {
+            resource.is_some_and(|it| !world.plan.model.is_kept_online(*it))
+        }
         Some(_) => false,
     }
 }
@@ -201,30 +213,41 @@ fn lacks_share(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool 
         && world.outside.share_flags(resource).is_none()
 }
 
-fn check_members(world: &dyn Backend, node: NodeId, group: GroupId) -> Result<(), Outage> {
+fn check_members(
+    world: &dyn Backend,
+    node: NodeId,
+    group: GroupId,
+    is_needed: &dyn Fn(ResourceId) -> bool,
+) -> Result<(), Outage> {
     let (model, names) = (&world.plan.model, &world.plan.names);
-    let check = |id| match is_online(world, node, id) {
-        true => resource(world, node, id),
-        false => Err(Outage(format!(
+    let needed = || model.of_group(group).filter(|(id, _)| is_needed(*id));
+    let has_guest = needed().any(|(_, it)| it.kind().is_machine());
+    let state = |id| world.snapshot(node)?.running.get(&id).copied();
+    let check = |id| match state(id) {
+        _ if is_online(world, node, id) => resource(world, node, id),
+        other if has_guest && !matches!(other, Some(Online | Failed)) => Ok(()),
+        _ => Err(Outage(format!(
             "{} is not online on {}",
             names.of_resource(id),
             names.of_node(node)
         ))),
     };
+    let has_alternative = |id| {
+        let items = model.of_group(group).flat_map(|(_, it)| &it.dependencies.0);
+        let mut alternatives = items.filter(|it| it.contains(&id)).flatten();
+        alternatives.any(|it| check(*it).is_ok())
+    };
     let is_plugged = |network| world.networks.of(node.into()).any(|it| it == network);
-    let mut address: Option<Result<(), Outage>> = None;
-    for (id, settings) in model.of_group(group) {
-        match settings.parameters {
-            _ if settings.persistent_state == Some(false) => {}
-            _ if world.plan.witness_resource == Some(id) => {}
-            _ if is_elsewhere(model, id, is_plugged) => {}
-            ResourceParameters::IpAddress { .. } | ResourceParameters::Ipv6Address { .. } => {
-                address = address.filter(Result::is_ok).or_else(|| Some(check(id)));
-            }
-            _ => check(id)?,
+    needed().try_for_each(|(id, settings)| match settings.parameters {
+        _ if settings.kind().is_machine() => guest(world, id).map(|_| ()),
+        _ if is_elsewhere(model, id, is_plugged) => Ok(()),
+        ResourceParameters::IpAddress { .. } | ResourceParameters::Ipv6Address { .. }
+            if has_alternative(id) =>
+        {
+            Ok(())
         }
-    }
-    address.unwrap_or(Ok(()))
+        _ => check(id),
+    })
 }
 
 fn is_online(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
@@ -236,5 +259,5 @@ pub(crate) fn is_believed_online(world: &dyn Backend, node: NodeId, resource: Re
     let state = world
         .snapshot(node)
         .and_then(|it| it.running.get(&resource));
-    state == Some(&ResourceState::Online)
+    state == Some(&Online)
 }

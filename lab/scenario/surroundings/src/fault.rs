@@ -86,3 +86,25 @@ pub enum Fault {
     /// With SQL Server, Hyper-V or Storage Spaces Direct.
     Product(ProductFault),
 }
+
+impl Fault {
+    /// Returns the resource that it is aimed at.
+    #[must_use]
+    pub fn resource(self) -> Option<ResourceId> {
+        match self {
+            Self::Resource(it, ..)
+            | Self::BreakOnce(it)
+            | Self::HangOnce(it)
+            | Self::ShareRemoved(it)
+            | Self::Lost(it, _)
+            | Self::Product(ProductFault::Sql(it, ..) | ProductFault::Migration(it)) => Some(it),
+            _ => None,
+        }
+    }
+
+    /// Returns whether it breaks its resource again after each restart, until it is healed.
+    #[must_use]
+    pub fn outlasts_restarts(self) -> bool {
+        matches!(self, Self::Resource(..) | Self::Product(_))
+    }
+}

@@ -2,6 +2,8 @@
 //! each of them now. The truth that expectations and checkers are checked by.
 
 mod addresses;
+mod memory;
+mod migration;
 mod records;
 mod thing;
 
@@ -9,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use base::limits::NETWORKS_MAX;
+use base::migration::{Migration, PREPARE_MOVE, PREPARE_OFFLINE};
 use base::{NetworkId, NodeId, NodeSet, ResourceId, code};
 use plan::Plan;
 use top::rcm::ResourceParameters;
@@ -32,7 +35,7 @@ pub struct RunChange {
 }
 
 /// Everything that resources have put into the world.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Outside {
     served: BTreeMap<Thing, NodeSet>,
     /// The things that more than one node has ever served at once; nearly always none.
@@ -55,7 +58,14 @@ pub struct Outside {
     /// The resources that `runs` has on more than one node.
     twice: BTreeSet<ResourceId>,
     changes: Vec<RunChange>,
+    memory: memory::Memory,
     products: Products,
+}
+
+impl Default for Outside {
+    fn default() -> Self {
+        Self::with(Names::default())
+    }
 }
 
 impl Outside {
@@ -84,26 +94,6 @@ impl Outside {
         self.served.get(thing).copied().unwrap_or_default()
     }
 
-    /// Whether a node has no memory left for a resource: what resources need, by `needs`, is more
-    /// than its `limit`.
-    #[must_use]
-    pub fn is_crowded(
-        &self,
-        (needs, limit): (&BTreeMap<ResourceId, u64>, Option<u64>),
-        node: NodeId,
-        resource: ResourceId,
-    ) -> bool {
-        let (Some(need), Some(limit)) = (needs.get(&resource), limit) else {
-            return false;
-        };
-        let is_here = |it| self.runs(it).contains(node) || self.products.is_arriving(node, it);
-        let others = needs
-            .iter()
-            .filter(|it| *it.0 != resource && is_here(*it.0));
-        let used: u64 = others.map(|(_, bytes)| bytes).sum();
-        used.saturating_add(*need) > limit
-    }
-
     /// What a name resolves to; empty without a record.
     #[must_use]
     pub fn resolve(&self, name: &str) -> Vec<String> {
@@ -114,8 +104,20 @@ impl Outside {
     #[must_use]
     pub fn with(names: Names) -> Self {
         Self {
+            served: BTreeMap::new(),
+            contested: BTreeSet::new(),
+            machines: BTreeMap::new(),
+            neighbours: BTreeMap::new(),
             names,
-            ..Self::default()
+            following: BTreeMap::new(),
+            shares: BTreeMap::new(),
+            flags: BTreeMap::new(),
+            reports: BTreeMap::new(),
+            runs: BTreeMap::new(),
+            twice: BTreeSet::new(),
+            changes: Vec::new(),
+            memory: memory::Memory::default(),
+            products: Products::default(),
         }
     }
 
@@ -130,7 +132,9 @@ impl Outside {
                 self.machines.insert(address, (Station(station), member));
             }
         }
-        self
+        let members = plan.members.iter();
+        let limits = members.filter_map(|it| Some((it.id, it.machine.memory_bytes?)));
+        self.with_memory(plan.memory.clone(), limits.collect())
     }
 
     /// The directory.
@@ -188,7 +192,12 @@ impl Outside {
         networks: &Networks,
         clocks: Clocks,
     ) -> Result<Vec<u8>, u32> {
-        if let Some(answer) = self.products.control(resource, (code, input)) {
+        if code == PREPARE_OFFLINE {
+            self.products.prepare_offline(resource);
+            return Ok(Vec::new());
+        }
+        if let Some(migration) = Migration::from_input(input).filter(|_| code == PREPARE_MOVE) {
+            let answer = self.prepare_move((node, resource), migration, networks, clocks);
             return answer.map(|()| Vec::new());
         }
         let parameters = &*self.at_present(node, parameters);
@@ -253,7 +262,8 @@ impl Outside {
     /// `awake` are the machines that answer to others.
     ///
     /// # Errors
-    /// The Windows number of what is in the way.
+    /// The Windows number of what is in the way. With ERROR_IO_PENDING the resource is still
+    /// starting: the host reports that, and calls again.
     pub fn acquire(
         &mut self,
         node: NodeId,
@@ -266,7 +276,7 @@ impl Outside {
         let Some(thing) = Thing::of(resource, parameters) else {
             return Ok(());
         };
-        self.products.admit(node, resource)?;
+        self.products.admit(node, resource, clocks.mono)?;
         if let Thing::Address(network, address) = &thing {
             self.check_address(node, *network, &thing, networks, awake)?;
             self.announce(node, *network, address, networks, awake);
@@ -455,6 +465,7 @@ impl Outside {
             0 | 1 => self.twice.remove(&resource),
             _ => self.twice.insert(resource),
         };
+        self.memory.set_running(node, resource, runs);
         self.products.set_running(node, resource, runs);
         self.changes.push(RunChange {
             node,

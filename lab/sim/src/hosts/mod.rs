@@ -27,6 +27,9 @@ use top::restype::{Check, CheckpointKey};
 /// How long a control code takes.
 const CONTROL_TIME: Duration = Duration::from_millis(1);
 
+/// The pause before Online tries again what is still starting.
+const START_RETRY: Duration = Duration::from_millis(200);
+
 /// What a host will do a while later.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Later {
@@ -47,8 +50,6 @@ pub(crate) struct Surroundings<'a> {
     pub(crate) outside: &'a mut Outside,
     pub(crate) networks: &'a Networks,
     pub(crate) scripts: &'a Scripts,
-    /// What resources need of their node's memory, and what this node has.
-    pub(crate) memory: (&'a BTreeMap<ResourceId, u64>, Option<u64>),
     /// The node's machine.
     pub(crate) machine: &'a Machine,
     /// Machines that answer to others.
@@ -222,7 +223,7 @@ impl Hosts {
         let parameters = &instance.spec.parameters;
         let acquired = if let Some(code) = script.refusal {
             Err(code)
-        } else if around.outside.is_crowded(around.memory, node, resource) {
+        } else if around.outside.is_crowded(node, resource) {
             Err(code::NO_SYSTEM_RESOURCES)
         } else if around.machine.lacks_service(parameters) {
             Err(code::SERVICE_DOES_NOT_EXIST)
@@ -231,6 +232,9 @@ impl Hosts {
             let outside = &mut *around.outside;
             outside.acquire(node, resource, parameters, networks, awake, around.clocks)
         };
+        if acquired == Err(code::IO_PENDING) {
+            return still_starting(resource, attempt, call);
+        }
         instance.runs = acquired.is_ok();
         if instance.runs {
             // A program that finds no such share ends.
@@ -441,6 +445,19 @@ fn returned(call: CallId, resource: ResourceId, after: Duration, result: EntryRe
         result,
     };
     vec![(after, Later::Report(report))]
+}
+
+/// Online reports that it is pending, and tries again.
+fn still_starting(resource: ResourceId, attempt: u64, call: Option<CallId>) -> Steps {
+    let pending = |call| returned(call, resource, Duration::ZERO, EntryResult::Pending);
+    let mut steps = call.map(pending).unwrap_or_default();
+    let again = Later::Finish {
+        resource,
+        attempt,
+        call: None,
+    };
+    steps.push((START_RETRY, again));
+    steps
 }
 
 /// What a control code answers.

@@ -45,8 +45,6 @@ struct Bench {
     networks: Networks,
     scripts: Scripts,
     rng: Rng,
-    /// What resources need of the four units of memory that each node has.
-    needs: BTreeMap<ResourceId, u64>,
     machine: Machine,
     calls: u64,
 }
@@ -64,7 +62,6 @@ impl Bench {
             networks: Networks::new(vec![segment], Rng::new(1, 0)),
             scripts: Scripts::default(),
             rng: Rng::new(1, 1),
-            needs: BTreeMap::new(),
             machine: Machine::default(),
             calls: 0,
         }
@@ -72,7 +69,6 @@ impl Bench {
 
     fn around(&mut self, on: u8) -> (&mut Hosts, Surroundings<'_>) {
         let around = Surroundings {
-            memory: (&self.needs, Some(4)),
             machine: &self.machine,
             outside: &mut self.outside,
             networks: &self.networks,
@@ -162,7 +158,8 @@ fn an_address_that_another_machine_answers_for_is_refused() {
 #[test]
 fn a_resource_that_finds_no_memory_left_says_so_by_its_error_number() {
     let mut bench = Bench::new();
-    bench.needs = BTreeMap::from([(IP, 3), (APP, 2)]);
+    let (needs, limits) = ([(IP, 3), (APP, 2)], [(node(1), 4), (node(2), 4)]);
+    bench.outside = Outside::default().with_memory(needs.into(), limits.into());
     bench.online(1, IP, address());
     let crowded = bench.online(1, APP, program());
     assert_eq!(

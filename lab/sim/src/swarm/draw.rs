@@ -93,6 +93,7 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
             let has_domain = Rng::new(seed, DOMAIN_STREAM).below(6) == 0;
             lab.directory = has_domain.then(|| Directory::of_domain("corp.example"));
             operations::equip(seed, &mut lab);
+            lab.cluster.regroup.waits_for_lost_owner = true;
             (plain, lab)
         }
     };

@@ -15,7 +15,6 @@ use scsi::Lun;
 use surroundings::clock::Clock;
 use surroundings::names::Names;
 use surroundings::net::Networks;
-use surroundings::outside::Outside;
 use surroundings::tap::Tap;
 use surroundings::volumes::{is_written, volume_of};
 use target::{Array, Config, UnitConfig};
@@ -131,6 +130,7 @@ impl World {
         let image = checkpoint.image();
         let mut server = |member: &Member| server(member, &image, options, &mut clocks);
         let is_small = plan.settings.nodes.len() <= BY_BYTES_MAX;
+        let names = Names::of(&plan);
         let mut world = Self {
             now: Timestamp::ZERO,
             queue: Queue::new(networks.count(), ties),
@@ -158,10 +158,9 @@ impl World {
             trace: Trace::new(options.keep_states),
             effects: Vec::new(),
             arrivals: Vec::new(),
-            state: LabState::new(INFO, plan, networks, Log::new(options.keep)),
+            state: LabState::new(INFO, plan, networks, names, Log::new(options.keep)),
         };
         let state = &mut world.state;
-        state.outside = Outside::with(Names::of(&state.plan)).beside(&state.plan);
         state.tap = options.record_frames.then(Tap::default);
         world.start_all(&mut rng(stream::START));
         world.arm_clocks();

@@ -122,7 +122,6 @@ impl World {
         };
         let mut around = Surroundings {
             first_file_opens: &first_file_opens,
-            memory: (&self.state.plan.memory, machine.memory_bytes),
             machine,
             outside: &mut self.state.outside,
             networks: &self.state.networks,

@@ -112,6 +112,7 @@ impl Notice {
             | Self::AntiAffinityConflict { .. }
             | Self::GroupWaits { .. }
             | Self::LostOwnerAwaited { .. }
+            | Self::StopDeadlines { .. }
             | Self::DrainEnded { completed: true }
             | Self::VirtualServer { .. }
             | Self::DllLogged { .. }

@@ -26,9 +26,9 @@ type Values = Arc<BTreeMap<String, Value>>;
 /// One change of the hive; travels in a global update.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HiveChange {
-    /// Make a key, if it is missing.
+    /// Make a key, if it is missing. Below an object that is not there it does nothing.
     Create { key: String },
-    /// Set a value, making its key where it is missing. Below a group or resource that is not there
+    /// Set a value, making its key where it is missing. At or below an object that is not there
     /// it does nothing: it was on its way while that was deleted.
     Set {
         key: String,
@@ -58,7 +58,8 @@ impl HiveChange {
     }
 
     /// Whether it may change the cluster-wide settings.
-    pub(crate) fn concerns_settings(&self) -> bool {
+    #[must_use]
+    pub fn concerns_settings(&self) -> bool {
         let (Self::Create { key }
         | Self::Set { key, .. }
         | Self::Unset { key, .. }
@@ -70,6 +71,14 @@ impl HiveChange {
 /// Whether a key is that of a group, a resource or a resource type.
 fn is_of_object(key: &str) -> bool {
     key.starts_with("Groups\\") || key.starts_with("Resource")
+}
+
+/// Returns the key of the group, resource, node or network that a key belongs to.
+fn object_of(key: &str) -> Option<&str> {
+    let mut ends = key.match_indices('\\').map(|(at, _)| at);
+    let kind = key.get(..ends.next()?)?;
+    let object = ends.next().and_then(|at| key.get(..at)).unwrap_or(key);
+    matches!(kind, "Groups" | "Resources" | "Nodes" | "Networks").then_some(object)
 }
 
 impl Hive {
@@ -176,6 +185,7 @@ impl Hive {
     /// Applies one change.
     pub fn apply(&mut self, change: &HiveChange) {
         match change {
+            HiveChange::Create { key } if self.is_deleted(key) && object_of(key) != Some(key) => {}
             HiveChange::Create { key } => self.create(key),
             HiveChange::Set { key, .. } if self.is_deleted(key) => {}
             HiveChange::Set { key, name, value } => self.set(key, name, value.clone()),
@@ -190,14 +200,10 @@ impl Hive {
         }
     }
 
-    /// Whether a key belongs to a group or resource that is not there.
-    fn is_deleted(&self, key: &str) -> bool {
-        let mut parts = key.match_indices('\\').map(|(at, _)| at);
-        let Some(kind) = parts.next().and_then(|at| key.get(..at)) else {
-            return false;
-        };
-        let object = parts.next().and_then(|at| key.get(..at)).unwrap_or(key);
-        matches!(kind, "Groups" | "Resources") && !self.keys.contains_key(object)
+    /// Returns whether a key belongs to a group, resource, node or network that is not there.
+    #[must_use]
+    pub fn is_deleted(&self, key: &str) -> bool {
+        object_of(key).is_some_and(|object| !self.keys.contains_key(object))
     }
 
     /// The keys whose values are others than `before`; nothing if keys have come or gone.

@@ -15,6 +15,7 @@
 
 mod lock;
 mod messages;
+mod source;
 mod synchronise;
 #[cfg(test)]
 mod tests;
@@ -26,6 +27,7 @@ use base::limits::PROPOSALS_MAX;
 use base::{Manager, NodeId, NodeSet, Outbox, QuorumState, Timers, Timestamp};
 
 pub use messages::{Failure, Input, Message, Output, Ticket};
+pub use source::{Own, choose_source};
 
 use crate::Context;
 use crate::database::{Change, Snapshot, Update};
@@ -83,7 +85,7 @@ pub struct Gum {
     early: VecDeque<(NodeId, Message)>,
     /// The lock, while it is here.
     token: Option<Token>,
-    /// How many lock requests for the lock each member has made in this view.
+    /// How many requests for the lock each member has made in this view.
     lock_requests: BTreeMap<NodeId, u64>,
     /// This node has asked and not been served.
     requesting: bool,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use base::{NodeId, NodeSet, Outbox, UpdateKey, WallTime};
 
-use super::{Gum, Message, Output, Phase, Snapshot, Standing};
+use super::{Gum, Message, Output, Own, Phase, Snapshot, Standing, choose_source};
 use crate::Context;
 use crate::database::Update;
 use crate::membership::{Synchronised, View};
@@ -46,16 +46,19 @@ impl Gum {
         out: &mut Outbox<Output>,
     ) {
         let Some(view) = Self::view(cx) else { return };
-        let mut outdated = view.outdated(fresh);
-        if !self.forced && may_have_missed_updates(cx, view) {
-            outdated.insert(cx.facts.me);
-        }
-        if !outdated.is_empty() {
-            self.phase = Phase::Closed;
-            out.push(Output::Remove { nodes: outdated });
-            return;
-        }
-        let source = view.source(fresh);
+        let own = Own {
+            node: cx.facts.me,
+            configuration: cx.facts.configuration(),
+            last_members: cx.facts.synchronised.members,
+            is_forced: self.forced,
+        };
+        let source = match choose_source(view, fresh, &own) {
+            Ok(source) => source,
+            Err(nodes) => {
+                self.phase = Phase::Closed;
+                return out.push(Output::Remove { nodes });
+            }
+        };
         self.source = Some(source);
         self.number = Self::next_number(cx, view, fresh);
         self.formed = view.active().is_empty();
@@ -228,12 +231,4 @@ impl Gum {
         });
         self.replay(cx, out);
     }
-}
-
-/// Whether this node is active, and its last view may have committed an update without any of the
-/// active members of the new one. Those who agreed have restarted since: they have the update only
-/// if it was persistent, so no replica proves that the volatile tables here are complete.
-fn may_have_missed_updates(cx: &Context<'_>, view: &View) -> bool {
-    let (last, active) = (cx.facts.synchronised.members, view.active());
-    active.contains(cx.facts.me) && cx.facts.configuration().may_commit_without(last, active)
 }

@@ -93,6 +93,7 @@ impl Group {
                 forced: None,
                 silent: BTreeMap::new(),
                 formed_by_witness: None,
+                departures: Default::default(),
             };
             (node, report)
         };

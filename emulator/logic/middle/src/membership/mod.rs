@@ -28,7 +28,7 @@ use std::sync::Arc;
 use base::{Manager, NodeId, NodeSet, Notice, Outbox, RegroupStage, Timers, Timestamp, ViewId};
 
 pub use messages::{Gossip, Input, Message, Output};
-pub use view::{MemberReport, Reconciliation, Standing, Synchronised, View};
+pub use view::{Departures, MemberReport, Reconciliation, Standing, Synchronised, View};
 
 use crate::Context;
 

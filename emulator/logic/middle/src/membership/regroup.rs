@@ -433,6 +433,7 @@ impl Membership {
 
     /// What this node brings into a view.
     fn report(&self, cx: &Context<'_>) -> MemberReport {
+        let departures = cx.facts.departures.iter();
         MemberReport {
             incarnation: cx.facts.incarnation,
             active: self.active,
@@ -444,6 +445,9 @@ impl Membership {
             forced: self.forced_quorum_nodes(cx),
             silent: self.silent(cx),
             formed_by_witness: self.formed_by_witness.map(|at| cx.now.mono.since(at)),
+            departures: departures
+                .map(|(who, until)| (*who, until.since(cx.now.mono)))
+                .collect(),
         }
     }
 

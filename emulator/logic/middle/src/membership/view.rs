@@ -34,7 +34,12 @@ pub struct MemberReport {
     pub silent: BTreeMap<NodeId, Duration>,
     /// How long ago its cluster formed, if it did so by the vote of the witness.
     pub formed_by_witness: Option<Duration>,
+    /// How much longer each departure counts towards a quarantine.
+    pub departures: Departures<Duration>,
 }
+
+/// Something about each incarnation that has left its cluster without having been asked to.
+pub type Departures<T> = BTreeMap<(NodeId, Incarnation), T>;
 
 /// Which view a replica was last brought to. Kept durably: members of a view that opened have it,
 /// so whoever was left out can be told from it.
@@ -248,6 +253,6 @@ wire::codec!(struct Synchronised { epoch, members });
 wire::codec!(struct Standing { tag, applied, prepared, synchronised });
 wire::codec!(struct MemberReport {
     incarnation, active, tag, applied, prepared, synchronised, holds_witness, forced, silent,
-    formed_by_witness,
+    formed_by_witness, departures,
 });
 wire::codec!(struct View { id, members, reports });

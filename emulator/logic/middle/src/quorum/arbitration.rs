@@ -196,7 +196,6 @@ impl Quorum {
                 if self.arbitration.is_some() || self.rests_on_witness(cx) {
                     self.await_holder(cx);
                 }
-                self.doubted = self.is_in_doubt(cx);
                 self.publish(cx, out);
             }
         }

@@ -18,6 +18,7 @@
 //! cluster (gum, database).
 
 mod arbitration;
+mod decision;
 mod failures;
 mod forced;
 mod leave;
@@ -35,6 +36,7 @@ use base::{
 };
 
 pub use crate::settings::votes::{Configuration, Tally, Vote};
+pub use decision::{Decision, WitnessVote, decide};
 pub use messages::{Input, Message, Output};
 pub use weights::adjust;
 
@@ -43,7 +45,6 @@ use crate::membership::View;
 use crate::settings::votes::WitnessId;
 use crate::witness::Input as WitnessInput;
 use arbitration::Arbitration;
-use forced::forced_count;
 
 /// Where the decision on the current view stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -82,8 +83,6 @@ pub struct Quorum {
     arbitration: Option<Arbitration>,
     /// After this node has lost the witness of its open view: the members that have tried for it.
     tried: NodeSet,
-    /// The open view lacks votes, at least until a member is known to hold the witness.
-    doubted: bool,
     /// The witness resource has failed or is kept offline.
     witness_is_out: bool,
     /// The members that have announced that they hold the witness, this node included.
@@ -126,7 +125,7 @@ impl Quorum {
         let state = match self.state {
             State::Absent | State::ExpectDecision => QuorumState::Absent,
             State::ExpectWitness => QuorumState::Arbitrating,
-            State::Held if self.doubted => QuorumState::Arbitrating,
+            State::Held if self.is_in_doubt(cx) => QuorumState::Arbitrating,
             State::Held => QuorumState::Held,
         };
         if self.state == State::Held {
@@ -166,8 +165,7 @@ impl Quorum {
     /// it.
     fn reassess(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.unforce(cx, out);
-        let is_in_doubt = self.is_in_doubt(cx);
-        if std::mem::replace(&mut self.doubted, is_in_doubt) || self.state == State::Held {
+        if self.state == State::Held {
             self.publish(cx, out);
         }
     }
@@ -186,7 +184,7 @@ impl Quorum {
             // What others have announced stands: they may have the new witness already.
             self.announce_holding(cx, out);
             self.fresh = None;
-        } else if !self.doubted
+        } else if cx.facts.quorum == QuorumState::Held
             && self.is_vacant(cx)
             && cx.facts.members().first() == Some(cx.facts.me)
         {
@@ -203,7 +201,6 @@ impl Quorum {
         self.left(out);
         self.arbitration = None;
         self.tried = NodeSet::EMPTY;
-        self.doubted = false;
         self.fresh = None;
         self.forced = None;
         self.state = State::ExpectDecision;
@@ -223,27 +220,25 @@ impl Quorum {
     /// As decider: count, and try the witness when exactly one vote is missing.
     fn decide(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = Self::view(cx) else { return };
-        let configuration = cx.facts.configuration();
-        let certain = configuration.tally(view.members, self.fresh.is_some());
-        let forming = view.active().is_empty();
-        if certain.has_quorum() {
-            self.announce(view, certain, true, out);
-        } else if let Some((tally, held)) = forced_count(cx, view, certain) {
-            self.forced = view.forced();
-            self.announce(view, tally, held, out);
-        } else if configuration.calls_for_witness(view.members, forming)
-            && self.may_vote(cx, forming)
-            && self.fresh.is_none()
-        {
-            self.await_witness(cx);
-            let arbiter = view.witness_holder().unwrap_or(cx.facts.me);
-            let tally = certain;
-            out.push(Output::Send {
-                to: view.members,
-                message: Message::Arbitrate { arbiter, tally },
-            });
-        } else {
-            self.announce(view, certain, false, out);
+        let witness = match self.fresh {
+            Some(_) => WitnessVote::Won,
+            None if self.may_vote(cx, view.active().is_empty()) => WitnessVote::Untried,
+            None => WitnessVote::OutOfService,
+        };
+        match decide(view, &cx.facts.settings, &cx.facts.configuration(), witness) {
+            Decision::Counted(tally) => self.announce(view, tally, tally.has_quorum(), out),
+            Decision::Forced { tally, held } => {
+                self.forced = view.forced();
+                self.announce(view, tally, held, out);
+            }
+            Decision::Arbitrate { tally, holder } => {
+                self.await_witness(cx);
+                let arbiter = holder.unwrap_or(cx.facts.me);
+                out.push(Output::Send {
+                    to: view.members,
+                    message: Message::Arbitrate { arbiter, tally },
+                });
+            }
         }
     }
 
@@ -337,8 +332,7 @@ impl Quorum {
         if held {
             self.state = State::Held;
             // The witness may have been lost again while the decision was under way.
-            self.doubted = self.fresh.is_some() && self.is_vacant(cx);
-            if self.doubted && self.fresh.is_some_and(|(node, _)| node == cx.facts.me) {
+            if self.is_vacant(cx) && self.fresh.is_some_and(|(node, _)| node == cx.facts.me) {
                 self.await_holder(cx);
             }
             self.publish(cx, out);

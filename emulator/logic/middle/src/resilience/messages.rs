@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use base::{NodeId, Notice, Timestamp};
 
 use crate::database::Change;
+use crate::membership::Departures;
 
 /// What the resilience manager hears.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,9 +25,11 @@ pub enum Input {
 /// What the resilience manager says.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
-    /// To the facts: nodes outside the view that keep their virtual machines, and until when.
+    /// To the facts: nodes outside the view that keep their virtual machines, and until when; and
+    /// the departures that count towards a quarantine.
     Publish {
         isolated: BTreeMap<NodeId, Timestamp>,
+        departures: Departures<Timestamp>,
     },
     /// To gum: nodes are isolated or quarantined, or no longer.
     Propose { changes: Vec<Change> },

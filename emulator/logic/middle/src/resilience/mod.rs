@@ -4,20 +4,22 @@
 //! Duty: notice who leaves without having been asked to; let a lost node that runs virtual machines
 //! keep them for ResiliencyDefaultPeriod (isolated); keep a node that left QuarantineThreshold
 //! times within an hour out for QuarantineDuration (quarantined), a quarter of the nodes at most,
-//! but always one. Every member counts what it sees; the view's leader has the outcome written into
+//! but always one. Every member counts; the view's leader has the outcome written into
 //! the object table by a global update, so that a new leader goes on where the old one was.
 //!
 //! Publishes the isolated nodes. Deliberately not done here: refusing those in quarantine
 //! (membership), what becomes of groups (rcm). Neither outlives the cluster: a cluster that forms
 //! anew has forgotten both, because nothing is sourced about that.
 
+mod departures;
 mod messages;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use base::limits::NODES_MAX;
 use base::restype::ResourceKind;
 use base::{
     GroupId, Incarnation, Manager, NodeId, NodeSet, NodeStanding, Notice, Outbox, Timers, Timestamp,
@@ -29,12 +31,8 @@ use crate::database::{Change, Hive};
 use crate::object::StateChange;
 use crate::{Context, Facts};
 
-/// The time within which departures are counted (QuarantineThreshold).
-const DEPARTURES_WITHIN: Duration = Duration::from_secs(3_600);
 /// One in so many nodes may be in quarantine at once; secondary sources, so not asserted.
 const QUARANTINED_SHARE: usize = 4;
-/// Most departures that are remembered of a node; a higher threshold is never reached.
-const DEPARTURES_KEPT: usize = 64;
 /// How long a group of virtual machines is left to a node that was lost (seconds).
 const GROUP_PERIOD: &str = "ResiliencyPeriod";
 
@@ -51,8 +49,7 @@ pub struct Resilience {
     /// Incarnations of the members of the last view that was open here, less those that have left
     /// since.
     known: BTreeMap<NodeId, Incarnation>,
-    /// When each node left without having been asked to, oldest first.
-    departures: BTreeMap<NodeId, VecDeque<Timestamp>>,
+    departures: departures::Count,
     /// Until when a node is isolated.
     isolated: BTreeMap<NodeId, Timestamp>,
     /// Until when a node is quarantined, from when this node heard of it.
@@ -67,9 +64,10 @@ pub struct Resilience {
 impl Resilience {
     /// Counts who has left since the last open view, and lets them keep their virtual machines.
     fn view_installed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        let Some(view) = cx.facts.view.as_ref().filter(|_| cx.facts.active) else {
+        let Some(view) = &cx.facts.view else {
             return;
         };
+        self.departures.merge(view, cx.now.mono);
         let stays = view.active();
         let known = std::mem::take(&mut self.known).into_iter();
         let (stay, left): (BTreeMap<_, _>, BTreeMap<_, _>) =
@@ -79,9 +77,8 @@ impl Resilience {
         let lost = left
             .iter()
             .filter(|(node, incarnation)| leaving.get(node) != Some(*incarnation));
-        for (node, _) in lost {
-            let node = *node;
-            self.departed(cx, node);
+        for (&node, &incarnation) in lost {
+            self.departures.add((node, incarnation), cx.now.mono);
             let resiliency = &cx.facts.settings.resiliency;
             let machines = runs_machines(cx.facts, node);
             if resiliency.isolates() && machines && !view.members.contains(node) {
@@ -92,18 +89,11 @@ impl Resilience {
         self.publish(out);
     }
 
-    fn departed(&mut self, cx: &Context<'_>, node: NodeId) {
-        let now = cx.now.mono;
-        let departures = self.departures.entry(node).or_default();
-        departures.retain(|at| now.since(*at) < DEPARTURES_WITHIN);
-        if departures.len() < DEPARTURES_KEPT {
-            departures.push_back(now);
-        }
-    }
-
     fn publish(&self, out: &mut Outbox<Output>) {
-        let isolated = self.isolated.clone();
-        out.push(Output::Publish { isolated });
+        out.push(Output::Publish {
+            isolated: self.isolated.clone(),
+            departures: self.departures.all().clone(),
+        });
     }
 
     fn opened(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
@@ -163,7 +153,7 @@ impl Resilience {
                 self.isolated.remove(&node);
                 if was == NodeStanding::Quarantined {
                     self.quarantined.remove(&node);
-                    self.departures.remove(&node);
+                    self.departures.clear(node);
                 }
             }
         }
@@ -204,10 +194,7 @@ impl Resilience {
         };
         let threshold = facts.settings.resiliency.quarantine_threshold;
         let absent = !members(facts).contains(node);
-        let count = self.departures.get(&node).map_or(0, |departures| {
-            let recent = |at: &&Timestamp| now.since(**at) < DEPARTURES_WITHIN;
-            departures.iter().filter(recent).count()
-        });
+        let count = self.departures.of(node, now);
         let often = threshold > 0 && u32::try_from(count).is_ok_and(|count| count >= threshold);
         if !facts.settings.nodes.contains_key(&node) {
             NodeStanding::Normal
@@ -286,8 +273,7 @@ impl Manager for Resilience {
     }
 
     fn check(&self, _cx: &Context<'_>) {
-        let most = self.departures.values().map(VecDeque::len).max();
-        assert!(most.unwrap_or_default() <= DEPARTURES_KEPT);
+        assert!(self.departures.all().len() <= departures::KEPT_MAX * NODES_MAX);
     }
 }
 

@@ -54,7 +54,7 @@ impl Rig {
     fn call(&mut self, input: Option<Input>) -> Vec<Output> {
         let emitted = call(&mut self.manager, &self.facts, self.now, input);
         for output in &emitted {
-            if let Output::Publish { isolated } = output {
+            if let Output::Publish { isolated, .. } = output {
                 self.facts.isolated = isolated.clone();
             }
         }

@@ -21,11 +21,16 @@ pub struct Regroup {
     pub halt: Duration,
     /// A regroup that lost a member ends as soon as all have answered. Windows Server takes ticks.
     pub early: bool,
+    /// Survivors start what no disk fences only when its lost owner must have stopped. Windows
+    /// Server has no such wait.
+    pub awaits_lost_owner: bool,
 }
 
 /// In the database, beside Windows Server's own values.
 const HALT: &str = "ServiceHaltInMilliseconds";
 const EARLY: &str = "RegroupEndsEarly";
+/// A database without it has the wait, as all of earlier releases do.
+const NO_WAIT: &str = "NoWaitForLostOwner";
 
 impl Regroup {
     /// The generation's times.
@@ -37,6 +42,7 @@ impl Regroup {
             stage: defaults.regroup_stage_timeout,
             halt: defaults.service_halt,
             early: false,
+            awaits_lost_owner: true,
         }
     }
 
@@ -93,6 +99,7 @@ impl Regroup {
         self.stage = seconds(stage).unwrap_or(self.stage);
         self.halt = millis((HALT, 1, u32::MAX)).unwrap_or(self.halt);
         self.early = hive.dword("", EARLY).map_or(self.early, |it| it != 0);
+        self.awaits_lost_owner &= hive.dword("", NO_WAIT).is_none_or(|it| it == 0);
     }
 
     /// Writes what differs from the generation's own times.
@@ -114,6 +121,7 @@ impl Regroup {
             ),
             (HALT, self.halt != usual.halt, self.halt.as_millis()),
             (EARLY, self.early != usual.early, u128::from(self.early)),
+            (NO_WAIT, !self.awaits_lost_owner, 1),
         ];
         for (name, _, count) in values.into_iter().filter(|(_, differs, _)| *differs) {
             hive.set("", name, number(count));
@@ -151,6 +159,7 @@ mod tests {
             opening: Duration::from_secs(1),
             halt: Duration::from_millis(200),
             early: true,
+            awaits_lost_owner: false,
             ..usual
         };
         short.write(&mut hive, &defaults);

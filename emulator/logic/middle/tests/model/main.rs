@@ -1,8 +1,8 @@
 //! A model check of quorum and global updates with stateright: every order of updates, changes of
 //! the configuration, restarts and partitions, up to a bound.
 //!
-//! The decisions are made by the real functions: `Configuration`, `adjust`, `View::source`,
-//! `View::outdated`, `Standing::reconcile`, `promise`, `is_behind` and `Update::tag_after`. The
+//! The decisions are made by the real functions: `quorum::decide`, `gum::choose_source`,
+//! `adjust`, `Standing::reconcile`, `promise`, `is_behind` and `Update::tag_after`. The
 //! model supplies what lies between them: messages, disks and the order of steps. It has no clocks,
 //! forced quorum, eviction or addition. docs/testing.md has the bounds and the number of states.
 
@@ -34,7 +34,7 @@ const MODES: [ReadWriteMode; 3] = [
 /// The most updates in one history, each of which may change the configuration.
 const UPDATES_MAX: u8 = 2;
 
-/// A rule that is left out, to show that the search finds what it prevents.
+/// Something that is hidden from the real functions, to show that the search finds what follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Defect {
     /// An active member is the source although a majority may have committed without it.

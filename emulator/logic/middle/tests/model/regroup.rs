@@ -5,7 +5,9 @@
 use std::collections::BTreeMap;
 
 use base::{Incarnation, NodeId, NodeSet, ViewId};
+use middle::gum::{self, Own};
 use middle::membership::{MemberReport, Standing, Synchronised, View};
+use middle::quorum::{self, Decision, WitnessVote};
 
 use crate::catalog::subsets;
 use crate::state::{Replica, State};
@@ -72,46 +74,56 @@ impl Protocol {
         }
         let view = self.view(&state, members);
         let decider = view.source(None);
-        let configuration = self.configuration(state.replica(decider));
         let mut fresh = None;
-        if !configuration.has_quorum(members, false) {
-            let arbiter = view.witness_holder().unwrap_or(decider);
-            if !configuration.calls_for_witness(members, view.active().is_empty()) {
-                return None;
-            }
+        let mut decision = self.decide(&state, &view, WitnessVote::Untried);
+        if let Decision::Arbitrate { holder, .. } = decision {
+            let arbiter = holder.unwrap_or(decider);
             let is_won = state.take_witness(&self.catalog, arbiter);
             if regroup.end == End::Arbitrated {
                 return Some(state);
             }
-            let configuration = self.configuration(state.replica(decider));
-            if !is_won || !configuration.has_quorum(members, true) {
+            if !is_won {
                 return None;
             }
             fresh = Some((arbiter, state.replica(arbiter).standing()));
+            decision = self.decide(&state, &view, WitnessVote::Won);
         }
-        let source = view.source(fresh);
-        if !view.outdated(fresh).is_empty() || self.may_have_missed_updates(&state, &view, source) {
+        if !matches!(decision, Decision::Counted(tally) if tally.has_quorum()) {
             return None;
         }
-        self.synchronise(state, &view, fresh, regroup.end)
+        let own = self.own(&state, &view, view.source(fresh));
+        let source = gum::choose_source(&view, fresh, &own).ok()?;
+        self.synchronise(state, &view, (source, fresh), regroup.end)
     }
 
-    fn may_have_missed_updates(&self, state: &State, view: &View, source: NodeId) -> bool {
-        let (replica, active) = (state.replica(source), view.active());
-        let last = replica.synchronised.members;
-        self.defect != Some(Defect::ActiveMemberIsTrusted)
-            && active.contains(source)
-            && self.configuration(replica).may_commit_without(last, active)
+    fn decide(&self, state: &State, view: &View, witness: WitnessVote) -> Decision {
+        let replica = state.replica(view.source(None));
+        let settings = self.catalog.settings(replica.settings);
+        quorum::decide(view, settings, &self.configuration(replica), witness)
+    }
+
+    fn own(&self, state: &State, view: &View, node: NodeId) -> Own {
+        let replica = state.replica(node);
+        Own {
+            node,
+            configuration: self.configuration(replica),
+            // The planted defect: the node forgets who else was in its last view.
+            last_members: match self.defect {
+                Some(Defect::ActiveMemberIsTrusted) => view.active(),
+                _ => replica.synchronised.members,
+            },
+            is_forced: false,
+        }
     }
 
     fn synchronise(
         &self,
         mut state: State,
         view: &View,
-        fresh: Option<(NodeId, Standing)>,
+        (source, fresh): (NodeId, Option<(NodeId, Standing)>),
         end: End,
     ) -> Option<State> {
-        let (members, source) = (view.members, view.source(fresh));
+        let members = view.members;
         let mut snapshot = *state.replica(source);
         let before = snapshot.settings;
         let formed = view.active().is_empty();
@@ -175,6 +187,7 @@ impl Protocol {
                 forced: None,
                 silent: BTreeMap::new(),
                 formed_by_witness: None,
+                departures: Default::default(),
             };
             (node, report)
         };

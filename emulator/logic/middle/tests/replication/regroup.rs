@@ -123,6 +123,7 @@ impl Regroup {
             forced: None,
             silent: BTreeMap::new(),
             formed_by_witness: None,
+            departures: Default::default(),
         };
         if blank {
             (report.tag, report.applied, report.prepared) = (PaxosTag::default(), 0, None);

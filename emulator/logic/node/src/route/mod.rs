@@ -60,11 +60,15 @@ macro_rules! top {
     }};
 }
 
+/// Larger clusters run without assertions. These read every group after every call, which would
+/// take time with the square of their number.
+pub(crate) const ASSERTED_GROUPS_MAX: usize = 256;
+
 /// Calls one manager, lets it check itself if assertions are on, and queues what it says.
 macro_rules! call {
     ($node:ident, $cx:ident, $slot:ident, $call:ident $(, $input:expr)?) => {
         base::Manager::$call(&mut $node.$slot.manager, &mut $cx, $($input,)? &mut $node.$slot.out);
-        if $node.asserts {
+        if $node.asserts && $node.middle.objects.groups.len() <= crate::route::ASSERTED_GROUPS_MAX {
             base::Manager::check(&$node.$slot.manager, &$cx);
         }
         $node.hops.extend($node.$slot.out.drain().map(crate::route::Hop::from));

@@ -16,7 +16,12 @@ use crate::Node;
 impl Node {
     pub(super) fn carry_resilience(&mut self, output: resilience::Output) {
         match output {
-            resilience::Output::Publish { isolated } => self.middle.isolated = isolated,
+            resilience::Output::Publish {
+                isolated,
+                departures,
+            } => {
+                (self.middle.isolated, self.middle.departures) = (isolated, departures);
+            }
             resilience::Output::Propose { changes } => {
                 let ticket = gum::Ticket::Resilience;
                 middle!(self, gum, handle, gum::Input::Propose { ticket, changes });

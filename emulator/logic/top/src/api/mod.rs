@@ -221,29 +221,19 @@ pub enum AdminCommand {
 }
 
 impl AdminCommand {
-    /// Whether what it changes depends on everything before it: it is validated by a node that has
-    /// the cluster's lock.
+    /// Whether it may change the cluster database or the state of an object. Such a command is
+    /// validated by a node that has the cluster's lock, after every update before it.
     #[must_use]
-    pub fn needs_lock(&self) -> bool {
-        match self {
-            Self::EvictNode { .. }
-            | Self::UpdateFunctionalLevel
-            | Self::PauseNode { .. }
-            | Self::DrainTo { .. }
-            | Self::ResumeNode { .. }
-            | Self::ChangeFaultDomains { .. }
-            | Self::FailOverReplica { .. }
-            | Self::ResumeReplica { .. }
-            | Self::ReportReplicas { .. } => true,
-            Self::SetProperty { name, .. }
-                if property::VOTING
-                    .iter()
-                    .any(|it| it.eq_ignore_ascii_case(name)) =>
-            {
-                true
-            }
-            other => other.changes_objects(),
-        }
+    pub fn writes(&self) -> bool {
+        let is_for_others = matches!(
+            self,
+            Self::VolumeIo { .. }
+                | Self::ControlResource { .. }
+                | Self::ControlType { .. }
+                | Self::ControlCluster { .. }
+                | Self::AwaitTask { .. }
+        );
+        !self.is_read() && !is_for_others
     }
 
     /// Whether it adds a node, or creates, deletes, renames or rearranges groups or resources.

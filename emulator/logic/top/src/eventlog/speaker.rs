@@ -231,6 +231,7 @@ fn spoken(notice: &Notice) -> (Component, ClusterLogLevel) {
         | Notice::VirtualServer { .. } => (Rcm, Info),
         Notice::NoOwnerAvailable { .. } | Notice::Refused { .. } => (Rcm, Warning),
         Notice::LooksAliveAsked { .. } | Notice::IsAliveAsked { .. } => (Rhs, Debug),
+        Notice::StopDeadlines { .. } => (Rcm, Debug),
         Notice::LooksAliveFailed { .. }
         | Notice::IsAliveFailed { .. }
         | Notice::PendingTimedOut { .. } => (Rhs, Warning),

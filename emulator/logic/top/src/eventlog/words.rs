@@ -290,6 +290,15 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             let (id, lost, span) = (group(id), node(lost), span.as_secs_f64());
             format!("group {id} waits {span:.1} s: {lost} is lost and may still run it")
         }
+        Notice::StopDeadlines { nodes } => {
+            let each = nodes.iter();
+            let each =
+                each.map(|(id, span)| format!("{} in {:.1} s", node(id), span.as_secs_f64()));
+            format!(
+                "lost nodes have stopped: {}",
+                each.collect::<Vec<_>>().join(", ")
+            )
+        }
         Notice::GroupWaits { group: id, on } => {
             format!("group {} waits for group {}", group(id), group(on))
         }

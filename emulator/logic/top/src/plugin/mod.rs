@@ -4,7 +4,7 @@
 //! Clauses: PLUG-1, PLUG-2 (other vendors' resource types, in monitors of their own). The document
 //! is docs/protocol/resource-plug-in.md. This is the pure half: messages to lines and lines to
 //! messages. Starting programs and carrying lines is the resource host's affair; so is every limit
-//! in time, which resource control assesss as for any other resource.
+//! in time, which resource control judges as for any other resource.
 
 mod lines;
 

@@ -111,7 +111,7 @@ impl Rcm {
     fn remount(&mut self, turn: &mut Turn<'_, '_>, before: &BTreeMap<ResourceId, [bool; 2]>) {
         let now = self.disk_uses(witness_disk(&self.model_source)).into_iter();
         for (id, _) in now.filter(|(id, used)| before.get(id).is_some_and(|it| it != used)) {
-            self.want(id, self.is_kept_online(id));
+            self.want(id, self.model.is_kept_online(id));
             let state = self.state_of(id);
             if matches!(state, ResourceState::Online | ResourceState::OnlinePending) {
                 self.transition(turn, id, Cause::OfflineBegun);

@@ -44,6 +44,8 @@ pub(crate) enum Then {
         origin: Origin,
         command: AdminCommand,
     },
+    /// A command that has changed the cluster's settings is answered: every member has them now.
+    Confirm { origin: Origin },
 }
 
 /// Changes that belong together.
@@ -278,7 +280,7 @@ impl Rcm {
         match failure {
             None => items
                 .into_iter()
-                .for_each(|item| self.carried_out(turn, item.then)),
+                .for_each(|item| self.carried_out(turn, item)),
             Some(Failure::Busy) => self.send_again(turn, items),
             Some(failure) => {
                 // Until the next view opens nothing can be proposed.
@@ -288,14 +290,22 @@ impl Rcm {
         }
     }
 
-    fn carried_out(&mut self, turn: &mut Turn<'_, '_>, then: Then) {
-        match then {
+    fn carried_out(&mut self, turn: &mut Turn<'_, '_>, item: Item) {
+        let changes_settings = item.changes.iter().any(is_setting);
+        match item.then {
             // One that is to be validated has become one that takes effect, or was refused.
             Then::Nothing | Then::Validate { .. } => {}
             Then::Reply { caller, reply } => caller.reply(turn, reply),
             Then::Placed => self.place_orphans(turn),
-            Then::Act { origin, command } if command.is_read() => {
-                self.carry_out_here(turn, origin, command);
+            Then::Confirm { origin } => self.answer_done(turn, origin),
+            // A member that agrees to one more update has applied this one. Until then the others
+            // have to assume that it goes by the timers before.
+            Then::Act {
+                origin,
+                command: AdminCommand::SetProperty { .. },
+            } if changes_settings => {
+                let barrier = Change::State(StateChange::Barrier);
+                self.report.push(vec![barrier], Then::Confirm { origin });
             }
             // The node's vote was handed over first; now the node itself goes.
             Then::Act { origin, command } if is_half_evicted(turn, &command) => {
@@ -306,8 +316,7 @@ impl Rcm {
                 if command.changes_objects() {
                     self.unsettled.extend(self.groups.keys().copied());
                 }
-                self.act(turn, &command);
-                self.accept(turn, origin, &command);
+                self.carry_out_here(turn, origin, command);
             }
         }
     }
@@ -331,6 +340,9 @@ impl Rcm {
         for item in items {
             if let Then::Reply { caller, .. } = item.then {
                 caller.reply(turn, Reply::error(code::NO_QUORUM));
+            }
+            if let Then::Confirm { origin } = item.then {
+                self.answer_done(turn, origin);
             }
             if let Then::Act { origin, command } | Then::Validate { origin, command } = item.then {
                 let has_begun = is_half_evicted(turn, &command);
@@ -372,4 +384,8 @@ fn is_half_evicted(turn: &Turn<'_, '_>, command: &AdminCommand) -> bool {
 
 fn is_state(change: &Change) -> bool {
     matches!(change, Change::State(StateChange::Resource { .. }))
+}
+
+fn is_setting(change: &Change) -> bool {
+    matches!(change, Change::Hive(change) if change.concerns_settings())
 }

@@ -25,6 +25,11 @@ impl Instance {
         if self.check_command(true).is_empty() {
             return EntryResult::Success;
         }
+        self.begin_probes()
+    }
+
+    /// Makes Online pending until a probe succeeds.
+    pub(super) fn begin_probes(&mut self) -> EntryResult {
         self.probes += 1;
         self.awaited = Some(self.probes);
         let _closed = self.to_myself.send(Work::Probe(self.probes));
@@ -43,7 +48,13 @@ impl Instance {
             let code = code::RESOURCE_FAILED;
             self.shared
                 .finished(self.resource, EntryResult::Failure { code });
-        } else if self.run_check(true).is_ok() {
+        } else if let Some(Err(code)) = self.is_starting.then(|| self.acquire())
+            && !self.is_starting
+        {
+            self.terminate();
+            self.shared
+                .finished(self.resource, EntryResult::Failure { code });
+        } else if !self.is_starting && self.run_check(true).is_ok() {
             self.awaited = None;
             self.shared.finished(self.resource, EntryResult::Success);
         } else {

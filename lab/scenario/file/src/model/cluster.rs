@@ -26,6 +26,10 @@ pub struct Cluster {
     pub generation: Generation,
     /// From 2022 on it has the defaults of Microsoft's pages, not those of real clusters.
     pub has_documented_defaults: bool,
+    /// The Online of SQL Server waits for a server that is stalled, instead of failing at once.
+    pub waits_for_sql_server: bool,
+    /// A second primary replica whose lease has not expired is a finding, not a violation.
+    pub tolerates_leases: bool,
     /// Names of the member nodes, in order of joining: node ids count up from one in this order.
     pub members: Vec<String>,
     /// The witness.
@@ -160,6 +164,8 @@ pub struct Regroup {
     pub halt: Option<Duration>,
     /// It ends as soon as all have answered, not after ticks.
     pub early: bool,
+    /// Survivors start what no disk fences only when its lost owner must have stopped.
+    pub waits_for_lost_owner: bool,
 }
 
 /// How traffic between the nodes is protected (`SecurityLevel`: 0, 1, 2).

@@ -42,6 +42,8 @@ pub(crate) fn empty() -> Cluster {
         resiliency: Resiliency::default(),
         protection: None,
         has_documented_defaults: false,
+        waits_for_sql_server: true,
+        tolerates_leases: true,
         service_restart: None,
         enforced_anti_affinity: false,
         resource_types: Vec::new(),
@@ -57,9 +59,13 @@ pub(crate) fn resolve(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder:
     lab.cluster.witness = witness(spec, lab, scope, decoder);
     quorum::resolve(spec, lab, decoder);
     lab.cluster.heartbeat = heartbeat(spec, lab, decoder);
-    let threshold = version::defaults(file).same_subnet_threshold(lab.cluster.generation);
+    let defaults = version::defaults(file);
+    let threshold = defaults.same_subnet_threshold(lab.cluster.generation);
     lab.cluster.heartbeat.default_missed = threshold;
-    lab.cluster.has_documented_defaults = version::defaults(file).has_documented_defaults;
+    lab.cluster.has_documented_defaults = defaults.has_documented_defaults;
+    lab.cluster.waits_for_sql_server = defaults.waits_for_sql_server;
+    lab.cluster.tolerates_leases = defaults.tolerates_leases;
+    lab.cluster.regroup.waits_for_lost_owner = defaults.waits_for_lost_owner;
     times::resolve(spec, lab, decoder);
     lab.cluster.resiliency = resiliency::resolve(spec, lab, decoder);
     lab.cluster.protection = protection(spec, lab, decoder);

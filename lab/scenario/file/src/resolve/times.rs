@@ -14,7 +14,7 @@ use crate::syntax::{At, ClusterSpec, Decoder, DiskArbitrationSpec, RegroupSpec};
 /// Resolves both.
 pub(crate) fn resolve(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_>) {
     if let Some(given) = &spec.regroup {
-        lab.cluster.regroup = regroup(given, decoder);
+        lab.cluster.regroup = regroup(given, lab.cluster.regroup, decoder);
     }
     if let Some(given) = &spec.disk_arbitration {
         let span = given.every.as_ref().or(given.challenge.as_ref());
@@ -26,10 +26,11 @@ pub(crate) fn resolve(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'
     }
 }
 
-fn regroup(given: &RegroupSpec, decoder: &mut Decoder<'_>) -> Regroup {
+fn regroup(given: &RegroupSpec, default: Regroup, decoder: &mut Decoder<'_>) -> Regroup {
     let (ms, s) = (Duration::from_millis, Duration::from_secs);
     whole_seconds("`opening`", &given.opening, decoder);
     whole_seconds("`stage`", &given.stage, decoder);
+    let waits = given.wait_for_lost_owner.as_ref();
     Regroup {
         tick: within("`tick` is 50ms to 1s", &given.tick, ms(50)..=s(1), decoder),
         opening: within(
@@ -46,6 +47,7 @@ fn regroup(given: &RegroupSpec, decoder: &mut Decoder<'_>) -> Regroup {
             decoder,
         ),
         early: given.early.as_ref().is_some_and(|it| it.value),
+        waits_for_lost_owner: waits.map_or(default.waits_for_lost_owner, |it| it.value),
     }
 }
 

@@ -31,6 +31,9 @@ pub(super) struct Defaults {
     pub(super) has_documented_defaults: bool,
     pub(super) within_includes_action: bool,
     pub(super) waits_to_settle: bool,
+    pub(super) waits_for_lost_owner: bool,
+    pub(super) waits_for_sql_server: bool,
+    pub(super) tolerates_leases: bool,
     /// Later generations get the `SameSubnetThreshold` of this one.
     threshold_until: Option<Generation>,
 }
@@ -46,6 +49,9 @@ const VERSION_1: Defaults = Defaults {
     has_documented_defaults: true,
     within_includes_action: false,
     waits_to_settle: false,
+    waits_for_lost_owner: true,
+    waits_for_sql_server: false,
+    tolerates_leases: false,
     threshold_until: Some(Generation::V2016),
 };
 
@@ -69,6 +75,9 @@ const VERSION_3: Defaults = Defaults {
 const VERSION_4: Defaults = Defaults {
     within_includes_action: true,
     waits_to_settle: true,
+    waits_for_lost_owner: false,
+    waits_for_sql_server: true,
+    tolerates_leases: true,
     ..VERSION_3
 };
 

@@ -241,6 +241,9 @@ record! {
         /// It ends as soon as all have answered. Default false: it takes ticks, more of them the
         /// more nodes survive, as in Windows Server.
         optional early: At<bool>,
+        /// Survivors start what no disk fences only when its lost owner must have stopped. Windows
+        /// Server has no such wait. Default false; true before `lab: 4`.
+        optional wait_for_lost_owner: At<bool>,
     }
     later {}
 }

@@ -8,6 +8,7 @@ use middle::settings::{Witness, functional_level};
 use node::NodeSnapshot;
 use plan::Plan;
 use surroundings::RunState;
+use surroundings::names::Names;
 use surroundings::net::Networks;
 use surroundings::outside::Outside;
 use surroundings::script::Scripts;
@@ -78,7 +79,7 @@ pub struct LabState {
 impl LabState {
     /// A lab whose machines have power and run nothing yet.
     #[must_use]
-    pub fn new(info: BackendInfo, plan: Plan, networks: Networks, log: Log) -> Self {
+    pub fn new(info: BackendInfo, plan: Plan, networks: Networks, names: Names, log: Log) -> Self {
         Self {
             info,
             machines: plan.members.iter().map(MachineState::new).collect(),
@@ -86,7 +87,7 @@ impl LabState {
             networks,
             disk_paths: DiskPaths::of(&plan),
             shares: Shares::of(&plan),
-            outside: Outside::default(),
+            outside: Outside::with(names).beside(&plan),
             scripts: Scripts::default(),
             asked: BTreeMap::new(),
             log,

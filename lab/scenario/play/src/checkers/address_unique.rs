@@ -2,7 +2,7 @@
 
 use surroundings::outside::Thing;
 
-use super::grace::Exclusive;
+use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exempt, Scene};
 
 /// Checks the invariant `address-unique`.
@@ -26,7 +26,11 @@ impl Checker for AddressUnique {
                 return None;
             };
             let (network, from) = (scene.plan.names.of_network(*network), scene.nodes(nodes));
-            Some((nodes, format!("{address} on {network} answers from {from}")))
+            Some(Shared::new(
+                nodes,
+                format!("{address} on {network} answers from {from}"),
+                None,
+            ))
         });
         self.exclusive.check(scene, change, overlaps)
     }

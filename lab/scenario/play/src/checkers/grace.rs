@@ -6,12 +6,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{NodeId, NodeSet, Timestamp};
+use base::{NodeId, Timestamp};
 use node::NodeSnapshot;
 use plan::Plan;
 
 use super::pauses::Pauses;
-use super::{Change, Exempt, Reason, Scene, is_active};
+use super::{Change, Reason, Scene, is_active};
 
 /// Who is exempt.
 #[derive(Clone, Debug, Default)]
@@ -107,58 +107,6 @@ impl Grace {
         let differ = |one, other| sides(one).any(|authority| !is_on(other, authority));
         let both = sides(one).next().is_some() && sides(other).next().is_some();
         both && (differ(one, other) || differ(other, one))
-    }
-
-    /// Why these nodes may all do what only one node may do; `None` if two of them may not.
-    fn reason(&self, scene: &Scene<'_>, nodes: NodeSet) -> Option<Reason> {
-        let is_awake = |it: &NodeId| self.paused(scene, *it).is_none();
-        let awake: NodeSet = nodes.iter().filter(is_awake).collect();
-        if awake.len() < 2 {
-            return nodes.iter().filter_map(|it| self.paused(scene, it)).min();
-        }
-        let is_alone = |one: NodeId| {
-            let mut others = awake.without(one).iter();
-            others.all(|other| self.are_apart(scene, one, other))
-        };
-        awake.iter().all(is_alone).then_some(Reason::ForcedQuorum)
-    }
-}
-
-/// Checks that only one node at a time does a thing, but for the exemptions of [`Grace`].
-#[derive(Clone, Debug, Default)]
-pub(super) struct Exclusive {
-    grace: Grace,
-    exempt: Vec<Exempt>,
-    /// The nodes of each entry of `exempt`.
-    nodes: Vec<NodeSet>,
-}
-
-impl Exclusive {
-    /// `overlaps` are the things that several nodes do after the change, each with those nodes and
-    /// worded as a violation.
-    pub(super) fn check(
-        &mut self,
-        scene: &Scene<'_>,
-        change: &Change<'_>,
-        overlaps: impl Iterator<Item = (NodeSet, String)>,
-    ) -> Result<(), String> {
-        // What this change ends has lasted until now, perhaps longer than its exemption.
-        for (nodes, exempt) in self.nodes.drain(..).zip(self.exempt.drain(..)) {
-            self.grace.reason(scene, nodes).ok_or(exempt.what)?;
-        }
-        self.grace.see(scene, change);
-        for (nodes, what) in overlaps {
-            let Some(reason) = self.grace.reason(scene, nodes) else {
-                return Err(what);
-            };
-            self.nodes.push(nodes);
-            self.exempt.push(Exempt { what, reason });
-        }
-        Ok(())
-    }
-
-    pub(super) fn exempt(&self) -> &[Exempt] {
-        &self.exempt
     }
 }
 

@@ -20,6 +20,7 @@ mod no_leaks;
 mod no_lost_commit;
 mod one_primary;
 mod one_primary_replica;
+mod references;
 mod replica_tags;
 mod reply_truth;
 mod reservation;
@@ -27,12 +28,16 @@ mod shared_volume;
 mod single_owner;
 mod stale_incarnation;
 mod states;
+mod stop_deadline;
 mod update_order;
 mod view_agreement;
 mod virtual_synchrony;
 mod votes;
 mod witness_rule;
 
+mod causes;
+mod deadlines;
+mod exclusive;
 mod grace;
 mod overlaps;
 mod pauses;
@@ -281,11 +286,13 @@ impl Checkers {
                 Box::<update_order::UpdateOrder>::default(),
                 Box::<durability::Durability>::default(),
                 Box::<replica_tags::ReplicaTags>::default(),
+                Box::<references::References>::default(),
                 Box::<witness_rule::WitnessRule>::default(),
                 Box::<votes::Votes>::default(),
                 Box::<epochs::Epochs>::default(),
                 Box::<local_commit::LocalCommit>::default(),
                 Box::<single_owner::SingleOwner>::default(),
+                Box::<stop_deadline::StopDeadline>::default(),
                 Box::<reservation::Reservation>::default(),
                 Box::<shared_volume::SharedVolume>::default(),
                 Box::<dependency_order::DependencyOrder>::default(),
@@ -368,11 +375,14 @@ impl Checkers {
             &mut self.checkers
         };
         checkers.retain_mut(|checker| {
+            let (at, settings) = ((checker.name(), scene.now), |it: &Exempt| {
+                causes::settings(scene, it)
+            });
             let Err(what) = checker.see(scene, change) else {
-                overlaps.update(checker.name(), scene.now, checker.exempt());
+                overlaps.update(at, checker.exempt(), settings);
                 return true;
             };
-            overlaps.update(checker.name(), scene.now, &[]);
+            overlaps.update(at, &[], settings);
             violations.push(Violation {
                 at: scene.now,
                 checker: checker.name(),

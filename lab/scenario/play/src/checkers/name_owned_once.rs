@@ -2,7 +2,7 @@
 
 use surroundings::outside::Thing;
 
-use super::grace::Exclusive;
+use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exempt, Scene};
 
 /// Checks the invariant `name-owned-once`.
@@ -25,7 +25,11 @@ impl Checker for NameOwnedOnce {
             let (Thing::Name(name) | Thing::Server(name)) = thing else {
                 return None;
             };
-            Some((nodes, format!("{name} is served by {}", scene.nodes(nodes))))
+            Some(Shared::new(
+                nodes,
+                format!("{name} is served by {}", scene.nodes(nodes)),
+                None,
+            ))
         });
         self.exclusive.check(scene, change, overlaps)
     }

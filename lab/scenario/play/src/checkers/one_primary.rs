@@ -119,10 +119,7 @@ impl OnePrimary {
                 nodes.iter().find_map(|node| self.grace.paused(scene, node))
             };
             if let Some(reason) = reason {
-                self.exempt.push(Exempt {
-                    what: what(),
-                    reason,
-                });
+                self.exempt.push(Exempt::new(what(), reason));
             } else if scene.now.since(split.since) > split.limit + scene.lateness {
                 return Err(what());
             }

@@ -1,15 +1,20 @@
 //! An availability group has at most one primary replica.
 //!
 //! That holds as long as the lease of the old primary expires before the cluster brings the group
-//! online elsewhere (reference section 16). The exemptions are those of [`Exclusive`].
+//! online elsewhere (reference section 16). The exemptions and findings are those of
+//! [`Exclusive`].
 
-use super::grace::Exclusive;
-use super::{Change, Checker, Exempt, Scene};
+use base::{NodeId, NodeSet};
+
+use super::exclusive::{Exclusive, Shared};
+use super::{Change, Checker, Exempt, Reason, Scene};
 
 /// Checks the invariant `one-primary-replica`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OnePrimaryReplica {
     exclusive: Exclusive,
+    /// The nodes whose cluster service was hung until it ended.
+    ended_hung: NodeSet,
 }
 
 impl Checker for OnePrimaryReplica {
@@ -25,20 +30,36 @@ impl Checker for OnePrimaryReplica {
         if scene.plan.products.sql.is_empty() {
             return Ok(());
         }
+        if let Change::Ended { node, .. } = change {
+            self.ended_hung.remove(*node);
+            if self.exclusive.grace.paused(scene, *node).is_some() {
+                self.ended_hung.insert(*node);
+            }
+        }
+        let ended_hung = self.ended_hung;
+        let by_lease = |node: NodeId| match scene.plan.tolerates_leases {
+            true => Some((node, Reason::Lease)),
+            false => ended_hung
+                .contains(node)
+                .then_some((node, Reason::ServiceHung)),
+        };
         // An update follows at once, and is shown as well.
         let products = scene.outside.products();
         let groups = products
             .availability_groups()
-            .filter(|_| !products.is_outdated());
-        let split = groups
-            .map(|(id, it)| (id, it.primaries()))
-            .filter(|it| it.1.len() > 1);
-        let overlaps = split.map(|(resource, nodes)| {
+            .filter(|(_, it)| !products.is_outdated() && it.primaries().len() > 1);
+        let overlaps = groups.map(|(resource, group)| {
+            let nodes = group.primaries();
             let (name, on) = (scene.plan.names.of_resource(resource), scene.nodes(nodes));
-            (
-                nodes,
-                format!("{name} has primary replicas on {on} at once"),
-            )
+            let what = format!("{name} has primary replicas on {on} at once");
+            Shared {
+                by_lease: group
+                    .primaries_by_lease()
+                    .iter()
+                    .filter_map(by_lease)
+                    .collect(),
+                ..Shared::new(nodes, what, Some(resource))
+            }
         });
         self.exclusive.check(scene, change, overlaps)
     }

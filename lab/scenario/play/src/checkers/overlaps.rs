@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use base::Timestamp;
+use base::{NodeId, ResourceId, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// Why an overlap does not count as a violation.
@@ -17,6 +17,10 @@ pub enum Reason {
     Resuming,
     /// An administrator has forced quorum in one partition.
     ForcedQuorum,
+    /// A finding: the survivors did not wait for a lost owner, which had not stopped yet.
+    LostOwner,
+    /// A finding: the cluster service of a primary replica has died, and its lease had not expired.
+    Lease,
     /// Only in stored results of earlier releases: a view had just lost a member.
     MemberLost,
     /// Only in stored results of earlier releases: a view had just lost its witness.
@@ -26,6 +30,13 @@ pub enum Reason {
 }
 
 impl Reason {
+    /// Returns whether the overlap follows from the cluster's settings, so that its user can and
+    /// should do something about it.
+    #[must_use]
+    pub fn is_finding(self) -> bool {
+        matches!(self, Self::LostOwner | Self::Lease)
+    }
+
     /// The name in reports, as in JSON.
     #[must_use]
     pub fn label(self) -> &'static str {
@@ -34,6 +45,8 @@ impl Reason {
             Self::ServiceHung => "service-hung",
             Self::Resuming => "resuming",
             Self::ForcedQuorum => "forced-quorum",
+            Self::LostOwner => "lost-owner",
+            Self::Lease => "lease",
             Self::MemberLost => "member-lost",
             Self::WitnessLost => "witness-lost",
             Self::WitnessTaken => "witness-taken",
@@ -48,6 +61,23 @@ pub struct Exempt {
     pub what: String,
     /// Why it is exempt.
     pub reason: Reason,
+    /// The node that has yet to stop, if that is the reason.
+    pub late: Option<NodeId>,
+    /// The resource that overlaps; `None` for an address or a name.
+    pub resource: Option<ResourceId>,
+}
+
+impl Exempt {
+    /// Creates one that is not about a resource or a late node.
+    #[must_use]
+    pub fn new(what: String, reason: Reason) -> Self {
+        Self {
+            what,
+            reason,
+            late: None,
+            resource: None,
+        }
+    }
 }
 
 /// An exempted overlap from its start to its end. When the reason changes, a new one starts.
@@ -61,6 +91,8 @@ pub struct Overlap {
     pub from: Timestamp,
     /// When it ended; `None` while it lasts.
     pub until: Option<Timestamp>,
+    /// For a finding: the settings that decided its length, with their values.
+    pub settings: Vec<(String, String)>,
 }
 
 impl Overlap {
@@ -80,7 +112,12 @@ pub(super) struct Overlaps {
 
 impl Overlaps {
     /// From `now` on, `current` is all that this checker exempts.
-    pub(super) fn update(&mut self, checker: &'static str, now: Timestamp, current: &[Exempt]) {
+    pub(super) fn update(
+        &mut self,
+        (checker, now): (&'static str, Timestamp),
+        current: &[Exempt],
+        settings: impl Fn(&Exempt) -> Vec<(String, String)>,
+    ) {
         if self.open.is_empty() && current.is_empty() {
             return;
         }
@@ -88,18 +125,17 @@ impl Overlaps {
         let until = Some(now);
         let over = self.open.extract_if(.., is_over);
         self.closed.extend(over.map(|it| Overlap { until, ..it }));
-        current.iter().for_each(|it| self.start(checker, now, it));
-    }
-
-    fn start(&mut self, checker: &'static str, from: Timestamp, exempt: &Exempt) {
-        let is_it = |it: &Overlap| it.checker == checker && it.exempt == *exempt;
-        if !self.open.iter().any(is_it) {
-            self.open.push(Overlap {
-                checker,
-                exempt: exempt.clone(),
-                from,
-                until: None,
-            });
+        for exempt in current {
+            let is_it = |it: &Overlap| it.checker == checker && it.exempt == *exempt;
+            if !self.open.iter().any(is_it) {
+                self.open.push(Overlap {
+                    checker,
+                    exempt: exempt.clone(),
+                    from: now,
+                    until: None,
+                    settings: settings(exempt),
+                });
+            }
         }
     }
 
@@ -115,15 +151,18 @@ mod tests {
 
     #[test]
     fn an_overlap_lasts_until_it_ends_or_has_another_reason() {
-        let exempt = |reason| Exempt {
-            what: "it runs twice".to_owned(),
-            reason,
-        };
+        let exempt = |reason| Exempt::new("it runs twice".to_owned(), reason);
         let mut overlaps = Overlaps::default();
-        overlaps.update("one", Timestamp(1), &[exempt(Reason::Paused)]);
-        overlaps.update("other", Timestamp(2), &[]);
-        overlaps.update("one", Timestamp(3), &[exempt(Reason::Paused)]);
-        overlaps.update("one", Timestamp(4), &[exempt(Reason::Resuming)]);
+        overlaps.update(("one", Timestamp(1)), &[exempt(Reason::Paused)], |_| {
+            Vec::new()
+        });
+        overlaps.update(("other", Timestamp(2)), &[], |_| Vec::new());
+        overlaps.update(("one", Timestamp(3)), &[exempt(Reason::Paused)], |_| {
+            Vec::new()
+        });
+        overlaps.update(("one", Timestamp(4)), &[exempt(Reason::Resuming)], |_| {
+            Vec::new()
+        });
         let all = overlaps
             .all()
             .map(|it| (it.exempt.reason, it.from, it.until));

@@ -74,7 +74,7 @@ fn exempt(scene: &Scene<'_>, belief: (NodeId, DiskId)) -> Exempt {
         false => Reason::Paused,
     };
     let what = describe(scene, belief);
-    Exempt { what, reason }
+    Exempt::new(what, reason)
 }
 
 fn describe(scene: &Scene<'_>, (node, disk): (NodeId, DiskId)) -> String {

@@ -1,10 +1,9 @@
 //! At most one node runs a resource (RCM-8).
 //!
-//! With a disk in the group that is so because survivors online an orphaned group only after they
-//! have won its disk, without one because they wait until the loser must have stopped. The
-//! exemptions are those of [`Exclusive`].
+//! What depends on a disk starts only after its reservation is won. Anything else is safe only if
+//! survivors wait for the lost owner. The exemptions and findings are those of [`Exclusive`].
 
-use super::grace::Exclusive;
+use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exempt, Scene};
 
 /// Checks the invariant `single-owner`.
@@ -25,7 +24,11 @@ impl Checker for SingleOwner {
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         let overlaps = scene.outside.running_twice().map(|(resource, nodes)| {
             let (name, on) = (scene.plan.names.of_resource(resource), scene.nodes(nodes));
-            (nodes, format!("{name} runs on {on} at once"))
+            Shared::new(
+                nodes,
+                format!("{name} runs on {on} at once"),
+                Some(resource),
+            )
         });
         self.exclusive.check(scene, change, overlaps)
     }
@@ -38,7 +41,7 @@ impl Checker for SingleOwner {
 #[cfg(test)]
 mod tests {
     use super::super::Reason;
-    use super::super::testing::{Harness, active, tag};
+    use super::super::testing::{Harness, active, resource, tag};
     use super::*;
 
     /// Node 1 goes on by votes, nodes 2 and 3 by ForceQuorum.
@@ -94,6 +97,33 @@ mod tests {
         assert_eq!(harness.verdict(), Ok(()));
         harness.runs(1, 0, true);
         assert!(harness.verdict().is_err());
+    }
+
+    /// Node 2 starts a resource of node 1, which it has given five seconds to stop.
+    fn taken_over(name: &str, waits: bool) -> Harness<SingleOwner> {
+        let mut harness = Harness::new(SingleOwner::default());
+        harness.plan.settings.regroup.awaits_lost_owner = waits;
+        harness.runs(1, resource(name).0, true);
+        harness.records_deadline(2, 1, 5);
+        harness.runs(2, resource(name).0, true);
+        harness
+    }
+
+    #[test]
+    fn an_overlap_is_a_finding_until_the_deadline_of_its_lost_owner() {
+        for (seconds, is_finding) in [(5, true), (6, false)] {
+            let mut harness = taken_over("ip", false);
+            assert_eq!(harness.exempt(), [Reason::LostOwner]);
+            harness.passes(seconds);
+            harness.runs(1, resource("ip").0, false);
+            assert_eq!(harness.verdict().is_ok(), is_finding);
+        }
+    }
+
+    #[test]
+    fn an_overlap_on_a_disk_or_in_spite_of_the_wait_is_a_violation() {
+        assert!(taken_over("server", false).verdict().is_err());
+        assert!(taken_over("ip", true).verdict().is_err());
     }
 
     /// The first node is paused, the second takes over, and the first resumes.

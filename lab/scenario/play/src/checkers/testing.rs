@@ -117,7 +117,7 @@ pub(super) fn resource(name: &str) -> ResourceId {
     plan().names.resource("fs1", name).unwrap()
 }
 
-fn plan() -> Plan {
+pub(super) fn plan() -> Plan {
     let lab = file::check("made-up.lab.yaml", LAB.as_bytes()).lab;
     Plan::new(&lab.unwrap()).unwrap()
 }
@@ -127,7 +127,7 @@ fn plan() -> Plan {
 pub(super) struct Harness<C> {
     checker: C,
     verdict: Result<(), String>,
-    plan: Plan,
+    pub(super) plan: Plan,
     now: Timestamp,
     snapshots: Vec<Option<NodeSnapshot>>,
     outside: Outside,
@@ -187,6 +187,11 @@ impl<C: Checker> Harness<C> {
 
     pub(super) fn passes(&mut self, seconds: u64) {
         self.now = self.now + Duration::from_secs(seconds);
+    }
+
+    pub(super) fn records_deadline(&mut self, by: u8, lost: u8, seconds: u64) {
+        let nodes = [(node(lost), Duration::from_secs(seconds))].into();
+        self.says(by, Notice::StopDeadlines { nodes });
     }
 
     pub(super) fn says(&mut self, by: u8, notice: Notice) {

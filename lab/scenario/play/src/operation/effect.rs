@@ -34,10 +34,11 @@ impl Before {
                 }
             )
         };
-        let machines = world.plan.products.machines.keys();
-        let running = machines.filter_map(|id| {
-            serving::guest(world, *id).ok()?;
-            Some((*id, world.outside.products().guest(*id)?.boots()))
+        let moved = commands.iter().flat_map(|it| may_move(it, world));
+        let resources = moved.flat_map(|group| world.plan.model.of_group(group));
+        let running = resources.filter_map(|(id, _)| {
+            let boots = world.outside.products().guest(id)?.boots();
+            serving::guest(world, id).is_ok().then_some((id, boots))
         });
         let drains = |wanted: NodeId| {
             commands.iter().any(|it| match *it {
@@ -60,37 +61,40 @@ impl Before {
         }
     }
 
-    /// Checks the effect of a task that the cluster reports as done.
-    ///
-    /// # Errors
-    /// What the task has not achieved, in words.
-    pub(super) fn check(&self, work: Work, world: &dyn Backend) -> Result<(), String> {
-        match work {
+    /// Checks the effect of a task that the cluster reports as done. An error says what the task has
+    /// not achieved. Returns `None` while a regroup hides who owns the role.
+    pub(super) fn check(&self, work: Work, world: &dyn Backend) -> Option<Result<(), String>> {
+        let text = |why: serving::Outage| why.to_string();
+        Some(match work {
             // A move that is queued has left the role where it was.
-            Work::MoveGroup { group, from, .. } if from == owner(world, group) => Ok(()),
-            Work::MoveGroup { group, .. } => self.check_move(group, world),
+            Work::MoveGroup { group, from, .. } => match owner(world, group)? {
+                node if Some(node) == from => Ok(()),
+                node => self.check_move(group, node, world),
+            },
             Work::Drain { node } => {
-                let mut roles = self.drained.iter().filter(|(_, from)| **from == node);
-                roles.try_for_each(|(group, _)| self.check_move(*group, world))
+                let exists = |group| world.plan.model.groups.contains_key(group);
+                let roles = self.drained.iter();
+                let roles = roles.filter(|(group, from)| **from == node && exists(*group));
+                let each =
+                    roles.map(|(it, _)| Some(self.check_move(*it, owner(world, *it)?, world)));
+                each.collect::<Option<Result<(), String>>>()?
             }
             Work::SwitchGroup {
                 group,
                 online: true,
-            } => check_service(group, world),
+            } => serving::online_members(world, owner(world, group)?, group).map_err(text),
             Work::SwitchResource {
                 resource,
                 online: true,
             } => {
-                let settings = world.plan.model.resources.get(&resource);
-                let node = settings.and_then(|it| owner(world, it.group));
-                let served = node.map_or(Ok(()), |it| serving::resource(world, it, resource));
-                served.map_err(|why| why.to_string())
+                let group = world.plan.model.resources.get(&resource)?.group;
+                serving::resource(world, owner(world, group)?, resource).map_err(text)
             }
             Work::SwitchGroup { .. } | Work::SwitchResource { .. } | Work::Evict { .. } => Ok(()),
-        }
+        })
     }
 
-    fn check_move(&self, group: GroupId, world: &dyn Backend) -> Result<(), String> {
+    fn check_move(&self, group: GroupId, to: NodeId, world: &dyn Backend) -> Result<(), String> {
         for (id, _) in world.plan.model.of_group(group) {
             let boots = world.outside.products().guest(id).map(|it| it.boots());
             if self.boots.get(&id).is_some_and(|it| boots > Some(*it)) {
@@ -100,13 +104,24 @@ impl Before {
                 ));
             }
         }
-        check_service(group, world)
+        serving::online_members(world, to, group).map_err(|why| why.to_string())
     }
 }
 
-fn check_service(group: GroupId, world: &dyn Backend) -> Result<(), String> {
-    let served = owner(world, group).map_or(Ok(()), |it| serving::online_members(world, it, group));
-    served.map_err(|why| why.to_string())
+/// Returns the roles that a command may move.
+fn may_move(command: &AdminCommand, world: &dyn Backend) -> Vec<GroupId> {
+    match *command {
+        AdminCommand::MoveGroup { group, .. }
+        | AdminCommand::QueueMove { group, .. }
+        | AdminCommand::MoveGroupBy { group, .. }
+        | AdminCommand::MigrateMachine { group, .. } => vec![group],
+        AdminCommand::PauseNode { drain: true, .. }
+        | AdminCommand::DrainTo { .. }
+        | AdminCommand::ResumeNode {
+            failback: Some(_), ..
+        } => world.plan.model.groups.keys().copied().collect(),
+        _ => Vec::new(),
+    }
 }
 
 /// Returns the owner of a role by the newest table. One member may apply a move after another.

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use base::{Incarnation, NodeId, NodeState, StartMode, Timestamp, code};
+use base::{NodeId, NodeState, StartMode, Timestamp, code};
 use middle::settings::Settings;
 use plan::Names;
 use surroundings::RunState;
@@ -32,8 +32,8 @@ enum Awaited {
 pub(crate) struct ServiceWait {
     node: NodeId,
     awaited: Awaited,
-    /// The start of the service that ran when the operation began.
-    old: Option<Incarnation>,
+    /// The incarnation of the service that ran when the operation began.
+    old: Option<u32>,
     /// Since when that one has ended and its successor is waited for.
     since: Option<Timestamp>,
     /// Since when the successor runs without any cluster to join.
@@ -52,7 +52,7 @@ impl ServiceWait {
     /// For the next start of the service.
     pub(crate) fn start(world: &dyn Backend, node: NodeId) -> Self {
         Self {
-            old: world.snapshot(node).map(|it| it.incarnation),
+            old: running(world, node),
             ..Self::join(node)
         }
     }
@@ -86,8 +86,7 @@ impl ServiceWait {
     }
 
     pub(super) fn poll(&mut self, world: &dyn Backend) -> Option<Outcome> {
-        let running = world.snapshot(self.node).map(|it| it.incarnation);
-        if running.is_some() && running == self.old {
+        if self.old.is_some() && running(world, self.node) == self.old {
             return None;
         }
         match self.awaited {
@@ -152,4 +151,11 @@ impl ServiceWait {
             Awaited::Start | Awaited::ForcedStart => format!("{name} to join"),
         }
     }
+}
+
+/// Returns the incarnation whose process exists. A real one outlives its last report, and no other
+/// can be started until it is gone.
+fn running(world: &dyn Backend, node: NodeId) -> Option<u32> {
+    let machine = world.machine(node).filter(|it| it.runs)?;
+    Some(machine.incarnation)
 }

@@ -60,9 +60,8 @@ impl TaskWait {
         {
             requests::forget(world, request);
             match reply {
-                AdminReply::Done => {
+                AdminReply::Done if let Some(effect) = before.check(self.task.work, world) => {
                     let failed = |why| Outcome::failed(code::RESOURCE_FAILED, why);
-                    let effect = before.check(self.task.work, world);
                     return Some(effect.map_or_else(failed, |()| Outcome::Succeeded));
                 }
                 AdminReply::Refused { code, reason, .. } if !is_transient(code) => {

@@ -9,8 +9,8 @@ use crate::backend::Backend;
 use crate::checkers::{Overlap, Violation};
 use crate::report::writes::StepRef;
 use crate::report::{
-    Broken, Exempted, Failover, FailureKind, RunLog, RunReport, Step, StepType, Unchecked, VERSION,
-    Verdict, WorkloadSeen,
+    Broken, Exempted, Failover, FailureKind, Finding, RunLog, RunReport, Step, StepType, Unchecked,
+    VERSION, Verdict, WorkloadSeen,
 };
 use crate::workload::{Disruption, Record};
 use crate::{Applications, database_text};
@@ -19,11 +19,11 @@ use crate::{Applications, database_text};
 /// always do.
 pub(super) fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
     let rule = match checker {
-        "single-owner" => Invariant::SingleOwner,
+        "single-owner" | "stop-deadline" => Invariant::SingleOwner,
         "reservation" => Invariant::OneReservationHolder,
         "one-primary" | "stale-life" => Invariant::NoSplitBrain,
         "dependency-order" => Invariant::DependencyOrder,
-        "replica-tags" | "durability" | "update-order" => Invariant::DbConverges,
+        "replica-tags" | "durability" | "update-order" | "db-references" => Invariant::DbConverges,
         "epochs" => Invariant::EpochMonotonic,
         "address-unique" => Invariant::AddressUnique,
         "name-owned-once" => Invariant::NameOwnedOnce,
@@ -202,6 +202,7 @@ impl Player<'_> {
             elapsed: world.now().into(),
             unchecked_invariants: self.unchecked(lab, &failovers),
             exempted_overlaps: exempted(world.checkers.overlaps().cloned().collect(), world.now()),
+            findings: Finding::all(world),
             failovers,
             workloads: self.clients.iter().map(Record::seen).collect(),
             violations,
@@ -216,6 +217,7 @@ impl Player<'_> {
 }
 
 fn exempted(mut overlaps: Vec<Overlap>, end: Timestamp) -> Vec<Exempted> {
+    overlaps.retain(|it| !it.exempt.reason.is_finding());
     overlaps.sort_by_key(|it| it.from);
     let row = |it: Overlap| Exempted {
         invariant: it.checker,

@@ -89,7 +89,7 @@ impl Detection {
                 let fault_id = Some(*id).filter(|_| !matches!(fault, Fault::Machine(..)));
                 let times = detection_times(*fault, world);
                 times.iter().for_each(|it| add(fault_id, *it));
-                if let Fault::Resource(..) | Fault::Product(_) = fault {
+                if fault.outlasts_restarts() {
                     let times = times.into_iter();
                     self.lasting.extend(times.map(|(sign, time)| Lasting {
                         fault: *id,

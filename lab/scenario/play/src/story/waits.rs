@@ -20,7 +20,6 @@ use super::subjects::Subject;
 use crate::log::{Entry, What, WorldEvent};
 
 pub(super) use reasons::{Limit, Reason};
-pub(super) use resources::fault_resource;
 
 /// Longer waits are named. The margin leaves out timers of 5 s that fire a little late.
 const LONG: Duration = Duration::from_millis(5_050);

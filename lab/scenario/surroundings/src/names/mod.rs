@@ -250,6 +250,22 @@ impl Names {
         self.accounts.is_some() && (self.is_silent() || !self.reached(from, networks).directory)
     }
 
+    /// Returns the resource of the cluster's name if a controller refuses the logon of its computer
+    /// object. Without an answer nothing is known, because tickets are cached.
+    pub(crate) fn name_without_logon(
+        &mut self,
+        from: Station,
+        networks: &Networks,
+        clocks: Clocks,
+    ) -> Option<ResourceId> {
+        let answers = !self.lacks_controller(from, networks);
+        let signer = self.accounts.as_ref().filter(|_| answers)?.signer()?;
+        let ticket = self.services.dns_context(signer.host(), clocks.directory);
+        let mut labels = self.labels.iter();
+        let (own, _) = labels.find(|(_, name)| name.eq_ignore_ascii_case(&signer.name))?;
+        ticket.is_none().then_some(*own)
+    }
+
     /// What of the directory a machine gets packets to and back from.
     #[must_use]
     pub fn reached(&self, from: Station, networks: &Networks) -> Reach {
@@ -453,6 +469,7 @@ impl Names {
             is_cut: !asker.reaches.directory || self.dns_latency() > DNS_TIMEOUT,
             now: asker.clocks.directory,
             id: self.next_id,
+            lacks_logon: false,
             signer: self.accounts.as_ref().and_then(Accounts::signer),
             services: self.services.as_mut(),
         }

@@ -32,7 +32,7 @@ const POINTER_FAILED: u16 = 1262;
 const NOT_REMOVED: [u16; 3] = [1149, 1150, 1151];
 /// The records of the name before could not be removed.
 const NOT_CLEANED: u16 = 1259;
-/// Any other reason for a first registration to fail.
+/// The cluster cannot log on to sign, or a first registration fails for any other reason.
 const FAILED: u16 = 1196;
 
 /// What became of a registration.
@@ -55,6 +55,8 @@ pub(super) struct Registration<'a> {
     pub(super) id: u16,
     /// Who signs, if anybody can.
     pub(super) signer: Option<Signer>,
+    /// The signer got no ticket.
+    pub(super) lacks_logon: bool,
 }
 
 /// The computer that the cluster registers records as.
@@ -63,6 +65,16 @@ pub(super) struct Signer {
     pub(super) name: String,
     pub(super) domain: String,
     pub(super) password: String,
+}
+
+impl Signer {
+    pub(super) fn host(&self) -> Host<'_> {
+        Host {
+            name: &self.name,
+            domain: &self.domain,
+            password: &self.password,
+        }
+    }
 }
 
 impl std::fmt::Debug for Signer {
@@ -103,7 +115,12 @@ impl Registration<'_> {
         let ttl = settings.host_record_ttl;
         let (outcome, mut signature) = self.replace(&name, ttl, &addresses);
         if outcome != code::SUCCESS {
-            return failed(outcome, event_of(outcome, again));
+            let event = if self.lacks_logon {
+                FAILED
+            } else {
+                event_of(outcome, again)
+            };
+            return failed(outcome, event);
         }
         let pointers = if settings.publish_ptr {
             &addresses[..]
@@ -201,13 +218,10 @@ impl Registration<'_> {
     /// Agrees on a key with the name server: a ticket for it, then its token.
     fn agree(&mut self) -> Option<Signature> {
         let signer = self.signer.take().filter(|_| !self.is_cut)?;
-        let host = Host {
-            name: &signer.name,
-            domain: &signer.domain,
-            password: &signer.password,
-        };
         let now = self.now;
-        let (context, token) = self.services.dns_context(host, now)?;
+        let ticket = self.services.dns_context(signer.host(), now);
+        self.lacks_logon = ticket.is_none();
+        let (context, token) = ticket?;
         let id = self.id.wrapping_add(2);
         let key = name(&format!("{id}.sig-{}.{}", signer.name, signer.domain)).ok()?;
         let mut send = |bytes: &[u8]| self.send(bytes);

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use base::{NodeId, NodeSet, ProductEvent, RequestId, ResourceId, Timestamp};
+use base::{NodeId, NodeSet, ProductEvent, RequestId, ResourceId, ResourceState, Timestamp};
 use file::model::{ReplicaRole, ReplicaState, SqlFault};
 use plan::products::SqlServer;
 use top::api::replicas::ReplicaRecord;
@@ -69,6 +69,13 @@ impl AvailabilityGroup {
     #[must_use]
     pub fn primaries(&self) -> NodeSet {
         self.primaries.keys().copied().collect()
+    }
+
+    /// Returns the primaries that have lost their resource host, and go on until their lease ends.
+    #[must_use]
+    pub fn primaries_by_lease(&self) -> NodeSet {
+        let all = self.primaries.iter();
+        all.filter(|it| !it.1.has_host).map(|it| *it.0).collect()
     }
 
     /// The role of a replica; `Unknown` while its SQL Server does not run.
@@ -197,7 +204,6 @@ impl AvailabilityGroup {
         if let Some(mut primary) = self.primaries.remove(&node) {
             // Nobody tells SQL Server that the cluster service was killed.
             let goes_on = primary.has_host || turn.inputs.killed.contains(node);
-            primary.note_hang(node, turn);
             if !goes_on || !is_up(id, node, turn) {
                 replica.has_lost_lease = primary.has_host;
             } else if primary.keeps_lease(replica.works, of, turn) {
@@ -293,14 +299,18 @@ impl AvailabilityGroup {
             .max_by_key(|(_, primary)| (primary.is_confirmed(), primary.term))
     }
 
-    /// Whether a secondary gets no answer from its primary, which is still a member and owns the
-    /// group as far as its own node knows.
+    /// Whether a secondary gets no answer from its primary, which is still a member and has the
+    /// group online as far as its own node knows.
     fn awaits_primary(&self, id: ResourceId, node: NodeId, turn: &Turn<'_>) -> bool {
         let owner = || {
             let group = turn.inputs.plan.model.resources.get(&id)?.group;
             let own = turn.inputs.member(node)?;
             let (owner, (_, members)) = (own.groups.get(&group)?.owner, own.view?);
-            members.contains(owner).then_some(owner)
+            // An owner that is reached reports the state of the resource.
+            let state = (turn.inputs.snapshot)(owner).and_then(|it| it.running.get(&id));
+            let has_failed = state == Some(&ResourceState::Failed);
+            let is_known = || turn.inputs.are_connected(owner, node);
+            (members.contains(owner) && !(has_failed && is_known())).then_some(owner)
         };
         let replica = self.replicas.get(&node);
         let secondary = replica.filter(|it| it.role == Some(ReplicaRole::Secondary));

@@ -1,5 +1,6 @@
 //! What the models see of a lab in one update, and what they want done after it.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::{DiskId, NodeId, NodeSet, NodeState, ProductEvent, RequestId, ResourceId, Timestamp};
@@ -10,7 +11,6 @@ use top::api::AdminReply;
 
 use super::{Effects, ProductFault};
 use crate::net::Networks;
-use crate::outside::Outside;
 
 /// A lab at one moment.
 #[derive(Clone, Copy)]
@@ -23,24 +23,24 @@ pub struct Inputs<'a> {
     pub plan: &'a Plan,
     /// Its networks.
     pub networks: &'a Networks,
-    /// What runs where.
-    pub outside: &'a Outside,
     /// Machines with power.
     pub powered: NodeSet,
     /// Those of them that are not frozen.
     pub awake: NodeSet,
     /// Machines whose cluster service was killed and has not started again.
     pub killed: NodeSet,
-    /// Machines whose cluster service hangs.
-    pub hung: NodeSet,
     /// Active members of a view with quorum, whose service neither hangs nor is frozen.
     pub active: NodeSet,
     /// What a node's cluster service shows.
     pub snapshot: &'a dyn Fn(NodeId) -> Option<&'a NodeSnapshot>,
+    /// The resources that a fault has named so far; no other one can be broken.
+    pub named: &'a BTreeSet<ResourceId>,
     /// Whether a fault has broken a resource on a node.
     pub is_broken: &'a dyn Fn(NodeId, ResourceId) -> bool,
     /// Whether a node's I/O to a disk is stuck in a driver.
     pub is_stuck: &'a dyn Fn(NodeId, DiskId) -> bool,
+    /// Whether a disk has no space left.
+    pub is_full: &'a dyn Fn(DiskId) -> bool,
     /// The reply to a request, once there is one.
     pub reply: &'a dyn Fn(RequestId) -> Option<&'a AdminReply>,
 }

@@ -7,6 +7,7 @@
 //! backend calls after every change and at [`Products::deadline`].
 
 mod availability;
+mod guest;
 mod guests;
 mod health;
 mod inputs;
@@ -14,17 +15,19 @@ mod log;
 mod primary;
 mod request;
 mod spaces;
+mod starts;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use base::migration::{Migration, PREPARE_MOVE, PREPARE_OFFLINE};
+use base::migration::Migration;
 use base::{DiskId, NodeId, ProductEvent, RequestId, ResourceId, Timestamp, code};
 use file::model::SqlFault;
 use plan::products::Pool;
 use top::api::AdminCommand;
 
 pub use availability::AvailabilityGroup;
-pub use guests::Guest;
+pub use guest::Guest;
+use guests::Guests;
 use health::Health;
 pub use inputs::Inputs;
 use inputs::Turn;
@@ -71,9 +74,8 @@ pub struct Products {
     groups: BTreeMap<ResourceId, AvailabilityGroup>,
     /// Of each resource of SQL Server, on each node where it runs.
     health: BTreeMap<ResourceId, BTreeMap<NodeId, Health>>,
-    guests: BTreeMap<ResourceId, Guest>,
-    /// The free bytes of the nodes that have a limit.
-    free_memory: BTreeMap<NodeId, u64>,
+    starts: starts::Starts,
+    guests: Guests,
     spaces: Spaces,
     /// Events of machines that are frozen, and log them when they go on.
     held: Vec<(NodeId, ResourceId, ProductEvent)>,
@@ -121,7 +123,7 @@ impl Products {
     /// The guest of a virtual machine.
     #[must_use]
     pub fn guest(&self, resource: ResourceId) -> Option<&Guest> {
-        self.guests.get(&resource)
+        self.guests.get(resource)
     }
 
     /// The pools of Storage Spaces Direct.
@@ -134,7 +136,7 @@ impl Products {
     #[must_use]
     pub fn is_failing(&self, node: NodeId, resource: ResourceId) -> bool {
         let health = self.health.get(&resource).and_then(|it| it.get(&node));
-        let (group, guest) = (self.groups.get(&resource), self.guests.get(&resource));
+        let (group, guest) = (self.groups.get(&resource), self.guests.get(resource));
         health.is_some_and(Health::has_failed)
             || group.is_some_and(|it| it.has_lost_lease(node))
             || guest.is_some_and(Guest::has_failed)
@@ -150,13 +152,13 @@ impl Products {
     /// Returns whether a guest is on its way to another node.
     #[must_use]
     pub fn has_migrating_guest(&self) -> bool {
-        self.guests.values().any(|it| it.target().is_some())
+        self.guests.active().any(|(_, it)| it.target().is_some())
     }
 
-    /// Returns whether a guest runs, and waits for I/O to a volume that it has lost.
+    /// Returns whether a guest runs, and waits for I/O to a volume that is lost or full.
     #[must_use]
     pub fn has_waiting_guest(&self) -> bool {
-        self.guests.values().any(Guest::is_waiting)
+        self.guests.active().any(|(_, it)| it.is_waiting())
     }
 
     /// A fault begins.
@@ -180,10 +182,9 @@ impl Products {
 
     /// A resource is about to go offline gracefully, which saves a guest.
     pub fn prepare_offline(&mut self, resource: ResourceId) {
-        self.guests
-            .get_mut(&resource)
-            .into_iter()
-            .for_each(Guest::prepare_offline);
+        if let Some(guest) = self.guests.change(resource) {
+            guest.prepare_offline();
+        }
     }
 
     /// Tells the number of a request in [`Effects::calls`].
@@ -202,7 +203,7 @@ impl Products {
         let faults: Vec<ProductFault> = self.faults.iter().map(|it| it.1).collect();
         let mut turn = Turn::new(inputs, faults, std::mem::take(&mut self.held));
         self.update_sql(&mut turn);
-        self.free_memory = guests::update(&mut self.guests, &mut turn);
+        self.guests.update(&mut turn);
         self.spaces.update(&mut turn);
         let events = &mut turn.effects.events;
         events.retain(|it| inputs.powered.contains(it.0));
@@ -215,6 +216,7 @@ impl Products {
 
     fn update_sql(&mut self, turn: &mut Turn<'_>) {
         let servers = &turn.inputs.plan.products.sql;
+        self.starts.is_enabled = turn.inputs.plan.waits_for_sql_server;
         self.health.retain(|id, _| servers.contains_key(id));
         self.groups.retain(|id, _| servers.contains_key(id));
         for (id, server) in servers {
@@ -231,17 +233,34 @@ impl Products {
     }
 
     /// Whether a resource may come online on a node; an error is a Windows error number.
-    pub(crate) fn admit(&mut self, node: NodeId, resource: ResourceId) -> Result<(), u32> {
+    pub(crate) fn admit(
+        &mut self,
+        node: NodeId,
+        resource: ResourceId,
+        now: Timestamp,
+    ) -> Result<(), u32> {
         let has = |fault| self.has(ProductFault::Sql(resource, node, fault));
+        let (is_down, is_stalled) = (has(SqlFault::ServiceDown), has(SqlFault::Stalled));
+        if self
+            .starts
+            .waits((resource, node), is_stalled && !is_down, now)
+        {
+            return Err(code::IO_PENDING);
+        }
         let refusal = match self.groups.get(&resource) {
-            _ if has(SqlFault::ServiceDown) => Some(ProductEvent::ServiceDown),
-            _ if has(SqlFault::Stalled) => Some(ProductEvent::DiagnosticsLost),
+            _ if is_down => Some(ProductEvent::ServiceDown),
+            _ if is_stalled => Some(ProductEvent::DiagnosticsLost),
             group => group.and_then(|it| it.refusal(node)),
         };
         let Some(event) = refusal else { return Ok(()) };
+        self.log(node, resource, event);
+        Err(code::RESOURCE_FAILED)
+    }
+
+    /// Logs an event with the next update.
+    pub(crate) fn log(&mut self, node: NodeId, resource: ResourceId, event: ProductEvent) {
         self.held.push((node, resource, event));
         self.seen = None;
-        Err(code::RESOURCE_FAILED)
     }
 
     /// A resource has begun to run on a node, or has ended there.
@@ -254,37 +273,28 @@ impl Products {
         if let Some(group) = self.groups.get_mut(&resource) {
             group.set_hosted(node, runs);
         }
-        if let Some(guest) = self.guests.get_mut(&resource) {
+        if let Some(guest) = self.guests.change(resource) {
             guest.set_running(node, runs);
         }
     }
 
-    /// The answer to a control code that announces a move or an Offline; `None` for other codes.
-    pub(crate) fn control(
+    /// Answers whether a guest can move; `obstacle` and an error are Windows error numbers.
+    pub(crate) fn prepare_move(
         &mut self,
         resource: ResourceId,
-        (code, input): (u32, &[u8]),
-    ) -> Option<Result<(), u32>> {
-        if code == PREPARE_OFFLINE {
-            self.prepare_offline(resource);
-            return Some(Ok(()));
-        }
-        let migration = Migration::from_input(input).filter(|_| code == PREPARE_MOVE)?;
-        let fails = self.has(ProductFault::Migration(resource));
+        (kind, to): (Migration, NodeId),
+        obstacle: Option<u32>,
+    ) -> Result<(), u32> {
+        let fails = kind == Migration::Live && self.has(ProductFault::Migration(resource));
+        let obstacle = obstacle.or(fails.then_some(code::RESOURCE_FAILED));
         self.seen = None;
-        Some(guests::prepare_move(
-            &mut self.guests,
-            resource,
-            migration,
-            self.free_memory.get(&migration.1).copied(),
-            fails,
-        ))
+        self.guests.prepare_move(resource, (kind, to), obstacle)
     }
 
-    /// Whether a guest is on its way to a node, which keeps memory for it.
-    pub(crate) fn is_arriving(&self, node: NodeId, resource: ResourceId) -> bool {
-        self.guest(resource)
-            .is_some_and(|it| it.target() == Some(node))
+    /// Returns the guests that are on their way to a node.
+    pub(crate) fn arriving(&self, node: NodeId) -> impl Iterator<Item = ResourceId> {
+        let active = self.guests.active();
+        active.filter_map(move |(id, it)| (it.target() == Some(node)).then_some(id))
     }
 
     fn has(&self, fault: ProductFault) -> bool {

@@ -25,14 +25,6 @@ pub(super) enum Session {
     Silent(Timestamp),
 }
 
-/// A hang of the cluster service on the primary's node.
-#[derive(Clone, Copy, Debug)]
-struct Hang {
-    since: Timestamp,
-    /// Once the hang is over: by when the node knows whether it was replaced meanwhile.
-    known_at: Option<Timestamp>,
-}
-
 /// One term of a primary.
 #[derive(Clone, Debug)]
 pub(super) struct Primary {
@@ -41,7 +33,6 @@ pub(super) struct Primary {
     pub authority: u64,
     /// Its resource runs in a resource host.
     pub has_host: bool,
-    hang: Option<Hang>,
     pub is_committing: bool,
     pub sessions: BTreeMap<NodeId, Session>,
     /// What the cluster has confirmed last; `None` before the first time.
@@ -61,7 +52,6 @@ impl Primary {
             term,
             authority,
             has_host: true,
-            hang: None,
             is_committing: false,
             sessions: BTreeMap::new(),
             synchronized: None,
@@ -78,32 +68,14 @@ impl Primary {
         self.synchronized.is_some()
     }
 
-    /// Remembers a hang of the node's cluster service until the node has caught up with its peers.
-    pub(super) fn note_hang(&mut self, me: NodeId, turn: &Turn<'_>) {
-        let now = turn.now;
-        self.hang
-            .take_if(|it| it.known_at.is_some_and(|at| at < now));
-        if turn.inputs.hung.contains(me) {
-            let since = self.hang.map_or(now, |it| it.since);
-            self.hang = Some(Hang {
-                since,
-                known_at: None,
-            });
-        } else if let Some(hang) = &mut self.hang {
-            hang.known_at
-                .get_or_insert(now + turn.inputs.plan.detection_max);
-        }
-    }
-
-    /// Whether the lease holds. It is renewed every quarter of LeaseTimeout, for half of it. If a
-    /// hung cluster service is killed, the renewals since the hang began do not count.
+    /// Whether the lease holds. The resource host renews it every quarter of LeaseTimeout, for half
+    /// of it, also while the cluster service hangs.
     pub(super) fn keeps_lease(&mut self, works: bool, of: &SqlServer, turn: &mut Turn<'_>) -> bool {
         if self.lease_ends.is_some_and(|it| it <= turn.now) {
             return false;
         }
         let renewed = turn.last_tick(self.started, of.lease_timeout / 4);
-        let hang = self.hang.filter(|_| !self.has_host);
-        let expiry = hang.map_or(renewed, |it| renewed.min(it.since)) + of.lease_timeout / 2;
+        let expiry = renewed + of.lease_timeout / 2;
         let is_renewed = works && self.has_host;
         self.lease_ends =
             (!is_renewed).then(|| self.lease_ends.map_or(expiry, |it| it.min(expiry)));

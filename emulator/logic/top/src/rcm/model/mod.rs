@@ -301,6 +301,26 @@ impl Model {
         found.split_off(1)
     }
 
+    /// Returns whether a resource is a disk, or cannot be online without one.
+    #[must_use]
+    pub fn is_fenced_by_disk(&self, id: ResourceId) -> bool {
+        let Some(settings) = self.resources.get(&id) else {
+            return false;
+        };
+        let fenced = |item: &Vec<ResourceId>| item.iter().all(|id| self.is_fenced_by_disk(*id));
+        settings.kind() == ResourceKind::PhysicalDisk || settings.dependencies.0.iter().any(fenced)
+    }
+
+    /// Returns whether a resource is meant to be online, by its own PersistentState or else by its
+    /// group's. One that the model does not have is not.
+    #[must_use]
+    pub fn is_kept_online(&self, id: ResourceId) -> bool {
+        self.resources.get(&id).is_some_and(|settings| {
+            let of_group = || Some(self.groups.get(&settings.group)?.persistent_state);
+            settings.persistent_state.or_else(of_group) == Some(true)
+        })
+    }
+
     /// The resources of a group.
     pub fn of_group(
         &self,

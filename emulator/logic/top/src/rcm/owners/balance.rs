@@ -118,7 +118,9 @@ impl Rcm {
         };
         for (id, _) in self.model.of_group(group) {
             let row = turn.middle().objects.resources.get(&id);
-            if self.is_kept_online(id) && row.is_none_or(|row| row.state != ResourceState::Failed) {
+            if self.model.is_kept_online(id)
+                && row.is_none_or(|row| row.state != ResourceState::Failed)
+            {
                 *free = free.saturating_sub(memory(turn, &ResourceSettings::key(id)).unwrap_or(0));
             }
         }

@@ -18,7 +18,7 @@ use crate::rcm::turn::Turn;
 const RESTART_DELAY_MIN: Duration = Duration::from_millis(1);
 
 impl Rcm {
-    /// Assesss a failure that has just happened.
+    /// Applies the restart and failover policies to a failure that has just happened.
     pub(crate) fn apply_policy(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let now = turn.now();
         let Some(record) = self.resources.get_mut(&id) else {

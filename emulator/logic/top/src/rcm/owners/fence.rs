@@ -1,9 +1,10 @@
-//! Fencing by time: a group waits until its lost owner has stopped, and a node without quorum stops
-//! what it runs before that wait is over (RCM-8).
+//! Fencing by time: a node without quorum stops what it runs by a deadline that the others know,
+//! and they wait for that deadline if the cluster is set up so (RCM-8).
 //!
 //! Disks start at once, because only one node gets their reservation, and what depends on a disk
-//! follows it. Everything else waits for the deadline that `lost` computes. A disk does not fence
-//! an address beside it: its old owner may have lost the path to the disk and still answer clients.
+//! follows it. With the wait, everything else starts at the deadline that `lost` computes. A disk
+//! does not fence an address beside it: its old owner may have lost the path to the disk and still
+//! answer clients.
 //!
 //! A node terminates what runs in its hosts at once if it reaches too few others to have quorum
 //! even with the witness; when it has been without quorum for as long as a regroup and an
@@ -20,7 +21,6 @@ use crate::rcm::groups::group::{Group, Timer};
 use crate::rcm::resources::resource::Place;
 use crate::rcm::resources::state::Cause;
 use crate::rcm::turn::Turn;
-use crate::restype::ResourceKind;
 
 /// How long the witness may be on its way from one member to another.
 const HANDOVER: Duration = Duration::from_secs(1);
@@ -58,22 +58,39 @@ impl Rcm {
         group: GroupId,
         record: &mut Group,
     ) {
-        let Some((node, until)) = self.lost.awaited_by(group) else {
+        let waits = turn.middle().settings.regroup.awaits_lost_owner;
+        let Some((node, until)) = self.lost.awaited_by(group).filter(|_| waits) else {
             return;
         };
         record.awaits_lost_owner = true;
         record.set(Timer::LostOwner, until);
         let span = until.since(turn.now());
-        if !span.is_zero() && record.order.iter().any(|id| !self.is_fenced_by_disk(*id)) {
+        if !span.is_zero()
+            && record
+                .order
+                .iter()
+                .any(|id| !self.model.is_fenced_by_disk(*id))
+        {
             turn.notice(Notice::LostOwnerAwaited { group, node, span });
         }
     }
 
     /// A node announces that its service ends: nobody waits longer for it than that takes.
-    pub(crate) fn ended(&mut self, turn: &Turn<'_, '_>, node: NodeId) {
+    pub(crate) fn ended(&mut self, turn: &mut Turn<'_, '_>, node: NodeId) {
         let by = turn.now() + turn.middle().settings.regroup.halt;
         self.lost.announces_end(node, by);
         self.rearm_waiting_groups();
+        if self.open {
+            self.log_stop_deadlines(turn);
+        }
+    }
+
+    /// Logs by when each node outside the view has stopped.
+    pub(crate) fn log_stop_deadlines(&self, turn: &mut Turn<'_, '_>) {
+        let nodes = self.lost.deadlines(turn.now());
+        if !nodes.is_empty() {
+            turn.notice(Notice::StopDeadlines { nodes });
+        }
     }
 
     /// The wait for a lost owner may have become shorter.
@@ -98,16 +115,7 @@ impl Rcm {
             .groups
             .get(&group)
             .is_some_and(|group| group.awaits_lost_owner);
-        waits && !self.is_fenced_by_disk(id)
-    }
-
-    /// Whether it is a disk, or cannot be online without one.
-    fn is_fenced_by_disk(&self, id: ResourceId) -> bool {
-        let Some(settings) = self.model.resources.get(&id) else {
-            return false;
-        };
-        let fenced = |item: &Vec<ResourceId>| item.iter().all(|id| self.is_fenced_by_disk(*id));
-        settings.kind() == ResourceKind::PhysicalDisk || settings.dependencies.0.iter().any(fenced)
+        waits && !self.model.is_fenced_by_disk(id)
     }
 
     /// The lost owner has certainly stopped. A node between two views may be the lost one itself,

@@ -13,6 +13,7 @@ use middle::Facts;
 use middle::quorum::Configuration;
 use middle::settings::{Settings, Witness};
 
+use super::replaced::{Replaced, Version};
 use crate::api::HangPolicy;
 
 /// How much longer than its usual wait a working witness takes to be won or lost.
@@ -20,6 +21,18 @@ const WITNESS_SLACK: Duration = Duration::from_secs(1);
 
 /// For each node, the time by which it has certainly stopped.
 type StopTimes = BTreeMap<NodeId, Timestamp>;
+
+/// A node outside a view that opens.
+#[derive(Clone, Copy, Debug)]
+struct Lost {
+    node: NodeId,
+    /// All nodes outside the view.
+    missing: NodeSet,
+    /// When a member may last have heard it.
+    heard: Timestamp,
+    /// No member reaches it.
+    is_silent: bool,
+}
 
 /// What this node knows of the nodes outside its view.
 #[derive(Clone, Debug)]
@@ -37,6 +50,7 @@ pub(crate) struct LostNodes {
     former_owners: BTreeMap<GroupId, StopTimes>,
     /// During a regroup: the settings with which this node left its last open view.
     last_settings: Option<Arc<Settings>>,
+    replaced: Replaced,
 }
 
 impl LostNodes {
@@ -48,7 +62,19 @@ impl LostNodes {
             announced: StopTimes::new(),
             former_owners: BTreeMap::new(),
             last_settings: None,
+            replaced: Replaced::default(),
         }
+    }
+
+    /// An update was applied, after which the cluster has `settings`.
+    pub(crate) fn update_applied(&mut self, settings: &Arc<Settings>, now: Timestamp) {
+        self.replaced.update_applied(settings, now);
+    }
+
+    /// Returns how long each node outside the view may still run.
+    pub(crate) fn deadlines(&self, now: Timestamp) -> BTreeMap<NodeId, Duration> {
+        let nodes = self.stopped_by.iter();
+        nodes.map(|(node, by)| (*node, by.since(now))).collect()
     }
 
     /// This node has left its open view.
@@ -88,8 +114,14 @@ impl LostNodes {
         self.announced
             .retain(|node, by| may_run(*node, *by + regroup));
         let arbitration = self.arbitration_time(settings, missing, formed);
-        let estimate = |node| (node, self.estimate(facts, now, node, missing, arbitration));
+        let estimate = |node| {
+            (
+                node,
+                self.latest_estimate(facts, now, node, (missing, formed)),
+            )
+        };
         let estimates: StopTimes = missing.iter().map(estimate).collect();
+        self.replaced = Replaced::new(settings);
         // Nodes that were evicted earlier may not have stopped yet.
         let earlier = self.stopped_by.clone();
         self.stopped_by.retain(|node, by| may_run(*node, *by));
@@ -180,27 +212,37 @@ impl LostNodes {
         Some((*node, *until))
     }
 
-    /// When one of the `missing` nodes has certainly stopped, by what this view knows.
-    fn estimate(
+    /// When one of the `missing` nodes has certainly stopped, whichever settings it goes by.
+    fn latest_estimate(
         &self,
         facts: &Facts,
         now: Timestamp,
         node: NodeId,
-        missing: NodeSet,
-        arbitration: Option<Duration>,
+        (missing, formed): (NodeSet, bool),
     ) -> Timestamp {
-        let (settings, times) = (&facts.settings, facts.settings.regroup);
-        let silence = facts
-            .view
-            .as_ref()
-            .and_then(|view| view.silence_to_all(node));
+        let silence = facts.view.as_ref().and_then(|it| it.silence_to_all(node));
         let heard = facts.view_at - silence.unwrap_or_default();
-        let detected = settings.detection_by(node);
-        if silence.is_some() && self.cannot_have_quorum(settings, missing) {
+        let lost = Lost {
+            node,
+            missing,
+            heard,
+            is_silent: silence.is_some(),
+        };
+        let versions = self.replaced.versions(&facts.settings, node, heard);
+        let estimates = versions.map(|version| self.estimate(now, lost, version, formed));
+        estimates.max().unwrap_or(now)
+    }
+
+    /// When a lost node has certainly stopped if it goes by this version of the settings.
+    fn estimate(&self, now: Timestamp, lost: Lost, by: Version<'_>, formed: bool) -> Timestamp {
+        let Lost { missing, heard, .. } = lost;
+        let (settings, times) = (by.timers, by.timers.regroup);
+        let detected = settings.detection_by(lost.node);
+        if lost.is_silent && self.cannot_have_quorum(by.votes, missing) {
             return heard + detected + times.halt;
         }
         let regroup = detected + times.undecided_max() + times.halt;
-        let Some(arbitration) = arbitration else {
+        let Some(arbitration) = self.arbitration_time(by.votes, missing, formed) else {
             return heard + regroup;
         };
         // Its partition may be one vote short, or may have had the witness until a moment ago: then

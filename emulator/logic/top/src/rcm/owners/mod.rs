@@ -16,4 +16,5 @@ pub(super) mod placement;
 pub(super) mod preempt;
 pub(super) mod preferences;
 pub(super) mod queue;
+pub(super) mod replaced;
 pub(super) mod room;

@@ -36,6 +36,7 @@ impl Rcm {
         {
             self.rearm_waiting_groups();
         }
+        self.log_stop_deadlines(turn);
         self.lift_self_fence();
         self.reload_model(turn);
         if formed {
@@ -87,6 +88,8 @@ impl Rcm {
 
     /// An update was applied; the facts already show it.
     pub(crate) fn applied(&mut self, turn: &mut Turn<'_, '_>, update: &Update) {
+        self.lost
+            .update_applied(&turn.middle().settings, turn.now());
         let is_reconfigured = update.changes.iter().any(is_ours) && self.reload_model(turn);
         self.hear_level(turn, update);
         self.hear_eviction(turn, update);

@@ -247,25 +247,19 @@ impl Rcm {
 
     /// As [`Self::carry_out`], for a command that waits for nobody else.
     pub(super) fn begin(&mut self, turn: &mut Turn<'_, '_>, origin: Origin, command: AdminCommand) {
-        let validated = match command.needs_lock() {
-            true => Ok(Vec::new()),
-            false => self.validate(turn, &command),
+        let (changes, then) = match command.writes() {
+            true => (Vec::new(), Then::Validate { origin, command }),
+            false => match self.validate(turn, &command) {
+                Err(refusal) => return self.refuse(turn, origin, refusal),
+                Ok(none) if none.is_empty() => return self.carry_out_here(turn, origin, command),
+                Ok(barrier) => (barrier, Then::Act { origin, command }),
+            },
         };
-        match validated {
-            Err(refusal) => self.refuse(turn, origin, refusal),
-            Ok(changes) if changes.is_empty() && !command.needs_lock() => {
-                self.carry_out_here(turn, origin, command);
-            }
-            Ok(_) if self.report.is_full() => {
-                let reason = "too many changes wait for the cluster".to_owned();
-                self.refuse(turn, origin, Refusal(code::BUSY, reason));
-            }
-            Ok(_) if command.needs_lock() => {
-                self.report
-                    .push(Vec::new(), Then::Validate { origin, command });
-            }
-            Ok(changes) => self.report.push(changes, Then::Act { origin, command }),
+        if self.report.is_full() {
+            let reason = "too many changes wait for the cluster".to_owned();
+            return self.refuse(turn, origin, Refusal(code::BUSY, reason));
         }
+        self.report.push(changes, then);
     }
 
     /// What a command changes, if this node is the one that it is for.
@@ -281,7 +275,7 @@ impl Rcm {
         self.changes_for(turn, command)
     }
 
-    /// Carries out what needs nobody's agreement, and answers.
+    /// Carries out a command whose changes are committed, if it has any, and answers.
     pub(crate) fn carry_out_here(
         &mut self,
         turn: &mut Turn<'_, '_>,

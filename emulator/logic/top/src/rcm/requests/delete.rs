@@ -125,7 +125,7 @@ impl Rcm {
                 let reason = format!("{name} may still run on a node that was lost; try again");
                 return Err(Refusal(code::GROUP_NOT_AVAILABLE, reason));
             }
-            draft.move_resource(id, to, self.is_kept_online(id), self.state_of(id));
+            draft.move_resource(id, to, self.model.is_kept_online(id), self.state_of(id));
         }
         Ok(())
     }

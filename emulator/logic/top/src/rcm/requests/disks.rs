@@ -170,7 +170,7 @@ impl Rcm {
         };
         let row = turn.middle().objects.resources.get(&user);
         let runs = row.is_some_and(|it| it.state == ResourceState::Online);
-        if runs || self.is_kept_online(user) || !self.is_available(user) {
+        if runs || self.model.is_kept_online(user) || !self.is_available(user) {
             return Err(self.in_use(user));
         }
         draft.delete_resource(user);

@@ -279,7 +279,7 @@ impl Rcm {
         self.volume_of(group).is_some_and(|(volume, of)| {
             let row = turn.middle().objects.resources.get(&volume);
             row.is_some_and(|it| it.state == ResourceState::Failed)
-                || !self.is_kept_online(volume)
+                || !self.model.is_kept_online(volume)
                 || self
                     .owned(turn, of)
                     .is_err_and(|it| it.0 != code::NOT_GROUP_OWNER)

@@ -58,7 +58,7 @@ impl Rcm {
             }
             AdminCommand::AddDisk { disk } => start(self.user_of(disk)),
             AdminCommand::SetSharedVolume { resource, .. } => {
-                start(Some(resource).filter(|it| self.is_kept_online(*it)))
+                start(Some(resource).filter(|it| self.model.is_kept_online(*it)))
             }
             AdminCommand::SetQuorum { .. } => start(self.witness_resource(turn)),
             AdminCommand::EvictNode { node } => vec![Work::Evict { node }],

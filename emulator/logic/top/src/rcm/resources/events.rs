@@ -1,9 +1,9 @@
 //! What resources have to report to the event log beyond their states.
 //!
 //! Facts: reference sections 1.5 (1265), 2 (1054, 1055, 1077, 1585 to 1587), 9 (1039 to 1045, 1205,
-//! 1563). Event 1049 is told where its number is known.
+//! 1563, 1564). Event 1049 is told where its number is known.
 
-use base::{Feature, GroupId, Notice, ResourceEvent, ResourceId, code};
+use base::{Feature, GroupId, Notice, ResourceEvent, ResourceId, ServiceEvent, code};
 use middle::settings::Witness;
 
 use crate::rcm::Rcm;
@@ -39,6 +39,9 @@ impl Rcm {
             Some(ResourceKind::FileShareWitness)
                 if turn.middle().settings.witness == Witness::Share =>
             {
+                // Online arbitrates for the share, also while no vote is missing.
+                let event = ServiceEvent::WitnessNotArbitrated;
+                turn.notice(Notice::OfService { event });
                 Self::event(turn, id, ResourceEvent::WitnessNotOnline);
             }
             _ => {}

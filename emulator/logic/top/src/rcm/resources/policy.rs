@@ -69,7 +69,7 @@ pub(crate) enum Verdict {
     FailOver,
 }
 
-/// Counts a failure and assesss it: the (threshold + 1)-th failure inside the window escalates.
+/// Counts a failure and returns what follows: the (threshold + 1)-th inside the window escalates.
 pub(crate) fn on_failure(
     settings: &ResourceSettings,
     window: &mut Window,

@@ -221,14 +221,10 @@ impl Rcm {
         let Some(settings) = model.resources.get(&id) else {
             return;
         };
-        let starts = model
-            .groups
-            .get(&group)
-            .is_some_and(|group| group.persistent_state);
         let resource = Resource {
             group,
             state: ResourceState::Offline,
-            wanted: settings.persistent_state.unwrap_or(starts),
+            wanted: model.is_kept_online(id),
             held: false,
             last_try: false,
             phase: Phase::Begin,

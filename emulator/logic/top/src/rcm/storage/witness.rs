@@ -47,7 +47,7 @@ impl Rcm {
         let out = match state {
             Some(ResourceState::Failed) => resource,
             Some(ResourceState::Offline) => {
-                before.or(resource.filter(|id| !self.is_kept_online(*id)))
+                before.or(resource.filter(|id| !self.model.is_kept_online(*id)))
             }
             Some(ResourceState::OnlinePending | ResourceState::OfflinePending) => before,
             Some(ResourceState::Online) | None => None,
@@ -57,16 +57,6 @@ impl Rcm {
             turn.say(Output::WitnessServes { serves });
         }
         self.witness.out_of_service = out;
-    }
-
-    /// Whether a resource is meant to be online, by its own PersistentState or its group's.
-    pub(crate) fn is_kept_online(&self, id: ResourceId) -> bool {
-        let Some(settings) = self.model.resources.get(&id) else {
-            return true;
-        };
-        let group = self.model.groups.get(&settings.group);
-        let group = group.is_none_or(|group| group.persistent_state);
-        settings.persistent_state.unwrap_or(group)
     }
 
     /// The core group follows the witness (reference section 3.1): a node that holds it for the

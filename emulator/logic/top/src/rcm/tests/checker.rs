@@ -1,4 +1,4 @@
-//! Assesss every state change that a node tells: allowed edges, dependency order, one owner.
+//! Checks every state change that a node tells: allowed edges, dependency order, one owner.
 
 use std::collections::BTreeMap;
 

@@ -7,7 +7,6 @@ use top::api::AdminCommand;
 use crate::log::{Entry, What, WorldEvent};
 use crate::story::nodes::Nodes;
 use crate::story::subjects::Subject;
-use crate::story::waits::fault_resource;
 
 /// A sentence in the plural: `before`, the subjects, `after`, and the nodes where it happened.
 #[derive(Clone, Debug)]
@@ -48,7 +47,7 @@ impl Form {
 pub(super) fn of(entry: &Entry, say: &str, nodes: &Nodes, plan: &Plan) -> Option<Form> {
     let each = |it| Form::each(say, &plan.names.of_resource(it), Subject::Resource(it));
     match &entry.what {
-        What::World(WorldEvent::Fault(_, fault)) => each(fault_resource(*fault)?),
+        What::World(WorldEvent::Fault(_, fault)) => each(fault.resource()?),
         What::World(WorldEvent::Asked(_, command)) => {
             let group = command_group(command)?;
             let name = plan.names.of_group(group);

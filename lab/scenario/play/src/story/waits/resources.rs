@@ -38,10 +38,10 @@ impl Resources {
     pub(super) fn of_world(&mut self, timers: &mut Timers, event: &WorldEvent) {
         match *event {
             WorldEvent::Fault(id, fault) => {
-                let Some(resource) = fault_resource(fault) else {
+                let Some(resource) = fault.resource() else {
                     return;
                 };
-                if matches!(fault, Fault::Resource(..) | Fault::Product(_)) {
+                if fault.outlasts_restarts() {
                     self.lasting.insert(id, (resource, fault));
                 }
                 if let Some(&(node, _)) = self.online.get(&resource) {
@@ -216,19 +216,6 @@ fn finding(notice: &Notice, plan: &Plan) -> Option<(ResourceId, Reason, Duration
         }
         _ => return None,
     })
-}
-
-/// Returns the resource that a fault is aimed at.
-pub(in crate::story) fn fault_resource(fault: Fault) -> Option<ResourceId> {
-    match fault {
-        Fault::Resource(it, ..)
-        | Fault::BreakOnce(it)
-        | Fault::HangOnce(it)
-        | Fault::ShareRemoved(it)
-        | Fault::Lost(it, _)
-        | Fault::Product(ProductFault::Sql(it, ..) | ProductFault::Migration(it)) => Some(it),
-        _ => None,
-    }
 }
 
 /// Begins the wait for a health check, if one can find the fault of a resource that is online.

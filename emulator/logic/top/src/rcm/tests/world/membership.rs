@@ -63,6 +63,7 @@ impl World {
             forced: None,
             silent: self.silent(member, members),
             formed_by_witness: None,
+            departures: Default::default(),
         };
         self.view = Some(Arc::new(View {
             id: ViewId {

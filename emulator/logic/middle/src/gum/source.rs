@@ -1,0 +1,51 @@
+//! Chooses the member whose replica the others get. The manager and the model check both call it.
+
+use base::{NodeId, NodeSet};
+
+use crate::membership::{Standing, View};
+use crate::settings::votes::Configuration;
+
+/// What a member knows beyond the reports of its view.
+#[derive(Clone, Copy, Debug)]
+pub struct Own {
+    /// The member.
+    pub node: NodeId,
+    /// Who votes, by its replica.
+    pub configuration: Configuration,
+    /// The members of the view that its replica was last brought to.
+    pub last_members: NodeSet,
+    /// The new view has quorum by ForceQuorum.
+    pub is_forced: bool,
+}
+
+/// Returns the source of a view with quorum. `fresh` is the member that has reconciled its replica
+/// with the witness since its report.
+///
+/// # Errors
+/// These active members have to end first, because the cluster has or may have gone on without
+/// them.
+pub fn choose_source(
+    view: &View,
+    fresh: Option<(NodeId, Standing)>,
+    own: &Own,
+) -> Result<NodeId, NodeSet> {
+    let mut outdated = view.outdated(fresh);
+    if !own.is_forced && may_have_missed_updates(view, own) {
+        outdated.insert(own.node);
+    }
+    match outdated.is_empty() {
+        true => Ok(view.source(fresh)),
+        false => Err(outdated),
+    }
+}
+
+/// Whether this node is active, and its last view may have committed an update without any of the
+/// active members of the new one. Those who agreed have restarted since: they have the update only
+/// if it was persistent, so no replica proves that the volatile tables here are complete.
+fn may_have_missed_updates(view: &View, own: &Own) -> bool {
+    let active = view.active();
+    active.contains(own.node)
+        && own
+            .configuration
+            .may_commit_without(own.last_members, active)
+}

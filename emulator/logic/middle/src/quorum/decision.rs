@@ -1,0 +1,66 @@
+//! Decides whether a view has quorum. The manager and the model check both call it.
+
+use base::{Feature, NodeId, QuorumModel};
+
+use super::{Configuration, Tally};
+use crate::membership::View;
+use crate::settings::Settings;
+
+/// What the decider knows of the witness.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WitnessVote {
+    /// A member has won it for this view.
+    Won,
+    /// It may be arbitrated for.
+    Untried,
+    /// Its resource has failed or is kept offline.
+    OutOfService,
+}
+
+/// What follows from the votes of a view.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Decision {
+    /// The view has quorum if this count has.
+    Counted(Tally),
+    /// Votes are missing, and quorum was forced; `held` tells whether that is enough.
+    Forced { tally: Tally, held: bool },
+    /// Exactly one vote is missing. The member that holds the witness arbitrates for it, or else
+    /// the decider.
+    Arbitrate {
+        tally: Tally,
+        holder: Option<NodeId>,
+    },
+}
+
+/// Counts the votes of a view by the decider's settings and voting configuration.
+///
+/// From 2008 on forcing quorum is enough, in 2003 for a quorum disk only: a majority node set needs
+/// the majority of the nodes that it names.
+#[must_use]
+pub fn decide(
+    view: &View,
+    settings: &Settings,
+    configuration: &Configuration,
+    witness: WitnessVote,
+) -> Decision {
+    let tally = configuration.tally(view.members, witness == WitnessVote::Won);
+    if tally.has_quorum() {
+        return Decision::Counted(tally);
+    }
+    if let Some(listed) = view.forced() {
+        let counts_list = settings.generation.has(Feature::ForcedNodeList)
+            && settings.model != QuorumModel::DiskOnly;
+        let among = counts_list.then(|| configuration.among(listed).tally(view.members, false));
+        return Decision::Forced {
+            tally: among.unwrap_or(tally),
+            held: among.is_none_or(Tally::has_quorum),
+        };
+    }
+    let is_forming = view.active().is_empty();
+    if witness == WitnessVote::Untried && configuration.calls_for_witness(view.members, is_forming)
+    {
+        let holder = view.witness_holder();
+        return Decision::Arbitrate { tally, holder };
+    }
+    Decision::Counted(tally)
+}

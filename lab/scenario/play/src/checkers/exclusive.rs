@@ -1,0 +1,133 @@
+//! Checks that only one node at a time does a thing.
+//!
+//! Beside the exemptions of [`Grace`] there are the overlaps that Windows has too, because it does
+//! not wait for a lost owner. They are findings while that owner is within its deadlines.
+
+use base::{NodeId, NodeSet, ResourceId};
+
+use super::deadlines::Deadlines;
+use super::grace::Grace;
+use super::{Change, Exempt, Reason, Scene};
+
+/// A thing that several nodes do.
+#[derive(Clone, Debug)]
+pub(super) struct Shared {
+    pub(super) nodes: NodeSet,
+    /// Worded as a violation.
+    pub(super) what: String,
+    /// The resource, if the thing is one.
+    pub(super) resource: Option<ResourceId>,
+    /// The nodes that only a lease lets go on, each with the reason why that is no violation.
+    pub(super) by_lease: Vec<(NodeId, Reason)>,
+}
+
+impl Shared {
+    pub(super) fn new(nodes: NodeSet, what: String, resource: Option<ResourceId>) -> Self {
+        Self {
+            nodes,
+            what,
+            resource,
+            by_lease: Vec::new(),
+        }
+    }
+}
+
+/// The overlaps of one kind of thing.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Exclusive {
+    pub(super) grace: Grace,
+    deadlines: Deadlines,
+    exempt: Vec<Exempt>,
+    /// The thing of each entry of `exempt`.
+    shared: Vec<Shared>,
+}
+
+impl Exclusive {
+    /// `overlaps` are the things that several nodes do after the change.
+    pub(super) fn check(
+        &mut self,
+        scene: &Scene<'_>,
+        change: &Change<'_>,
+        overlaps: impl Iterator<Item = Shared>,
+    ) -> Result<(), String> {
+        // What this change ends has lasted until now, perhaps longer than its exemption.
+        self.exempt.clear();
+        for shared in std::mem::take(&mut self.shared) {
+            self.reason(scene, &shared).ok_or(shared.what)?;
+        }
+        self.grace.see(scene, change);
+        self.deadlines.see(scene, change);
+        for shared in overlaps {
+            let Some((reason, late)) = self.reason(scene, &shared) else {
+                return Err(shared.what);
+            };
+            self.exempt.push(Exempt {
+                what: shared.what.clone(),
+                reason,
+                late,
+                resource: shared.resource,
+            });
+            self.shared.push(shared);
+        }
+        Ok(())
+    }
+
+    pub(super) fn exempt(&self) -> &[Exempt] {
+        &self.exempt
+    }
+
+    /// Why an overlap is no violation, and which node is late in stopping if that is the reason.
+    fn reason(&self, scene: &Scene<'_>, shared: &Shared) -> Option<(Reason, Option<NodeId>)> {
+        let paused = |node| self.grace.paused(scene, node);
+        let mut left: NodeSet = shared
+            .nodes
+            .iter()
+            .filter(|it| paused(*it).is_none())
+            .collect();
+        if left.len() < 2 {
+            return Some((shared.nodes.iter().filter_map(paused).min()?, None));
+        }
+        if self.are_all_apart(scene, left) {
+            return Some((Reason::ForcedQuorum, None));
+        }
+        let lost = self.lost_owners(scene, shared);
+        let late = shared.by_lease.iter().copied().chain(lost);
+        let mut first = None;
+        for (node, reason) in late {
+            if left.contains(node) {
+                left.remove(node);
+                first = first.or(Some((reason, Some(node))));
+            }
+            if self.are_all_apart(scene, left) {
+                return first;
+            }
+        }
+        None
+    }
+
+    /// Returns the nodes of an overlap that nobody waits for and that are within their deadlines,
+    /// the latest to be lost first. None is if a disk should have prevented the overlap.
+    fn lost_owners(&self, scene: &Scene<'_>, shared: &Shared) -> Vec<(NodeId, Reason)> {
+        let plan = scene.plan;
+        let is_on_disk = shared
+            .resource
+            .is_some_and(|it| plan.model.is_fenced_by_disk(it));
+        if is_on_disk || plan.settings.regroup.awaits_lost_owner {
+            return Vec::new();
+        }
+        let since = |node| Some((self.deadlines.lost_since(node, scene.now)?, node));
+        let mut lost: Vec<_> = shared.nodes.iter().filter_map(since).collect();
+        lost.sort_unstable();
+        let latest_first = lost.into_iter().rev();
+        latest_first
+            .map(|(_, node)| (node, Reason::LostOwner))
+            .collect()
+    }
+
+    fn are_all_apart(&self, scene: &Scene<'_>, nodes: NodeSet) -> bool {
+        nodes.iter().all(|one| {
+            let mut others = nodes.without(one).iter();
+            others.all(|other| self.grace.are_apart(scene, one, other))
+        })
+    }
+}

@@ -1,0 +1,237 @@
+//! The guest of a virtual machine: what a move, a failure and a lost or full volume do to it.
+//!
+//! Facts: reference section 16.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::migration::Migration;
+use base::{Feature, NodeId, ProductEvent, ResourceId, Timestamp};
+use file::model::GuestState;
+use plan::products::VirtualMachine;
+
+use super::guests::Volume;
+use super::inputs::Turn;
+
+/// How long a guest waits for I/O that is queued. Unsourced.
+const IO_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a guest runs on a full volume. One report has "within a minute".
+const FULL_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long the target of a migration waits for the cluster to move the group. Our choice.
+const HANDOVER_TIMEOUT: Duration = Duration::from_secs(60);
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Phase {
+    #[default]
+    Off,
+    /// It is off, and its resource does not know yet.
+    Failed,
+    Saved,
+    Running(NodeId),
+    Paused(NodeId),
+    /// It runs on the target of its live migration, where its resource is not online yet.
+    Migrated(NodeId),
+}
+
+/// A move that the host has agreed to.
+#[derive(Clone, Copy, Debug)]
+struct Handover {
+    kind: Migration,
+    to: NodeId,
+    until: Option<Timestamp>,
+}
+
+/// The guest of one virtual machine.
+#[derive(Clone, Debug, Default)]
+pub struct Guest {
+    phase: Phase,
+    boots: u32,
+    refusals: BTreeMap<NodeId, u32>,
+    handover: Option<Handover>,
+    /// Offline was announced.
+    stops_gracefully: bool,
+    /// Since when it cannot write to its volume, or is paused for that.
+    waits_since: Option<Timestamp>,
+    unlogged: Vec<(NodeId, ProductEvent)>,
+}
+
+impl Guest {
+    /// Its state in Hyper-V.
+    #[must_use]
+    pub fn state(&self) -> GuestState {
+        match self.phase {
+            Phase::Off | Phase::Failed => GuestState::Off,
+            Phase::Saved => GuestState::Saved,
+            Phase::Running(_) | Phase::Migrated(_) => GuestState::Running,
+            Phase::Paused(_) => GuestState::PausedCritical,
+        }
+    }
+
+    /// Returns the node on which it runs; `None` while it is off, saved or paused.
+    #[must_use]
+    pub fn host(&self) -> Option<NodeId> {
+        match self.phase {
+            Phase::Running(node) | Phase::Migrated(node) => Some(node),
+            Phase::Off | Phase::Failed | Phase::Saved | Phase::Paused(_) => None,
+        }
+    }
+
+    /// How often it has booted.
+    #[must_use]
+    pub fn boots(&self) -> u32 {
+        self.boots
+    }
+
+    /// How often it was refused a migration while it ran on `host`.
+    #[must_use]
+    pub fn refusals(&self, host: NodeId) -> u32 {
+        self.refusals.get(&host).copied().unwrap_or_default()
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.phase == Phase::Failed
+    }
+
+    pub(super) fn is_waiting(&self) -> bool {
+        self.waits_since.is_some() && self.host().is_some()
+    }
+
+    pub(super) fn target(&self) -> Option<NodeId> {
+        self.handover.map(|it| it.to)
+    }
+
+    /// Returns whether a timer of it runs, so that it may change while nothing else does.
+    pub(super) fn has_timer(&self) -> bool {
+        self.handover.is_some() || (self.waits_since.is_some() && self.phase != Phase::Failed)
+    }
+
+    /// Its host has agreed to a move.
+    pub(super) fn begin_move(&mut self, kind: Migration, to: NodeId) {
+        let until = None;
+        self.handover = Some(Handover { kind, to, until });
+    }
+
+    /// Its host has refused a move.
+    pub(super) fn refuse_move(&mut self) {
+        self.handover = None;
+        if let Phase::Running(host) | Phase::Paused(host) = self.phase {
+            *self.refusals.entry(host).or_default() += 1;
+        }
+    }
+
+    /// Returns the node that it can migrate live from.
+    pub(super) fn source(&self) -> Option<NodeId> {
+        self.host().filter(|it| self.phase == Phase::Running(*it))
+    }
+
+    pub(super) fn prepare_offline(&mut self) {
+        self.stops_gracefully = true;
+    }
+
+    pub(super) fn set_running(&mut self, node: NodeId, runs: bool) {
+        let gracefully = std::mem::take(&mut self.stops_gracefully);
+        self.waits_since = None;
+        match runs {
+            true => self.start(node),
+            false => self.stop(node, gracefully),
+        }
+    }
+
+    fn start(&mut self, node: NodeId) {
+        let event = match self.phase {
+            Phase::Migrated(at) if at == node => ProductEvent::LiveMigrationCompleted,
+            Phase::Saved => ProductEvent::GuestResumed,
+            _ => ProductEvent::GuestBooted,
+        };
+        self.boots += u32::from(event == ProductEvent::GuestBooted);
+        self.unlogged.push((node, event));
+        (self.phase, self.handover) = (Phase::Running(node), None);
+    }
+
+    fn stop(&mut self, node: NodeId, gracefully: bool) {
+        let keeps_memory = gracefully && self.phase == Phase::Running(node);
+        self.phase = match self.handover.map(|it| (it.kind, it.to)) {
+            Some((Migration::Live, to)) if keeps_memory => Phase::Migrated(to),
+            None if keeps_memory => Phase::Saved,
+            _ => Phase::Off,
+        };
+        if self.phase == Phase::Saved {
+            self.unlogged.push((node, ProductEvent::GuestSaved));
+        }
+    }
+
+    pub(super) fn update(
+        &mut self,
+        (id, of): (ResourceId, &VirtualMachine),
+        volume: Volume,
+        turn: &mut Turn<'_>,
+    ) {
+        self.update_handover(turn);
+        if let Phase::Running(node) | Phase::Paused(node) = self.phase
+            && turn.inputs.awake.contains(node)
+        {
+            match (turn.inputs.is_broken)(node, id) {
+                true => self.phase = Phase::Failed,
+                false if volume.usable_on.contains(node) => self.use_volume(node, volume, turn),
+                false => self.wait_for_volume(node, of, turn),
+            }
+        }
+        for (node, event) in self.unlogged.drain(..) {
+            turn.log(node, id, event);
+        }
+    }
+
+    fn update_handover(&mut self, turn: &mut Turn<'_>) {
+        let Some(handover) = &mut self.handover else {
+            return;
+        };
+        let until = *handover.until.get_or_insert(turn.now + HANDOVER_TIMEOUT);
+        if turn.has_reached(until) || !turn.inputs.powered.contains(handover.to) {
+            self.handover = None;
+            if let Phase::Migrated(_) = self.phase {
+                self.phase = Phase::Off;
+            }
+        }
+    }
+
+    /// A guest is paused while its volume is full, for any length of time. That it resumes by itself
+    /// is unsourced.
+    fn use_volume(&mut self, node: NodeId, volume: Volume, turn: &mut Turn<'_>) {
+        let is_paused = self.phase == Phase::Paused(node);
+        let since = self.waits_since.take().unwrap_or(turn.now);
+        match (volume.is_full, is_paused) {
+            (false, true) => self.enter(Phase::Running(node), node, ProductEvent::GuestResumed),
+            (true, false) if turn.has_reached(since + FULL_TIMEOUT) => {
+                self.enter(Phase::Paused(node), node, ProductEvent::GuestPausedCritical);
+            }
+            (true, false) => self.waits_since = Some(since),
+            (false, false) | (true, true) => {}
+        }
+    }
+
+    fn wait_for_volume(&mut self, node: NodeId, of: &VirtualMachine, turn: &mut Turn<'_>) {
+        let is_paused = self.phase == Phase::Paused(node);
+        // Without the cluster service nothing queues the I/O.
+        let queued = turn
+            .inputs
+            .member(node)
+            .map_or(Duration::ZERO, |_| IO_TIMEOUT);
+        let timeout = if is_paused { of.pause_timeout } else { queued };
+        if !turn.has_reached(*self.waits_since.get_or_insert(turn.now) + timeout) {
+            return;
+        }
+        let release =
+            (turn.inputs.snapshot)(node).map_or(turn.inputs.plan.generation, |it| it.version);
+        if is_paused || !release.has(Feature::StorageResiliency) {
+            return self.enter(Phase::Failed, node, ProductEvent::GuestTurnedOff);
+        }
+        self.waits_since = Some(turn.now);
+        self.enter(Phase::Paused(node), node, ProductEvent::GuestPausedCritical);
+        self.wait_for_volume(node, of, turn);
+    }
+
+    fn enter(&mut self, phase: Phase, node: NodeId, event: ProductEvent) {
+        self.phase = phase;
+        self.unlogged.push((node, event));
+    }
+}

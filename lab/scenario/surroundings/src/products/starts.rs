@@ -1,0 +1,39 @@
+//! The Online calls that wait for a SQL Server that is stalled.
+//!
+//! Facts: reference section 16. In logs of a 2016 cluster the restart succeeded when the server
+//! ran again, and the role failed over 60 s after its failure when the stall lasted minutes.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::{NodeId, ResourceId, Timestamp};
+
+/// How long Online waits.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
+/// A host tries several times a second. After a longer pause its Online was terminated.
+const RETRY_MAX: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Starts {
+    /// Without it Online fails at once.
+    pub(super) is_enabled: bool,
+    /// The first and the latest try of each.
+    tries: BTreeMap<(ResourceId, NodeId), (Timestamp, Timestamp)>,
+}
+
+impl Starts {
+    /// Notes a try of an Online, and returns whether it has to wait for its server.
+    pub(super) fn waits(
+        &mut self,
+        at: (ResourceId, NodeId),
+        is_stalled: bool,
+        now: Timestamp,
+    ) -> bool {
+        let before = self.tries.remove(&at);
+        let before = before.filter(|(_, latest)| now.since(*latest) <= RETRY_MAX);
+        let first = before.map_or(now, |(first, _)| first);
+        let waits = self.is_enabled && is_stalled && now < first + CONNECT_TIMEOUT;
+        self.tries.extend(waits.then_some((at, (first, now))));
+        waits
+    }
+}
