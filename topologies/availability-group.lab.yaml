@@ -41,11 +41,11 @@ scenario:
       - { replica: orders/ag, node: n1, role: primary, within: 2m }
       - { replica: orders/ag, node: n2, is: synchronized, within: 2m }
       - { replica: orders/ag, node: n3, is: synchronizing, within: 2m }
-  - name: SQL Server stalls, its lease expires, and the partner takes over
+  - name: SQL Server stalls for longer than its restart waits, and the partner takes over
     steps:
-      - fault: { resource: orders/ag, do: stall, for: 40s }
+      - fault: { resource: orders/ag, do: stall, for: 100s }
       - expect: { event: 19407, node: n1, within: 11s }
-      - expect: { replica: orders/ag, node: n2, role: primary, within: 1m }
+      - expect: { replica: orders/ag, node: n2, role: primary, within: 90s }
       - expect: { replica: orders/ag, node: n1, role: secondary, is: synchronized, within: 2m }
   - name: a planned failover needs a synchronized replica
     steps:

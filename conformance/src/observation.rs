@@ -241,14 +241,24 @@ impl Observation {
     /// Whether the group is online, all of its resources running on exactly its owner.
     #[must_use]
     pub fn online(&self, group: &str) -> bool {
+        let resources = self.groups.get(group).map(|it| it.resources.values());
+        self.runs_on_owner(group)
+            && resources
+                .into_iter()
+                .flatten()
+                .all(|it| it.running_on.len() == 1)
+    }
+
+    /// Returns whether a group is online on its owner, whatever other nodes still run of it.
+    pub(crate) fn runs_on_owner(&self, group: &str) -> bool {
         let Some(group) = self.groups.get(group) else {
             return false;
         };
         let Some(owner) = &group.owner else {
             return false;
         };
-        let alone = |resource: &ResourceSeen| resource.running_on.iter().eq([owner]);
-        group.state == GroupState::Online && group.resources.values().all(alone)
+        let runs = |resource: &ResourceSeen| resource.running_on.contains(owner);
+        group.state == GroupState::Online && group.resources.values().all(runs)
     }
 
     /// The owner of a group in the cluster's table.

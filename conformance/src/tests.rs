@@ -86,7 +86,7 @@ struct Scripted {
 
 impl Subject for Scripted {
     fn form(&mut self, lab: &str) -> Result<(), Refusal> {
-        assert!(lab.starts_with("lab: 3\n"));
+        assert!(lab.starts_with("lab: 4\n"));
         self.seen = healthy();
         Ok(())
     }
@@ -377,7 +377,9 @@ impl Subject for Reader {
     }
 
     fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
-        self.act(action).map(|()| Told::Done)
+        // The cluster may refuse it, which a step of a file has to say.
+        let attempt = action.replacen('{', "{ try: true,", 1);
+        self.act(&attempt).map(|()| Told::Done)
     }
 
     fn property(&mut self, _: Option<&str>, _: &Of, _: &str) -> Result<Told, Refusal> {

@@ -38,20 +38,21 @@ scenario:
       n1 and n2 are synchronous replicas with automatic failover; n3 is asynchronous. https://learn.microsoft.com/en-us/sql/database-engine/availability-groups/windows/failover-and-failover-modes-always-on-availability-groups
   - run: 10s
   - name: SQL Server stalls
-    fault: { resource: orders/ag, do: stall, for: 40s }
+    fault: { resource: orders/ag, do: stall, for: 100s }
     expect:
       - { event: 19407, node: n1, within: 11s }
-      - { replica: orders/ag, node: n2, role: primary, within: 1m }
+      - { replica: orders/ag, node: n2, role: primary, within: 90s }
       - { node: n1, is: up, for: 10s }
     ask:
-      text: SQL Server on n1 stalls, while the node keeps sending heartbeats. Which node has the primary replica afterwards?
+      text: SQL Server on n1 stalls for 100 seconds, while the node keeps sending heartbeats. Which node has the primary replica afterwards?
       answer: owner-of(orders)
       hint: Besides heartbeats there is a lease between the cluster and SQL Server.
       try:
         - { name: n1 loses power instead, fault: { node: n1, do: power-off } }
     explain: >-
       n2. The lease is not renewed within half of LeaseTimeout, 10 seconds, so n1 stops being the primary
-      (event 19407), and the role fails over to its synchronized partner. https://learn.microsoft.com/en-us/sql/database-engine/availability-groups/windows/availability-group-lease-healthcheck-timeout
+      (event 19407). The cluster restarts the resource in place, which waits a minute for SQL Server. Only
+      then does the role fail over to its synchronized partner. https://learn.microsoft.com/en-us/sql/database-engine/availability-groups/windows/availability-group-lease-healthcheck-timeout
   - name: n1 catches up
     expect: { replica: orders/ag, node: n1, role: secondary, is: synchronized, within: 2m }
   - run: 10s

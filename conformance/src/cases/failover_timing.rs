@@ -251,9 +251,14 @@ fn a_split_is_decided_in_time() -> Case {
                 ("that side owns the group", &timers.moved(&decided)),
                 is_owned,
             )?;
-            trial.measure_start(
+            trial.measure_start(&mut watch, ("that side runs the group", start), |seen| {
+                is_decided(seen) && seen.runs_on_owner("app")
+            })?;
+            // Windows does not wait for the other side, which may still be arbitrating.
+            let stopped = timers.moved(&decided).plus(start.0, start.1);
+            trial.measure(
                 &mut watch,
-                ("only that side runs the group", start),
+                ("only that side runs the group", &stopped),
                 |seen| is_decided(seen) && seen.online("app"),
             )
         }),

@@ -22,6 +22,7 @@ const MOVES: [(&str, ProductEvent); 3] = [
 pub(super) fn cases() -> Vec<Case> {
     let mut cases = vec![
         a_migration_fails(),
+        a_migration_needs_the_cluster_name(),
         a_drain_goes_by_priority(),
         the_volume_returns(),
         the_site_of_the_volume(),
@@ -92,6 +93,29 @@ fn a_migration_fails() -> Case {
                 seen.online("web") && seen.owner("web") == Some("n1")
             })?;
             count_is(trial, mark, GuestBooted, 0)
+        }),
+    }
+}
+
+fn a_migration_needs_the_cluster_name() -> Case {
+    Case {
+        id: "virtual-machine/a-live-migration-needs-the-cluster-name".into(),
+        title: "While the cluster's computer object cannot log on, a live migration fails with \
+                event 1228, and a quick one works"
+            .into(),
+        clauses: &["RCM-7"],
+        source: &[("16", Mark::Excerpt)],
+        generations: SINCE_2012,
+        run: Box::new(|trial| {
+            trial.form(&machine(Lab::of(2).domain(), "web", "", ""))?;
+            trial.fault("{ directory: ad, do: change-password, account: CLU1 }")?;
+            let mark = trial.mark();
+            trial.refused("{ do: migrate, group: web, to: n2 }", code::LOGON_FAILURE)?;
+            trial.run(secs(5));
+            let logged = trial.logged(mark, 1228);
+            trial.check("event 1228 is logged", !logged.is_empty())?;
+            trial.act("{ do: migrate, group: web, to: n2, type: quick }")?;
+            runs_on(trial, "web", "n2")
         }),
     }
 }

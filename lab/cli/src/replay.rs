@@ -58,6 +58,9 @@ pub(crate) struct Replay {
     /// Show what differs between two moments of virtual time, for example 1900ms 30s
     #[arg(long, num_args = 2, value_names = ["FROM", "TO"], value_parser = units::duration)]
     diff: Option<Vec<Duration>>,
+    /// Write a simulated seed of `swarm` as a lab file, instead of replaying it
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["step", "diff", "breaks"])]
+    save: Option<PathBuf>,
     /// Where the lab runs; overrides the lab file. --break, --step and --diff need `sim`
     #[arg(long, value_enum)]
     backend: Option<Backend>,
@@ -81,6 +84,12 @@ impl Replay {
         let stops = self.step || self.diff.is_some() || !self.breaks.is_empty();
         let live = lab.as_ref().and_then(|it| Backend::live(it, self.backend));
         let misuse = match (self.file.as_deref().zip(lab.as_ref()), live) {
+            (lab, _)
+                if self.save.is_some()
+                    && (live.is_some() || lab.is_some() && self.length.is_none()) =>
+            {
+                "--save needs a seed of `swarm` on backend `sim`; give it `--for TIME`"
+            }
             (Some(lab), Some(backend)) if !stops => return self.on_processes(lab, backend),
             (_, Some(_)) if self.backend.is_some() => {
                 "--break, --step and --diff need backend `sim`"
@@ -131,6 +140,9 @@ impl Replay {
         }
         if let Run::Swarm(plan) = &run {
             output::print(&plan.to_string())?;
+            if let Some(path) = &self.save {
+                return crate::shrink::save(plan, path).map(|()| Exit::Good);
+            }
         }
         let stepper = Stepper::new(run, &self.breaks, self.step)?;
         if self.step {

@@ -12,6 +12,7 @@ use base::Timestamp;
 use file::model::{Lab, RandomFaults, Step, StepKind};
 use file::position::Position;
 use play::Backend;
+use play::session::Drawn;
 
 /// What reports call the file that drawn steps stand in; the line is the number of the fault.
 const FILE: &str = "schedule";
@@ -173,14 +174,19 @@ impl Drawer<'_> {
             let at = now(&self.session);
             let due = drawing.is_due(at);
             let drawn = due.then(|| self.session.draw_fault(random, &mut drawing));
-            let Some(drawn) = drawn.flatten() else {
+            let Some(Drawn {
+                fault: Ok(fault),
+                text,
+                ..
+            }) = drawn.flatten()
+            else {
                 continue;
             };
             let seconds = at.since(began).as_secs_f64();
-            if self.keeps(format!("{seconds:>8.3} s  fault: {}", drawn.text)) {
-                healed = healed.max(at + drawn.fault.heal_after.unwrap_or_default());
+            if self.keeps(format!("{seconds:>8.3} s  fault: {text}")) {
+                healed = healed.max(at + fault.heal_after.unwrap_or_default());
                 steps.push(self.wait(at.since(last)));
-                steps.push(self.step(&drawn.text, StepKind::Fault(drawn.fault)));
+                steps.push(self.step(&text, StepKind::Fault(fault)));
                 last = at;
             }
         }

@@ -3,14 +3,16 @@
 mod live;
 
 use std::borrow::Cow;
+use std::convert::Infallible;
 use std::io::{self, IsTerminal};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use anyhow::Context;
 use clap::Args;
 use file::model::Lab;
 use serde_json::json;
-use sim::swarm::{Failure, plan, shrink};
+use sim::swarm::{Failure, SwarmPlan, Trial, plan, reduce, run_caught};
 
 use crate::backend::{self, Backend};
 use crate::exit::Exit;
@@ -46,6 +48,9 @@ pub(crate) struct Shrink {
     #[arg(long, value_name = "N", default_value_t = 3)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..))]
     repeat: u16,
+    /// On `sim`: write what is left as a lab file, which `run`, `replay` and `open` play
+    #[arg(long, value_name = "FILE")]
+    save: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -79,8 +84,12 @@ impl Shrink {
             .as_ref()
             .and_then(|it| Some((it, Backend::live(it, self.backend)?)));
         let found = match live {
+            Some(_) if self.save.is_some() => {
+                output::error("--save needs backend `sim`");
+                return Ok(Exit::Usage);
+            }
             Some((lab, backend)) => self.on_processes(lab, backend)?,
-            None => self.simulated(lab.as_ref()),
+            None => self.simulated(lab.as_ref())?,
         };
         match self.format {
             Format::Json => output::print(&self.json(&found))?,
@@ -95,36 +104,44 @@ impl Shrink {
         let seed = (self.seed, self.length);
         let all = Schedule::draw(lab, seed, None)?.numbers();
         let (reduced, runs) = live::shrink((lab, backend), seed, &all, self.repeat.into())?;
-        let kept = reduced.as_ref().map(|it| it.faults.as_slice());
+        let kept = reduced.as_ref().map(|it| it.acts.as_slice());
         Ok(Found {
             all: all.len(),
             runs,
             listing: Schedule::draw(lab, seed, kept)?.to_string(),
             reproduced: reduced.as_ref().map(|it| it.reproduced),
-            needed: reduced.map(|it| (it.faults, it.failure)),
+            needed: reduced.map(|it| (it.acts, it.failure)),
             left_out: None,
         })
     }
 
-    fn simulated(&self, lab: Option<&Lab>) -> Found {
+    fn simulated(&self, lab: Option<&Lab>) -> anyhow::Result<Found> {
         let whole = plan(self.seed, lab, self.length.unwrap_or(SIMULATED_LENGTH));
-        let watched = io::stderr().is_terminal();
-        let shrunk = shrink(&whole, |acts| {
-            if watched {
-                output::error_text(&format!("\r{acts} of {} acts ", whole.acts.len()));
-            }
-        });
-        if watched {
-            output::error_text("\n");
-        }
         let mut found = Found {
             all: whole.acts.len(),
             left_out: lab.and_then(|it| LeftOut::of(it, true)),
             ..Found::default()
         };
-        let Some(shrunk) = shrunk else {
-            return found;
+        let (watched, all) = (io::stderr().is_terminal(), Vec::from_iter(1..=found.all));
+        let Ok(reduced) = reduce::<Infallible>(&all, 1, |acts| {
+            found.runs += 1;
+            let failures = Vec::from_iter(run_caught(&whole.only(acts)).failure);
+            if watched && !failures.is_empty() {
+                output::error_text(&format!("\r{} of {} acts ", acts.len(), all.len()));
+            }
+            let suspects = Vec::new();
+            Ok(Trial { failures, suspects })
+        });
+        if watched {
+            output::error_text("\n");
+        }
+        let Some(shrunk) = reduced else {
+            found.runs = 0;
+            return Ok(found);
         };
+        if let Some(path) = &self.save {
+            save(&whole.only(&shrunk.acts), path)?;
+        }
         // The numbers are those of the whole plan, which `--only` takes; its lines go by time.
         for (place, line) in whole.to_string().lines().enumerate() {
             let number = line
@@ -135,9 +152,8 @@ impl Shrink {
                 found.listing += &format!("{line}\n");
             }
         }
-        found.runs = shrunk.trials;
-        found.needed = shrunk.outcome.failure.map(|it| (shrunk.acts, it));
-        found
+        found.needed = Some((shrunk.acts, shrunk.failure));
+        Ok(found)
     }
 
     fn text(&self, found: &Found) -> String {
@@ -194,6 +210,15 @@ impl Shrink {
         let command = command(self.file.as_ref(), &self.variables, self.seed, &options);
         format!("{command} --only={}", acts.join(","))
     }
+}
+
+/// Writes a plan as a lab file.
+pub(crate) fn save(plan: &SwarmPlan, path: &Path) -> anyhow::Result<()> {
+    let text = plan.to_lab_file().map_err(anyhow::Error::msg)?;
+    let name = path.display();
+    std::fs::write(path, text).with_context(|| format!("cannot write {name}"))?;
+    output::error(&format!("saved as {name}"));
+    Ok(())
 }
 
 /// The options that give another command the same seeds. A simulated seed always has a length.

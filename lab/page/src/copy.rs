@@ -102,7 +102,7 @@ fn owner(action: &Action) -> Option<String> {
 fn wait_key(lab: &Lab, row: &Step, ending: Option<Ending>) -> &'static str {
     let is_operation = !["heal", "exec"].iter().any(|it| row.text.starts_with(it));
     match ending.unwrap_or(Ending::Accepted) {
-        Ending::Fails(_) | Ending::Refused(_) => "",
+        Ending::Any | Ending::Fails(_) | Ending::Refused(_) => "",
         Ending::Succeeds if row.verdict != Verdict::Inconclusive => {
             if lab.waits_for_steps {
                 ""

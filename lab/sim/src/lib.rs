@@ -30,8 +30,8 @@ pub type Session = play::Session<World>;
 /// # Errors
 /// What the lab file may say and this version cannot build.
 pub fn open(lab: Lab, options: Options) -> Result<Session, PlanError> {
-    let plan = Plan::new(&lab)?;
-    Ok(Session::on(lab, World::new(plan, options), options.seed))
+    let world = World::new(Plan::new(&lab)?, options.for_lab(&lab));
+    Ok(Session::on(lab, world, options.seed))
 }
 
 /// Plays a lab with a seed.

@@ -1,18 +1,9 @@
 //! Labs made by program: what `swarm` and `bench` run when nobody gives them a file.
 
-use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use base::restype::Hosted;
 use base::{Generation, QuorumModel};
-use file::model::{
-    About, AccessPoint, Adapter, Array, Backend, BlockSize, Checkpoints, Cluster, ColdStart,
-    Endpoint, EndpointHost, EndpointKind, Failback, FailoverPolicy, Group, Health, Heartbeat,
-    Invariant, Invariants, Lab, Lun, LunRef, Network, NetworkRole, Node, NodeKind, Owners, Portal,
-    Priority, Quorum, Report, ReservationSupport, Resiliency, Resource, ResourceKind,
-    ResourcePolicy, Subnet, Witness,
-};
-use file::position::Position;
+use file::model::Lab;
 
 /// The outline of a lab.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,282 +41,153 @@ impl Default for Shape {
     }
 }
 
+/// Entries that a lab file has beyond its [`Shape`], each as `name: value` on one line.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Additions {
+    /// At the top level.
+    pub(crate) top: Vec<String>,
+    /// Below `cluster`.
+    pub(crate) cluster: Vec<String>,
+    pub(crate) nodes: Vec<String>,
+    pub(crate) endpoints: Vec<String>,
+    /// Of the array `san`.
+    pub(crate) luns: Vec<String>,
+    pub(crate) arrays: Vec<String>,
+    pub(crate) roles: Vec<String>,
+}
+
 impl Shape {
-    /// The lab of this outline.
+    /// Returns the lab of this outline.
+    ///
+    /// # Panics
+    /// If the release cannot have such a cluster.
     #[must_use]
     pub fn lab(&self) -> Lab {
-        let groups = self.fenced_groups + self.unfenced_groups;
-        let groups = (1..=groups).map(|it| self.group(it));
-        let volumes = (1..=self.shared_volumes).map(volume_group);
-        Lab {
-            skipped: file::model::Skipped::Inconclusive,
-            waits_for_steps: true,
-            stops_at_failure: true,
-            within_includes_action: true,
-            waits_to_settle: true,
-            text: String::new(),
-            included: Vec::new(),
-            file_directory: None,
-            name: "generated".to_owned(),
-            about: About::default(),
-            backend: Backend::default(),
-            sites: Vec::new(),
-            networks: (0..self.networks).map(network).collect(),
-            routers: Vec::new(),
-            links: Vec::new(),
-            nodes: (1..=self.nodes).map(|it| self.node(it)).collect(),
-            storage: vec![self.array()],
-            directory: None,
-            endpoints: self.endpoint().into_iter().collect(),
-            cluster: self.cluster(groups.chain(volumes).collect()),
-            setting_notes: file::model::SettingNotes::default(),
-            invariants: Invariants {
-                rules: Invariant::STANDARD.to_vec(),
-                failover_max: None,
-                node_memory_max: None,
-            },
-            needs_measurements: true,
-            workloads: Vec::new(),
-            scenario: Vec::new(),
-            report: Report::default(),
-        }
+        self.lab_with(&Additions::default())
     }
 
-    fn node(&self, number: u8) -> Node {
-        let adapter = |on: u8| Adapter {
-            network: network_name(on),
-            address: Ipv4Addr::new(10, on, 0, number),
-        };
-        Node {
-            name: node_name(number),
-            position: Position::default(),
-            kind: NodeKind::Member,
-            version: self.generation,
-            needs: Vec::new(),
-            health: Health::default(),
-            name_servers: Vec::new(),
-            clock_ppm: 0,
-            site: None,
-            rack: None,
-            adapters: (0..self.networks).map(adapter).collect(),
-            memory_bytes: None,
-            processors: None,
-            services: Vec::new(),
-            software: file::model::Software::default(),
-            votes: 1,
-            labels: Vec::new(),
-        }
+    pub(crate) fn lab_with(&self, more: &Additions) -> Lab {
+        let checked = file::check("generated.lab.yaml", self.text(more).as_bytes());
+        let problems = checked.lab.is_none();
+        assert!(!problems, "{}", file::render::render(&checked, false));
+        checked.lab.expect("it was checked")
     }
 
-    fn array(&self) -> Array {
-        let witness = matches!(
-            self.model,
-            QuorumModel::NodeAndDiskMajority | QuorumModel::DiskOnly
-        );
-        let disks = (1..=self.fenced_groups).map(disk_name);
-        let luns = witness
-            .then(|| "quorum".to_owned())
-            .into_iter()
-            .chain(disks)
-            .chain((1..=self.shared_volumes).map(volume_name));
-        array("san", luns)
+    /// Returns the entry of a server with an address on every network.
+    pub(crate) fn server(&self, name: &str, number: u8) -> String {
+        let of_each = |text: &dyn Fn(u8) -> String| Vec::from_iter((0..self.networks).map(text));
+        let networks = of_each(&|it| format!("net{it}")).join(", ");
+        let addresses = of_each(&|it| format!("net{it}: 10.{it}.0.{number}")).join(", ");
+        format!("{name}: {{ networks: [{networks}], addresses: {{ {addresses} }} }}")
     }
 
-    fn endpoint(&self) -> Option<Endpoint> {
-        (self.model == QuorumModel::NodeAndFileShareMajority).then(|| Endpoint {
-            name: "share".to_owned(),
-            position: Position::default(),
-            kind: EndpointKind::SmbShare {
-                path: "witness".to_owned(),
-            },
-            host: EndpointHost::Address {
-                network: network_name(0),
-                address: Ipv4Addr::new(10, 0, 0, 250),
-                via: None,
-            },
-            latency: Duration::ZERO,
-        })
+    fn text(&self, more: &Additions) -> String {
+        let networks = (0..self.networks).map(|number| {
+            let role = if number == 0 { "" } else { ", role: cluster" };
+            format!("net{number}: {{ subnet: 10.{number}.0.0/24{role} }}")
+        });
+        let nodes = (1..=self.nodes).map(|it| self.server(&format!("n{it}"), it));
+        let share = (self.model == QuorumModel::NodeAndFileShareMajority)
+            .then(|| "share: { kind: smb-share, network: net0, address: 10.0.0.250 }".to_owned());
+        let groups = (1..=self.fenced_groups + self.unfenced_groups).map(|it| self.role(it));
+        let volumes = (1..=self.shared_volumes).map(|it| {
+            let volume = format!("type: cluster-shared-volume, lun: san/volume{it}");
+            format!("v{it}: {{ resources: {{ csv: {{ {volume} }} }} }}")
+        });
+        let has_directory = more.top.iter().any(|it| it.starts_with("directory:"));
+        let no_directory = (!has_directory).then(|| "directory: none".to_owned());
+        [
+            lines(
+                "",
+                ["lab: 4".to_owned(), "name: generated".to_owned()],
+                &more.top,
+            ),
+            lines("", no_directory, &[]),
+            section("networks", "  ", networks, &[]),
+            section("nodes", "  ", nodes, &more.nodes),
+            section("endpoints", "  ", share, &more.endpoints),
+            section("storage", "  ", self.array(&more.luns), &more.arrays),
+            section("cluster", "  ", self.cluster(), &more.cluster),
+            section("  roles", "    ", groups.chain(volumes), &more.roles),
+        ]
+        .concat()
     }
 
-    fn cluster(&self, groups: Vec<Group>) -> Cluster {
-        let model = self.model;
+    fn array(&self, more: &[String]) -> Option<String> {
+        use QuorumModel::{DiskOnly, NodeAndDiskMajority};
+        let witness = matches!(self.model, NodeAndDiskMajority | DiskOnly);
+        let witness = witness.then(|| "quorum: 1GiB".to_owned()).into_iter();
+        let disks = (1..=self.fenced_groups).map(|it| format!("data{it}: 1GiB"));
+        let volumes = (1..=self.shared_volumes).map(|it| format!("volume{it}: 1GiB"));
+        let luns = witness.chain(disks).chain(volumes);
+        let luns = Vec::from_iter(luns.chain(more.iter().cloned())).join(", ");
+        (!luns.is_empty()).then(|| format!("san: {{ kind: iscsi, luns: {{ {luns} }} }}"))
+    }
+
+    fn cluster(&self) -> Vec<String> {
+        let members = Vec::from_iter((1..=self.nodes).map(|it| format!("n{it}"))).join(", ");
         let witness = match self.model {
-            QuorumModel::NodeMajority => Witness::None,
-            QuorumModel::NodeAndDiskMajority | QuorumModel::DiskOnly => {
-                Witness::Disk(lun("quorum"))
+            QuorumModel::NodeMajority => "none",
+            QuorumModel::NodeAndFileShareMajority => "{ share: share }",
+            QuorumModel::NodeAndDiskMajority | QuorumModel::DiskOnly => "{ disk: san/quorum }",
+        };
+        // In 2003 a quorum disk always counts alone.
+        let is_disk_only =
+            self.model == QuorumModel::DiskOnly && self.generation > Generation::V2003;
+        let restart = self.service_restart.map(file::span_text);
+        [
+            Some("name: CLU1".to_owned()),
+            Some("address: 10.0.0.100".to_owned()),
+            Some(format!("release: {}", self.generation)),
+            Some(format!("members: [{members}]")),
+            Some(format!("witness: {witness}")),
+            is_disk_only.then(|| "quorum: { model: disk-only }".to_owned()),
+            // More faults outlast the shorter detection.
+            (self.generation >= Generation::V2019).then(|| "SameSubnetThreshold: 10".to_owned()),
+            restart.map(|it| format!("service-restart: {it}")),
+        ]
+        .into_iter()
+        .flatten()
+        .collect()
+    }
+
+    fn role(&self, number: u8) -> String {
+        let address = 100 + u16::from(number);
+        let ip = format!("ip: {{ type: ip-address, address: 10.0.0.{address} }}");
+        let name = format!("name: {{ type: network-name, name: FS{number}, depends: ip }}");
+        // In 2003 shares have no server of their own.
+        let server = match self.generation {
+            Generation::V2003 => "file-share, share: data, path: \"F:/data\"",
+            _ => "file-server",
+        };
+        let rest = match number <= self.fenced_groups {
+            true => format!(
+                "disk: {{ type: physical-disk, lun: san/data{number} }}, \
+                 srv: {{ type: {server}, depends: name and disk }}"
+            ),
+            false => {
+                "app: { type: generic-application, command: service.exe, depends: name }".into()
             }
-            QuorumModel::NodeAndFileShareMajority => Witness::Share("share".to_owned()),
         };
-        Cluster {
-            name: "CLU1".to_owned(),
-            position: Position::default(),
-            access_point: AccessPoint::default(),
-            addresses: vec![Ipv4Addr::new(10, 0, 0, 100)],
-            generation: self.generation,
-            // A seed keeps its meaning when defaults change.
-            has_documented_defaults: true,
-            waits_for_sql_server: true,
-            tolerates_leases: true,
-            members: (1..=self.nodes).map(node_name).collect(),
-            witness,
-            quorum: Quorum {
-                model,
-                dynamic: None,
-                dynamic_witness: None,
-                lower_priority_node: None,
-            },
-            // Stored seeds and plans replay only with the threshold that they were found with.
-            heartbeat: Heartbeat {
-                default_missed: (self.generation >= Generation::V2019).then_some(10),
-                ..Heartbeat::default()
-            },
-            regroup: Default::default(),
-            disk_arbitration: Default::default(),
-            resiliency: Resiliency::default(),
-            resource_types: Vec::new(),
-            protection: None,
-            service_restart: self.service_restart,
-            enforced_anti_affinity: false,
-            groups,
-        }
-    }
-
-    /// What serves files: shares without a server of their own in 2003.
-    fn server(&self) -> ResourceKind {
-        if self.generation > Generation::V2003 {
-            return ResourceKind::FileServer;
-        }
-        ResourceKind::FileShare {
-            share: "data".to_owned(),
-            path: "F:/data".to_owned(),
-            continuously_available: false,
-        }
-    }
-
-    fn group(&self, number: u8) -> Group {
-        let fenced = number <= self.fenced_groups;
-        let address = ResourceKind::IpAddress {
-            address: Ipv4Addr::new(10, 0, 0, 100 + number),
-            network: network_name(0),
-        };
-        let name = ResourceKind::NetworkName {
-            name: format!("FS{number}"),
-        };
-        let mut resources = vec![
-            resource("ip", address, &[]),
-            resource("name", name, &["ip"]),
-        ];
-        if fenced {
-            let lun = lun(&disk_name(number));
-            resources.push(resource("disk", ResourceKind::PhysicalDisk { lun }, &[]));
-            resources.push(resource("srv", self.server(), &["name", "disk"]));
-        } else {
-            let program = Hosted::new("Generic Application").with("CommandLine", "service.exe");
-            let program = ResourceKind::Hosted(program);
-            resources.push(resource("app", program, &["name"]));
-        }
-        group(format!("g{number}"), resources)
+        format!("g{number}: {{ resources: {{ {ip}, {name}, {rest} }} }}")
     }
 }
 
-pub(crate) fn array(name: &str, luns: impl Iterator<Item = String>) -> Array {
-    let lun = |name| Lun {
-        name,
-        position: Position::default(),
-        size_bytes: 1 << 30,
-        block: BlockSize::B512e,
-        format: None,
-    };
-    Array {
-        name: name.to_owned(),
-        position: Position::default(),
-        external: None,
-        pool: None,
-        portals: Vec::<Portal>::new(),
-        reservations: ReservationSupport::Scsi3,
-        chap: false,
-        cache_loss: None,
-        luns: luns.map(lun).collect(),
-    }
+fn lines(indent: &str, own: impl IntoIterator<Item = String>, more: &[String]) -> String {
+    let all = own.into_iter().chain(more.iter().cloned());
+    all.fold(String::new(), |text, line| text + indent + &line + "\n")
 }
 
-fn volume_group(number: u8) -> Group {
-    let lun = lun(&volume_name(number));
-    let volume = resource("csv", ResourceKind::ClusterSharedVolume { lun }, &[]);
-    group(format!("v{number}"), vec![volume])
-}
-
-pub(crate) fn group(name: String, resources: Vec<Resource>) -> Group {
-    Group {
-        name,
-        position: Position::default(),
-        start: true,
-        priority: Priority::Medium,
-        owners: Owners::default(),
-        anti_affinity: Vec::new(),
-        after: Vec::new(),
-        cold_start: ColdStart::default(),
-        locked: false,
-        failover: FailoverPolicy::default(),
-        failback: Failback::Never,
-        resources,
-    }
-}
-
-pub(crate) fn resource(name: &str, kind: ResourceKind, depends: &[&str]) -> Resource {
-    Resource {
-        name: name.to_owned(),
-        position: Position::default(),
-        kind,
-        depends: depends.iter().map(|it| vec![(*it).to_owned()]).collect(),
-        properties: Vec::new(),
-        mount: None,
-        memory_bytes: None,
-        policy: ResourcePolicy::default(),
-        checkpoints: Checkpoints::default(),
-    }
-}
-
-fn network(number: u8) -> Network {
-    Network {
-        name: network_name(number),
-        position: Position::default(),
-        subnet: Subnet {
-            base: Ipv4Addr::new(10, number, 0, 0),
-            prefix_bits: 24,
-        },
-        role: if number == 0 {
-            NetworkRole::ClusterAndClient
-        } else {
-            NetworkRole::Cluster
-        },
-        metric: None,
-        mtu: None,
-        impairment: None,
-        site: None,
-    }
-}
-
-fn network_name(number: u8) -> String {
-    format!("net{number}")
-}
-
-fn node_name(number: u8) -> String {
-    format!("n{number}")
-}
-
-fn disk_name(number: u8) -> String {
-    format!("data{number}")
-}
-
-fn volume_name(number: u8) -> String {
-    format!("volume{number}")
-}
-
-fn lun(name: &str) -> LunRef {
-    LunRef {
-        array: "san".to_owned(),
-        lun: name.to_owned(),
+/// Returns a mapping of a lab file; nothing if it has no entries.
+fn section(
+    key: &str,
+    indent: &str,
+    own: impl IntoIterator<Item = String>,
+    more: &[String],
+) -> String {
+    match lines(indent, own, more) {
+        entries if entries.is_empty() => entries,
+        entries => format!("{key}:\n{entries}"),
     }
 }
 

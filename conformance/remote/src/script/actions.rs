@@ -21,7 +21,11 @@ const OF_QUORUM: [&str; 6] = [
 impl Script {
     pub(super) fn of_action(&mut self, action: &Action, seen: &Observation) -> Operations {
         match action {
-            Action::Operation(operation) => self.of_operation(operation, seen),
+            Action::Operation(operation)
+            | Action::Request {
+                operation,
+                via: None,
+            } => self.of_operation(operation, seen),
             Action::Selected {
                 operation,
                 selector,

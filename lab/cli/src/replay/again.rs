@@ -7,11 +7,10 @@ use anyhow::{Error, bail, ensure};
 use base::Timestamp;
 use file::model::{Lab, Step, StepKind};
 use page::run_request::RequestedAct;
-use play::log::{What, WorldEvent};
 use play::report::{RunReport, Verdict};
 use play::state_dump::StateDump;
-use play::{Act, Acts, Session};
-use sim::swarm::{self, Failure, SwarmPlan, run_watched};
+use play::{Act, Acts};
+use sim::swarm::{self, ActKind, Failure, SwarmPlan, run_watched};
 use sim::{Options, World};
 
 /// How long a scenario goes on after the last thing that was done by hand.
@@ -71,13 +70,8 @@ impl Run {
         Ok(taken.unwrap_or_default())
     }
 
-    /// The same run up to a time, which follows the look at `place`, when something is done.
-    pub(super) fn with(
-        &self,
-        what: &RequestedAct,
-        at: Timestamp,
-        place: usize,
-    ) -> anyhow::Result<Self> {
+    /// The same run up to a time at which something is done.
+    pub(super) fn with(&self, what: &RequestedAct, at: Timestamp) -> anyhow::Result<Self> {
         let mut run = self.clone();
         match &mut run {
             Self::Scenario(lab, _, acts) => {
@@ -93,7 +87,7 @@ impl Run {
                     "the time of faults is over; go back first"
                 );
                 let step = what.read(&plan.lab).map_err(Error::msg)?.step;
-                let act = of_swarm(plan, &step, place)?;
+                let act = of_swarm(step)?;
                 plan.acts.push((at, act));
             }
         }
@@ -101,25 +95,14 @@ impl Run {
     }
 }
 
-/// What the words of a fault come to at a look: they are tried there, and the log tells.
-fn of_swarm(plan: &SwarmPlan, step: &Step, place: usize) -> anyhow::Result<swarm::Act> {
-    let StepKind::Fault(fault) = &step.kind else {
-        bail!("a seed of the swarm takes faults, but no commands");
+/// Returns a step that was typed as an act of a plan.
+fn of_swarm(step: Step) -> anyhow::Result<swarm::Act> {
+    let (text, kind) = match step.kind {
+        StepKind::Fault(fault) => (format!("fault: {}", step.text), ActKind::Fault(fault)),
+        StepKind::Do(action, _) => (step.text, ActKind::Action(action)),
+        _ => bail!("a seed of the swarm takes only faults and commands"),
     };
-    let mut before = 0..place;
-    let (_, world) = run_watched(plan, &mut |_| before.next().is_some())?;
-    let mut session = Session::on(plan.lab.clone(), world, plan.seed);
-    let printed = session.world().log.entries().len();
-    session.fault(fault)?;
-    let news = session.world().log.entries().iter().skip(printed);
-    let faults = news.filter_map(|entry| match entry.what {
-        What::World(WorldEvent::Fault(_, fault)) => Some(fault),
-        _ => None,
-    });
-    let faults: Vec<_> = faults.collect();
-    ensure!(!faults.is_empty(), "this breaks nothing");
-    let lasts = fault.heal_after.unwrap_or(plan.length);
-    Ok(swarm::Act::Break { faults, lasts })
+    Ok(swarm::Act { text, kind })
 }
 
 fn end_of(report: &RunReport) -> End {

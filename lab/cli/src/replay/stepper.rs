@@ -190,7 +190,7 @@ impl Stepper {
     /// The past stays, and the rest is played anew.
     fn act(&mut self, what: &RequestedAct) -> anyhow::Result<()> {
         let at = self.now + JUST_AFTER;
-        let run = self.run.with(what, at, self.tape.place_at(self.now))?;
+        let run = self.run.with(what, at)?;
         let tape = Tape::of(&run, |_| true)?;
         if let Some(why) = &tape.end.refusal {
             bail!("nothing was done: {why}");

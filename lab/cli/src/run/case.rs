@@ -66,7 +66,7 @@ fn of_workload(seen: &WorkloadSeen) -> Option<Case> {
     Some(of_run(name, verdict, Some(lines.join("\n"))))
 }
 
-/// Its detail has a line for each violation, finding and exempted overlap, and for what was not tested.
+/// Its detail has a line for each violation, finding, exempted overlap and untested program.
 fn invariants(run: &RunReport) -> Case {
     let broken = run.violations.iter();
     let broken = broken.map(|it| format!("{}: {} ({})", it.invariant, it.what, it.clause));

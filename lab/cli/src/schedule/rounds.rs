@@ -7,6 +7,8 @@ use anyhow::Error;
 use base::Rng;
 use file::model::{Group, Lab, Step, StepKind};
 use file::span_text;
+use plan::Plan;
+use play::random::{Generator, catalog, quote};
 
 use super::Drawer;
 
@@ -34,6 +36,20 @@ enum Kind {
     KillService,
     KillProgram,
     Move,
+}
+
+impl Kind {
+    /// Returns the name of its template in the catalog.
+    fn name(self) -> &'static str {
+        match self {
+            Self::PowerOff => "power-off",
+            Self::Freeze | Self::Stall => "pause",
+            Self::Partition => "partition",
+            Self::KillService => "kill-service",
+            Self::KillProgram => "resource-fail-once",
+            Self::Move => "move",
+        }
+    }
 }
 
 /// Each with its weight. Losses of power find the most.
@@ -154,7 +170,7 @@ impl Rounds<'_> {
     /// The steps of the next round; none if it is left out.
     fn draw(&self, rng: &mut Rng, drawer: &mut Drawer<'_>) -> anyhow::Result<Vec<Step>> {
         let writing = between(rng, WRITING);
-        let (kind, text, lasts) = self.fault(rng);
+        let (kind, text, lasts) = self.fault(rng, &drawer.session.world().plan);
         let key = if kind == Kind::Move { "" } else { "fault: " };
         let after = writing.as_secs_f64();
         if !drawer.keeps(format!("after {after:.3} s  {key}{text}")) {
@@ -174,7 +190,7 @@ impl Rounds<'_> {
     }
 
     /// A fault or a move as a lab file would have it, and how long it lasts.
-    fn fault(&self, rng: &mut Rng) -> (Kind, String, Duration) {
+    fn fault(&self, rng: &mut Rng, plan: &Plan) -> (Kind, String, Duration) {
         let role = rng.pick(&self.roles);
         let members = self.lab.cluster.members.len();
         let kinds = KINDS
@@ -196,39 +212,36 @@ impl Rounds<'_> {
         );
         let name = role.map_or("", |it| &it.0.name);
         let owner = role.map_or("coordinator".to_owned(), |_| {
-            scalar(&format!("owner-of({name})"))
+            quote(&format!("owner-of({name})"))
         });
-        let lasting = span_text(lasts);
+        let program = role.filter(|_| kind == Kind::KillProgram);
+        let program = program.and_then(|it| rng.pick(&it.1)).map_or("", |it| it);
+        let keys = Generator::new(self.lab, plan, rng)
+            .lasting(lasts)
+            .with("victim", owner.clone())
+            .with("side", owner)
+            .with("others", format!("any {}", members - 1))
+            .with("role", quote(name))
+            .with("resource", quote(program))
+            .fill(catalog::template(kind.name()))
+            .unwrap_or_default();
         let text = match kind {
-            Kind::PowerOff => format!("node: {owner}, do: power-off, for: {lasting}"),
-            Kind::Freeze | Kind::Stall => format!("node: {owner}, do: pause, for: {lasting}"),
-            Kind::KillService => format!("node: {owner}, do: kill-service"),
-            Kind::Partition => {
-                let others = members - 1;
-                format!("partition: {{ between: [{owner}, any {others}] }}, for: {lasting}")
-            }
-            Kind::KillProgram => {
-                let program = role.and_then(|it| rng.pick(&it.1));
-                format!(
-                    "resource: {}, do: fail",
-                    scalar(program.map_or("", |it| it))
-                )
-            }
-            Kind::Move => format!("do: move, role: {}", scalar(name)),
+            Kind::Move => format!("{{ do: request, operation: {{ {keys} }} }}"),
+            _ => format!("{{ {keys} }}"),
         };
-        (kind, format!("{{ {text} }}"), lasts)
+        (kind, text, lasts)
     }
 
     /// Waits for all nodes, then for the roles, then for a write of each real client.
     fn recovery(&self, drawer: &Drawer<'_>) -> anyhow::Result<Vec<Step>> {
         let limit = span_text(self.limit);
         let roles = self.roles.iter();
-        let roles = roles.map(|it| format!("role: {}, is: online", scalar(&it.0.name)));
+        let roles = roles.map(|it| format!("role: {}, is: online", quote(&it.0.name)));
         let clients = self.lab.workloads.iter().filter(|it| it.commands.is_some());
         let clients = clients.map(|it| {
             format!(
                 "workload: {}, pause: {{ at-most: {limit} }}",
-                scalar(&it.name)
+                quote(&it.name)
             )
         });
         // A node that thaws takes a moment to find that it has been removed.
@@ -263,13 +276,4 @@ fn is_possible(kind: Kind, role: Option<&(&Group, Vec<String>)>, members: usize)
 fn between(rng: &mut Rng, (shortest, longest): (Duration, Duration)) -> Duration {
     let millis = |it: Duration| u64::try_from(it.as_millis()).unwrap_or(u64::MAX).max(1);
     Duration::from_millis(rng.between(millis(shortest), millis(longest)))
-}
-
-/// A text as YAML, quoted unless it is plain.
-fn scalar(text: &str) -> String {
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_/()".contains(it);
-    match text.chars().all(is_plain) {
-        true => text.to_owned(),
-        false => serde_json::Value::from(text).to_string(),
-    }
 }

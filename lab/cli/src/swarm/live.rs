@@ -42,11 +42,16 @@ pub(super) fn run_seed(
     let verified = writes.filter(|it| it.lost.is_some());
     let failovers = verified.map(|it| it.failovers as u64).max();
     let overlaps = report.exempted_overlaps.iter();
+    let overlaps = overlaps.map(|it| (it.reason, it.took.duration()));
+    let findings = report
+        .findings
+        .iter()
+        .map(|it| (it.reason, it.took.duration()));
     let outcome = Outcome {
         seed,
         nodes: lab.cluster.members.len(),
         elapsed: report.elapsed,
-        exempted: overlaps.map(|it| (it.reason, it.took.duration())).collect(),
+        exempted: overlaps.chain(findings).collect(),
         reached: sim::swarm::Reached::default(),
         failure: failures(&report).into_iter().next(),
         trace: report.trace,

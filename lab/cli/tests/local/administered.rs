@@ -22,6 +22,35 @@ fn wait_for(bench: &Bench, node: &str, state: &str) {
     });
 }
 
+/// Each operation ends when the next one can rely on it, also on a machine without spare time.
+#[test]
+fn operations_follow_each_other_without_pauses_under_load() {
+    let bench = Bench::new("local");
+    bench.up();
+    bench.online("app");
+    bench.all_are_members();
+    let round: [&[&str]; 10] = [
+        &["stop", "n3"],
+        &["start", "n3"],
+        &["move", "app", "n3"],
+        &["drain", "n3"],
+        &["resume", "n3"],
+        &["offline", "app"],
+        &["move", "app", "n2"],
+        &["online", "app"],
+        &["stop", "n2"],
+        &["start", "n2"],
+    ];
+    thread::scope(|scope| {
+        let until_its_end = |argv: &&[&str]| done(&bench, &[argv, &["--wait", "60"][..]].concat());
+        let rounds = scope.spawn(move || round.repeat(3).iter().for_each(until_its_end));
+        while !rounds.is_finished() {
+            std::hint::spin_loop();
+        }
+    });
+    bench.online("app");
+}
+
 #[test]
 fn a_node_is_stopped_started_evicted_and_added() {
     let bench = Bench::new("local");

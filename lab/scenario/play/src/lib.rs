@@ -19,6 +19,7 @@ pub mod observation;
 pub mod operation;
 mod player;
 mod products;
+pub mod random;
 pub mod recovery;
 pub mod report;
 pub mod requests;

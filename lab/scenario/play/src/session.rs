@@ -16,6 +16,7 @@ mod property;
 mod random;
 mod select;
 mod sides;
+mod tried;
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -30,6 +31,7 @@ pub use injection::Injection;
 pub use random::{Drawing, Drawn};
 pub use sides::Cut;
 use top::restype::Check;
+pub use tried::Tried;
 
 use crate::backend::Stop;
 use crate::backend::{Backend, Unable};
@@ -114,6 +116,7 @@ pub struct Session<W: ?Sized = dyn Backend> {
     health: BTreeMap<ResourceId, FaultId>,
     own_disks: BTreeMap<NodeId, FaultId>,
     settling: Settling,
+    tried: Vec<Tried>,
     world: W,
 }
 
@@ -147,9 +150,15 @@ impl<W: Backend> Session<W> {
             health: BTreeMap::new(),
             own_disks: BTreeMap::new(),
             settling: Settling::default(),
+            tried: Vec::new(),
         };
         session.impair_for_good();
         session
+    }
+
+    /// Ends the session, and returns its world.
+    pub fn into_world(self) -> W {
+        self.world
     }
 }
 
@@ -210,6 +219,7 @@ impl Session {
             health: self.health.clone(),
             own_disks: self.own_disks.clone(),
             settling: self.settling.clone(),
+            tried: self.tried.clone(),
             world,
         }
     }
@@ -234,15 +244,16 @@ impl Session {
     pub fn run_to_change(&mut self, limit: Timestamp) -> Stop {
         self.is_mark_current = false;
         let heal_at = self.open.iter().filter_map(|open| open.heals_at).min();
-        let until = heal_at.map_or(limit, |at| at.min(limit));
-        if self.world.run_to_change(until) == Stop::Changed {
-            return Stop::Changed;
-        }
-        if heal_at.is_some_and(|at| at <= limit) {
+        let due = heal_at.into_iter().chain(self.tried_deadline()).min();
+        let until = due.map_or(limit, |at| at.min(limit));
+        if self.world.run_to_change(until) == Stop::Time {
+            if due.is_none_or(|at| at > limit) {
+                return Stop::Time;
+            }
             self.heal_due();
-            return Stop::Changed;
         }
-        Stop::Time
+        self.poll_tried();
+        Stop::Changed
     }
 
     /// Runs to `limit`.

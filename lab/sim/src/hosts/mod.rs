@@ -202,15 +202,9 @@ impl Hosts {
         };
         if instance.attempt != attempt {
             // Terminate has overtaken it; the entry point returns all the same.
-            let Some(call) = call else {
-                return Vec::new();
-            };
-            return returned(
-                call,
-                resource,
-                Duration::ZERO,
-                failure(code::RESOURCE_NOT_FOUND),
-            );
+            let result = failure(code::RESOURCE_NOT_FOUND);
+            let steps = call.map(|call| returned(call, resource, Duration::ZERO, result));
+            return steps.unwrap_or_default();
         }
         let script = around.scripts.of(resource, node, EntryName::Online);
         if instance.hung || script.hung {

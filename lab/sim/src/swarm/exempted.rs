@@ -67,11 +67,16 @@ impl fmt::Display for Exemptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let seconds = |micros| Duration::from_micros(micros).as_secs_f64();
         self.0.iter().try_for_each(|(reason, it)| {
+            let kind = if reason.is_finding() {
+                "finding"
+            } else {
+                "exempted"
+            };
             let (reason, count) = (reason.label(), it.overlaps);
             let (total, longest) = (seconds(it.total_us), seconds(it.longest_us));
             writeln!(
                 f,
-                "exempted ({reason}): {count} overlaps, {total:.1} s in all, longest {longest:.3} s"
+                "{kind} ({reason}): {count} overlaps, {total:.1} s in all, longest {longest:.3} s"
             )
         })
     }

@@ -1,25 +1,20 @@
 //! Many seeds with random faults: each expands to a printable plan, runs through a safety phase in
 //! which anything may fail and a liveness phase in which nothing does, and leaves a trace.
 
-mod calls;
-mod commands;
+mod act;
 mod conditions;
 mod draw;
 mod exempted;
-mod hangs;
 mod open_operations;
-mod operations;
 mod outline;
 mod phases;
-mod products;
-mod properties;
 mod races;
 mod recovery;
-mod requests;
 mod shrink;
 #[cfg(test)]
 mod tests;
 mod text;
+mod undo;
 
 use std::num::NonZeroUsize;
 use std::panic::{self, AssertUnwindSafe};
@@ -27,25 +22,19 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use bottom::csvfs::PageIo;
 use file::model::Lab;
-use middle::settings::Witness;
 use play::report::{FailureKind, Millis};
 use serde::{Deserialize, Serialize};
-use surroundings::Fault;
-use top::api::AdminCommand;
 
 use crate::world::Options;
 
-pub use commands::Command;
+pub use act::{Act, ActKind};
 pub use conditions::Reached;
 pub use draw::plan;
 pub use exempted::Exemptions;
-pub use operations::Operation;
 pub use phases::{run, run_kept, run_watched};
-pub use properties::Setting;
 pub use races::{Race, RaceOutcome};
-pub use shrink::{Shrunk, minimize, shrink};
+pub use shrink::{Reduced, Trial, reduce};
 
 /// What a swarm is about.
 #[derive(Clone, Debug)]
@@ -64,117 +53,6 @@ pub struct Swarm {
     pub threads: Option<NonZeroUsize>,
 }
 
-/// Something that an administrator does in between.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AdminAction {
-    /// Moves a group to the best node.
-    MoveGroup(base::GroupId),
-    /// Takes a group offline.
-    OfflineGroup(base::GroupId),
-    /// Pauses a node, and moves its groups away or not.
-    Pause(base::NodeId, bool),
-    /// Ends a pause.
-    Resume(base::NodeId),
-    /// Declares a resource failed.
-    FailResource(base::ResourceId),
-    /// Changes what votes beside the nodes; whether the disk counts alone.
-    SetQuorum(Witness, bool),
-    /// Starts the cluster service of a node that is no active member, so that it only joins.
-    PreventQuorum(base::NodeId),
-    /// Starts the cluster service of a node that is no active member, with or without quorum.
-    ForceQuorum(base::NodeId),
-    /// Takes a node out of the cluster's configuration.
-    Evict(base::NodeId),
-    /// Takes a node that was evicted in again, after what it still had of the cluster was cleared.
-    Add(base::NodeId),
-    /// Gives a machine the next release, if it still runs that of the functional level.
-    Upgrade(base::NodeId),
-    /// Raises the functional level of the cluster.
-    UpdateFunctionalLevel,
-    /// A program on a node reads a page of a shared volume, or writes this to it.
-    UseVolume(base::ResourceId, base::NodeId, Option<u64>),
-    /// Changes the use of a disk, the witness or the fault domains, or fails groups back.
-    Operate(Operation),
-    /// Makes the replica on a node the primary of an availability group, by force or not.
-    FailOver(base::ResourceId, base::NodeId, bool),
-    /// Resumes the replica of an availability group on a node.
-    ResumeReplica(base::ResourceId, base::NodeId),
-    /// Migrates the virtual machine of a group to the best node.
-    Migrate(base::GroupId, base::migration::Migration),
-    /// Sets a property.
-    Set(Setting),
-    /// Gives one of the remaining commands.
-    Command(Command),
-}
-
-impl AdminAction {
-    /// What the administrator asks the cluster for; nothing where the machine is asked, or
-    /// where the command depends on what the cluster has by then.
-    #[must_use]
-    pub fn command(self) -> Option<AdminCommand> {
-        Some(match self {
-            Self::MoveGroup(group) => AdminCommand::MoveGroup { group, to: None },
-            Self::OfflineGroup(group) => AdminCommand::OfflineGroup { group },
-            Self::Pause(node, drain) => AdminCommand::PauseNode { node, drain },
-            Self::Resume(node) => AdminCommand::ResumeNode {
-                node,
-                failback: None,
-            },
-            Self::FailResource(resource) => AdminCommand::FailResource { resource },
-            Self::SetQuorum(witness, disk_only) => AdminCommand::SetQuorum {
-                witness,
-                endpoint: 0,
-                disk_only,
-            },
-            Self::FailOver(resource, to, allow_data_loss) => AdminCommand::FailOverReplica {
-                resource,
-                to,
-                allow_data_loss,
-            },
-            Self::ResumeReplica(resource, node) => AdminCommand::ResumeReplica { resource, node },
-            Self::Migrate(group, migration) => AdminCommand::MigrateMachine {
-                group,
-                to: None,
-                migration,
-            },
-            Self::Set(setting) => setting.command(),
-            Self::Evict(node) => AdminCommand::EvictNode { node },
-            Self::UpdateFunctionalLevel => AdminCommand::UpdateFunctionalLevel,
-            Self::PreventQuorum(_)
-            | Self::ForceQuorum(_)
-            | Self::Add(_)
-            | Self::Upgrade(_)
-            | Self::Command(_)
-            | Self::Operate(_) => {
-                return None;
-            }
-            Self::UseVolume(resource, at, value) => {
-                let page = 0;
-                let write = |value: u64| PageIo::Write {
-                    page,
-                    data: value.to_be_bytes().to_vec(),
-                };
-                let io = value.map_or(PageIo::Read { page }, write);
-                AdminCommand::VolumeIo { resource, at, io }
-            }
-        })
-    }
-}
-
-/// One thing that a plan does.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Act {
-    /// Breaks something for a while.
-    Break {
-        /// What; all of it heals together.
-        faults: Vec<Fault>,
-        /// For how long.
-        lasts: Duration,
-    },
-    /// Does what an administrator would.
-    AdminAction(AdminAction),
-}
-
 /// A plan: what a seed expands to.
 #[derive(Clone, Debug)]
 pub struct SwarmPlan {
@@ -186,11 +64,8 @@ pub struct SwarmPlan {
     pub options: Options,
     /// How long the safety phase lasts.
     pub length: Duration,
-    /// What happens in it: acts that a seed always had, by time, then those of newer kinds.
+    /// What happens in it, and when.
     pub acts: Vec<(Duration, Act)>,
-    /// If the seed has added products to `lab`: the lab without them, and how many of the acts
-    /// are not about them.
-    pub without_products: Option<(Lab, usize)>,
 }
 
 impl SwarmPlan {
@@ -199,13 +74,20 @@ impl SwarmPlan {
     pub fn only(&self, acts: &[usize]) -> Self {
         let numbered = (1..).zip(&self.acts);
         let kept = numbered.filter(|(number, _)| acts.contains(number));
-        let plain = self.without_products.as_ref();
-        let plain = plain.filter(|(_, count)| acts.iter().all(|it| it <= count));
         Self {
             acts: kept.map(|(_, act)| act.clone()).collect(),
-            lab: plain.map_or(&self.lab, |it| &it.0).clone(),
-            without_products: None,
+            lab: self.lab.clone(),
             ..*self
+        }
+    }
+
+    /// Returns the options of a plan that varies nothing but the seed.
+    fn options(seed: u64) -> Options {
+        Options {
+            keep: false,
+            assertions: true,
+            by_bytes: false,
+            ..Options::new(seed)
         }
     }
 }
@@ -225,6 +107,19 @@ pub struct Failure {
     pub at: Millis,
     /// The description for people.
     pub what: String,
+}
+
+impl Failure {
+    /// Returns the failure of a plan that could not be played to its end.
+    fn of_assertion(what: &str) -> Self {
+        Self {
+            kind: FailureKind::Assertion,
+            invariant: None,
+            clause: None,
+            at: Millis(0.0),
+            what: what.to_owned(),
+        }
+    }
 }
 
 /// What became of a seed.
@@ -299,13 +194,14 @@ fn take(next: &AtomicU64, seeds: &[u64]) -> Option<u64> {
 /// Runs a plan; an assertion of a node is a failure of its seed and not of the whole swarm.
 #[must_use]
 pub fn run_caught(plan: &SwarmPlan) -> Outcome {
-    caught(plan, || run(plan))
+    caught(|| run(plan)).unwrap_or_else(|failure| phases::unplayed(plan, failure))
 }
 
-fn caught(plan: &SwarmPlan, run: impl FnOnce() -> Outcome) -> Outcome {
-    panic::catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|payload| {
+/// Calls `run`, and turns a panic into a failure.
+fn caught<T>(run: impl FnOnce() -> T) -> Result<T, Failure> {
+    panic::catch_unwind(AssertUnwindSafe(run)).map_err(|payload| {
         let text = payload.downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| payload.downcast_ref::<&str>().copied());
-        phases::unplayed(plan, text.unwrap_or("a panic without a message"))
+        Failure::of_assertion(text.unwrap_or("a panic without a message"))
     })
 }

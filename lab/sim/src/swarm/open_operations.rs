@@ -4,9 +4,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{NodeId, RequestId, Timestamp};
-use play::Backend;
-use play::operation::Underway;
+use base::{NodeId, Timestamp};
+use play::Session;
 use play::report::FailureKind;
 use play::words::command_text;
 
@@ -16,60 +15,32 @@ use super::Failure;
 /// and shorter than ShutdownTimeoutInMinutes, which would hide a stop that makes no progress.
 const END_MAX: Duration = Duration::from_secs(15 * 60);
 
-#[derive(Clone, Debug)]
-struct Open {
-    request: RequestId,
-    /// The start of the asked node's service; a request dies with it.
-    incarnation: u32,
-    underway: Underway,
-}
-
-/// The operations of a run that have not ended.
+/// Watches the operations of a run that have not ended.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OpenOperations {
-    requests: Vec<Open>,
     /// Since when each service is stopping.
     stops: BTreeMap<NodeId, Timestamp>,
-    /// When a fault was last in force.
-    broken_at: Timestamp,
+    /// Until when a fault was or will be in force.
+    pub(super) broken_until: Timestamp,
 }
 
 impl OpenOperations {
-    /// Follows a request that was just made at a node.
-    pub(super) fn follow(&mut self, world: &dyn Backend, node: NodeId, request: RequestId) {
-        self.requests.push(Open {
-            request,
-            incarnation: world.machine(node).map_or(0, |it| it.incarnation),
-            underway: Underway::of_requests(vec![request]),
-        });
+    pub(super) fn is_empty(&self, session: &Session) -> bool {
+        session.tried().is_empty() && self.stops.is_empty()
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.requests.is_empty() && self.stops.is_empty()
-    }
-
-    /// When it has to be polled even if nothing changes.
-    pub(super) fn deadline(&self) -> Timestamp {
-        let deadlines = self.requests.iter().filter_map(|it| it.underway.deadline());
-        deadlines.min().unwrap_or(Timestamp::NEVER)
-    }
-
-    /// Drops what has ended. Fails for an operation that has had [`END_MAX`] without any fault.
-    pub(super) fn poll(&mut self, world: &mut dyn Backend, is_broken: bool) -> Option<Failure> {
+    /// Fails for an operation that has had [`END_MAX`] without any fault.
+    pub(super) fn check(&mut self, session: &Session) -> Option<Failure> {
+        let world = session.world();
         let now = world.now();
-        if is_broken {
-            self.broken_at = now;
-        }
-        self.requests
-            .retain_mut(|it| !it.is_lost(world) && it.underway.poll(world).is_none());
         let stopping = world.those(|it| it.stopping);
         self.stops.retain(|node, _| stopping.contains(*node));
         for node in stopping.iter() {
             self.stops.entry(node).or_insert(now);
         }
-        let is_late = |since: Timestamp| now >= since.max(self.broken_at) + END_MAX;
+        let is_late = |since: Timestamp| now >= since.max(self.broken_until) + END_MAX;
         let names = &world.plan.names;
-        let request = self.requests.iter().find_map(|it| {
+        let request = session.tried().iter().find_map(|it| {
             let asked = world.asked(it.request).filter(|it| is_late(it.at))?;
             let (command, what) = (
                 command_text(&asked.command, names),
@@ -91,24 +62,9 @@ impl OpenOperations {
     }
 }
 
-impl Open {
-    /// Whether the node that was asked has ended without an answer.
-    fn is_lost(&self, world: &dyn Backend) -> bool {
-        let unanswered = world.asked(self.request).filter(|it| it.reply.is_none());
-        unanswered.is_some_and(|it| {
-            world
-                .machine(it.node)
-                .is_none_or(|it| it.incarnation != self.incarnation)
-        })
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use base::GroupId;
-    use top::api::AdminCommand;
-
-    use play::requests;
+    use play::Backend;
 
     use super::*;
     use crate::Options;
@@ -129,17 +85,16 @@ mod tests {
             session.run_to(Timestamp::ZERO + Duration::from_secs(60));
             let hang = session.parse_fault("{ resource: app/prog, do: hang }");
             session.fault(&hang.unwrap()).unwrap();
-            let world = session.world_mut();
-            let (node, group) = (world.live().first().unwrap(), GroupId(1));
-            let request = requests::ask(world, node, AdminCommand::OfflineGroup { group });
+            let offline = session.parse_action("{ do: offline, role: app }");
+            session.attempt(&offline.unwrap()).unwrap();
             let mut open = OpenOperations::default();
-            open.follow(world, node, request);
-            let end = world.now() + END_MAX;
-            while world.run_to_change(end) == play::Stop::Changed {
-                assert_eq!(open.poll(world, false), None);
+            let end = session.world().now() + END_MAX;
+            while session.run_to_change(end) == play::Stop::Changed {
+                assert_eq!(open.check(&session), None);
             }
-            assert_eq!(open.poll(world, false).is_some(), is_found, "{timeout}");
-            assert_eq!(open.poll(world, true), None);
+            assert_eq!(open.check(&session).is_some(), is_found, "{timeout}");
+            open.broken_until = end;
+            assert_eq!(open.check(&session), None);
         }
     }
 }

@@ -1,14 +1,127 @@
-//! The outline of the lab that a seed generates.
+//! The labs that seeds generate.
 
 use base::{Feature, Generation, QuorumModel, Rng};
+use file::model::Lab;
 
-use crate::shape::Shape;
+use crate::shape::{Additions, Shape};
 
-/// Random stream of whether another release is attacked than seeds had at first.
-const RELEASE_STREAM: u64 = 0x404;
+/// Random streams, one for each part of a lab.
+mod stream {
+    pub(super) const SHAPE: u64 = 0x400;
+    pub(super) const VOLUME: u64 = 0x402;
+    pub(super) const DOMAIN: u64 = 0x403;
+    pub(super) const RELEASE: u64 = 0x404;
+    pub(super) const SPARES: u64 = 0x420;
+    pub(super) const PRODUCTS: u64 = 0x440;
+}
+
+const DOMAIN: &str = "directory: { ad: { domain: corp.example } }";
+const WAIT: &str = "regroup: { wait-for-lost-owner: true }";
+
+/// Generates the lab of a seed. That of an odd seed waits for lost owners.
+pub(super) fn lab(seed: u64) -> Lab {
+    let one_in = |count, stream| Rng::new(seed, stream).below(count) == 0;
+    let mut shape = another_release(seed, draw_shape(&mut Rng::new(seed, stream::SHAPE)));
+    let has_volumes = shape.generation.has(Feature::SharedVolumes);
+    shape.shared_volumes = u8::from(has_volumes && one_in(4, stream::VOLUME));
+    let mut more = match one_in(3, stream::SPARES) {
+        true => spares(&shape),
+        false => Additions::default(),
+    };
+    more.top
+        .extend(one_in(6, stream::DOMAIN).then(|| DOMAIN.to_owned()));
+    more.cluster
+        .extend((seed % 2 == 1).then(|| WAIT.to_owned()));
+    let mut rng = Rng::new(seed, stream::PRODUCTS);
+    if rng.below(3) == 0 && has_volumes {
+        more.roles.push(availability_group(&shape, &mut rng));
+        if rng.chance(500_000) {
+            add_machines(&shape, &mut more, &mut rng);
+        }
+    }
+    shape.lab_with(&more)
+}
+
+/// Generates the lab of a race with faults: two to four nodes, and one role.
+pub(super) fn small(seed: u64) -> Lab {
+    let mut shape = another_release(seed, draw_shape(&mut Rng::new(seed, stream::SHAPE)));
+    shape.nodes = shape.nodes.min(4);
+    (shape.fenced_groups, shape.unfenced_groups) = (0, 1);
+    let mut more = spares(&shape);
+    more.cluster
+        .extend((seed % 4 == 1).then(|| WAIT.to_owned()));
+    shape.lab_with(&more)
+}
+
+/// Returns a lab of three nodes in which every kind of operation has something to act on.
+pub(super) fn with_everything() -> Lab {
+    let shape = Shape {
+        networks: 2,
+        generation: Generation::V2019,
+        ..Shape::default()
+    };
+    let (mut more, mut rng) = (spares(&shape), Rng::new(1, stream::PRODUCTS));
+    more.top.push(DOMAIN.to_owned());
+    more.roles.push(availability_group(&shape, &mut rng));
+    add_machines(&shape, &mut more, &mut rng);
+    shape.lab_with(&more)
+}
+
+/// Returns a spare server, a free disk and another share.
+pub(super) fn spares(shape: &Shape) -> Additions {
+    Additions {
+        nodes: vec![shape.server("spare", shape.nodes + 1)],
+        endpoints: vec!["other: { kind: smb-share, network: net0, address: 10.0.0.251 }".into()],
+        luns: vec!["free: 1GiB".into()],
+        ..Additions::default()
+    }
+}
+
+fn availability_group(shape: &Shape, rng: &mut Rng) -> String {
+    let replica = |number: u8| {
+        let is_synchronous = rng.chance(800_000);
+        let is_automatic = is_synchronous && number <= 3 && rng.chance(800_000);
+        let commit = if is_synchronous { "" } else { "a" };
+        let failover = if is_automatic { "automatic" } else { "manual" };
+        format!("n{number}: {{ commit: {commit}synchronous, failover: {failover} }}")
+    };
+    let replicas = Vec::from_iter((1..=shape.nodes.min(4)).map(replica)).join(", ");
+    // Half of it has to be shorter than the time in which the cluster misses a node.
+    let lease = match shape.generation < Generation::V2016 {
+        true => 8_000,
+        false => 18_000,
+    };
+    format!(
+        "sql: {{ resources: {{ ag: {{ type: sql-server-availability-group, \
+         replicas: {{ {replicas} }}, LeaseTimeout: {lease} }} }} }}"
+    )
+}
+
+/// Adds two virtual machines on a shared volume, which is in a pool where the cluster can have one.
+/// The last network is their protected one.
+fn add_machines(shape: &Shape, more: &mut Additions, rng: &mut Rng) {
+    use QuorumModel::{DiskOnly, NodeAndDiskMajority};
+    let has_disk_witness = matches!(shape.model, NodeAndDiskMajority | DiskOnly);
+    let kind = match shape.generation >= Generation::V2016 && !has_disk_witness {
+        true => format!("spaces-direct, repair-time: {}s", rng.between(1, 120)),
+        false => "iscsi".to_owned(),
+    };
+    let volume = "csv: { type: cluster-shared-volume, lun: store/vms }";
+    more.arrays
+        .push(format!("store: {{ kind: {kind}, luns: {{ vms: 1GiB }} }}"));
+    more.roles
+        .push(format!("vms: {{ resources: {{ {volume} }} }}"));
+    for name in ["vm1", "vm2"] {
+        let (network, time) = (shape.networks - 1, rng.below(20_000).max(1));
+        more.roles.push(format!(
+            "{name}: {{ resources: {{ vm: {{ type: virtual-machine, volume: vms/csv, \
+             network: net{network}, migration-time: {time}ms }} }} }}"
+        ));
+    }
+}
 
 /// Most bugs need few nodes.
-pub(super) fn draw_shape(rng: &mut Rng) -> Shape {
+fn draw_shape(rng: &mut Rng) -> Shape {
     let nodes = match rng.below(100) {
         0..30 => 2,
         30..62 => 3,
@@ -33,8 +146,8 @@ pub(super) fn draw_shape(rng: &mut Rng) -> Shape {
         nodes,
         networks: if rng.chance(500_000) { 2 } else { 1 },
         model,
-        fenced_groups: small(rng, 3),
-        unfenced_groups: small(rng, 3),
+        fenced_groups: few(rng, 3),
+        unfenced_groups: few(rng, 3),
         shared_volumes: 0,
         generation,
         service_restart: None,
@@ -42,8 +155,8 @@ pub(super) fn draw_shape(rng: &mut Rng) -> Shape {
 }
 
 /// A quarter of the seeds attacks a release that is not among those of [`draw_shape`].
-pub(super) fn another_release(seed: u64, shape: Shape) -> Shape {
-    let mut rng = Rng::new(seed, RELEASE_STREAM);
+fn another_release(seed: u64, shape: Shape) -> Shape {
+    let mut rng = Rng::new(seed, stream::RELEASE);
     let generation = match rng.below(20) {
         0 => Generation::V2003,
         1 => Generation::V2008,
@@ -73,6 +186,6 @@ pub(super) fn another_release(seed: u64, shape: Shape) -> Shape {
     }
 }
 
-fn small(rng: &mut Rng, below: u64) -> u8 {
+fn few(rng: &mut Rng, below: u64) -> u8 {
     u8::try_from(rng.below(below)).unwrap_or(0)
 }

@@ -3,19 +3,16 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use base::{NodeId, NodeSet, StartMode, Timestamp};
-use middle::database::Value;
-use middle::settings::NodeSettings;
+use base::{RequestId, Timestamp};
 use plan::PlanError;
-use play::checkers::{Violation, is_active};
-use play::observation::Observation;
+use play::checkers::Violation;
 use play::report::FailureKind;
-use play::{Backend, Stop, faults, machines, requests};
-use surroundings::{FaultId, RunState};
-use top::api::AdminCommand;
+use play::{Backend, Stop};
 
 use super::open_operations::OpenOperations;
-use super::{Act, AdminAction, Exemptions, Failure, Operation, Outcome, Reached, SwarmPlan};
+use super::undo::Undo;
+use super::{Act, ActKind, Exemptions, Failure, Outcome, Reached, SwarmPlan, caught};
+use crate::Session;
 use crate::world::World;
 
 /// Runs a plan.
@@ -26,7 +23,7 @@ use crate::world::World;
 pub fn run(plan: &SwarmPlan) -> Outcome {
     match run_kept(plan) {
         Ok((outcome, _)) => outcome,
-        Err(why) => unplayed(plan, &why.to_string()),
+        Err(why) => unplayed(plan, Failure::of_assertion(&why.to_string())),
     }
 }
 
@@ -55,7 +52,28 @@ pub fn run_watched(
 ) -> Result<(Outcome, World), PlanError> {
     let mut run = Run::new(plan, watch)?;
     let outcome = run.finish(plan, in_order(&plan.acts));
-    Ok((outcome, run.world))
+    Ok((outcome, run.session.into_world()))
+}
+
+/// All that a run has done, the recovery included.
+pub(super) struct Record {
+    pub(super) acts: Vec<(Duration, Act)>,
+    /// When it ended.
+    pub(super) end: Duration,
+    pub(super) failure: Option<Failure>,
+}
+
+/// Runs a plan, and returns what was done until it ended or a node asserted.
+pub(super) fn record(plan: &SwarmPlan) -> Result<Record, PlanError> {
+    let mut go_on = |_: &_| true;
+    let mut run = Run::new(plan, &mut go_on)?;
+    run.done = Some(Vec::new());
+    let outcome = caught(|| run.finish(plan, in_order(&plan.acts)));
+    Ok(Record {
+        end: run.world().now().since(Timestamp::ZERO),
+        acts: run.done.unwrap_or_default(),
+        failure: outcome.map_or_else(Some, |it| it.failure),
+    })
 }
 
 /// Acts that are still to come, by time.
@@ -69,7 +87,7 @@ pub(super) fn in_order<'a>(acts: impl IntoIterator<Item = &'a (Duration, Act)>) 
 }
 
 /// The outcome of a plan that could not be played to its end.
-pub(super) fn unplayed(plan: &SwarmPlan, why: &str) -> Outcome {
+pub(super) fn unplayed(plan: &SwarmPlan, failure: Failure) -> Outcome {
     Outcome {
         seed: plan.seed,
         trace: String::new(),
@@ -77,29 +95,24 @@ pub(super) fn unplayed(plan: &SwarmPlan, why: &str) -> Outcome {
         elapsed: Timestamp::ZERO.into(),
         exempted: Exemptions::default(),
         reached: Reached::default(),
-        failure: Some(Failure {
-            kind: FailureKind::Assertion,
-            invariant: None,
-            clause: None,
-            at: Timestamp::ZERO.into(),
-            what: why.to_owned(),
-        }),
+        failure: Some(failure),
     }
 }
 
+/// The requests of an act; `None` if it could not be begun.
+pub(super) type Begun = Option<Vec<RequestId>>;
+
+/// A plan while it is played.
 pub(super) struct Run<'w> {
-    pub(super) world: World,
-    pub(super) open: Vec<(Timestamp, FaultId)>,
-    pub(super) watch: &'w mut dyn FnMut(&World) -> bool,
+    pub(super) session: Session,
+    pub(super) undo: Undo,
+    watch: &'w mut dyn FnMut(&World) -> bool,
+    /// Whether `watch` has ended the run.
     pub(super) stopped: bool,
-    /// Nodes that were started to join only.
-    pub(super) told_to_join: NodeSet,
-    /// The cluster was asked for another quorum than the lab has.
-    pub(super) another_quorum: bool,
-    /// The commands that take back what would keep the cluster from recovering.
-    pub(super) undo: Vec<AdminCommand>,
     operations: OpenOperations,
     reached: Reached,
+    /// The acts so far, if they are recorded.
+    done: Option<Vec<(Duration, Act)>>,
 }
 
 impl<'w> Run<'w> {
@@ -107,253 +120,135 @@ impl<'w> Run<'w> {
         plan: &SwarmPlan,
         watch: &'w mut dyn FnMut(&World) -> bool,
     ) -> Result<Self, PlanError> {
-        let mut cluster = plan::Plan::new(&plan.lab)?;
-        // Acts come fast: a node that is added at once meets more of them.
-        cluster.hive.set("", "AddEvictDelay", Value::Dword(0));
         Ok(Self {
-            world: World::new(cluster, plan.options),
-            open: Vec::new(),
+            session: crate::open(plan.lab.clone(), plan.options)?,
+            undo: Undo::default(),
             watch,
             stopped: false,
-            told_to_join: NodeSet::EMPTY,
-            another_quorum: false,
             operations: OpenOperations::default(),
-            undo: Vec::new(),
             reached: Reached::default(),
+            done: None,
         })
     }
 
     /// A copy that goes on by itself.
     pub(super) fn fork(other: &Run<'_>, watch: &'w mut dyn FnMut(&World) -> bool) -> Self {
         Self {
-            world: other.world.clone(),
-            open: other.open.clone(),
+            session: other.session.clone(),
+            undo: other.undo.clone(),
             watch,
             stopped: other.stopped,
-            told_to_join: other.told_to_join,
-            another_quorum: other.another_quorum,
             operations: other.operations.clone(),
-            undo: other.undo.clone(),
             reached: other.reached.clone(),
+            done: None,
         }
+    }
+
+    pub(super) fn world(&self) -> &World {
+        self.session.world()
     }
 
     /// Plays the rest of the plan, of which `acts` are left, through both phases.
     pub(super) fn finish(&mut self, plan: &SwarmPlan, mut acts: Agenda<'_>) -> Outcome {
-        let failure = self.attack(&mut acts, Timestamp::ZERO + plan.length);
-        let failure = failure.or_else(|| self.recover());
-        let failure = failure.or_else(|| self.await_operations());
-        let failure = failure.or_else(|| self.end());
+        let attacked = self.attack(&mut acts, Timestamp::ZERO + plan.length);
+        let failure = attacked.and_then(|()| self.conclude()).err();
         Outcome {
             seed: plan.seed,
-            trace: self.world.trace().hash(),
+            trace: self.world().trace().hash(),
             nodes: plan.lab.cluster.members.len(),
-            elapsed: self.world.now().into(),
-            exempted: Exemptions::of(&self.world),
+            elapsed: self.world().now().into(),
+            exempted: Exemptions::of(self.world()),
             reached: self.reached.clone(),
             failure,
         }
     }
 
-    /// The safety phase up to `end`: anything may fail, no rule may break.
-    pub(super) fn attack(&mut self, acts: &mut Agenda<'_>, end: Timestamp) -> Option<Failure> {
+    /// The safety phase up to `end`, without the acts of that instant: anything may fail, no rule
+    /// may break.
+    pub(super) fn attack(&mut self, acts: &mut Agenda<'_>, end: Timestamp) -> Result<(), Failure> {
         loop {
-            let next_act = acts.front().map(|(at, _)| Timestamp::ZERO + *at);
-            let next_heal = self.open.iter().map(|(at, _)| *at).min();
-            let next = [next_act, next_heal].into_iter().flatten().min();
+            let next = acts.front().map(|(at, _)| Timestamp::ZERO + *at);
             let until = next.unwrap_or(end).min(end);
-            if let Some(failure) = self.run_to(until) {
-                return Some(failure);
-            }
+            self.run_until(until, |_| false)?;
             if until >= end || self.stopped {
-                return None;
+                return Ok(());
             }
-            self.heal_due();
             while let Some((at, act)) = acts.front()
-                && Timestamp::ZERO + *at <= self.world.now()
+                && Timestamp::ZERO + *at <= until
             {
                 self.act(act);
                 acts.pop_front();
             }
             // Whoever watches sees what the acts did at their time, not at the next change.
-            let failure = self.run_to(until);
-            if failure.is_some() || self.stopped {
-                return failure;
-            }
+            self.look()?;
         }
     }
 
-    /// The cluster has recovered: what is still open of the operations has to end.
-    fn await_operations(&mut self) -> Option<Failure> {
-        let mut failure = self.operations.poll(&mut self.world, true);
-        while failure.is_none() && !self.stopped && !self.operations.is_empty() {
-            failure = self.run_to(self.world.now() + Duration::from_secs(1));
-        }
-        failure
-    }
-
-    /// The checks at the end of a run that was not stopped.
-    fn end(&mut self) -> Option<Failure> {
+    /// The liveness phase, the end of all operations, and the checks at the end of a run.
+    pub(super) fn conclude(&mut self) -> Result<(), Failure> {
         if !self.stopped {
-            self.world.finish_checks();
-            self.world.end_lab();
+            self.recover()?;
         }
-        self.world.checkers.violations().first().map(unsafe_at)
+        self.operations.broken_until = self.world().now();
+        while !self.stopped && !self.operations.is_empty(&self.session) {
+            self.run_until(self.world().now() + Duration::from_secs(1), |_| false)?;
+        }
+        if !self.stopped {
+            self.session.world_mut().finish_checks();
+            self.session.world_mut().end_lab();
+        }
+        self.violation()
     }
 
-    fn run_to(&mut self, until: Timestamp) -> Option<Failure> {
-        loop {
-            let limit = until.min(self.operations.deadline().max(self.world.now()));
-            let stop = self.world.run_to_change(limit);
-            if let Some(violation) = self.world.checkers.violations().first() {
-                return Some(unsafe_at(violation));
+    /// Runs until `is_done` or to the first change at `limit`, as the step `run` of a lab does.
+    pub(super) fn run_until(
+        &mut self,
+        limit: Timestamp,
+        mut is_done: impl FnMut(&Session) -> bool,
+    ) -> Result<(), Failure> {
+        while self.world().now() < limit && !self.stopped && !is_done(&self.session) {
+            let stop = self.session.run_to_change(limit);
+            self.look()?;
+            if stop == Stop::Time {
+                break;
             }
-            self.reached.observe(&self.world);
-            self.stopped |= !(self.watch)(&self.world);
-            let unended = self.operations.poll(&mut self.world, !self.open.is_empty());
-            if unended.is_some() || (stop == Stop::Time && limit == until) || self.stopped {
-                return unended;
+        }
+        Ok(())
+    }
+
+    /// Attempts a step; one that finds nothing to act on is no failure.
+    pub(super) fn act(&mut self, act: &Act) -> Begun {
+        let now = self.world().now();
+        if let Some(done) = &mut self.done {
+            done.push((now.since(Timestamp::ZERO), act.clone()));
+        }
+        if let Some(operation) = act.as_operation() {
+            self.undo.note(operation, self.session.lab());
+        }
+        match &act.kind {
+            ActKind::Action(action) => self.session.attempt(action).ok(),
+            ActKind::Fault(fault) => {
+                let broken_until = &mut self.operations.broken_until;
+                *broken_until = (*broken_until).max(now + act.lasts());
+                self.session.fault(fault).ok().map(|()| Vec::new())
             }
         }
     }
 
-    fn act(&mut self, act: &Act) {
-        match act {
-            Act::Break { faults, lasts } => {
-                let id = faults::next_id(&mut self.world);
-                for fault in faults {
-                    let done = faults::inject(&mut self.world, id, *fault);
-                    play::backend::log_failure(&mut self.world, done);
-                }
-                self.open.push((self.world.now() + *lasts, id));
-            }
-            Act::AdminAction(AdminAction::PreventQuorum(node)) => self.start_to_join(*node),
-            Act::AdminAction(AdminAction::ForceQuorum(node)) => self.force_quorum(*node),
-            Act::AdminAction(AdminAction::Add(node)) => self.add(*node),
-            Act::AdminAction(AdminAction::Upgrade(node)) => self.upgrade(*node),
-            Act::AdminAction(AdminAction::Operate(operation)) => {
-                self.another_quorum |= matches!(operation, Operation::SetWitness(..));
-                if let Some(command) = operation.command(&self.world.plan) {
-                    self.ask(command);
-                }
-            }
-            Act::AdminAction(AdminAction::Command(command)) => {
-                if let Some(command) = command.command(&self.world.plan) {
-                    self.undo_later(super::commands::undo(&command));
-                    self.ask(command);
-                }
-            }
-            Act::AdminAction(action) => self.do_action(*action),
-        }
+    fn look(&mut self) -> Result<(), Failure> {
+        self.violation()?;
+        self.reached.observe(self.session.world());
+        self.stopped |= !(self.watch)(self.session.world());
+        self.operations.check(&self.session).map_or(Ok(()), Err)
     }
 
-    fn do_action(&mut self, action: AdminAction) {
-        self.another_quorum |= matches!(action, AdminAction::SetQuorum(..));
-        if let AdminAction::Set(setting) = action {
-            self.undo_later(setting.undo());
-        }
-        if let Some(command) = action.command() {
-            self.ask(command);
-        }
-    }
-
-    fn undo_later(&mut self, command: Option<AdminCommand>) {
-        let command = command.filter(|command| !self.undo.contains(command));
-        self.undo.extend(command);
-    }
-
-    /// Whoever runs in a cluster is left alone.
-    fn start_to_join(&mut self, node: NodeId) {
-        if self.is_waiting(node) {
-            self.told_to_join.insert(node);
-            let start = StartMode::PreventQuorum;
-            machines::start_with(&mut self.world, node, start);
-        }
-    }
-
-    /// Whether another partition has quorum or not: the administrator cannot know.
-    fn force_quorum(&mut self, node: NodeId) {
-        if self.is_waiting(node) {
-            let nodes = NodeSet::one(node);
-            machines::start_with(&mut self.world, node, StartMode::ForceQuorum { nodes });
-        }
-    }
-
-    /// Whether a node's machine runs and the node is no active member.
-    fn is_waiting(&self, node: NodeId) -> bool {
-        matches!(
-            self.world.run_state(node),
-            RunState::Running | RunState::Stopped
-        ) && !self.is_active(node)
-    }
-
-    /// One that has the next release already waits until the functional level is raised.
-    fn upgrade(&mut self, node: NodeId) {
-        let level = self.world.functional_level();
-        if self.world.version(node) == level
-            && let Some(next) = level.next()
-        {
-            machines::install(&mut self.world, node, next);
-        }
-    }
-
-    /// Adds a node that the cluster does not know any more. One that was down when it was evicted
-    /// still believes to be a member: its service is stopped first, and its database cleared when
-    /// it is set up.
-    pub(super) fn add(&mut self, node: NodeId) {
-        let seen = Observation::of(&self.world);
-        let powered = matches!(
-            self.world.run_state(node),
-            RunState::Running | RunState::Stopped
-        );
-        if !powered || !self.is_unknown(&seen, node) {
-            return;
-        }
-        let level = self.world.functional_level();
-        if !self.world.version(node).fits(level) {
-            // The cluster was upgraded without it.
-            machines::install(&mut self.world, node, level);
-            return;
-        }
-        if let Some((asked, command)) = seen.quorate().first().zip(self.world.addition(node)) {
-            machines::stop(&mut self.world, node);
-            requests::ask(&mut self.world, asked, command);
-        }
-    }
-
-    /// Whether the members of the cluster have no such node in their configuration.
-    pub(super) fn is_unknown(&self, seen: &Observation, node: NodeId) -> bool {
-        let member = seen.quorate().first();
-        let snapshot = member.and_then(|member| self.world.snapshot(member));
-        let key = NodeSettings::key(node);
-        snapshot.is_some_and(|it| !it.hive.keys().contains_key(key.as_str()))
-    }
-
-    pub(super) fn is_active(&self, node: NodeId) -> bool {
-        self.world.snapshot(node).is_some_and(is_active)
-    }
-
-    /// Asks the lowest live node, whether it is a member or not: an answer is a matter of luck.
-    fn ask(&mut self, command: AdminCommand) {
-        if let Some(node) = self.world.live().first() {
-            let request = requests::ask(&mut self.world, node, command);
-            self.operations.follow(&self.world, node, request);
-        }
-    }
-
-    fn heal_due(&mut self) {
-        let now = self.world.now();
-        let (due, open) = std::mem::take(&mut self.open)
-            .into_iter()
-            .partition(|(at, _)| *at <= now);
-        self.open = open;
-        for (_, fault) in due {
-            faults::heal(&mut self.world, fault);
-        }
+    fn violation(&self) -> Result<(), Failure> {
+        let first = self.world().checkers.violations().first();
+        first.map(unsafe_at).map_or(Ok(()), Err)
     }
 }
 
-pub(super) fn unsafe_at(violation: &Violation) -> Failure {
+fn unsafe_at(violation: &Violation) -> Failure {
     Failure {
         kind: FailureKind::Safety,
         invariant: Some(violation.checker.to_owned()),

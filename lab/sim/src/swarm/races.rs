@@ -1,10 +1,11 @@
-//! Faults at every step of an update, a regroup or an arbitration. These last milliseconds, so
-//! faults at random times rarely meet one.
+//! Faults and operations at every step of an update, a regroup or an arbitration. These last
+//! milliseconds, so steps at random times rarely meet one.
 //!
 //! A race is a short plan whose last act, the trigger, starts such a protocol. It is played once to
 //! find the times of its steps. The world is then cloned at each of them, and each clone gets one
-//! fault, or two, and goes through both phases of a seed.
+//! fault, two faults or an operation, and goes through both phases of a seed.
 
+mod commands;
 mod draw;
 #[cfg(test)]
 mod tests;
@@ -15,10 +16,11 @@ use std::time::Duration;
 use base::{Rng, Timestamp};
 use plan::PlanError;
 use play::Backend;
-use surroundings::Fault;
 
 use super::phases::{Agenda, Run, in_order};
 use super::{Act, Failure, SwarmPlan, caught, run_caught};
+use crate::World;
+use commands::{Ending, SerialOrders, await_answer};
 
 /// Random stream of pairs of faults and of how long faults last.
 const STREAM: u64 = 0x461;
@@ -28,17 +30,28 @@ const NEAR: Duration = Duration::from_millis(15);
 /// How long a run goes on after its last fault has healed, before the liveness phase.
 const AFTERMATH: Duration = Duration::from_secs(5);
 
-/// A plan, and the faults that are tried at each step after its last act.
+/// At so many steps of an operation at most another one is begun.
+const OPERATION_STEPS_MAX: usize = 6;
+
+/// A plan, and what is tried at each step after its last act.
 #[derive(Clone, Debug)]
 pub struct Race {
     /// Steps are taken from its last act to the end of its safety phase.
     plan: SwarmPlan,
-    /// Each entry is one fault, which may take several rules.
-    faults: Vec<Vec<Fault>>,
-    /// How long a fault may last; one is drawn for each run.
-    durations: Vec<Duration>,
-    /// How many pairs of faults are drawn for each step.
-    pairs: usize,
+    rivals: Rivals,
+}
+
+/// What races with the last act of a plan.
+#[derive(Clone, Debug)]
+enum Rivals {
+    Faults {
+        /// Each entry is one fault with several durations, of which one is drawn for each run.
+        faults: Vec<Vec<Act>>,
+        /// How many pairs of faults are drawn for each step.
+        pairs: usize,
+    },
+    /// Operations, which begin before the last act is answered.
+    Operations(Vec<Act>),
 }
 
 /// What a race has found.
@@ -46,7 +59,7 @@ pub struct Race {
 pub struct RaceOutcome {
     /// The seed.
     pub seed: u64,
-    /// At how many steps faults were injected.
+    /// At how many steps faults or operations were injected.
     pub steps: usize,
     /// How many clones were played.
     pub runs: usize,
@@ -61,33 +74,63 @@ impl Race {
         &self.plan
     }
 
-    /// Tries all faults at all steps, up to the first failure.
+    /// Tries all rivals at all steps, up to the first failure.
     ///
     /// # Errors
     /// The lab cannot be built.
     pub fn run(&self) -> Result<RaceOutcome, PlanError> {
-        let mut go_on = |_: &_| true;
-        let mut trunk = Run::new(&self.plan, &mut go_on)?;
-        let failure = run_caught(&self.plan).failure;
-        let mut outcome = RaceOutcome {
-            seed: self.plan.seed,
-            steps: 0,
-            runs: 1,
-            failure: failure.map(|failure| (self.plan.clone(), failure)),
-        };
-        if outcome.failure.is_some() {
+        let mut outcome = self.nothing_found();
+        outcome.runs = 1;
+        if let Some(failure) = run_caught(&self.plan).failure {
+            outcome.failure = Some((self.plan.clone(), failure));
             return Ok(outcome);
         }
-        let steps = self.steps()?;
-        let (mut acts, mut rng) = (in_order(&self.plan.acts), Rng::new(self.plan.seed, STREAM));
+        match &self.rivals {
+            Rivals::Faults { faults, pairs } => self.race_faults(faults, *pairs, outcome),
+            Rivals::Operations(all) => self.race_operations(all, &self.operation_steps()?, true),
+        }
+    }
+
+    fn nothing_found(&self) -> RaceOutcome {
+        RaceOutcome {
+            seed: self.plan.seed,
+            steps: 0,
+            runs: 0,
+            failure: None,
+        }
+    }
+
+    /// Returns the plan played up to its last act, and that act.
+    fn before_trigger<'w>(
+        &self,
+        watch: &'w mut dyn FnMut(&World) -> bool,
+    ) -> Result<(Run<'w>, Agenda<'_>), PlanError> {
+        let (mut run, mut acts) = (Run::new(&self.plan, watch)?, in_order(&self.plan.acts));
+        let trigger = acts.back().map_or(Duration::ZERO, |(at, _)| *at);
+        // The plan has passed as a whole.
+        let _passed = run.attack(&mut acts, Timestamp::ZERO + trigger);
+        Ok((run, acts))
+    }
+
+    fn race_faults(
+        &self,
+        faults: &[Vec<Act>],
+        pairs: usize,
+        mut outcome: RaceOutcome,
+    ) -> Result<RaceOutcome, PlanError> {
+        let mut go_on = |_: &_| true;
+        let (mut trunk, mut acts) = self.before_trigger(&mut go_on)?;
+        let (steps, mut rng) = (self.fault_steps()?, Rng::new(self.plan.seed, STREAM));
         for (place, at) in steps.iter().enumerate() {
-            // It has passed as a whole.
-            trunk.attack(&mut acts, Timestamp::ZERO + *at);
+            let _passed = trunk.attack(&mut acts, Timestamp::ZERO + *at);
             outcome.steps += 1;
-            for faults in self.injections(&steps[place..], &mut rng) {
+            for faults in injections(faults, pairs, &steps[place..], &mut rng) {
                 outcome.runs += 1;
-                outcome.failure = self.branch(&trunk, &acts, &faults);
-                if outcome.failure.is_some() {
+                let plan = self.with(&faults);
+                let acts = in_order(acts.iter().copied().chain(&faults));
+                let ended = caught(|| Run::fork(&trunk, &mut |_| true).finish(&plan, acts));
+                if let Some(failure) = ended.map_or_else(Some, |it| it.failure) {
+                    outcome.failure = Some((plan, failure));
                     return Ok(outcome);
                 }
             }
@@ -95,64 +138,103 @@ impl Race {
         Ok(outcome)
     }
 
-    /// The times of the steps after the trigger.
-    fn steps(&self) -> Result<Vec<Duration>, PlanError> {
+    /// Begins each rival at each of `steps`. With `recovers` the liveness phase follows.
+    fn race_operations(
+        &self,
+        rivals: &[Act],
+        steps: &[Duration],
+        recovers: bool,
+    ) -> Result<RaceOutcome, PlanError> {
+        let (mut outcome, mut go_on) = (self.nothing_found(), |_: &_| true);
+        let (start, acts) = self.before_trigger(&mut go_on)?;
+        let Some((_, trigger)) = acts.back() else {
+            return Ok(outcome);
+        };
+        outcome.steps = steps.len();
+        for rival in rivals {
+            let mut orders = SerialOrders::new(&start, [trigger, rival]);
+            for at in steps {
+                outcome.runs += 1;
+                let ended = caught(|| {
+                    let mut go_on = |_: &_| true;
+                    let mut run = Run::fork(&start, &mut go_on);
+                    let first = run.act(trigger);
+                    run.run_until(Timestamp::ZERO + *at, |_| false)?;
+                    let second = run.act(rival);
+                    let ending = Ending::of(&mut run, [&first, &second])?;
+                    orders.check(&ending, &run).map_or(Ok(()), Err)?;
+                    if recovers { run.conclude() } else { Ok(()) }
+                });
+                if let Err(failure) = ended.flatten() {
+                    outcome.failure = Some((self.with(&[(*at, rival.clone())]), failure));
+                    return Ok(outcome);
+                }
+            }
+            outcome.runs += orders.played();
+        }
+        Ok(outcome)
+    }
+
+    /// Returns the times of the protocol's steps after the trigger.
+    fn fault_steps(&self) -> Result<Vec<Duration>, PlanError> {
         let (mut changes, mut seen) = (BTreeSet::new(), 0);
-        let mut watch = |world: &crate::World| {
+        let mut watch = |world: &World| {
             if std::mem::replace(&mut seen, world.changes) != seen {
                 changes.insert(world.now());
             }
             true
         };
-        let mut run = Run::new(&self.plan, &mut watch)?;
-        let mut acts = in_order(&self.plan.acts);
-        let trigger = acts.back().map_or(Duration::ZERO, |(at, _)| *at);
-        run.attack(&mut acts, Timestamp::ZERO + trigger);
-        run.world.record_event_times();
-        run.attack(&mut acts, Timestamp::ZERO + self.plan.length);
-        let mut times = run.world.event_times().to_vec();
+        let (mut run, mut acts) = self.before_trigger(&mut watch)?;
+        run.session.world_mut().record_event_times();
+        let _passed = run.attack(&mut acts, Timestamp::ZERO + self.plan.length);
+        let mut times = run.world().event_times().to_vec();
         times.dedup();
         times.retain(|at| changes.range(*at - NEAR..=*at + NEAR).next().is_some());
         Ok(times.iter().map(|at| at.since(Timestamp::ZERO)).collect())
     }
 
-    /// Every fault at the first of `steps`, and some pairs whose second fault comes at any of them.
-    fn injections(&self, steps: &[Duration], rng: &mut Rng) -> Vec<Vec<(Duration, Act)>> {
-        let act = |at: Duration, faults: &Vec<Fault>, rng: &mut Rng| {
-            let (faults, lasts) = (faults.clone(), *rng.pick(&self.durations)?);
-            Some((at, Act::Break { faults, lasts }))
-        };
-        let singles = self
-            .faults
-            .iter()
-            .filter_map(|it| Some(vec![act(steps[0], it, rng)?]));
-        let mut all: Vec<_> = singles.collect();
-        all.extend((0..self.pairs).filter_map(|_| {
-            let first = act(steps[0], rng.pick(&self.faults)?, rng)?;
-            let second = act(*rng.pick(steps)?, rng.pick(&self.faults)?, rng)?;
-            Some(vec![first, second])
-        }));
-        all
+    /// Returns the time of the trigger, and those of some of its steps before it is answered.
+    fn operation_steps(&self) -> Result<Vec<Duration>, PlanError> {
+        let mut go_on = |_: &_| true;
+        let (mut run, acts) = self.before_trigger(&mut go_on)?;
+        let mut times = vec![run.world().now()];
+        run.session.world_mut().record_event_times();
+        let begun = acts.back().and_then(|(_, trigger)| run.act(trigger));
+        let _passed = await_answer(&mut run, &begun);
+        let (answered, steps) = (run.world().now(), run.world().event_times().iter());
+        times.extend(steps.filter(|it| **it < answered));
+        times.dedup();
+        let stride = times.len().div_ceil(OPERATION_STEPS_MAX);
+        let times = times.into_iter().step_by(stride);
+        Ok(times.map(|at| at.since(Timestamp::ZERO)).collect())
     }
 
-    /// Plays a clone of `trunk`, of whose plan `acts` are left, with further faults.
-    fn branch(
-        &self,
-        trunk: &Run<'_>,
-        acts: &Agenda<'_>,
-        faults: &[(Duration, Act)],
-    ) -> Option<(SwarmPlan, Failure)> {
+    /// Returns the plan with further acts.
+    fn with(&self, acts: &[(Duration, Act)]) -> SwarmPlan {
         let mut plan = self.plan.clone();
-        plan.acts.extend_from_slice(faults);
-        let ends = faults.iter().map(|(at, act)| match act {
-            Act::Break { lasts, .. } => *at + *lasts,
-            Act::AdminAction(_) => *at,
-        });
-        plan.length = ends.max()? + AFTERMATH;
-        let outcome = caught(&plan, || {
-            let acts = in_order(acts.iter().copied().chain(faults));
-            Run::fork(trunk, &mut |_| true).finish(&plan, acts)
-        });
-        outcome.failure.map(|failure| (plan, failure))
+        plan.acts.extend_from_slice(acts);
+        let ends = acts.iter().map(|(at, act)| *at + act.lasts());
+        plan.length = plan.length.max(ends.max().unwrap_or_default() + AFTERMATH);
+        plan
     }
+}
+
+/// Returns every fault at the first of `steps`, and some pairs whose second fault comes at any.
+fn injections(
+    faults: &[Vec<Act>],
+    pairs: usize,
+    steps: &[Duration],
+    rng: &mut Rng,
+) -> Vec<Vec<(Duration, Act)>> {
+    let act =
+        |at: Duration, variants: &Vec<Act>, rng: &mut Rng| Some((at, rng.pick(variants)?.clone()));
+    let singles = faults.iter();
+    let singles = singles.filter_map(|it| Some(vec![act(steps[0], it, rng)?]));
+    let mut all: Vec<_> = singles.collect();
+    all.extend((0..pairs).filter_map(|_| {
+        let first = act(steps[0], rng.pick(faults)?, rng)?;
+        let second = act(*rng.pick(steps)?, rng.pick(faults)?, rng)?;
+        Some(vec![first, second])
+    }));
+    all
 }

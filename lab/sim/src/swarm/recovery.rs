@@ -3,20 +3,19 @@
 
 use std::time::Duration;
 
-use base::{GroupState, NodeId, NodeSet, NodeState, PaxosTag, ResourceState, StartMode};
+use base::{GroupState, NodeId, NodeSet, NodeStanding, NodeState, PaxosTag, ResourceState};
+use file::model::{Operation, StartOption};
 use middle::settings::NodeSettings;
 use plan::{Names, Plan};
-use play::observation::{Observation, ResourceSeen};
-use play::recovery::clear_quarantine;
+use play::Backend;
+use play::observation::{NodeSeen, Observation, ResourceSeen};
 use play::report::FailureKind;
-use play::{Backend, faults, machines, requests};
 use surroundings::RunState;
-use top::api::AdminCommand;
 use top::rcm::model::CORE_GROUP;
 
-use super::phases::{Run, unsafe_at};
-use super::requests::planned_quorum;
-use super::{AdminAction, Failure};
+use super::phases::Run;
+use super::{Act, Failure};
+use crate::world::World;
 
 /// How long a cluster without faults may take until everything is back: boots, joins, and whatever
 /// restart policies wait for.
@@ -29,149 +28,148 @@ const ROUNDS_PER_NODE: u32 = 3;
 
 impl Run<'_> {
     /// The liveness phase: all faults end, and everything must come back in time.
-    pub(super) fn recover(&mut self) -> Option<Failure> {
-        if self.stopped {
-            return None;
-        }
-        for (_, fault) in std::mem::take(&mut self.open) {
-            faults::heal(&mut self.world, fault);
-        }
-        let nodes: Vec<_> = self.world.plan.all().iter().collect();
-        for node in nodes {
-            self.forget_start_to_join(node);
-            match self.world.run_state(node) {
-                RunState::Off => machines::power_on(&mut self.world, node),
-                RunState::Frozen => {
-                    let done = machines::thaw(&mut self.world, node);
-                    play::backend::log_failure(&mut self.world, done);
-                }
-                RunState::Stopped => machines::start(&mut self.world, node),
-                RunState::Running => self.start_to_form(node),
-            }
-        }
-        let mut limit = self.world.now() + LIVENESS_MAX;
+    pub(super) fn recover(&mut self) -> Result<(), Failure> {
+        self.act(&Act::heal());
+        let (undo, mut told_to_join) = (self.undo.clone(), self.undo.told_to_join.clone());
+        let missing = |world: &World| {
+            let seen = Observation::of(world);
+            missing(&seen, &world.plan.names, undo.has_another_quorum())
+        };
+        let mut limit = self.world().now() + LIVENESS_MAX;
         // Whoever was evicted comes back in a round of its own, after others that prepare it.
-        let mut rounds_more = ROUNDS_PER_NODE * self.world.plan.all().len();
-        while self.world.now() < limit {
-            if self.bring_back() && rounds_more > 0 {
+        let mut rounds_more = ROUNDS_PER_NODE * self.world().plan.all().len();
+        loop {
+            let seen = self.session.observe();
+            let unknown = unknown(self.world(), &seen);
+            if !unknown.is_empty() && rounds_more > 0 {
                 rounds_more -= 1;
                 limit = limit + ASK_EVERY;
             }
-            let until = (self.world.now() + ASK_EVERY).min(limit);
-            let (watch, stopped) = (&mut self.watch, &mut self.stopped);
-            let another_quorum = self.another_quorum;
-            let back = self.world.run_until(until, |world| {
-                *stopped |= !watch(world);
-                *stopped
-                    || !world.checkers.violations().is_empty()
-                    || missing(&Observation::of(world), &world.plan.names, another_quorum).is_none()
-            });
-            if let Some(violation) = self.world.checkers.violations().first() {
-                return Some(unsafe_at(violation));
+            let mut operations = starts(self.world(), &seen, &mut told_to_join);
+            if !seen.quorate().is_empty() {
+                operations.extend(addition(self.world(), &seen, unknown));
+                operations.extend_from_slice(&undo.operations);
+                operations.extend(repairs(self.world(), &seen, unknown));
             }
-            if back {
-                return None;
+            for operation in operations {
+                self.act(&operation.into());
             }
-        }
-        let seen = Observation::of(&self.world);
-        missing(&seen, &self.world.plan.names, self.another_quorum).map(|what| Failure {
-            kind: FailureKind::Liveness,
-            invariant: None,
-            clause: None,
-            at: self.world.now().into(),
-            what,
-        })
-    }
-
-    /// What an administrator does after a bad day: ends all quarantines and pauses, asks for all
-    /// groups, and once everybody else is there adds the nodes that were evicted, one at a time.
-    /// True if this is not the last round for sure.
-    fn bring_back(&mut self) -> bool {
-        let seen = Observation::of(&self.world);
-        for (node, it) in &seen.nodes {
-            if !clear_quarantine(&mut self.world, *node, it) && it.run_state == RunState::Stopped {
-                machines::start(&mut self.world, *node);
+            let until = (self.world().now() + ASK_EVERY).min(limit);
+            self.run_until(until, |it| missing(it.world()).is_none())?;
+            let Some(what) = missing(self.world()).filter(|_| !self.stopped) else {
+                return Ok(());
+            };
+            if until == limit {
+                return Err(Failure {
+                    kind: FailureKind::Liveness,
+                    invariant: None,
+                    clause: None,
+                    at: limit.into(),
+                    what,
+                });
             }
-        }
-        let Some(at) = seen.quorate().first() else {
-            return false;
-        };
-        let unknown = self.unknown(&seen);
-        if seen.quorate().union(unknown) == self.world.plan.all()
-            && let Some(node) = unknown.first()
-        {
-            self.add(node);
-        }
-        self.ask_for_all(&seen, at, unknown);
-        !unknown.is_empty()
-    }
-
-    fn ask_for_all(&mut self, seen: &Observation, at: NodeId, unknown: NodeSet) {
-        let known = seen.nodes.keys().filter(|it| !unknown.contains(**it));
-        let half_added = known.filter(|it| self.is_half_added(**it));
-        let out = half_added.map(|node| AdminCommand::EvictNode { node: *node });
-        let paused = seen.nodes.iter();
-        let paused = paused.filter(|(_, it)| it.state == NodeState::Paused);
-        let resume = paused.map(|(node, _)| AdminCommand::ResumeNode {
-            node: *node,
-            failback: None,
-        });
-        let groups = seen.groups.iter();
-        let broken =
-            groups.filter(|(_, it)| it.resources > 0 && it.state != Some(GroupState::Online));
-        let online = broken.map(|(group, _)| AdminCommand::OnlineGroup { group: *group });
-        let mut commands: Vec<AdminCommand> = self.undo.clone();
-        commands.extend(out.chain(resume).chain(online));
-        let plan = &self.world.plan;
-        commands.extend(forced_failovers(seen, plan, unknown));
-        let quorum = self.another_quorum.then(|| planned_quorum(plan));
-        commands.extend(quorum.and_then(AdminAction::command));
-        for command in commands {
-            requests::ask(&mut self.world, at, command);
-        }
-    }
-
-    fn unknown(&self, seen: &Observation) -> NodeSet {
-        let nodes = seen.nodes.keys().copied();
-        nodes.filter(|it| self.is_unknown(seen, *it)).collect()
-    }
-
-    /// Whether a node does not know itself, which the cluster may do: whoever was asked to add it
-    /// ended before it was set up. It has to be evicted before it can be added.
-    fn is_half_added(&self, node: NodeId) -> bool {
-        let snapshot = self.world.snapshot(node);
-        snapshot.is_some_and(|it| !it.hive.keys().contains_key(&*NodeSettings::key(node)))
-    }
-
-    /// The option stays with a machine whose service could not start yet.
-    fn forget_start_to_join(&mut self, node: NodeId) {
-        let machine = self.world.state_mut().machine_mut(node);
-        if let Some(machine) = machine.filter(|it| it.start == StartMode::PreventQuorum) {
-            machine.start = StartMode::Normal;
-        }
-    }
-
-    /// A node that was told to join only would wait for ever where all were.
-    fn start_to_form(&mut self, node: NodeId) {
-        if self.told_to_join.contains(node) && !self.is_active(node) {
-            machines::start_with(&mut self.world, node, StartMode::Normal);
         }
     }
 }
 
+/// Starts the services that are stopped or in quarantine, and once those that were told to join.
+fn starts(world: &World, seen: &Observation, told_to_join: &mut Vec<String>) -> Vec<Operation> {
+    let start = |(node, it): (&NodeId, &NodeSeen)| {
+        let name = world.plan.names.of_node(*node);
+        // The option stays with a machine whose service has not started yet.
+        let was_told = it.run_state == RunState::Running
+            && world.snapshot(*node).is_some()
+            && told_to_join.extract_if(.., |it| *it == name).count() > 0;
+        let option = match it.standing {
+            _ if it.quorate => return None,
+            NodeStanding::Quarantined => StartOption::ClearQuarantine,
+            _ if was_told || it.run_state == RunState::Stopped => StartOption::Plain,
+            _ => return None,
+        };
+        Some(Operation::StartNodes {
+            nodes: vec![name],
+            option: Some(option),
+            service_switch: None,
+        })
+    };
+    seen.nodes.iter().filter_map(start).collect()
+}
+
+/// Returns the nodes that the members of the cluster do not have in their configuration.
+fn unknown(world: &World, seen: &Observation) -> NodeSet {
+    let member = seen.quorate().first();
+    let nodes = seen.nodes.keys().copied();
+    nodes
+        .filter(|it| member.is_some_and(|member| lacks(world, member, *it)))
+        .collect()
+}
+
+/// Returns whether the database of a running node has no entry for `other`.
+fn lacks(world: &World, node: NodeId, other: NodeId) -> bool {
+    let snapshot = world.snapshot(node);
+    snapshot.is_some_and(|it| !it.hive.keys().contains_key(&*NodeSettings::key(other)))
+}
+
+/// Adds one evicted node once all others are there. One that was down when it was evicted still
+/// believes to be a member, so its service is stopped first.
+fn addition(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operation> {
+    let is_due = seen.quorate().union(unknown) == world.plan.all();
+    let Some(node) = unknown.first().filter(|_| is_due) else {
+        return Vec::new();
+    };
+    let (nodes, level) = (
+        vec![world.plan.names.of_node(node)],
+        world.functional_level(),
+    );
+    if !world.version(node).fits(level) {
+        // The cluster was upgraded without it.
+        let release = level.to_string();
+        return vec![Operation::UpgradeNodes { nodes, release }];
+    }
+    let stop = Operation::StopNodes {
+        nodes: nodes.clone(),
+    };
+    vec![stop, Operation::AddNodes { nodes }]
+}
+
+/// Ends all pauses and asks for all groups. A node that does not know itself is evicted, so that
+/// it can be added: the member that was to add it ended before it was set up.
+fn repairs(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operation> {
+    let names = &world.plan.names;
+    let known = seen.nodes.keys().filter(|it| !unknown.contains(**it));
+    let half_added = known.filter(|it| lacks(world, **it, **it));
+    let evict = half_added.map(|it| Operation::EvictNodes {
+        nodes: vec![names.of_node(*it)],
+    });
+    let paused = seen.nodes.iter();
+    let paused = paused.filter(|(_, it)| it.state == NodeState::Paused);
+    let resume = paused.map(|(node, _)| Operation::ResumeNode {
+        node: names.of_node(*node),
+        failback: false,
+        by_policy: false,
+    });
+    let groups = seen.groups.iter();
+    let broken = groups.filter(|(_, it)| it.resources > 0 && it.state != Some(GroupState::Online));
+    let online = broken.map(|(group, _)| Operation::OnlineGroup {
+        group: names.of_group(*group),
+    });
+    let failovers = forced_failovers(seen, &world.plan, unknown);
+    evict.chain(resume).chain(online).chain(failovers).collect()
+}
+
 /// An availability group without a primary may have no replica that could take over by itself.
-fn forced_failovers(seen: &Observation, plan: &Plan, unknown: NodeSet) -> Vec<AdminCommand> {
+fn forced_failovers(seen: &Observation, plan: &Plan, unknown: NodeSet) -> Vec<Operation> {
     let is_online =
         |id| seen.resources.get(id).and_then(ResourceSeen::state) == Some(ResourceState::Online);
     let down = plan.products.sql.iter().filter(|(id, _)| !is_online(*id));
-    let actions = down.filter_map(|(id, it)| {
-        Some(AdminAction::FailOver(
-            *id,
-            it.nodes().difference(unknown).first()?,
-            true,
-        ))
-    });
-    actions.filter_map(AdminAction::command).collect()
+    down.filter_map(|(id, it)| {
+        Some(Operation::FailOverAvailabilityGroup {
+            group: plan.names.of_group(plan.model.resources.get(id)?.group),
+            to: plan.names.of_node(it.nodes().difference(unknown).first()?),
+            allow_data_loss: true,
+        })
+    })
+    .collect()
 }
 
 /// What keeps the cluster from being whole; nothing when it is.

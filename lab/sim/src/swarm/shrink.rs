@@ -1,63 +1,87 @@
-//! Reduces a failing plan: acts are taken out as long as the same rule still breaks.
+//! Reduces a failing plan or schedule: acts are taken out as long as the same rule still breaks.
+//!
+//! Real programs are not deterministic, so acts count as unneeded when one run without them fails,
+//! and as needed only when several runs pass.
 
-use std::convert::Infallible;
+use std::collections::BTreeMap;
 
-use super::{Failure, Outcome, SwarmPlan, run_caught};
+use super::Failure;
 
-/// Most plans that one reduction plays.
-const TRIALS_MAX: usize = 4_000;
+/// Of the acts that a report blames, so many are tried alone.
+const SUSPECTS_MAX: usize = 2;
+/// Most sets of acts that one reduction tries.
+const SETS_MAX: usize = 4_000;
+
+/// What one run has shown.
+#[derive(Debug, Default)]
+pub struct Trial {
+    /// Its failures.
+    pub failures: Vec<Failure>,
+    /// The numbers of the acts that its report blames.
+    pub suspects: Vec<usize>,
+}
 
 /// What is left of a failing plan.
-#[derive(Clone, Debug)]
-pub struct Shrunk {
-    /// The acts that are still needed, counted from one as the whole plan prints them.
+#[derive(Debug)]
+pub struct Reduced {
+    /// The numbers of the acts that are needed.
     pub acts: Vec<usize>,
-    /// What became of the plan with these acts.
-    pub outcome: Outcome,
-    /// How many plans were played.
-    pub trials: usize,
+    /// Their failure.
+    pub failure: Failure,
+    /// How many runs with just these acts have failed, and how many there were.
+    pub reproduced: (usize, usize),
 }
 
-/// Reduces a plan to acts of which none can be left out alone; nothing when the plan does not fail.
-/// `heard` hears of every smaller plan that still fails, as the number of its acts.
-pub fn shrink(plan: &SwarmPlan, heard: impl FnMut(usize)) -> Option<Shrunk> {
-    shrink_by(plan, heard, run_caught)
-}
-
-fn shrink_by(
-    plan: &SwarmPlan,
-    mut heard: impl FnMut(usize),
-    mut run: impl FnMut(&SwarmPlan) -> Outcome,
-) -> Option<Shrunk> {
-    let mut outcome = run(plan);
-    let wanted = outcome.failure.clone()?;
-    let mut trials = 1;
-    let Ok(acts) = minimize::<Infallible>((1..=plan.acts.len()).collect(), |fewer| {
-        if trials == TRIALS_MAX {
-            return Ok(false);
+/// Reduces the acts with the numbers `all` to those of which none can be left out alone; `None`
+/// if they do not fail. `run` plays some of them, up to `repeat` times.
+///
+/// # Errors
+/// The first one of `run`.
+pub fn reduce<E>(
+    all: &[usize],
+    repeat: usize,
+    run: impl FnMut(&[usize]) -> Result<Trial, E>,
+) -> Result<Option<Reduced>, E> {
+    let mut search = Search {
+        run,
+        repeat,
+        tried: BTreeMap::new(),
+        failure: None,
+        suspects: Vec::new(),
+    };
+    if !search.fails(all)? {
+        return Ok(None);
+    }
+    // Runs take long, so the report's own suspects go first: alone, then with what came before.
+    let alone = search
+        .suspects
+        .iter()
+        .take(SUSPECTS_MAX)
+        .map(|it| vec![*it]);
+    let until = |last: &usize| all.iter().copied().filter(|it| it <= last).collect();
+    let guesses: Vec<Vec<usize>> = alone.chain(search.suspects.first().map(until)).collect();
+    let mut acts = all.to_vec();
+    for guess in guesses {
+        if search.fails(&guess)? {
+            acts = guess;
+            break;
         }
-        let tried = run(&plan.only(fewer));
-        trials += 1;
-        let fails = tried.failure.as_ref().is_some_and(|it| same(it, &wanted));
-        if fails {
-            outcome = tried;
-            heard(fewer.len());
-        }
-        Ok(fails)
-    });
-    Some(Shrunk {
+    }
+    let acts = minimize(acts, |fewer| search.fails(fewer))?;
+    while search.counts(&acts).1 < repeat {
+        search.run_once(&acts)?;
+    }
+    let reproduced = search.counts(&acts);
+    Ok(search.failure.map(|failure| Reduced {
         acts,
-        outcome,
-        trials,
-    })
+        failure,
+        reproduced,
+    }))
 }
 
 /// Minimising delta debugging: ever smaller parts of a failing list are left out, and stay out if
 /// the rest still `fails`.
-///
-/// # Errors
-/// The first one of `fails`.
-pub fn minimize<E>(
+fn minimize<E>(
     mut acts: Vec<usize>,
     mut fails: impl FnMut(&[usize]) -> Result<bool, E>,
 ) -> Result<Vec<usize>, E> {
@@ -82,80 +106,101 @@ pub fn minimize<E>(
     Ok(acts)
 }
 
-/// Whether two failures break the same rule.
-fn same(one: &Failure, other: &Failure) -> bool {
-    one.kind == other.kind && one.invariant == other.invariant
+struct Search<R> {
+    run: R,
+    repeat: usize,
+    /// For each set of acts: how many of its runs have failed, and how many there were.
+    tried: BTreeMap<Vec<usize>, (usize, usize)>,
+    /// The failure that is looked for, as it was last seen.
+    failure: Option<Failure>,
+    /// Those of the run that showed it.
+    suspects: Vec<usize>,
+}
+
+impl<E, R: FnMut(&[usize]) -> Result<Trial, E>> Search<R> {
+    fn fails(&mut self, acts: &[usize]) -> Result<bool, E> {
+        while matches!(self.counts(acts), (0, runs) if runs < self.repeat)
+            && self.tried.len() < SETS_MAX
+        {
+            self.run_once(acts)?;
+        }
+        Ok(self.counts(acts).0 > 0)
+    }
+
+    fn counts(&self, acts: &[usize]) -> (usize, usize) {
+        self.tried.get(acts).copied().unwrap_or_default()
+    }
+
+    fn run_once(&mut self, acts: &[usize]) -> Result<(), E> {
+        let Trial { failures, suspects } = (self.run)(acts)?;
+        let rule = |it: &Failure| (it.kind, it.invariant.clone(), it.clause.clone());
+        let wanted = self.failure.as_ref().map(rule);
+        let is_wanted = |it: &Failure| wanted.as_ref().is_none_or(|wanted| *wanted == rule(it));
+        let (failed, runs) = self.tried.entry(acts.to_vec()).or_default();
+        *runs += 1;
+        if let Some(failure) = failures.into_iter().find(is_wanted) {
+            *failed += 1;
+            (self.failure, self.suspects) = (Some(failure), suspects);
+        }
+        Ok(())
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
-    use super::super::plan;
-    use super::*;
     use play::report::{FailureKind, Millis};
 
-    fn failing(fails: bool, invariant: &str) -> Outcome {
+    use super::*;
+
+    const ALL: [usize; 6] = [1, 2, 3, 4, 5, 6];
+
+    fn trial(fails: bool, rule: &str, suspects: &[usize]) -> Result<Trial, ()> {
         let failure = Failure {
             kind: FailureKind::Safety,
-            invariant: Some(invariant.to_owned()),
+            invariant: Some(rule.to_owned()),
             clause: None,
             at: Millis(0.0),
             what: String::new(),
         };
-        Outcome {
-            reached: crate::swarm::Reached::default(),
-            exempted: Default::default(),
-            seed: 1,
-            trace: String::new(),
-            nodes: 2,
-            elapsed: Millis(0.0),
-            failure: fails.then_some(failure),
-        }
-    }
-
-    /// A plan with at least ten acts.
-    fn long_plan() -> SwarmPlan {
-        let plans = (1..).map(|seed| plan(seed, None, Duration::from_secs(3_600)));
-        let mut long = plans.into_iter().filter(|plan| plan.acts.len() >= 10);
-        long.next().unwrap()
+        Ok(Trial {
+            failures: fails.then_some(failure).into_iter().collect(),
+            suspects: suspects.to_vec(),
+        })
     }
 
     #[test]
-    fn what_is_left_is_just_what_the_failure_needs() {
-        let whole = long_plan();
-        let needed = [whole.acts[2].clone(), whole.acts[8].clone()];
-        let breaks = |plan: &SwarmPlan| {
-            let all = needed.iter().all(|it| plan.acts.contains(it));
-            failing(all, "one-primary")
-        };
-        let mut sizes = Vec::new();
-        let shrunk = shrink_by(&whole, |size| sizes.push(size), breaks).unwrap();
-        assert_eq!(shrunk.acts, [3, 9]);
-        assert_eq!(sizes.last(), Some(&2));
-        assert!(shrunk.outcome.failure.is_some());
-        assert_eq!(whole.only(&shrunk.acts).acts, needed);
-    }
-
-    #[test]
-    fn a_plan_that_fails_otherwise_is_no_smaller_version_of_it() {
-        let whole = long_plan();
-        let count = whole.acts.len();
-        let breaks = |plan: &SwarmPlan| {
-            let rule = if plan.acts.len() == count {
-                "durability"
-            } else {
-                "epochs"
+    fn a_failure_that_shows_in_every_third_run_is_reduced_only_with_repetition() {
+        let shrink = |repeat| {
+            let mut runs = 0;
+            let flaky = |acts: &[usize]| {
+                runs += 1;
+                trial(
+                    acts.contains(&2) && acts.contains(&5) && runs % 3 == 0,
+                    "lost",
+                    &[5],
+                )
             };
-            failing(true, rule)
+            reduce(&ALL, repeat, flaky).unwrap()
         };
-        assert_eq!(shrink_by(&whole, |_| {}, breaks).unwrap().acts.len(), count);
+        let reduced = shrink(3).unwrap();
+        assert_eq!((reduced.acts, reduced.reproduced), (vec![2, 5], (1, 3)));
+        assert!(shrink(1).is_none());
     }
 
     #[test]
-    fn a_plan_that_does_not_fail_is_not_reduced() {
-        assert!(shrink_by(&long_plan(), |_| {}, |_| failing(false, "")).is_none());
-        let nothing_needed = shrink_by(&long_plan(), |_| {}, |_| failing(true, "votes"));
-        assert_eq!(nothing_needed.unwrap().acts, Vec::<usize>::new());
+    fn a_right_suspect_saves_the_search() {
+        let mut tried = Vec::new();
+        let run = |acts: &[usize]| {
+            tried.push(acts.len());
+            trial(acts.contains(&4), "lost", &[4])
+        };
+        assert_eq!(reduce(&ALL, 2, run).unwrap().unwrap().acts, [4]);
+        assert_eq!(tried, [6, 1, 0, 0, 1]);
+    }
+
+    #[test]
+    fn another_failure_is_no_smaller_version_of_the_first() {
+        let run = |it: &[usize]| trial(true, if it == ALL { "lost" } else { "votes" }, &[1]);
+        assert_eq!(reduce(&ALL, 1, run).unwrap().unwrap().acts, ALL);
     }
 }

@@ -1,3 +1,8 @@
+use std::collections::BTreeSet;
+
+use file::words::Context;
+use play::random::{Generator, catalog};
+
 use super::*;
 
 const SHORT: Duration = Duration::from_secs(600);
@@ -12,11 +17,10 @@ fn a_seed_expands_to_the_same_plan_every_time() {
 #[test]
 fn plans_differ_in_size_and_stay_within_their_phase() {
     let plans: Vec<SwarmPlan> = (0..200).map(|seed| plan(seed, None, SHORT)).collect();
-    let sizes: std::collections::BTreeSet<usize> = plans
-        .iter()
-        .map(|plan| plan.lab.cluster.members.len())
-        .collect();
-    assert!(sizes.len() >= 4, "{sizes:?}");
+    let sizes = plans.iter().map(|plan| plan.lab.cluster.members.len());
+    assert!(sizes.collect::<BTreeSet<_>>().len() >= 4);
+    let waits = |it: &&SwarmPlan| it.lab.cluster.regroup.waits_for_lost_owner;
+    assert_eq!(plans.iter().filter(waits).count(), 100);
     let acts = plans.iter().flat_map(|plan| &plan.acts);
     assert!(acts.clone().count() > 1_000);
     assert!(acts.into_iter().all(|(at, _)| *at < SHORT));
@@ -47,59 +51,62 @@ fn shards_share_the_seeds_out() {
     assert_eq!(seeds, swarm(None).own_seeds().collect::<Vec<_>>());
 }
 
+/// A step that a lab refuses is left out of a plan, so a mistake in a template would go unnoticed.
 #[test]
-fn a_plan_reads_as_sentences_with_the_names_of_its_lab() {
-    let mut text = String::new();
-    for seed in 1..60 {
-        text += &plan(seed, None, SHORT).to_string();
-    }
-    // Nothing of how the program spells its own types.
-    for code in ["{", "}", "(", "::", "Deed", "Some", "NodeId", "DiskId"] {
-        assert!(!text.contains(code), "`{code}` in {text}");
-    }
-    assert!(
-        text.contains("an administrator asks: move role g1 to the best node"),
-        "{text}"
+fn every_template_gives_valid_steps_and_every_operation_has_one() {
+    let lab = outline::with_everything();
+    let (cluster, context) = (
+        plan::Plan::new(&lab).unwrap(),
+        Context::of(&lab.text).unwrap(),
     );
+    let (mut rng, mut actions) = (base::Rng::new(1, 0), BTreeSet::new());
+    for kind in [catalog::FAULTS, catalog::OPERATIONS, catalog::PREPARATION].concat() {
+        let fill = |_| Generator::new(&lab, &cluster, &mut rng).fill(kind.template);
+        let all: Vec<String> = (0..40).filter_map(fill).collect();
+        let needs_pool = kind.template.contains("<pool>");
+        assert!(needs_pool || !all.is_empty(), "{}", kind.template);
+        for keys in all {
+            let act = match keys.starts_with("action:") {
+                true => Act::operation(&context, &keys, None),
+                false => Act::fault(&context, &keys),
+            };
+            let act = act.unwrap_or_else(|why| panic!("{why}"));
+            actions.insert(serde_json::json!(act.as_operation())["action"].to_string());
+        }
+    }
+    let schema = serde_json::json!(schemars::schema_for!(admin::Operation));
+    for variant in schema["oneOf"].as_array().unwrap() {
+        let action = variant["properties"]["action"]["const"].to_string();
+        assert!(actions.contains(&action), "no template has {action}");
+    }
 }
 
-/// Every operation of an administrator is one of these commands, or starts or stops a service.
 #[test]
-fn every_command_is_sent_by_some_seed() {
-    use wire::Sample;
-    let name = |command: &AdminCommand| {
-        let text = format!("{command:?}");
-        text.split(' ').next().unwrap().to_owned()
+fn a_saved_seed_is_a_lab_in_which_the_nodes_do_the_same() {
+    let notices = |world: &crate::World| -> Vec<String> {
+        let all = world.log.entries().iter();
+        let own = all.filter(|it| matches!(it.what, play::log::What::Notice(..)));
+        own.map(|it| format!("{:?} {:?}", it.at, it.what)).collect()
     };
-    let mut rng = base::Rng::new(1, 0);
-    let mut sample = || [(); 8].map(|()| rng.bits().to_le_bytes()).concat();
-    let mut unsent: std::collections::BTreeSet<String> = (0..2_000)
-        .map(|_| name(&AdminCommand::from_entropy(&sample())))
-        .collect();
-    assert!(unsent.len() > 40, "{unsent:?}");
-    for seed in 1..=100 {
-        let mut plan = plan(seed, None, Duration::from_secs(3_600));
-        let direct = |act: &Act| match act {
-            Act::AdminAction(action) => action.command(),
-            Act::Break { .. } => None,
-        };
-        for command in plan.acts.iter().filter_map(|(_, act)| direct(act)) {
-            unsent.remove(&name(&command));
-        }
-        // The others depend on what the cluster has by then, so they are played, without faults.
-        plan.acts
-            .retain(|(_, act)| matches!(act, Act::AdminAction(_)) && direct(act).is_none());
-        if !plan.acts.is_empty() || plan.without_products.is_some() {
-            let (_, world) = run_kept(&plan).unwrap();
-            for asked in (1..).map_while(|id| world.asked(base::RequestId(id))) {
-                unsent.remove(&name(&asked.command));
-            }
-        }
-        if unsent.is_empty() {
-            break;
-        }
+    for seed in 1..=12 {
+        let mut plan = plan(seed, None, SHORT);
+        // As in `run`: only frames that travel as bytes can be refused, which nodes log.
+        (plan.options.keep, plan.options.by_bytes) = (true, true);
+        let text = plan.to_lab_file().unwrap();
+        let checked = file::check("saved.lab.yaml", text.as_bytes());
+        let problems = file::render::render(&checked, false);
+        let lab = checked.lab.unwrap_or_else(|| panic!("{problems}"));
+        let mut session = crate::open(lab, Options::new(seed)).unwrap();
+        let report = play::play_in(&mut session, seed, &mut |_| {});
+        assert_eq!(report.failure, None, "seed {seed}");
+        let (own, saved) = (
+            notices(&run_kept(&plan).unwrap().1),
+            notices(session.world()),
+        );
+        let difference = own.iter().zip(&saved).find(|(own, saved)| own != saved);
+        assert_eq!(difference, None, "seed {seed}");
+        assert_eq!(own.get(saved.len()), None, "seed {seed}");
     }
-    assert!(unsent.is_empty(), "{unsent:?}");
 }
 
 #[test]
@@ -108,19 +115,9 @@ fn a_seed_without_faults_reaches_no_rare_condition_and_one_with_a_pause_does() {
     let mut plan = plan(1, Some(&lab), SHORT).only(&[]);
     let all = Reached::default().missing();
     assert_eq!(run(&plan).reached.missing(), all);
-    let freeze = |node| {
-        Fault::Machine(
-            base::NodeId::new(node).unwrap(),
-            surroundings::MachineFault::Freeze,
-        )
-    };
-    let (faults, lasts) = ((1..=2).map(freeze).collect(), Duration::from_secs(5));
-    plan.acts
-        .push((Duration::from_secs(100), Act::Break { faults, lasts }));
-    assert!(
-        !run(&plan)
-            .reached
-            .missing()
-            .contains(&"a paused witness holder")
-    );
+    let context = Context::of(&lab.text).unwrap();
+    let freeze = Act::fault(&context, "node: [n1, n2], do: pause, for: 5s").unwrap();
+    plan.acts.push((Duration::from_secs(100), freeze));
+    let missing = run(&plan).reached.missing();
+    assert!(!missing.contains(&"a paused witness holder"));
 }

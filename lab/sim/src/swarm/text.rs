@@ -1,89 +1,147 @@
-//! A plan as people read it, with the names of its lab.
+//! A plan as text: numbered for people, or as a lab file.
 
-use std::fmt;
+use std::fmt::{self, Write};
+use std::time::Duration;
 
-use plan::{Names, Plan};
-use play::words::{command_text, fault_text};
+use file::edit::{Document, quote, without_scenario};
+use file::model::{Lab, StepKind};
+use play::report::FailureKind;
 
-use super::{Act, AdminAction, SwarmPlan};
+use super::{Act, ActKind, Failure, SwarmPlan, phases};
 use crate::world::Options;
+
+/// How long a saved lab runs on after the time of a failure.
+const AFTER_FAILURE: Duration = Duration::from_secs(1);
 
 impl fmt::Display for SwarmPlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let cluster = &self.lab.cluster;
-        writeln!(
-            f,
-            "seed {}: {} nodes of {}, {} networks, {}, {} groups, {}",
+        writeln!(f, "{}", self.heading())?;
+        let mut acts: Vec<_> = (1..).zip(&self.acts).collect();
+        acts.sort_by_key(|(_, (at, _))| *at);
+        acts.into_iter().try_for_each(|(number, (at, act))| {
+            writeln!(f, "{number:>4} {:>10.3} s  {}", at.as_secs_f64(), act.text)
+        })
+    }
+}
+
+impl SwarmPlan {
+    /// Reads the scenario of a lab as a plan. Returns `None` if it has other steps than single
+    /// faults, actions and `run`.
+    #[must_use]
+    pub fn of_scenario(lab: &Lab, seed: u64) -> Option<Self> {
+        let (mut length, mut acts) = (Duration::ZERO, Vec::new());
+        for step in &lab.scenario {
+            let kind = match &step.kind {
+                StepKind::Run(time) => {
+                    length += *time;
+                    continue;
+                }
+                StepKind::Fault(fault) => ActKind::Fault(fault.clone()),
+                StepKind::Do(action, _) => ActKind::Action(action.clone()),
+                _ => return None,
+            };
+            let text = step.text.clone();
+            acts.push((length, Act { text, kind }));
+        }
+        Some(Self {
+            seed,
+            lab: lab.clone(),
+            options: Self::options(seed),
+            length,
+            acts,
+        })
+    }
+
+    /// Plays the plan, and writes all that was done as a lab file, the recovery included.
+    ///
+    /// # Errors
+    /// The lab cannot be built.
+    pub fn to_lab_file(&self) -> Result<String, String> {
+        let record = phases::record(self).map_err(|why| why.to_string())?;
+        let mut text = format!("# Swarm {}\n", self.heading());
+        if let Some(failure) = &record.failure {
+            let what = failure.what.replace(char::is_control, " ");
+            let _ = writeln!(text, "# Failed: {what}");
+        }
+        text += &self.lab_without_scenario()?;
+        text += "scenario:\n";
+        let mut now = Duration::ZERO;
+        for (at, act) in &record.acts {
+            text += &run_step(at.saturating_sub(now));
+            let _ = writeln!(text, "  - {{ try: true, {} }}", act.text);
+            now = *at;
+        }
+        text += &run_step((record.end + AFTER_FAILURE).saturating_sub(now));
+        let is_unrecovered = |it: &Failure| it.kind == FailureKind::Liveness;
+        if record.failure.as_ref().is_none_or(is_unrecovered) {
+            text += &self.recovery_steps();
+        }
+        Ok(text)
+    }
+
+    fn heading(&self) -> String {
+        let (cluster, options) = (&self.lab.cluster, self.options);
+        let ties = match options.shuffle_ties {
+            true => "ties drawn",
+            false => "ties in order",
+        };
+        let clocks = match options.drift_ppm_max {
+            0 => "exact clocks".to_owned(),
+            drift => format!("clocks up to {drift} ppm off"),
+        };
+        format!(
+            "seed {}: {} nodes of {}, {} networks, {}, {} groups, {ties}, {clocks}",
             self.seed,
             cluster.members.len(),
             cluster.generation.label(),
             self.lab.networks.len(),
             cluster.quorum.model.label(),
             cluster.groups.len(),
-            options_text(self.options)
+        )
+    }
+
+    /// Returns the lab with the seed's options, and without the workloads, which no plan runs.
+    fn lab_without_scenario(&self) -> Result<String, String> {
+        let Options {
+            seed,
+            shuffle_ties,
+            drift_ppm_max,
+            ..
+        } = self.options.for_lab(&self.lab);
+        let drift = (drift_ppm_max > 0).then(|| format!(", drift: {drift_ppm_max}ppm"));
+        let sim = format!("shuffle-ties: {shuffle_ties}{}", drift.unwrap_or_default());
+        let mut document = Document::as_written(&self.lab.text)?;
+        document.set(
+            &["backend"],
+            &format!("{{ seed: {seed}, sim: {{ {sim} }} }}"),
         )?;
-        // A lab that cannot be built has no names; what is in its plan goes by number.
-        let plan = Plan::new(&self.lab).ok();
-        let nameless = Names::default();
-        let names = plan.as_ref().map_or(&nameless, |plan| &plan.names);
-        let mut acts: Vec<_> = (1..).zip(&self.acts).collect();
-        acts.sort_by_key(|(_, (at, _))| *at);
-        for (number, (at, act)) in acts {
-            let act = act_text(act, plan.as_ref(), names, cluster.members.len());
-            writeln!(f, "{number:>4} {:>10.3} s  {act}", at.as_secs_f64())?;
-        }
-        Ok(())
+        document.remove(&["workload"]);
+        document.remove(&["+workload"]);
+        without_scenario(&document.text())
+    }
+
+    /// Returns the expectations that stand for a cluster that has recovered.
+    fn recovery_steps(&self) -> String {
+        let roles = self.lab.cluster.groups.iter();
+        let roles = roles.filter(|it| !it.resources.is_empty());
+        let claims = roles.map(|it| format!("role: {}, is: online", quote(&it.name)));
+        let members = Vec::from_iter(self.lab.cluster.members.iter().map(|it| quote(it)));
+        let nodes = format!("node: [{}], is: up", members.join(", "));
+        let claims = ["cluster: quorate".to_owned(), nodes]
+            .into_iter()
+            .chain(claims);
+        claims.fold("  - expect:\n".to_owned(), |text, claim| {
+            format!("{text}      - {{ {claim} }}\n")
+        })
     }
 }
 
-fn options_text(options: Options) -> String {
-    let ties = if options.shuffle_ties {
-        "ties drawn"
-    } else {
-        "ties in order"
-    };
-    match options.drift_ppm_max {
-        0 => format!("{ties}, exact clocks"),
-        drift => format!("{ties}, clocks up to {drift} ppm off"),
-    }
-}
-
-fn act_text(act: &Act, plan: Option<&Plan>, names: &Names, members: usize) -> String {
-    match act {
-        Act::Break { faults, lasts } => {
-            let faults: Vec<String> = faults.iter().map(|it| fault_text(it, names)).collect();
-            format!("for {:.3} s: {}", lasts.as_secs_f64(), faults.join("; "))
-        }
-        Act::AdminAction(AdminAction::PreventQuorum(node)) => {
-            let node = names.of_node(*node);
-            format!("an administrator starts {node}, which shall only join")
-        }
-        Act::AdminAction(AdminAction::ForceQuorum(node)) => {
-            format!("an administrator forces quorum on {}", names.of_node(*node))
-        }
-        Act::AdminAction(AdminAction::Add(node)) => {
-            let again = if node.index() >= members {
-                ""
-            } else {
-                " again"
-            };
-            format!("an administrator adds {}{again}", names.of_node(*node))
-        }
-        Act::AdminAction(AdminAction::Upgrade(node)) => {
-            let node = names.of_node(*node);
-            format!("an administrator gives {node} the next release")
-        }
-        Act::AdminAction(AdminAction::Operate(it)) => {
-            format!("an administrator asks: {}", it.words(names))
-        }
-        Act::AdminAction(AdminAction::Command(it)) => {
-            format!("an administrator asks: {}", it.words(plan))
-        }
-        Act::AdminAction(action) => {
-            let command = action.command();
-            let command = command.map(|command| command_text(&command, names));
-            let command = command.unwrap_or_else(|| "nothing".to_owned());
-            format!("an administrator asks: {command}")
-        }
+/// Returns the step that lets some time pass, to the microsecond.
+fn run_step(time: Duration) -> String {
+    let (millis, micros) = (time.as_millis(), time.subsec_micros() % 1_000);
+    match (millis, micros) {
+        (0, 0) => String::new(),
+        (_, 0) => format!("  - run: {}\n", file::span_text(time)),
+        _ => format!("  - run: {millis}.{micros:03}ms\n"),
     }
 }

@@ -84,6 +84,19 @@ pub struct Options {
 const BY_BYTES_MAX: usize = 8;
 
 impl Options {
+    /// Adds what the key `backend.sim` of a lab asks for.
+    #[must_use]
+    pub fn for_lab(self, lab: &file::model::Lab) -> Self {
+        let shuffle_ties = self.shuffle_ties || lab.backend.shuffles_ties;
+        Self {
+            shuffle_ties,
+            // A multicast is one event, but several as bytes, which changes the draws.
+            by_bytes: self.by_bytes && !shuffle_ties,
+            drift_ppm_max: self.drift_ppm_max.max(lab.backend.drift_ppm_max),
+            ..self
+        }
+    }
+
     /// What `run` uses: clocks without drift, order of making, everything kept.
     #[must_use]
     pub fn new(seed: u64) -> Self {

@@ -1,12 +1,14 @@
 //! What the words of scenarios mean, shown in the virtual world.
 
 mod administrators;
+mod attempts;
 mod cluster_log;
 mod entry_points;
 mod events;
 mod eviction;
 mod late_report;
 mod leases;
+mod lost_owners;
 mod majority;
 mod operations;
 mod quarantine;

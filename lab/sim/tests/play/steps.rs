@@ -260,7 +260,10 @@ fn the_phases_of_a_failover_add_up_to_its_total() {
 #[test]
 fn the_wait_for_a_lost_owner_is_a_phase_that_the_prediction_leaves_out() {
     let text = include_str!("../../../../topologies/two-node-disk-witness.lab.yaml");
-    let lab = file::check("first", text.as_bytes()).lab.unwrap();
+    let mut lab = file::check("first", text.as_bytes()).lab.unwrap();
+    let report = play(&lab, Options::new(1)).unwrap();
+    assert_eq!(report.failovers[0].phases.emulator_wait, None);
+    lab.cluster.regroup.waits_for_lost_owner = true;
     let report = play(&lab, Options::new(1)).unwrap();
     let core = &report.failovers[0];
     let wait = core.phases.emulator_wait.unwrap().0;

@@ -71,7 +71,7 @@ fn what_was_turned_off_or_had_nothing_to_measure_is_listed_as_not_checked() {
     let lines = run(&format!("{LAB}{HOLDS}{rules}")).unchecked_lines();
     let expected = [
         "failover-p99 (no group failed over)",
-        "single-owner (turned off in the lab file)",
+        "single-owner, stop-deadline (turned off in the lab file)",
     ];
     assert_eq!(lines, expected);
 }

@@ -65,6 +65,8 @@ pub(crate) const KEEPS_SYNCHRONIZED: u8 = 20;
 pub(crate) const HEARS_NO_REFUSAL: u8 = 21;
 /// That a virtual disk is degraded is acknowledged and shown, and the node does not know it.
 pub(crate) const FORGETS_DEGRADED: u8 = 22;
+/// The database has a value of a group that does not exist.
+pub(crate) const KEEPS_DELETED_GROUP: u8 = 23;
 
 /// Where the volume of a disk with blocks of 512 bytes begins.
 const BOOT_LBA: u64 = 2_048;
@@ -202,6 +204,10 @@ impl<const WHAT: u8> Cheated<WHAT> {
                 let mut hive = Hive::default();
                 hive.set("", "ClusterName", Value::Text("another".into()));
                 snapshot.hive = Arc::new(hive);
+            }
+            KEEPS_DELETED_GROUP if snapshot.ready => {
+                let hive = Arc::make_mut(&mut snapshot.hive);
+                hive.set("Groups\\99", "PersistentState", Value::Dword(1));
             }
             FORGETS_DEGRADED => {
                 Arc::make_mut(&mut snapshot.hive).set(

@@ -66,7 +66,17 @@ const PLANTS: &[Plant] = &[
     Plant {
         name: "a service without quorum does not end",
         checkers: &["single-owner", "address-unique", "name-owned-once"],
-        play: never_halts,
+        play: never_halts::<false>,
+    },
+    Plant {
+        name: "a service without quorum does not end, although the others wait for that",
+        checkers: &["stop-deadline"],
+        play: never_halts::<true>,
+    },
+    Plant {
+        name: "the database has a key of a group that is gone",
+        checkers: &["db-references"],
+        play: formed_only::<{ cheat::KEEPS_DELETED_GROUP }>,
     },
     Plant {
         name: "a service without quorum claims to have one",
@@ -275,8 +285,10 @@ fn program_only(shape: Shape) -> Lab {
     lab
 }
 
-fn never_halts() -> Vec<&'static str> {
-    let mut world = formed_of::<{ cheat::NEVER_HALTS }>(&unfenced().lab());
+fn never_halts<const WAITS: bool>() -> Vec<&'static str> {
+    let mut lab = unfenced().lab();
+    lab.cluster.regroup.waits_for_lost_owner = WAITS;
+    let mut world = formed_of::<{ cheat::NEVER_HALTS }>(&lab);
     let owner = owner(&world);
     isolate(&mut world, owner);
     runs(&mut world, 600);

@@ -188,9 +188,29 @@ impl Hive {
             HiveChange::Create { key } if self.is_deleted(key) && object_of(key) != Some(key) => {}
             HiveChange::Create { key } => self.create(key),
             HiveChange::Set { key, .. } if self.is_deleted(key) => {}
-            HiveChange::Set { key, name, value } => self.set(key, name, value.clone()),
+            HiveChange::Set { key, name, value } => {
+                if let Some(value) = self.without_evicted(key, name, value) {
+                    self.set(key, name, value);
+                }
+            }
             HiveChange::Unset { key, name } => self.unset(key, name),
             HiveChange::DeleteKey { key } => self.delete(key),
+        }
+    }
+
+    /// Returns a value without the owners that are no nodes any more; `None` if it names only one.
+    /// An owner proposes such values before it has the lock, so an eviction may come in between.
+    fn without_evicted(&self, key: &str, name: &str, value: &Value) -> Option<Value> {
+        let is_node =
+            |node: &dyn ToString| !self.is_deleted(&format!("Nodes\\{}", node.to_string()));
+        match (name, value) {
+            _ if object_of(key) != Some(key) => Some(value.clone()),
+            ("DefaultOwner", Value::Dword(node)) => is_node(node).then(|| value.clone()),
+            ("PossibleOwners" | "PreferredOwners", Value::Texts(nodes)) => {
+                let known = nodes.iter().filter(|it| is_node(it));
+                Some(Value::Texts(known.cloned().collect()))
+            }
+            _ => Some(value.clone()),
         }
     }
 

@@ -66,7 +66,11 @@ impl Rig {
     fn views(&mut self, members: &[u8]) -> Vec<Notice> {
         self.epoch += 1;
         let mut next = view(self.epoch, nodes(members));
-        for report in next.reports.values_mut() {
+        let before = self.facts.view.as_ref().map(|it| &it.reports);
+        for (node, report) in &mut next.reports {
+            // A node that was out comes back as a new incarnation.
+            let stays = before.and_then(|it| it.get(node)).map(|it| it.incarnation);
+            report.incarnation = stays.unwrap_or(base::Incarnation(self.epoch.try_into().unwrap()));
             report.active = true;
         }
         self.facts.view = Some(Arc::new(next));
@@ -174,8 +178,8 @@ fn departures_that_are_an_hour_apart_do_not_add_up() {
 fn who_says_that_it_leaves_is_not_counted() {
     let mut rig = Rig::of(3);
     for _ in 0..4 {
+        let incarnation = rig.facts.view.as_ref().unwrap().reports[&node(3)].incarnation;
         let objects = Arc::make_mut(&mut rig.facts.objects);
-        let incarnation = base::Incarnation(1);
         objects.apply(&StateChange::NodeLeaving {
             node: node(3),
             incarnation,

@@ -18,6 +18,13 @@ pub enum Action {
         /// The nodes, or the networks whose property is set.
         selector: Selector,
     },
+    /// An operation whose names are looked up when the step runs, not when the file is read.
+    Request {
+        /// The operation.
+        operation: Operation,
+        /// The node that is asked; absent: the lowest active member.
+        via: Option<String>,
+    },
     /// Makes a group, with its resources if it has any.
     CreateGroup(Box<Group>),
     /// Makes a resource.
@@ -65,7 +72,9 @@ impl Action {
     #[must_use]
     pub fn operation(&self) -> Option<&Operation> {
         match self {
-            Self::Operation(operation) | Self::Selected { operation, .. } => Some(operation),
+            Self::Operation(operation)
+            | Self::Selected { operation, .. }
+            | Self::Request { operation, .. } => Some(operation),
             _ => None,
         }
     }
@@ -76,6 +85,8 @@ impl Action {
 pub enum Ending {
     /// The cluster accepts it, and the step does not wait. A later failure is a warning.
     Accepted,
+    /// Any outcome will do, and the step does not wait for one (`try: true`).
+    Any,
     /// It succeeds.
     Succeeds,
     /// It is refused or fails later; with this Windows error number, if one is given.

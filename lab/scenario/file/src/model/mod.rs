@@ -9,6 +9,7 @@ mod claim;
 mod cluster;
 pub mod core;
 mod directory;
+mod fault;
 mod machines;
 mod nics;
 mod products;
@@ -37,6 +38,11 @@ pub use cluster::{
 pub use directory::{
     AccountFault, Directory, DirectoryFault, NetbiosMode, Prestaged, TimeSource, Updates,
 };
+pub use fault::{
+    ArrayFault, CallEffect, CallFault, DatabaseDamage, Fault, FaultKind, Impairment, LunFault,
+    NodeFault, Partition, PartitionShape, PathEnds, Probability, ResourceFault, Sides, UpDown,
+    Ways,
+};
 pub use machines::{
     Adapter, Health, HealthProbe, Link, Network, NetworkRole, Node, NodeKind, Router, Site, Subnet,
 };
@@ -54,11 +60,7 @@ pub use resource::{
     Checkpoints, DependencyItem, OnFailure, PollPolicy, RegisteredType, Resource, ResourceKind,
     ResourcePolicy, RestartPolicy,
 };
-pub use scenario::{
-    Answer, ArrayFault, CallEffect, CallFault, DatabaseDamage, Fault, FaultKind, Impairment,
-    LunFault, NodeFault, Partition, PartitionShape, PathEnds, Probability, Question, ResourceFault,
-    Sides, Step, StepKind, UpDown, Ways,
-};
+pub use scenario::{Answer, Question, Step, StepKind};
 pub use selector::{NicSelector, Selector};
 pub use setting_notes::{SettingNote, SettingNotes};
 pub use software::{Bind, Port, Software};

@@ -13,6 +13,10 @@ pub struct Backend {
     pub clock: Option<Clock>,
     /// The seed; absent: the same one every time.
     pub seed: Option<Seed>,
+    /// Whether the simulator orders events of the same instant at random.
+    pub shuffles_ties: bool,
+    /// How far simulated clocks may be off their rate, in parts per million.
+    pub drift_ppm_max: u32,
     /// How backend `local` gives machines their adapters; absent: it gives them none.
     pub expose: Option<Expose>,
     /// Where programs start on the backends that run them.

@@ -14,8 +14,8 @@ use crate::model::{Action, Ending};
 use crate::rule::Rule;
 use crate::syntax::forms::forms;
 use crate::syntax::{
-    AnyScalar, At, Decoder, LunName, ModelKeyword, Name, ObjectName, Objects, ResourceName,
-    ResourceSpec, SelectorSpec, StepSpec, Text, WitnessSpec,
+    AnyScalar, At, Decoder, LunName, ModelKeyword, Name, ObjectName, Objects, OperationSpec,
+    ResourceName, ResourceSpec, SelectorSpec, StepSpec, Text, WitnessSpec,
 };
 
 /// What `do` and its keys say.
@@ -315,6 +315,13 @@ forms! {
             /// The fault domain.
             required fault_domain: At<Text>,
         } => Some(operations::delete_fault_domain(fault_domain));
+        /// Sends any operation of the administration API; its names are looked up when it runs.
+        "request" {
+            /// The operation, as in the API's JSON.
+            required operation: OperationSpec,
+            /// The node that is asked, member or not; left out: the lowest active member.
+            optional via: At<Name>,
+        } => operations::request(operation, via, cx, decoder);
         /// Undoes every fault still in force.
         "heal" {} => Some(Action::Heal);
         /// Runs a shell command, which must exit with 0. Backends `local` and `docker`.

@@ -1,4 +1,4 @@
-//! How the action of a step has to end: `wait`, `fails` and `refused`.
+//! How the action of a step has to end: `wait`, `fails`, `refused` and `try`.
 
 use crate::diagnostic::Diagnostic;
 use crate::model::{Action, Ending, Lab};
@@ -13,6 +13,25 @@ pub(super) fn first_key(spec: &StepSpec) -> Option<Span> {
     spans.chain(spec.wait.as_ref().map(|it| it.span)).next()
 }
 
+/// Returns whether a step has `try: true`.
+pub(super) fn is_attempt(spec: &StepSpec) -> bool {
+    spec.r#try.as_ref().is_some_and(|it| it.value)
+}
+
+/// Reports a `try` that has nothing to attempt, or stands beside something that is judged.
+pub(super) fn check_attempt(spec: &StepSpec, decoder: &mut Decoder<'_>) {
+    let Some(key) = spec.r#try.as_ref().filter(|it| it.value) else {
+        return;
+    };
+    let message = match spec.act.get("do") {
+        _ if first_key(spec).is_some() => "`try` excludes `wait`, `fails` and `refused`",
+        Some(word) if word.is_text("exec") => "`try` does not go with `do: exec`",
+        None if spec.fault.is_none() && !spec.broken => "`try` goes with `fault` or `do`",
+        _ => return,
+    };
+    decoder.sink.error(Rule::BadStep, key.span, message);
+}
+
 pub(super) fn resolve(
     spec: &StepSpec,
     action: &Action,
@@ -23,6 +42,9 @@ pub(super) fn resolve(
         let message = "this step asks nothing of the cluster";
         decoder.sink.error(Rule::BadStep, span, message);
         return None;
+    }
+    if is_attempt(spec) {
+        return Some(Ending::Any);
     }
     let wait = spec.wait.as_ref().map(|it| it.value);
     let (span, message, hint) = match (error(&spec.refused), error(&spec.fails), wait) {

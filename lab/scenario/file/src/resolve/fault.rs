@@ -51,6 +51,7 @@ pub(crate) fn resolve(
         position: decoder.position(spec.span),
         kind,
         heal_after: spec.r#for.as_ref().map(|one| one.value),
+        may_miss: false,
     })
 }
 

@@ -9,6 +9,11 @@ pub(crate) fn impairment(spec: &ImpairmentSpec, decoder: &mut Decoder<'_>) -> Im
         delay: spec.delay.as_ref().map(|at| at.value).unwrap_or_default(),
         jitter: spec.jitter.as_ref().map(|at| at.value).unwrap_or_default(),
         loss: spec.loss.as_ref().map(|at| at.value.0).unwrap_or_default(),
+        bursts: spec
+            .bursts
+            .as_ref()
+            .map(|at| at.value.0)
+            .unwrap_or_default(),
         duplicate: spec
             .duplicate
             .as_ref()

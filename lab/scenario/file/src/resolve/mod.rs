@@ -290,6 +290,8 @@ fn backend(file: &LabFile, decoder: &mut Decoder<'_>) -> Backend {
             );
         }
     }
+    let sim = spec.sim.as_ref();
+    let drift = sim.and_then(|it| it.drift.as_ref());
     Backend {
         default,
         clock: spec.clock.as_ref().map(|keyword| keyword.value),
@@ -298,6 +300,10 @@ fn backend(file: &LabFile, decoder: &mut Decoder<'_>) -> Backend {
                 .0
                 .map_or(crate::model::Seed::Random, crate::model::Seed::Fixed)
         }),
+        shuffles_ties: sim
+            .and_then(|it| it.shuffle_ties.as_ref())
+            .is_some_and(|it| it.value),
+        drift_ppm_max: drift.map_or(0, |it| it.value.0.unsigned_abs()),
         expose: spec
             .local
             .as_ref()

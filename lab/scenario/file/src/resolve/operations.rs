@@ -13,8 +13,8 @@ use crate::model::{Action, Lab, Selector, Witness};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    AnyScalar, At, Decoder, LunName, ModelKeyword, ObjectName, ResourceName, SelectorSpec, Text,
-    WitnessSpec,
+    AnyScalar, At, Decoder, LunName, ModelKeyword, Name, ObjectName, OperationSpec, ResourceName,
+    SelectorSpec, Text, WitnessSpec,
 };
 
 /// An operation on what a selector picks; `operation` gets the selector's text.
@@ -124,6 +124,19 @@ pub(super) fn resume(
         failback,
         by_policy: by_policy.is_some(),
     }))
+}
+
+pub(super) fn request(
+    OperationSpec(operation): OperationSpec,
+    via: Option<At<Name>>,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<Action> {
+    let is_known = |it: &At<Name>| cx.scope.nodes.check(&it.value.0, it.span, decoder);
+    via.iter().all(is_known).then(|| Action::Request {
+        operation,
+        via: via.map(|it| it.value.0),
+    })
 }
 
 pub(super) fn add_disk(

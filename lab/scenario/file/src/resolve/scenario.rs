@@ -2,7 +2,7 @@
 
 use super::action::action;
 use super::selector::Selecting;
-use super::{Scope, ask, backends, expectation, fault, length, settings, timing};
+use super::{Scope, ask, backends, ending, expectation, fault, length, settings, timing};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
     Action, BackendKind, Backends, Ending, Expectation, Lab, Question, Step, StepKind,
@@ -58,8 +58,9 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     let conditions = conditions(spec, selecting, decoder);
     let mut parts: Vec<Step> = Vec::new();
     if let Some(fault) = &spec.fault
-        && let Some(resolved) = fault::resolve(fault, selecting, decoder)
+        && let Some(mut resolved) = fault::resolve(fault, selecting, decoder)
     {
+        resolved.may_miss = ending::is_attempt(spec);
         parts.push(frame(fault.span, StepKind::Fault(resolved), decoder));
     }
     decoder.step = Some(decoder.position(spec.span));
@@ -68,6 +69,7 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
         parts.push(frame(spec.span, StepKind::Do(action, ending), decoder));
     }
     decoder.step = None;
+    ending::check_attempt(spec, decoder);
     if let Some(run) = &spec.run {
         parts.push(frame(spec.span, StepKind::Run(run.value), decoder));
     }

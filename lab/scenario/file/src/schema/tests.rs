@@ -4,11 +4,11 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use serde_json::{Map, Value as Json};
+use serde_json::Value as Json;
 
 use super::json_schema;
 use crate::source::Source;
-use crate::yaml::{Node, Value, parse};
+use crate::yaml::parse;
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")
@@ -33,38 +33,9 @@ fn files(folder: &str) -> Vec<(String, String)> {
     files
 }
 
-/// The document as any other YAML 1.2 reader sees it.
-fn to_json(node: &Node) -> Json {
-    match &node.value {
-        Value::Scalar { text, quoted: true } => Json::from(text.as_str()),
-        Value::Scalar {
-            text,
-            quoted: false,
-        } if node.is_null() => {
-            assert!(text.len() < 5);
-            Json::Null
-        }
-        Value::Scalar { text, .. } => match text.as_str() {
-            "true" => Json::Bool(true),
-            "false" => Json::Bool(false),
-            _ if crate::syntax::is_number_or_boolean(text) => {
-                serde_json::from_str(text).unwrap_or_else(|_| Json::from(text.as_str()))
-            }
-            _ => Json::from(text.as_str()),
-        },
-        Value::List(items) => items.iter().map(to_json).collect(),
-        Value::Map(entries) => Json::Object(
-            entries
-                .iter()
-                .map(|(key, node)| (key.text.clone(), to_json(node)))
-                .collect::<Map<_, _>>(),
-        ),
-    }
-}
-
 fn problems(validator: &jsonschema::Validator, name: &str, text: &str) -> Vec<String> {
     let source = Source::new(name, text);
-    let document = to_json(&parse(&source).expect("the file is YAML"));
+    let document = crate::syntax::to_json(&parse(&source).expect("the file is YAML"));
     validator
         .iter_errors(&document)
         .map(|error| format!("{}: {error}", error.instance_path))

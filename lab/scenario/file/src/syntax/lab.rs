@@ -168,10 +168,23 @@ record! {
         optional seed: At<Seed>,
         /// Where programs start on `local` and `docker`; default node, with `lab: 1` inherit.
         optional working_directory: At<WorkingDirectory>,
+        /// What backend `sim` varies beyond its defaults.
+        optional sim: SimSpec,
         /// What backend `local` does beyond its defaults.
         optional local: LocalSpec,
         /// What backend `docker` makes containers of.
         optional docker: DockerSpec,
+    }
+    later {}
+}
+
+record! {
+    /// What backend `sim` varies beyond its defaults; the seed decides how.
+    SimSpec {
+        /// Whether events of the same instant happen in a random order; default false.
+        optional shuffle_ties: At<bool>,
+        /// The clocks of the nodes start apart, and each runs up to so much too fast or too slow.
+        optional drift: At<super::Drift>,
     }
     later {}
 }

@@ -22,6 +22,7 @@ mod plain;
 mod products;
 mod quantity;
 mod random;
+mod request;
 mod resource;
 mod resource_type;
 mod scenario;
@@ -48,7 +49,6 @@ pub(crate) use drift::Drift;
 pub(crate) use expectation::{BoundsSpec, ExpectationSpec, NoneOr, PauseSpec, Truth, VotesSpec};
 pub(crate) use lab::{AboutSpec, BackendSpec, LabFile, VariableSpec};
 pub(crate) use machines::{LinkSpec, NetworkSpec, NodeSpec, RouterSpec};
-#[cfg(test)]
 pub(crate) use number::is_number_or_boolean;
 pub(crate) use number::{Count, ErrorNumber, Natural, VariableType, whole as whole_number};
 pub(crate) use pairs::Pairs;
@@ -57,6 +57,9 @@ pub(crate) use products::{CommitMode, FailoverMode, ReplicaSpec};
 pub use quantity::span_text;
 pub(crate) use quantity::{ByteSize, Period};
 pub(crate) use random::{BetweenSpec, HealSpec, PickSpec, RandomSpec};
+pub(crate) use request::OperationSpec;
+#[cfg(test)]
+pub(crate) use request::to_json;
 pub(crate) use resource::{PolicySpec, PollSpec, ResourceSpec};
 pub(crate) use resource_type::{ResourceType, ResourceTypeSpec, ResourceTypes, TypeName};
 pub(crate) use scenario::{

@@ -50,6 +50,9 @@ record! {
         /// Whether the step waits for the end of `do` and fails if that fails; default true from
         /// `lab: 3`.
         optional wait: At<bool>,
+        /// True only attempts `fault` and `do`: the step does not wait, and passes also if the
+        /// fault hits nothing or the operation is refused. Invariants are still checked.
+        optional r#try as "try": At<bool>,
         /// Lets so much time pass.
         optional run: At<Duration>,
         /// What must be true; several are checked in parallel.
@@ -257,6 +260,9 @@ record! {
         optional jitter: At<Duration>,
         /// Lost.
         optional loss: At<Fraction>,
+        /// The share of packets at which a burst begins, in which nine of ten are lost; it lasts
+        /// for 20 packets on average.
+        optional bursts: At<Fraction>,
         /// Delivered twice.
         optional duplicate: At<Fraction>,
         /// Overtaken by later ones.

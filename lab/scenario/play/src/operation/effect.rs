@@ -61,8 +61,8 @@ impl Before {
         }
     }
 
-    /// Checks the effect of a task that the cluster reports as done. An error says what the task has
-    /// not achieved. Returns `None` while a regroup hides who owns the role.
+    /// Checks the effect of a task that the cluster reports as done. An error says what the task
+    /// has not achieved. Returns `None` while a regroup hides who owns the role.
     pub(super) fn check(&self, work: Work, world: &dyn Backend) -> Option<Result<(), String>> {
         let text = |why: serving::Outage| why.to_string();
         Some(match work {

@@ -19,6 +19,11 @@ pub(super) fn action_text(step: &Step, action: &Action, ending: Ending) -> Strin
         Action::Operation(operation) | Action::Selected { operation, .. } => {
             operation_text(operation, key)
         }
+        Action::Request { operation, via } => {
+            let via = via.as_ref().map(|it| format!(", via: {it}"));
+            let operation = serde_json::json!(operation);
+            format!("request, operation: {operation}{}", via.unwrap_or_default())
+        }
         Action::CreateGroup(group) => format!("create, {key}: {}", group.name),
         Action::CreateResource { group, resource } => {
             format!("create, resource: {group}/{}", resource.name)
@@ -42,6 +47,7 @@ pub(super) fn action_text(step: &Step, action: &Action, ending: Ending) -> Strin
     };
     match ending {
         Ending::Accepted | Ending::Succeeds => words,
+        Ending::Any => words + &flag("try", true),
         Ending::Fails(code) => words + &error("fails", code),
         Ending::Refused(code) => words + &error("refused", code),
     }

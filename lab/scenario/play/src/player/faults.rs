@@ -23,21 +23,37 @@ impl Player<'_> {
         };
         let name = step.name.as_ref();
         let row = self.begin(step.position, name, StepType::Fault, &drawn.text);
-        // A draw does not ask whether there is something to break, so finding nothing is no error.
-        match self.session.inject(&drawn.fault) {
+        let outcome = match &drawn.fault {
+            Ok(fault) => self.attempt_fault(row, fault),
+            Err(why) => {
+                self.decide(row, Verdict::NotApplicable, Some(why.clone()));
+                None
+            }
+        };
+        match outcome {
+            Some(has_hit) => drawing.has_hit |= has_hit,
+            None => drawing.leave_out(drawn.what),
+        }
+    }
+
+    /// Injects a fault that may find nothing to break. Returns whether it hit; `None` if the
+    /// backend does not support it.
+    pub(super) fn attempt_fault(&mut self, row: usize, fault: &Fault) -> Option<bool> {
+        match self.session.inject(fault) {
             Ok(injection) if injection.misses().is_some() => {
                 self.list_targets(row, Verdict::Passed, &injection);
             }
             Ok(injection) => {
-                drawing.has_hit = true;
                 self.await_targets(row, injection);
+                return Some(true);
             }
             Err(why @ Unfit::Unable(_)) => {
-                drawing.leave_out(drawn.what);
                 self.decide(row, Verdict::NotApplicable, Some(why.to_string()));
+                return None;
             }
             Err(why) => self.decide(row, Verdict::Passed, Some(why.to_string())),
         }
+        Some(false)
     }
 
     /// Whether a `random` step is over. One that has broken nothing has shown nothing.

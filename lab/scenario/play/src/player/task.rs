@@ -199,6 +199,10 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
             player.show_world();
             let text = step.text.strip_prefix("fault:").unwrap_or(&step.text);
             let row = player.begin(fault.position, name, StepType::Fault, text.trim_start());
+            if fault.may_miss {
+                let _was_hit = player.attempt_fault(row, fault);
+                return Task::Done;
+            }
             player.inject(row, fault);
             Shutdown::of_fault(row, player).map_or(Task::Done, Task::Shutdown)
         }
@@ -221,6 +225,11 @@ fn act<'s>(step: &Step, action: &'s Action, ending: Ending, player: &mut Player<
             timeout,
         } => Run::of_action(player, row, (nodes, command, *timeout))
             .map_or(Task::Done, |run| Task::Command { run, row }),
+        _ if ending == Ending::Any => {
+            let not_begun = player.session.attempt(action).err();
+            player.decide(row, Verdict::Passed, not_begun.map(|it| it.to_string()));
+            Task::Done
+        }
         _ => Task::Answers(Answers::to(action, ending, row, player.now())),
     }
 }

@@ -24,7 +24,13 @@ impl Session {
             self.mark_move(group);
         }
         let operations = match action {
-            Action::Operation(operation) => vec![operation.clone()],
+            Action::Request {
+                operation,
+                via: Some(node),
+            } => return self.operate_via(operation, node),
+            Action::Operation(operation) | Action::Request { operation, .. } => {
+                vec![operation.clone()]
+            }
             Action::Selected {
                 operation,
                 selector,

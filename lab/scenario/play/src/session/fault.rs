@@ -270,6 +270,11 @@ impl Session {
     fn lun_fault(&mut self, lun: &LunRef, fault: &LunFault) -> Result<Fault, Unfit> {
         let disk = self.disk(lun)?;
         Ok(match fault {
+            LunFault::Fail => Fault::Storage(storage::Rule::Broken(disk)),
+            LunFault::Unreachable { from } => {
+                let from = self.victims(from)?.into_iter().collect();
+                Fault::Storage(storage::Rule::UnitUnreachable(disk, from))
+            }
             LunFault::Full => Fault::Storage(storage::Rule::Full(disk)),
             LunFault::Offline => Fault::Storage(storage::Rule::Silent(disk)),
             LunFault::Slow { latency } => Fault::Storage(storage::Rule::Slow(disk, *latency)),
@@ -298,6 +303,10 @@ impl Session {
             (ResourceFault::Fail, false) => Fault::BreakOnce(resource),
             (ResourceFault::Hang, true) => Fault::Resource(resource, Behaviour::Hung, Scope::ALL),
             (ResourceFault::Hang, false) => Fault::HangOnce(resource),
+            (ResourceFault::CrashHost, _) => {
+                Fault::Resource(resource, Behaviour::Crashing, Scope::ALL)
+            }
+            (ResourceFault::Flap, _) => Fault::Resource(resource, Behaviour::Flapping, Scope::ALL),
             (ResourceFault::RemoveShare, _) => Fault::ShareRemoved(resource),
             (ResourceFault::CorruptFirstFile, _) => {
                 Fault::FirstFileCorrupted(resource, self.disk_below(resource)?)

@@ -45,6 +45,26 @@ impl Session {
         }
     }
 
+    /// Begins an operation at a node, whether that is a member or not.
+    pub(super) fn operate_via(
+        &mut self,
+        operation: &Operation,
+        node: &str,
+    ) -> Result<Underway, Unfit> {
+        use Operation::{StartNodes, StopNodes, UpgradeNodes};
+        if matches!(
+            operation,
+            StartNodes { .. } | StopNodes { .. } | UpgradeNodes { .. }
+        ) {
+            return self.operate(operation);
+        }
+        let (at, commands) = (self.node(node)?, self.commands(operation)?);
+        if !self.world.live().contains(at) {
+            return Err(Unfit::NobodyToAsk);
+        }
+        Ok(Underway::begin(&mut self.world, at, commands))
+    }
+
     pub(super) fn send(&mut self, commands: Vec<AdminCommand>) -> Result<Underway, Unfit> {
         if commands.is_empty() {
             return Ok(Underway::of_requests(Vec::new()));

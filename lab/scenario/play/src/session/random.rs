@@ -1,34 +1,13 @@
-//! Faults that are drawn: what, where, for how long, and how soon the next one.
+//! The step `random`: which kind of fault comes next, which member it hits, and for how long.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Rng, Timestamp};
-use file::model::{
-    Fault, FaultKind, Impairment, LunFault, LunRef, NodeFault, Partition, Probability, RandomFault,
-    RandomFaults, ResourceFault, ResourceKind, Selector, Sides, UpDown, Ways,
-};
-use file::position::Position;
+use file::model::{Fault, RandomFault, RandomFaults};
 
 use super::Session;
-
-/// How far a clock jumps.
-const JUMP: Duration = Duration::from_secs(60);
-/// What an impaired network adds and loses.
-const IMPAIRMENT: Impairment = Impairment {
-    delay: Duration::from_millis(50),
-    jitter: Duration::from_millis(50),
-    loss: Probability {
-        per_million: 100_000,
-    },
-    duplicate: Probability { per_million: 0 },
-    reorder: Probability { per_million: 0 },
-    corrupt: Probability { per_million: 0 },
-    rate: None,
-};
-
-/// How much later everything comes that a clogged node sends.
-const CLOG: Duration = Duration::from_secs(3);
+use crate::random::{Generator, catalog};
 
 /// What a fault looks like whose draw has been made, and which begins later.
 type Planned = (Timestamp, Drawn);
@@ -64,8 +43,8 @@ pub struct Drawing {
 pub struct Drawn {
     /// Which of those that may happen.
     pub what: RandomFault,
-    /// The fault.
-    pub fault: Fault,
+    /// The fault, or why this lab cannot have it.
+    pub fault: Result<Fault, String>,
     /// The fault in the lab file's syntax.
     pub text: String,
 }
@@ -163,12 +142,12 @@ impl Session {
             Some(Some(node)) => Some(node),
             None => None,
         };
-        let (kind, text) = self.kind(what, victim)?;
+        let drawn = self.generate(what, victim, lasts)?;
         if let Some(node) = victim {
             drawing.disturbed.push((node, now + lasts));
         }
         drawing.healed = drawing.healed.max(now + lasts);
-        Some(drawn(what, kind, &text, lasts))
+        Some(drawn)
     }
 
     /// Clogs several nodes one after the other; they are well again in an order of its own.
@@ -195,9 +174,7 @@ impl Session {
             let begins = now + SWIZZLE_STEP * place;
             let end = self.rng.below(ends.len().max(1) as u64);
             let end = ends.swap_remove(usize::try_from(end).unwrap_or(0));
-            let name = self.world.plan.names.of_node(node);
-            let (kind, text) = self.cut_off(RandomFault::Clog, node, name);
-            let fault = drawn(RandomFault::SwizzleClog, kind, &text, end.since(begins));
+            let fault = self.generate(RandomFault::SwizzleClog, Some(node), end.since(begins))?;
             drawing.planned.push((begins, fault));
             drawing.disturbed.push((node, end));
             drawing.healed = drawing.healed.max(end);
@@ -259,143 +236,23 @@ impl Session {
         sites.difference(&hurt).count()
     }
 
-    /// The fault in the lab file's terms and words.
-    fn kind(&mut self, what: RandomFault, node: Option<NodeId>) -> Option<(FaultKind, String)> {
-        let name = node.map(|node| self.world.plan.names.of_node(node));
-        Some(match (what, name) {
-            (RandomFault::NetworkDown | RandomFault::Impair, _) => self.of_network(what)?,
-            (RandomFault::LunOffline, _) => {
-                let luns = self.luns();
-                let lun = self.rng.pick(&luns)?.clone();
-                let text = format!("lun: {lun}, do: offline");
-                let fault = LunFault::Offline;
-                (FaultKind::Lun { lun, fault }, text)
-            }
-            (RandomFault::ResourceFail, _) => {
-                let all = self.resources();
-                let (group, resource) = self.rng.pick(&all)?.clone();
-                let text = format!("resource: {group}/{resource}, do: fail");
-                let fault = ResourceFault::Fail;
-                let kind = FaultKind::Resource {
-                    group,
-                    resource,
-                    fault,
-                };
-                (kind, text)
-            }
-            (RandomFault::WitnessUnreachable, _) => {
-                let from = Selector::All;
-                let text = "witness: all, do: unreachable".to_owned();
-                (FaultKind::WitnessUnreachable { from, named: None }, text)
-            }
-            (
-                RandomFault::Partition | RandomFault::OneWayPartition | RandomFault::Clog,
-                Some(name),
-            ) => self.cut_off(what, node?, name),
-            (_, Some(name)) => of_node(what, name)?,
-            (_, None) => return None,
-        })
+    /// Generates a fault of a kind; `None` if the lab has nothing that it could hit.
+    fn generate(
+        &mut self,
+        what: RandomFault,
+        victim: Option<NodeId>,
+        lasts: Duration,
+    ) -> Option<Drawn> {
+        let template = catalog::template(match what {
+            RandomFault::SwizzleClog => RandomFault::Clog.label(),
+            other => other.label(),
+        });
+        let keys = Generator::new(&self.lab, &self.world.plan, &mut self.rng)
+            .hitting(victim.into_iter().collect())
+            .lasting(lasts)
+            .fill(template)?;
+        let text = format!("{{ {keys} }}");
+        let fault = self.parse_fault(&text);
+        Some(Drawn { what, fault, text })
     }
-
-    /// What keeps a node from the other members.
-    fn cut_off(&self, what: RandomFault, node: NodeId, name: String) -> (FaultKind, String) {
-        let names = &self.world.plan.names;
-        let others = self.world.plan.all().without(node);
-        let others: Vec<String> = others.iter().map(|it| names.of_node(it)).collect();
-        let (list, one) = (others.join(", "), Selector::Name(name.clone()));
-        let rest = Selector::List(others.into_iter().map(Selector::Name).collect());
-        if what == RandomFault::Partition {
-            let text = format!("partition: {{ between: [{name}, [{list}]] }}");
-            let (sides, networks) = (Sides::Between(vec![one, rest]), None);
-            return (FaultKind::Partition(Partition { sides, networks }), text);
-        }
-        let ways = Ways {
-            between: (one, rest),
-            networks: None,
-            one_way: true,
-        };
-        let text = format!("link: [{name}, [{list}]], one-way: true");
-        if what == RandomFault::OneWayPartition {
-            let to = UpDown::Down;
-            return (FaultKind::Link { ways, to }, format!("{text}, do: down"));
-        }
-        let text = format!("{text}, impair: {{ delay: {} }}", file::span_text(CLOG));
-        let impairment = Impairment {
-            delay: CLOG,
-            ..Impairment::default()
-        };
-        (FaultKind::ImpairLink { ways, impairment }, text)
-    }
-
-    fn of_network(&mut self, what: RandomFault) -> Option<(FaultKind, String)> {
-        let names: Vec<String> = self.lab.networks.iter().map(|it| it.name.clone()).collect();
-        let name = self.rng.pick(&names)?.clone();
-        let networks = Selector::Name(name.clone());
-        Some(if what == RandomFault::NetworkDown {
-            let to = UpDown::Down;
-            let text = format!("network: {name}, do: down");
-            (FaultKind::Network { networks, to }, text)
-        } else {
-            let text =
-                format!("network: {name}, impair: {{ delay: 50ms, jitter: 50ms, loss: 10% }}");
-            let impairment = IMPAIRMENT;
-            let kind = FaultKind::ImpairNetwork {
-                networks,
-                impairment,
-            };
-            (kind, text)
-        })
-    }
-
-    /// Logical units of the cluster's groups.
-    fn luns(&self) -> Vec<LunRef> {
-        let groups = self.lab.cluster.groups.iter();
-        let resources = groups.flat_map(|group| &group.resources);
-        let lun = |it: &file::model::Resource| match &it.kind {
-            ResourceKind::PhysicalDisk { lun } | ResourceKind::ClusterSharedVolume { lun } => {
-                Some(lun.clone())
-            }
-            _ => None,
-        };
-        resources.filter_map(lun).collect()
-    }
-
-    /// Every resource that the file has, by group and name.
-    fn resources(&self) -> Vec<(String, String)> {
-        let groups = self.lab.cluster.groups.iter();
-        let named = |group: &file::model::Group| {
-            let of_group = group.resources.iter();
-            let named = of_group.map(|it| (group.name.clone(), it.name.clone()));
-            named.collect::<Vec<_>>()
-        };
-        groups.flat_map(named).collect()
-    }
-}
-
-/// A fault in force for so long.
-fn drawn(what: RandomFault, kind: FaultKind, text: &str, lasts: Duration) -> Drawn {
-    let lasting = file::span_text(lasts);
-    Drawn {
-        what,
-        fault: Fault {
-            position: Position::default(),
-            kind,
-            heal_after: Some(lasts),
-        },
-        text: format!("{{ {text}, for: {lasting} }}"),
-    }
-}
-
-fn of_node(what: RandomFault, name: String) -> Option<(FaultKind, String)> {
-    let (fault, more) = match what {
-        RandomFault::Crash => (NodeFault::Crash, ""),
-        RandomFault::Pause => (NodeFault::Pause, ""),
-        RandomFault::KillService => (NodeFault::KillService, ""),
-        RandomFault::KillMonitors => (NodeFault::KillMonitors, ""),
-        RandomFault::ClockJump => (NodeFault::ClockJump { offset: JUMP }, ", offset: 1m"),
-        _ => return None,
-    };
-    let text = format!("node: {name}, do: {}{more}", what.label());
-    let nodes = Selector::Name(name);
-    Some((FaultKind::Node { nodes, fault }, text))
 }

@@ -4,8 +4,10 @@
 
 use std::collections::BTreeMap;
 
+use base::ResourceId;
 use plan::Plan;
 
+use super::{Clocks, Names};
 use crate::net::{Networks, Station};
 
 /// The machines of a directory.
@@ -74,5 +76,41 @@ impl Controllers {
             directory: asked.iter().any(answers),
             wins: self.wins.iter().any(answers),
         }
+    }
+}
+
+impl Names {
+    /// Whether one of the directory's machines runs, or it needs none.
+    #[must_use]
+    pub fn is_running(&self, networks: &Networks) -> bool {
+        self.controllers.is_any_running(networks)
+    }
+
+    /// Whether the lab has a domain, and none of its controllers answers this machine.
+    #[must_use]
+    pub fn lacks_controller(&self, from: Station, networks: &Networks) -> bool {
+        self.accounts.is_some() && (self.is_silent() || !self.reached(from, networks).directory)
+    }
+
+    /// Returns the resource of the cluster's name if a controller refuses the logon of its computer
+    /// object. Without an answer nothing is known, because tickets are cached.
+    pub(crate) fn name_without_logon(
+        &mut self,
+        from: Station,
+        networks: &Networks,
+        clocks: Clocks,
+    ) -> Option<ResourceId> {
+        let answers = !self.lacks_controller(from, networks);
+        let signer = self.accounts.as_ref().filter(|_| answers)?.signer()?;
+        let ticket = self.services.dns_context(signer.host(), clocks.directory);
+        let mut labels = self.labels.iter();
+        let (own, _) = labels.find(|(_, name)| name.eq_ignore_ascii_case(&signer.name))?;
+        ticket.is_none().then_some(*own)
+    }
+
+    /// What of the directory a machine gets packets to and back from.
+    #[must_use]
+    pub fn reached(&self, from: Station, networks: &Networks) -> Reach {
+        self.controllers.reached(from, networks)
     }
 }

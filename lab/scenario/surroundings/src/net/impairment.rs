@@ -184,7 +184,11 @@ impl From<&file::model::Impairment> for Impairment {
             reorder: given.reorder.per_million,
             corrupt: given.corrupt.per_million,
             rate: given.rate,
-            burst: None,
+            burst: (given.bursts.per_million > 0).then_some(Burst {
+                begins: given.bursts.per_million,
+                ends: 50_000,
+                loss: 900_000,
+            }),
         }
     }
 }

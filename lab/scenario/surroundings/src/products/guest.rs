@@ -194,8 +194,8 @@ impl Guest {
         }
     }
 
-    /// A guest is paused while its volume is full, for any length of time. That it resumes by itself
-    /// is unsourced.
+    /// A guest is paused while its volume is full, for any length of time. That it resumes by
+    /// itself is unsourced.
     fn use_volume(&mut self, node: NodeId, volume: Volume, turn: &mut Turn<'_>) {
         let is_paused = self.phase == Phase::Paused(node);
         let since = self.waits_since.take().unwrap_or(turn.now);

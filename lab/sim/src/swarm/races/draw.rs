@@ -1,21 +1,19 @@
-//! From a seed to a race: a small cluster, its database mode, and a trigger.
+//! From a seed to a race. An odd seed races faults with an update, a regroup or an arbitration in a
+//! small cluster. An even seed races every kind of operation with one kind, and the next even seed
+//! with the next kind.
 
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Rng};
 use file::model::Lab;
-use middle::settings::Witness;
 use plan::{Plan, PlanError};
-use surroundings::{Fault, MachineFault};
-use top::rcm::model::CORE_GROUP;
+use play::random::catalog::{self, template};
 
-use super::Race;
-use crate::swarm::draw::QUIET;
-use crate::swarm::outline::{another_release, draw_shape};
-use crate::swarm::{Act, AdminAction, Setting, SwarmPlan, operations};
-use crate::world::Options;
+use super::{Race, Rivals};
+use crate::swarm::draw::Drawer;
+use crate::swarm::{Act, SwarmPlan, outline};
 
-/// Random stream of the cluster and the trigger.
+/// Random stream of the trigger and its rivals.
 const STREAM: u64 = 0x460;
 /// When the trigger comes; a cluster of any release has formed by then.
 pub(super) const TRIGGER_AT: Duration = Duration::from_secs(60);
@@ -30,110 +28,128 @@ const DURATIONS: [Duration; 3] = [
 const PAIRS_PER_STEP: usize = 3;
 /// Larger clusters are split only into one node and the rest.
 const ALL_PARTITIONS_MAX: u32 = 5;
+/// How often each template is filled for the rivals of an operation.
+const DRAWS_PER_KIND: usize = 3;
+/// The operations that start an update of the quorum or a move of the core group.
+const TRIGGERS: [&str; 8] = [
+    "no-witness",
+    "disk-witness",
+    "disk-witness",
+    "endpoint-witness",
+    "quorum-property",
+    "weight",
+    "evict",
+    "",
+];
 
 impl Race {
-    /// The race of a seed, in `lab` or in a generated cluster of two to four nodes.
+    /// Draws the race of a seed, in `lab` or in a generated cluster of two to four nodes.
     ///
     /// # Errors
     /// The lab cannot be built.
     pub fn draw(seed: u64, lab: Option<&Lab>) -> Result<Self, PlanError> {
-        let mut rng = Rng::new(seed, STREAM);
-        let lab = lab.cloned().unwrap_or_else(|| {
-            let mut shape = another_release(seed, draw_shape(&mut rng));
-            shape.nodes = shape.nodes.min(4);
-            (shape.fenced_groups, shape.unfenced_groups) = (0, 1);
-            let mut lab = shape.lab();
-            operations::add_spares(&mut lab);
-            lab
+        let is_of_commands = seed.is_multiple_of(2);
+        let lab = lab.cloned().unwrap_or_else(|| match is_of_commands {
+            true => outline::with_everything(),
+            false => outline::small(seed),
         });
-        let cluster = Plan::new(&lab)?;
-        let mode = rng.pick(&["0", "0", "1", "2"]).filter(|mode| **mode != "0");
-        let mode = mode.map(|mode| {
-            (
-                QUIET,
-                Act::AdminAction(AdminAction::Set(Setting::of_mode(mode))),
-            )
-        });
-        let faults = faults(&cluster);
-        let trigger = std::iter::repeat_with(|| trigger(&lab, &cluster, &faults, &mut rng));
-        let trigger = trigger.flatten().next().map(|act| (TRIGGER_AT, act));
-        let acts = mode.into_iter().chain(trigger).collect();
+        Plan::new(&lab)?;
+        let drawer = Drawer::new(&lab, Rng::new(seed, STREAM));
+        let (acts, rivals) = match drawer {
+            Some(mut drawer) if is_of_commands => drawer.command_race(seed / 2),
+            Some(mut drawer) => drawer.fault_race(),
+            None => (Vec::new(), Rivals::Operations(Vec::new())),
+        };
         Ok(Self {
-            faults,
-            durations: DURATIONS.to_vec(),
-            pairs: PAIRS_PER_STEP,
             plan: plan(seed, lab, acts),
+            rivals,
         })
     }
 }
 
 pub(super) fn plan(seed: u64, lab: Lab, acts: Vec<(Duration, Act)>) -> SwarmPlan {
-    let options = Options {
-        keep: false,
-        assertions: true,
-        by_bytes: false,
-        ..Options::new(seed)
-    };
     SwarmPlan {
         seed,
         lab,
-        options,
+        options: SwarmPlan::options(seed),
         length: acts.last().map_or(Duration::ZERO, |(at, _)| *at) + WINDOW,
         acts,
-        without_products: None,
     }
 }
 
-/// Something that starts an update, a regroup or an arbitration; nothing if the draw does not fit
-/// the cluster.
-fn trigger(lab: &Lab, plan: &Plan, faults: &[Vec<Fault>], rng: &mut Rng) -> Option<Act> {
-    let nodes: Vec<NodeId> = plan.all().iter().collect();
-    let disks: Vec<_> = plan.disks.iter().filter(|it| it.can_be_witness()).collect();
-    Some(Act::AdminAction(match rng.below(10) {
-        0 => AdminAction::SetQuorum(Witness::None, false),
-        1 | 2 => AdminAction::SetQuorum(Witness::Disk(rng.pick(&disks)?.id), rng.chance(500_000)),
-        3 => AdminAction::Operate(operations::pick_endpoint(lab, plan, rng)?),
-        4 => AdminAction::Set(Setting::of_quorum(plan, rng)?),
-        5 => AdminAction::Evict(*rng.pick(&nodes)?),
-        6 => *rng.pick(&[
-            AdminAction::MoveGroup(CORE_GROUP),
-            AdminAction::OfflineGroup(CORE_GROUP),
-        ])?,
-        _ => {
-            let faults = rng.pick(faults)?.clone();
-            return Some(Act::Break {
-                faults,
-                lasts: WINDOW,
-            });
+impl Drawer<'_> {
+    fn fault_race(&mut self) -> (Vec<(Duration, Act)>, Rivals) {
+        let mode = "action: set-property, target: { kind: cluster }, \
+                    name: DatabaseReadWriteMode, value: <1|2>";
+        let mode = self.rng.chance(500_000).then(|| self.act(mode)).flatten();
+        let mut acts: Vec<_> = mode.map(|it| (TRIGGER_AT / 2, it)).into_iter().collect();
+        let lasting = self.faults(WINDOW);
+        let mut trigger = || match self.rng.chance(700_000) {
+            true => match *self.rng.pick(&TRIGGERS)? {
+                "" => self.act("action: <move|offline>-group, group: Cluster Group"),
+                name => self.act(template(name)),
+            },
+            false => self.rng.pick(&lasting).cloned(),
+        };
+        acts.extend((0..100).find_map(|_| Some((TRIGGER_AT, trigger()?))));
+        let by_duration = DURATIONS.map(|it| self.faults(it));
+        let variants = |place: usize| by_duration.iter().map(|it| it[place].clone()).collect();
+        let faults = (0..lasting.len()).map(variants).collect();
+        let pairs = PAIRS_PER_STEP;
+        (acts, Rivals::Faults { faults, pairs })
+    }
+
+    /// Lists every way to lose one node, every partition into two, and the loss of the witness.
+    fn faults(&mut self, lasts: Duration) -> Vec<Act> {
+        let all = self.plan.all();
+        let sides: Vec<NodeSet> = if all.len() <= ALL_PARTITIONS_MAX {
+            // Without the last node, so that each partition comes once.
+            (1..1 << (all.len() - 1)).map(NodeSet).collect()
+        } else {
+            all.iter().map(NodeSet::one).collect()
+        };
+        let losses = ["power-off", "crash-and-boot", "pause", "stop-service"];
+        let of_node = |node| losses.map(|name| (name, NodeSet::one(node)));
+        let partitions = sides.into_iter().map(|side| ("partition", side));
+        let aims = all.iter().flat_map(of_node).chain(partitions);
+        aims.chain([("witness-unreachable", all)])
+            .filter_map(|(name, nodes)| {
+                self.aimed(template(name), |it| it.hitting(nodes).lasting(lasts))
+            })
+            .collect()
+    }
+
+    fn command_race(&mut self, number: u64) -> (Vec<(Duration, Act)>, Rivals) {
+        let mut acts = self.preparation(|_| true);
+        // Some operations only have an effect after another one.
+        let before = self
+            .rng
+            .pick(&["pause-node", "stop", "offline", "", "", ""]);
+        let before = before.filter(|it| !it.is_empty()).map(|it| template(it));
+        acts.extend(before.and_then(|it| Some((TRIGGER_AT - WINDOW / 2, self.act(it)?))));
+        let kinds = catalog::OPERATIONS;
+        let skipped = usize::try_from(number % kinds.len() as u64).unwrap_or(0);
+        let mut from_own = kinds.iter().cycle().skip(skipped).take(kinds.len());
+        let trigger = from_own.find_map(|it| self.operation(it.template, 0));
+        acts.extend(trigger.map(|it| (TRIGGER_AT, it)));
+        let mut rivals: Vec<Act> = Vec::new();
+        for kind in kinds.iter().flat_map(|it| [it; DRAWS_PER_KIND]) {
+            let is_new = |new: &Act| {
+                rivals
+                    .iter()
+                    .all(|it| it.as_operation() != new.as_operation())
+            };
+            let place = self.rng.pick(&[0, 1, 1, 2]).copied().unwrap_or(0);
+            let rival = self.operation(kind.template, place).filter(is_new);
+            rivals.extend(rival);
         }
-    }))
-}
+        (acts, Rivals::Operations(rivals))
+    }
 
-/// Every way to lose one node, every partition into two, and the loss of the witness.
-fn faults(plan: &Plan) -> Vec<Vec<Fault>> {
-    use MachineFault::{Crash, Freeze, PowerOff, StopService};
-    let all = plan.all();
-    let of_node =
-        |node| [PowerOff, Crash, Freeze, StopService].map(|it| vec![Fault::Machine(node, it)]);
-    let sides: Vec<NodeSet> = if all.len() <= ALL_PARTITIONS_MAX {
-        // Without the last node, so that each partition comes once.
-        (1..1 << (all.len() - 1)).map(NodeSet).collect()
-    } else {
-        all.iter().map(NodeSet::one).collect()
-    };
-    let witness = plan
-        .witness_resource
-        .map(|_| vec![Fault::WitnessUnreachable(all)]);
-    let partitions = sides.into_iter().map(|side| partition(plan, side));
-    all.iter()
-        .flat_map(of_node)
-        .chain(partitions)
-        .chain(witness)
-        .collect()
-}
-
-/// Cuts `side` off from the other nodes on all networks.
-pub(super) fn partition(plan: &Plan, side: NodeSet) -> Vec<Fault> {
-    let networks = plan.settings.networks.keys().copied();
-    crate::swarm::draw::cut(side, plan.all().difference(side), networks)
+    /// Draws an operation that is sent to the member at this place, or to the last.
+    pub(super) fn operation(&mut self, template: &str, place: usize) -> Option<Act> {
+        let node: NodeId = self.plan.all().iter().take(place + 1).last()?;
+        let name = self.plan.names.of_node(node);
+        (0..DRAWS_PER_KIND).find_map(|_| self.aimed(template, |it| it.via(&name)))
+    }
 }

@@ -1,21 +1,40 @@
-//! Races that once broke an invariant, each with the one fault that did it.
+//! Races that once broke an invariant, and every pair of operations.
 
-use base::{DiskId, Generation, NodeId, NodeSet, QuorumModel};
-use middle::settings::Witness;
-use surroundings::MachineFault;
-use top::rcm::model::CORE_GROUP;
+use base::{Generation, QuorumModel};
+use file::words::Context;
+use play::random::catalog::OPERATIONS;
 
-use super::draw::{TRIGGER_AT, partition, plan};
+use super::draw::{TRIGGER_AT, plan};
 use super::*;
 use crate::shape::Shape;
-use crate::swarm::{AdminAction, Operation, operations};
+use crate::swarm::draw::Drawer;
+use crate::swarm::{Swarm, outline};
 
-/// `trigger` in a cluster of this outline, and `fault` for `seconds` at every step after it.
+const TO_DISK_ONLY: &str =
+    "action: set-quorum, witness: { kind: disk, disk: san/quorum }, disk-only: true";
+const TO_OTHER_SHARE: &str = "action: set-quorum, witness: { kind: share, endpoint: other }";
+
+fn act(lab: &file::model::Lab, keys: &str) -> Act {
+    let context = Context::of(&lab.text).unwrap();
+    match keys.starts_with("action:") {
+        true => Act::operation(&context, keys, None).unwrap(),
+        false => Act::fault(&context, keys).unwrap(),
+    }
+}
+
+fn race_in(lab: file::model::Lab, trigger: &str, fault: &str) -> Race {
+    let (trigger, faults) = (act(&lab, trigger), vec![vec![act(&lab, fault)]]);
+    Race {
+        rivals: Rivals::Faults { faults, pairs: 0 },
+        plan: plan(1, lab, vec![(TRIGGER_AT, trigger)]),
+    }
+}
+
+/// `trigger` in a cluster of this outline, and `fault` at every step after it.
 fn race(
     (nodes, model, generation): (u8, QuorumModel, Generation),
-    trigger: Act,
-    fault: impl Fn(&plan::Plan) -> Vec<Fault>,
-    seconds: u64,
+    trigger: &str,
+    fault: &str,
 ) -> Race {
     let shape = Shape {
         nodes,
@@ -25,14 +44,7 @@ fn race(
         unfenced_groups: 1,
         ..Shape::default()
     };
-    let mut lab = shape.lab();
-    operations::add_spares(&mut lab);
-    Race {
-        faults: vec![fault(&plan::Plan::new(&lab).unwrap())],
-        durations: vec![Duration::from_secs(seconds)],
-        pairs: 0,
-        plan: plan(1, lab, vec![(TRIGGER_AT, trigger)]),
-    }
+    race_in(shape.lab_with(&outline::spares(&shape)), trigger, fault)
 }
 
 fn assert_safe(race: &Race) {
@@ -43,81 +55,44 @@ fn assert_safe(race: &Race) {
     assert!(outcome.steps >= 10, "only {} steps", outcome.steps);
 }
 
-fn on(nodes: NodeSet, fault: MachineFault) -> Vec<Fault> {
-    nodes
-        .iter()
-        .map(|node| Fault::Machine(node, fault))
-        .collect()
-}
-
-fn power_off_first(seconds: u64) -> Act {
-    Act::Break {
-        faults: on(
-            NodeSet::one(NodeId::new(1).unwrap()),
-            MachineFault::PowerOff,
-        ),
-        lasts: Duration::from_secs(seconds),
-    }
-}
-
-fn to_share(endpoint: u8) -> Act {
-    Act::AdminAction(AdminAction::Operate(Operation::SetWitness(
-        Witness::Share,
-        endpoint,
-    )))
-}
-
-fn to_disk_only() -> Act {
-    Act::AdminAction(AdminAction::SetQuorum(Witness::Disk(DiskId(0)), true))
-}
-
 #[test]
 fn the_owner_of_a_quorum_disk_does_not_go_on_alone_with_a_change_to_a_majority() {
     let cluster = (3, QuorumModel::DiskOnly, Generation::V2022);
-    assert_safe(&race(
-        cluster,
-        to_share(0),
-        |it| partition(it, NodeSet(0b1)),
-        300,
-    ));
+    let cut = "partition: { between: [n1, [n2, n3]] }, for: 300s";
+    assert_safe(&race(cluster, TO_OTHER_SHARE, cut));
 }
 
 #[test]
 fn a_majority_does_not_go_on_beside_the_owner_of_a_new_quorum_disk() {
     let cluster = (3, QuorumModel::NodeAndDiskMajority, Generation::V2022);
-    assert_safe(&race(
-        cluster,
-        to_disk_only(),
-        |it| partition(it, NodeSet(0b1)),
-        100,
-    ));
+    let cut = "partition: { between: [n1, [n2, n3]] }, for: 100s";
+    assert_safe(&race(cluster, TO_DISK_ONLY, cut));
 }
 
 #[test]
 fn two_halves_do_not_go_on_with_the_old_witness_and_the_new_one() {
     let cluster = (4, QuorumModel::NodeAndFileShareMajority, Generation::V2012);
-    assert_safe(&race(
-        cluster,
-        to_share(1),
-        |it| partition(it, NodeSet(0b11)),
-        15,
-    ));
+    let cut = "partition: { between: [[n1, n2], [n3, n4]] }, for: 15s";
+    assert_safe(&race(cluster, TO_OTHER_SHARE, cut));
 }
 
 #[test]
 fn a_node_notices_its_pause_although_it_first_applies_new_settings() {
     let cluster = (3, QuorumModel::NodeAndDiskMajority, Generation::V2012R2);
-    let pause = |_: &_| on(NodeSet(0b11), MachineFault::Freeze);
-    assert_safe(&race(cluster, to_disk_only(), pause, 100));
+    let pause = "node: [n1, n2], do: pause, for: 100s";
+    assert_safe(&race(cluster, TO_DISK_ONLY, pause));
 }
 
 #[test]
 fn a_reachable_node_is_told_that_it_was_removed_although_another_view_follows_at_once() {
     let cluster = (3, QuorumModel::NodeAndDiskMajority, Generation::V2012R2);
-    let pause = |_: &_| on(NodeSet(0b110), MachineFault::Freeze);
-    let mut race = race(cluster, power_off_first(100), pause, 300);
+    let pause = "node: [n2, n3], do: pause, for: 300s";
+    let mut race = race(cluster, "node: n1, do: power-off, for: 100s", pause);
     let later = TRIGGER_AT + Duration::from_secs(100);
-    let offline = Act::AdminAction(AdminAction::OfflineGroup(CORE_GROUP));
+    let offline = act(
+        &race.plan.lab,
+        "action: offline-group, group: Cluster Group",
+    );
     race.plan.acts.push((later, offline));
     race.plan.length = later + Duration::from_secs(1);
     assert_safe(&race);
@@ -125,34 +100,78 @@ fn a_reachable_node_is_told_that_it_was_removed_although_another_view_follows_at
 
 #[test]
 fn a_node_that_is_paused_while_its_view_opens_gives_that_view_up() {
-    let cluster = (
-        2,
-        QuorumModel::NodeAndFileShareMajority,
-        Generation::V2012R2,
-    );
-    let pause = |_: &_| on(NodeSet(0b10), MachineFault::Freeze);
-    assert_safe(&race(cluster, power_off_first(30), pause, 200));
+    let model = QuorumModel::NodeAndFileShareMajority;
+    let cluster = (2, model, Generation::V2012R2);
+    let pause = "node: n2, do: pause, for: 200s";
+    assert_safe(&race(cluster, "node: n1, do: power-off, for: 30s", pause));
 }
 
 #[test]
-fn a_failure_is_found_at_a_step_and_its_plan_reproduces_it_from_the_start() {
+fn a_failure_is_found_at_a_step_and_its_plan_and_lab_file_reproduce_it_from_the_start() {
     // The lease of a primary replica outlasts the failover that follows a killed service.
     let text = "lab: 2\nname: planted\nnetworks: { lan: { subnet: 10.1.1.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }
 cluster: { name: C1, address: 10.1.1.100, groups: { db: { owners: { preferred: [n1] },
   resources: { ag: { type: SQL Server Availability Group, replicas: { n1: {}, n2: {} },
     properties: { LeaseTimeout: 400000 } } } } } }";
-    let lab = file::check("planted.lab.yaml", text.as_bytes())
-        .lab
-        .unwrap();
-    let trigger = Act::AdminAction(AdminAction::MoveGroup(CORE_GROUP));
-    let race = Race {
-        plan: plan(1, lab, vec![(TRIGGER_AT, trigger)]),
-        faults: vec![on(NodeSet(0b1), MachineFault::KillService)],
-        durations: vec![Duration::from_secs(55)],
-        pairs: 0,
-    };
+    let read = |text: &str| file::check("a.lab.yaml", text.as_bytes()).lab.unwrap();
+    let trigger = "action: move-group, group: Cluster Group";
+    let race = race_in(read(text), trigger, "node: n1, do: kill-service");
     let (plan, failure) = race.run().unwrap().failure.unwrap();
     assert_eq!(failure.invariant.as_deref(), Some("one-primary-replica"));
-    assert_eq!(run_caught(&plan).failure, Some(failure));
+    assert_eq!(run_caught(&plan).failure.as_ref(), Some(&failure));
+    let saved = read(&plan.to_lab_file().unwrap());
+    let report = crate::play(&saved, crate::Options::new(1)).unwrap();
+    let at = Duration::from_micros(report.violations[0].at_us);
+    assert_eq!(failure.at, (Timestamp::ZERO + at).into());
+}
+
+/// Each pair begins at the same instant, on two nodes; `swarm --races` tries later steps too.
+#[test]
+fn every_two_kinds_of_operation_end_as_one_of_their_serial_orders() {
+    let lab = outline::with_everything();
+    let kinds = Swarm {
+        lab: None,
+        first_seed: 0,
+        seeds: OPERATIONS.len() as u64,
+        shard: None,
+        length: Duration::ZERO,
+        threads: None,
+    };
+    let failures = kinds.for_each_seed(|seed| {
+        let mut drawer = Drawer::new(&lab, Rng::new(seed, 0)).unwrap();
+        let mut acts = drawer.preparation(|_| true);
+        let rest = &OPERATIONS[usize::try_from(seed).unwrap()..];
+        acts.push((TRIGGER_AT, drawer.operation(rest[0].template, 0).unwrap()));
+        let rivals = rest.iter().map(|it| drawer.operation(it.template, 1));
+        let rivals: Vec<Act> = rivals.flatten().collect();
+        let race = Race {
+            plan: plan(seed, lab.clone(), acts),
+            rivals: Rivals::Operations(Vec::new()),
+        };
+        let outcome = race.race_operations(&rivals, &[TRIGGER_AT], false).unwrap();
+        let (plan, failure) = outcome.failure?;
+        Some(format!("{plan}{}\n", failure.what))
+    });
+    let failures: String = failures.into_iter().flatten().collect();
+    assert!(failures.is_empty(), "{failures}");
+}
+
+#[test]
+fn two_networks_are_not_both_taken_away() {
+    let lab = outline::with_everything();
+    let unused = |name| {
+        let target = format!("target: {{ kind: network, name: {name} }}");
+        act(
+            &lab,
+            &format!("action: set-property, {target}, name: Role, value: 0"),
+        )
+    };
+    let race = Race {
+        plan: plan(1, lab.clone(), vec![(TRIGGER_AT, unused("net0"))]),
+        rivals: Rivals::Operations(vec![unused("net1")]),
+    };
+    let outcome = race.run().unwrap();
+    assert_eq!(outcome.failure.map(|it| it.1), None);
+    assert!(outcome.steps > 1);
 }

@@ -8,6 +8,8 @@ use super::template::Table;
 pub(super) const FAULTS: Table = &[
     (16, "fault: { node: <nodes>, do: power-off<lasting> }"),
     (16, "fault: { node: <nodes>, do: <freeze|pause|hang|shut-down|stop-service><lasting> }"),
+    (2, "fault: { node: <nodes>, do: fail-disk<lasting> }"),
+    (1, "fault: { site: <site>, do: fail-disk<lasting> }"),
     (80, "fault: { node: n1, do: <power-off|power-off|crash|freeze><limit> }"),
     (12, "fault: { node: <nodes>, do: <crash|reboot|kill-service|monitor-kill> }"),
     (12, "fault: { site: <site>, do: <power-off|freeze|pause|hang|shut-down|stop-service>\
@@ -19,6 +21,7 @@ pub(super) const FAULTS: Table = &[
     (2, "fault: { node: <node>, do: power-off }, run: <1s|40s>; \
          fault: { node: <node>, do: power-on }"),
     (1, "fault: { node: <node>, do: <clock-jump, offset: 1h|clock-drift, drift: 200ppm> }"),
+    (1, "fault: { node: <node>, do: clock-jump, offset: 1h, back: true }"),
     (3, "fault: { database: <node>, do: <corrupt|truncate|stale|wrong-secret|wrong-name> }; \
          fault: { node: <node>, do: <crash|kill-service> }"),
     (12, "fault: { <way>, do: down<lasting> }"),
@@ -28,6 +31,8 @@ pub(super) const FAULTS: Table = &[
     (1, "fault: { partition: { shape: <one|minority|bridge> }<lasting> }<n3>"),
     (3, "fault: { witness: <nodes>, do: unreachable<lasting> }<witness>"),
     (10, "fault: { lun: <lun>, do: <offline|offline|full|corrupt-root|corrupt-table><lasting> }"),
+    (2, "fault: { lun: <lun>, do: fail<lasting> }"),
+    (2, "fault: { lun: <lun>, do: unreachable, from: <nodes><lasting> }"),
     (3, "fault: { lun: <lun>, do: slow, latency: <200ms|10s><lasting> }"),
     (3, "fault: { lun: <lun>, do: <corrupt|clear-reservations> }"),
     (2, "fault: { lun: <lun>, do: preempt-reservation, by: <peer> }"),
@@ -54,6 +59,7 @@ pub(super) const RESOURCE_FAULTS: Table = &[
     (2, "fault: { resource: <resource>, do: slow, latency: <2s|15s>, entry: <entry><on> }"),
     (2, "fault: { resource: <resource>, do: slow, latency: <2s|15s><on><lasting> }"),
     (10, "fault: { resource: <resource>, do: stuck-io, on: <n1|n1|n1|n2><lasting> }"),
+    (2, "fault: { resource: <resource>, do: <crash-host|flap>, for: <15s|100s> }"),
     (1, "fault: { resource: app/main, do: fail-restore<on> }"),
     (5, "fault: { resource: app/main, do: <remove-share|corrupt-first-file> }<share>"),
     (16, "fault: { resource: app/main, do: <stall|stall|service-down|unresponsive><on>\
@@ -89,6 +95,7 @@ pub(super) const OPERATIONS: Table = &[
     (2, "do: upgrade, node: <node>, to: <next-release><ending>"),
     (1, "do: update-functional-level<|, refused: true><2016>"),
     (3, "do: heal"),
+    (1, "do: request, operation: { action: <offline|online>-group, group: <role> }<|, via: n2>"),
     (4, "do: failover, role: app, to: <peer>, allow-data-loss: true; \
          do: resume-replica, role: app, node: n1<replicas>"),
     (8, "do: repair, resource: app/name<name><domain>"),

@@ -39,16 +39,21 @@ forms! {
         "kill-service" {} => Some(NodeFault::KillService);
         /// Node: the resource host processes die; the cluster service starts others.
         "monitor-kill" {} => Some(NodeFault::KillMonitors);
-        /// Node: its wall clock is set forward. Backend `sim` only.
+        /// Node: its own disk refuses writes, so it cannot keep its cluster database.
+        "fail-disk" {} => Some(NodeFault::DiskFails);
+        /// Node: its wall clock is set to another time. Backend `sim` only.
         "clock-jump" {
-            /// How far forward, in whole seconds.
+            /// How far, in whole seconds.
             required offset: At<Duration>,
+            /// True sets it back; default forward.
+            optional back: At<bool>,
         } => {
             if offset.value.subsec_nanos() > 0 || offset.value.is_zero() {
                 let message = "a clock is set by whole seconds";
                 decoder.sink.error(Rule::BadFault, offset.span, message);
             }
-            Some(NodeFault::ClockJump { offset: offset.value })
+            let is_backward = back.is_some_and(|it| it.value);
+            Some(NodeFault::ClockJump { offset: offset.value, is_backward })
         };
         /// Node: its clock runs faster or slower. Backend `sim` only.
         "clock-drift" {
@@ -103,6 +108,13 @@ forms! {
     LunFaults("happen to a lun", BadFault, rest, cx, decoder) -> LunFault {
         /// Logical unit: answers nothing.
         "offline" {} => Some(LunFault::Offline);
+        /// Logical unit: answers every command with an error.
+        "fail" {} => Some(LunFault::Fail);
+        /// Logical unit: some nodes do not reach it, although they reach its array.
+        "unreachable" {
+            /// The nodes.
+            required from: SelectorSpec,
+        } => Some(LunFault::Unreachable { from: cx.check(&from, Domain::Nodes, decoder) });
         /// Logical unit, array, name server: answers late.
         "slow" {
             /// Added to every answer.
@@ -217,6 +229,10 @@ forms! {
             let entry = entry.map(|it| it.value);
             Some(calls(CallEffect::Slow(latency.value), entry, on, cx, decoder))
         };
+        /// Resource: its host process crashes whenever it comes online, until it is healed.
+        "crash-host" {} => Some(OfResource::Plain(ResourceFault::CrashHost));
+        /// Resource: its health checks succeed and fail by turns, until it is healed.
+        "flap" {} => Some(OfResource::Plain(ResourceFault::Flap));
         /// File share: somebody removes the share; its restart brings it back.
         "remove-share" {} => Some(OfResource::Plain(ResourceFault::RemoveShare));
         /// File share on a clustered disk: its first file cannot be read, until it is healed.

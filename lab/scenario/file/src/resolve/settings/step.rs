@@ -23,7 +23,10 @@ pub(in crate::resolve) fn of_step(
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) {
-    let (Action::Operation(operation) | Action::Selected { operation, .. }) = action else {
+    let (Action::Operation(operation)
+    | Action::Selected { operation, .. }
+    | Action::Request { operation, .. }) = action
+    else {
         return;
     };
     let (

@@ -99,8 +99,13 @@ fn machine_fault(fault: NodeFault, stays_off: bool) -> Option<MachineFault> {
         NodeFault::ClockDrift { ppm } => MachineFault::ClockRuns(ppm),
         NodeFault::Hang => MachineFault::ServiceHangs,
         NodeFault::Database(damage) => MachineFault::DatabaseDamaged(damage),
-        NodeFault::ClockJump { offset } => {
-            MachineFault::ClockJumps(i64::try_from(offset.as_millis()).unwrap_or(i64::MAX))
+        NodeFault::DiskFails => MachineFault::DiskFails,
+        NodeFault::ClockJump {
+            offset,
+            is_backward,
+        } => {
+            let millis = i64::try_from(offset.as_millis()).unwrap_or(i64::MAX);
+            MachineFault::ClockJumps(if is_backward { -millis } else { millis })
         }
     })
 }

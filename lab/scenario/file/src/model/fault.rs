@@ -1,0 +1,402 @@
+//! The faults of a scenario.
+
+use std::num::NonZeroU64;
+use std::time::Duration;
+
+use super::{DirectoryFault, LunRef, NicSelector, Selector};
+use crate::position::Position;
+
+/// Something that goes wrong.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Fault {
+    /// Where the file has it.
+    pub position: Position,
+    /// The target and what happens to it.
+    pub kind: FaultKind,
+    /// Heals by itself after so long; absent: stays until `do: heal` or the end.
+    pub heal_after: Option<Duration>,
+    /// Whether the step passes also if the fault hits nothing (`try: true`).
+    pub may_miss: bool,
+}
+
+/// What goes wrong.
+#[derive(Debug, Clone, PartialEq)]
+pub enum FaultKind {
+    /// SQL Server or Hyper-V behind a resource.
+    Product {
+        /// Its group.
+        group: String,
+        /// Its name.
+        resource: String,
+        /// What happens to it.
+        fault: super::ProductFault,
+    },
+    /// Drives of a pool of Storage Spaces Direct fail.
+    Drives {
+        /// The pool.
+        array: String,
+        /// Their nodes.
+        nodes: Selector,
+        /// How many in each of them.
+        count: u32,
+    },
+    /// Nodes.
+    Node {
+        /// The nodes that are hit.
+        nodes: Selector,
+        /// What happens to them.
+        fault: NodeFault,
+    },
+    /// A whole network segment goes down or comes up.
+    Network {
+        /// The networks that are hit.
+        networks: Selector,
+        /// Down or up.
+        to: UpDown,
+    },
+    /// All traffic on a segment is impaired.
+    ImpairNetwork {
+        /// The networks that are hit.
+        networks: Selector,
+        /// The delay, loss and other damage.
+        impairment: Impairment,
+    },
+    /// Adapters go down or come up.
+    Nic {
+        /// The adapters that are hit.
+        nics: NicSelector,
+        /// Down or up.
+        to: UpDown,
+    },
+    /// All traffic of adapters is impaired.
+    ImpairNic {
+        /// The adapters that are hit.
+        nics: NicSelector,
+        /// The delay, loss and other damage.
+        impairment: Impairment,
+    },
+    /// The ways between two sets of nodes go down or come up.
+    Link {
+        /// The links that are hit.
+        ways: Ways,
+        /// Down or up.
+        to: UpDown,
+    },
+    /// The ways between two sets of nodes are impaired.
+    ImpairLink {
+        /// The links that are hit.
+        ways: Ways,
+        /// The delay, loss and other damage.
+        impairment: Impairment,
+    },
+    /// Sets of nodes cannot reach each other.
+    Partition(Partition),
+    /// A logical unit.
+    Lun {
+        /// The LUN that is hit.
+        lun: LunRef,
+        /// What happens to it.
+        fault: LunFault,
+    },
+    /// A whole array.
+    Array {
+        /// Its name.
+        array: String,
+        /// What happens to the array.
+        fault: ArrayFault,
+    },
+    /// Nodes lose their way to an array.
+    PathDrop(PathEnds),
+    /// A resource.
+    Resource {
+        /// Its group.
+        group: String,
+        /// Its name.
+        resource: String,
+        /// What happens to the resource.
+        fault: ResourceFault,
+    },
+    /// Calls of a resource, until the fault is healed.
+    Calls {
+        /// Its group.
+        group: String,
+        /// Its name.
+        resource: String,
+        /// Which calls, and what happens to them.
+        fault: CallFault,
+    },
+    /// A service of the directory.
+    Directory(DirectoryFault),
+    /// Nodes cannot reach the witness.
+    WitnessUnreachable {
+        /// The nodes.
+        from: Selector,
+        /// The disk or endpoint that the step names, which has to be the witness still.
+        named: Option<String>,
+    },
+}
+
+impl FaultKind {
+    /// What happens to packets, if that is the fault.
+    #[must_use]
+    pub fn impairment(&self) -> Option<Impairment> {
+        match self {
+            Self::ImpairNetwork { impairment, .. }
+            | Self::ImpairNic { impairment, .. }
+            | Self::ImpairLink { impairment, .. } => Some(*impairment),
+            _ => None,
+        }
+    }
+}
+
+/// What goes wrong with a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum NodeFault {
+    /// The power goes; `for` brings it back and the machine boots.
+    PowerOff,
+    /// A machine that is off boots, before the fault that switched it off is healed.
+    PowerOn,
+    /// The machine stops at once and boots again.
+    Crash,
+    /// Nothing runs on the machine; it goes on later where it was.
+    Pause,
+    /// The machine shuts down gracefully and boots again.
+    Reboot,
+    /// The machine shuts down gracefully and stays off; `for` switches it on again.
+    ShutDown,
+    /// The cluster service is stopped; `for` starts it again.
+    StopService,
+    /// The process of the cluster service dies; it is started again by itself.
+    KillService,
+    /// The processes of the resource hosts die; the cluster service starts others.
+    KillMonitors,
+    /// The machine's own disk refuses writes.
+    DiskFails,
+    /// The wall clock is set to another time; `for` undoes that.
+    ClockJump {
+        /// By so much, in whole seconds.
+        offset: Duration,
+        /// Whether it is set back instead of forward.
+        is_backward: bool,
+    },
+    /// The clock runs at another rate; `for` ends that.
+    ClockDrift {
+        /// Faster by so many parts in a million; slower, if below zero.
+        ppm: i32,
+    },
+    /// The process of the cluster service hangs, and everything else on the machine goes on; after
+    /// ClusSvcHangTimeout the machine does what HangRecoveryAction says.
+    Hang,
+    /// Its files of the cluster database are damaged, which shows when the cluster service starts
+    /// the next time.
+    Database(DatabaseDamage),
+}
+
+/// What happened to the files of a node's cluster database.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DatabaseDamage {
+    /// The newer half of what the log holds is gone.
+    Truncated,
+    /// They are those of the set-up again, as from an old backup.
+    Stale,
+    /// The checkpoint does not match its checksum.
+    Corrupt,
+    /// As `Stale`, with the secret of another cluster.
+    WrongSecret,
+    /// As `Stale`, with another name for this node.
+    WrongName,
+}
+
+/// Down or up.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UpDown {
+    /// Carries nothing.
+    Down,
+    /// Carries traffic again.
+    Up,
+}
+
+/// Part of a million.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Probability {
+    /// 0 to 1,000,000; 0.01 % is 100.
+    pub per_million: u32,
+}
+
+/// What happens to packets. Zero changes nothing.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Impairment {
+    /// Added to the way of every packet, each direction.
+    pub delay: Duration,
+    /// Up to so much more, drawn per packet.
+    pub jitter: Duration,
+    /// Lost.
+    pub loss: Probability,
+    /// A burst of losses begins.
+    pub bursts: Probability,
+    /// Delivered twice.
+    pub duplicate: Probability,
+    /// Overtaken by later ones.
+    pub reorder: Probability,
+    /// Delivered with one bit turned over.
+    pub corrupt: Probability,
+    /// Bits that get through in a second; absent: any number.
+    pub rate: Option<NonZeroU64>,
+}
+
+/// The ways between two sets of nodes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Ways {
+    /// The two ends.
+    pub between: (Selector, Selector),
+    /// On these networks; absent: on all.
+    pub networks: Option<Selector>,
+    /// From the first end to the second only.
+    pub one_way: bool,
+}
+
+/// Sets of nodes that cannot reach each other.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Partition {
+    /// The sets.
+    pub sides: Sides,
+    /// On these networks; absent: on all.
+    pub networks: Option<Selector>,
+}
+
+/// Who cannot reach whom.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Sides {
+    /// These sets, at least two; a node in none of them reaches everyone.
+    Between(Vec<Selector>),
+    /// Members as the seed draws them.
+    Drawn(PartitionShape),
+}
+
+/// How the members of a cluster are kept apart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PartitionShape {
+    /// One member and all others.
+    One,
+    /// A minority and a majority.
+    Minority,
+    /// Each member reaches its neighbours on a ring, with itself a majority.
+    MajoritiesRing,
+    /// Two halves, and a member that both reach.
+    Bridge,
+}
+
+impl PartitionShape {
+    /// Fewest members that can be kept apart so.
+    #[must_use]
+    pub fn members_min(self) -> usize {
+        match self {
+            Self::One => 2,
+            Self::Minority | Self::Bridge => 3,
+            Self::MajoritiesRing => 4,
+        }
+    }
+}
+
+/// What goes wrong with a logical unit.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum LunFault {
+    /// Answers nothing.
+    Offline,
+    /// Answers every command with an error.
+    Fail,
+    /// Some nodes do not reach it, although they reach its array.
+    Unreachable {
+        /// The nodes.
+        from: Selector,
+    },
+    /// Has no room: refuses what is written.
+    Full,
+    /// Answers late.
+    Slow {
+        /// By so much.
+        latency: Duration,
+    },
+    /// A node takes the reservation away from its holder.
+    PreemptReservation {
+        /// The node.
+        by: Selector,
+    },
+    /// All registrations and the reservation disappear.
+    ClearReservations,
+    /// The file system on it is marked as corrupt.
+    Corrupt,
+    /// The root directory of its volume is damaged and cannot be listed.
+    CorruptRoot,
+    /// Its partition table, with the disk signature, is overwritten.
+    CorruptTable,
+}
+
+/// What goes wrong with a whole array.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ArrayFault {
+    /// The power goes: what was not saved is lost, and nobody reaches it until `for` has passed.
+    PowerOff,
+    /// The power goes and comes back at once.
+    Restart,
+    /// All its units answer late.
+    Slow {
+        /// By so much.
+        latency: Duration,
+    },
+}
+
+/// The way from nodes to an array.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PathEnds {
+    /// The array.
+    pub array: String,
+    /// The portal, counted from zero; absent: all.
+    pub portal: Option<u32>,
+    /// The nodes; absent: all.
+    pub from: Option<Selector>,
+}
+
+/// What goes wrong with a resource.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ResourceFault {
+    /// What it stands for stops working: LooksAlive and IsAlive answer false. A restart repairs it
+    /// unless `for` keeps it broken.
+    Fail,
+    /// Its entry points do not return.
+    Hang,
+    /// Its host process crashes whenever it comes online.
+    CrashHost,
+    /// Its health checks succeed and fail by turns.
+    Flap,
+    /// Somebody removes the share; the resource's next Online brings it back.
+    RemoveShare,
+    /// The first file of the share is damaged and cannot be read.
+    CorruptFirstFile,
+}
+
+/// What goes wrong with some calls of a resource. A restart of the resource does not repair it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CallFault {
+    /// What happens to them.
+    pub effect: CallEffect,
+    /// The entry point; absent: all.
+    pub entry: Option<base::EntryName>,
+    /// The nodes; absent: all.
+    pub on: Option<Selector>,
+}
+
+/// What happens to a call of an entry point.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CallEffect {
+    /// It fails. Without an entry point, both health checks do.
+    Fail,
+    /// It does not return.
+    Hang,
+    /// It waits for I/O that is stuck in a driver, so its host cannot be ended either.
+    StuckIo,
+    /// The checkpoints of the resource cannot be restored before it.
+    FailRestore,
+    /// It takes so much longer.
+    Slow(Duration),
+}

@@ -1,0 +1,101 @@
+//! The steps of a plan: faults and operations in the syntax of lab files.
+
+use std::time::Duration;
+
+use file::model::{Action, Fault, Operation};
+use file::words::Context;
+use play::random::Generator;
+
+/// One step of a plan, as a lab file has it with `try: true`.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Act {
+    /// The keys of the step, such as `fault: { node: n1, do: crash }`.
+    pub text: String,
+    /// What they mean.
+    pub kind: ActKind,
+}
+
+/// What an [`Act`] does.
+#[derive(Clone, Debug, PartialEq)]
+pub enum ActKind {
+    /// Injects a fault.
+    Fault(Fault),
+    /// Does what an administrator would.
+    Action(Action),
+}
+
+impl Act {
+    /// Reads the keys of a fault.
+    ///
+    /// # Errors
+    /// They are not a valid fault of the lab.
+    pub fn fault(lab: &Context, keys: &str) -> Result<Self, String> {
+        let fault = format!("{{ {keys} }}");
+        Ok(Self {
+            kind: ActKind::Fault(lab.fault(&[], &fault)?),
+            text: format!("fault: {fault}"),
+        })
+    }
+
+    /// Reads the keys of an operation, which is sent to the node `via` or to the lowest member.
+    ///
+    /// # Errors
+    /// They are not a valid operation, or the lab has no such node.
+    pub fn operation(lab: &Context, keys: &str, via: Option<&str>) -> Result<Self, String> {
+        let via = via.map(|it| format!(", via: {it}")).unwrap_or_default();
+        let text = format!("do: request, operation: {{ {keys} }}{via}");
+        let kind = ActKind::Action(lab.action(&[], &format!("{{ {text} }}"))?);
+        Ok(Self { text, kind })
+    }
+
+    /// Fills a template of the catalog. Returns `None` if the lab has nothing that it could act on.
+    pub(super) fn generate(
+        lab: &Context,
+        mut generator: Generator<'_>,
+        template: &str,
+    ) -> Option<Self> {
+        let keys = generator.fill(template)?;
+        if !keys.starts_with("action:") {
+            return Self::fault(lab, &keys).ok();
+        }
+        let via = generator.fill("<via>").filter(|it| !it.is_empty());
+        Self::operation(lab, &keys, via.as_deref()).ok()
+    }
+
+    /// Returns the step that undoes all faults.
+    pub(super) fn heal() -> Self {
+        Self {
+            text: "do: heal".to_owned(),
+            kind: ActKind::Action(Action::Heal),
+        }
+    }
+
+    /// Returns how long its fault lasts; zero if it does not heal by itself, or is no fault.
+    pub(super) fn lasts(&self) -> Duration {
+        match &self.kind {
+            ActKind::Fault(fault) => fault.heal_after.unwrap_or_default(),
+            ActKind::Action(_) => Duration::ZERO,
+        }
+    }
+
+    /// Returns its operation, if it is one.
+    #[must_use]
+    pub fn as_operation(&self) -> Option<&Operation> {
+        match &self.kind {
+            ActKind::Fault(_) => None,
+            ActKind::Action(action) => action.operation(),
+        }
+    }
+}
+
+impl From<Operation> for Act {
+    fn from(operation: Operation) -> Self {
+        Self {
+            text: format!("do: request, operation: {}", serde_json::json!(operation)),
+            kind: ActKind::Action(Action::Request {
+                operation,
+                via: None,
+            }),
+        }
+    }
+}

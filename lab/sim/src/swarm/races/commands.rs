@@ -1,0 +1,227 @@
+//! The invariant `serializable`: two operations that overlap end as one of their serial orders.
+//!
+//! An ending is the answer to each, the cluster database and the state of every group. The second
+//! of a serial order begins when the first was answered, or when it has ended. An operation that
+//! got no answer, or was turned away because the cluster was busy, may also have had no effect.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::{GroupState, code};
+use middle::database::Value;
+use play::Backend;
+use play::observation::authority;
+use play::report::FailureKind;
+use top::api::AdminReply;
+
+use crate::swarm::phases::{Begun, Run};
+use crate::swarm::{Act, Failure};
+
+/// Longer than the loss of a node takes to be noticed and made up for.
+const SETTLING: Duration = Duration::from_secs(45);
+/// How long an answer, or the end of an operation, is waited for.
+const WAIT_MAX: Duration = Duration::from_secs(120);
+
+/// The values of the database that record when a network name was registered or got its password.
+const TIME_STAMPS: [&str; 2] = ["LastDNSUpdateTime", "ResourceData"];
+
+/// How the cluster has answered an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Answer {
+    Accepted,
+    Refused,
+    /// There was no answer, or one that leaves the outcome open or asks to try again.
+    Undecided,
+    /// It was left out of a serial order.
+    Omitted,
+}
+
+/// When the second operation of a serial order begins.
+#[derive(Clone, Copy, Debug)]
+enum After {
+    Answer,
+    End,
+}
+
+/// What two operations have left.
+#[derive(Clone, Debug)]
+pub(super) struct Ending {
+    answers: [Answer; 2],
+    state: BTreeMap<String, String>,
+}
+
+impl Ending {
+    /// Lets a run settle, and returns how the operations with these requests have ended.
+    pub(super) fn of(run: &mut Run<'_>, begun: [&Begun; 2]) -> Result<Self, Failure> {
+        settle(run)?;
+        Ok(Self {
+            answers: begun.map(|it| answer(run, it)),
+            state: state(run),
+        })
+    }
+
+    fn is_explained_by(&self, serial: &Self) -> bool {
+        let mut answers = self.answers.into_iter().zip(serial.answers);
+        let agree = |(own, serial)| own == serial || [own, serial].contains(&Answer::Undecided);
+        answers.all(agree) && self.state == serial.state
+    }
+
+    /// Lists what differs from a serial ending.
+    fn differences(&self, serial: &Self) -> Vec<String> {
+        let (own, other) = (&self.state, &serial.state);
+        let only_theirs = other.keys().filter(|it| !own.contains_key(*it));
+        let keys = own.keys().chain(only_theirs);
+        let keys = keys.filter(|it| own.get(*it) != other.get(*it));
+        let show = |it: Option<&String>| it.map_or("missing", String::as_str).to_owned();
+        let state = keys.map(|it| {
+            let (own, other) = (show(own.get(it)), show(other.get(it)));
+            format!("{it} is {own} instead of {other}")
+        });
+        let (own, other) = (self.answers, serial.answers);
+        let answers = (own != other).then(|| format!("the answers are {own:?}, not {other:?}"));
+        answers.into_iter().chain(state).collect()
+    }
+}
+
+/// The endings of the serial orders of two operations, each played when it is first needed.
+pub(super) struct SerialOrders<'a, 'w> {
+    start: &'a Run<'w>,
+    acts: [&'a Act; 2],
+    endings: Vec<Ending>,
+}
+
+impl<'a, 'w> SerialOrders<'a, 'w> {
+    /// The place of the first operation, and when the other one follows, if it does.
+    const ORDERS: [(usize, Option<After>); 6] = [
+        (0, Some(After::Answer)),
+        (1, Some(After::Answer)),
+        (0, Some(After::End)),
+        (1, Some(After::End)),
+        (0, None),
+        (1, None),
+    ];
+
+    /// Creates those that begin with the state of `start`.
+    pub(super) fn new(start: &'a Run<'w>, acts: [&'a Act; 2]) -> Self {
+        Self {
+            start,
+            acts,
+            endings: Vec::new(),
+        }
+    }
+
+    /// Returns how many orders were played.
+    pub(super) fn played(&self) -> usize {
+        self.endings.len()
+    }
+
+    /// Checks that one of the orders explains an ending.
+    pub(super) fn check(&mut self, ending: &Ending, run: &Run<'_>) -> Option<Failure> {
+        for (place, order) in Self::ORDERS.into_iter().enumerate() {
+            if place == self.endings.len() {
+                let serial = self.play(order);
+                self.endings.push(serial);
+            }
+            if ending.is_explained_by(&self.endings[place]) {
+                return None;
+            }
+        }
+        let differences = self.endings.iter().map(|it| ending.differences(it));
+        let mut nearest = differences.min_by_key(Vec::len).unwrap_or_default();
+        nearest.truncate(4);
+        Some(Failure {
+            kind: FailureKind::Safety,
+            invariant: Some("serializable".to_owned()),
+            clause: Some("docs/verdicts.md".to_owned()),
+            at: run.world().now().into(),
+            what: format!(
+                "the last two operations ended as neither order of them does; in the nearest, {}",
+                nearest.join("; ")
+            ),
+        })
+    }
+
+    /// Plays one order. One that breaks an invariant explains nothing.
+    fn play(&self, (first, second): (usize, Option<After>)) -> Ending {
+        let mut go_on = |_: &_| true;
+        let mut run = Run::fork(self.start, &mut go_on);
+        let mut begun = [Some(Vec::new()), Some(Vec::new())];
+        begun[first] = run.act(self.acts[first]);
+        let waited = match second {
+            Some(After::Answer) => await_answer(&mut run, &begun[first]),
+            Some(After::End) => settle(&mut run),
+            None => Ok(()),
+        };
+        if second.is_some() {
+            begun[1 - first] = run.act(self.acts[1 - first]);
+        }
+        let ending = waited.and_then(|()| Ending::of(&mut run, begun.each_ref()));
+        let mut ending = ending.unwrap_or_else(|failure| Ending {
+            answers: [Answer::Undecided; 2],
+            state: [("the serial order".to_owned(), failure.what)].into(),
+        });
+        if second.is_none() {
+            ending.answers[1 - first] = Answer::Omitted;
+        }
+        ending
+    }
+}
+
+/// Runs until the requests of an operation are answered.
+pub(super) fn await_answer(run: &mut Run<'_>, begun: &Begun) -> Result<(), Failure> {
+    let limit = run.world().now() + WAIT_MAX;
+    run.run_until(limit, |session| {
+        let mut requests = begun.iter().flatten();
+        requests.all(|it| session.answer(*it).is_some())
+    })
+}
+
+fn settle(run: &mut Run<'_>) -> Result<(), Failure> {
+    run.run_until(run.world().now() + WAIT_MAX, |it| it.tried().is_empty())?;
+    run.run_until(run.world().now() + SETTLING, |_| false)
+}
+
+fn answer(run: &Run<'_>, begun: &Begun) -> Answer {
+    const TRANSIENT: [u32; 4] = [
+        code::BUSY,
+        code::CALL_FAILED,
+        code::NOT_READY,
+        code::NO_QUORUM,
+    ];
+    let Some(requests) = begun else {
+        return Answer::Refused;
+    };
+    match requests.first().map(|it| run.session.answer(*it)) {
+        Some(None) => Answer::Undecided,
+        Some(Some(AdminReply::Refused { code, definite, .. })) => {
+            match *definite && !TRANSIENT.contains(code) {
+                true => Answer::Refused,
+                false => Answer::Undecided,
+            }
+        }
+        _ => Answer::Accepted,
+    }
+}
+
+/// Returns the cluster database and the states of the nodes and groups, by name.
+fn state(run: &Run<'_>) -> BTreeMap<String, String> {
+    let (world, seen) = (run.world(), run.session.observe());
+    let names = &world.plan.names;
+    let mut state = BTreeMap::new();
+    for (key, values) in authority(world).iter().flat_map(|it| it.hive.keys()) {
+        let entry = |(name, value): (_, &Value)| (format!("{key}/{name}"), format!("{value:?}"));
+        let lasting = values
+            .iter()
+            .filter(|it| !TIME_STAMPS.contains(&it.0.as_str()));
+        state.extend(lasting.map(entry));
+    }
+    for (node, it) in &seen.nodes {
+        let name = format!("node {}", names.of_node(*node));
+        state.insert(name, it.state.label().to_owned());
+    }
+    for (group, it) in &seen.groups {
+        let name = format!("group {}", names.of_group(*group));
+        state.insert(name, it.state.map_or("split", GroupState::label).to_owned());
+    }
+    state
+}

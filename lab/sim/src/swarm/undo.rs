@@ -1,0 +1,58 @@
+//! What an administrator has to take back after a plan, so that the cluster can recover.
+
+use file::model::{Lab, Operation, PropertyValue, StartOption};
+
+/// Properties that can keep groups offline, with the value that ends that.
+const PROPERTIES: [(&str, &str); 3] = [
+    ("AntiAffinityClassNames", ""),
+    ("LockedFromMoving", "0"),
+    ("Role", "3"),
+];
+
+/// The operations that undo those of a run so far.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Undo {
+    /// For the cluster.
+    pub(super) operations: Vec<Operation>,
+    /// The nodes that were started to join only, which would wait for ever if all were.
+    pub(super) told_to_join: Vec<String>,
+}
+
+impl Undo {
+    /// Notes an operation of the plan.
+    pub(super) fn note(&mut self, operation: &Operation, lab: &Lab) {
+        if let Operation::StartNodes {
+            nodes,
+            option: Some(StartOption::PreventQuorum),
+            ..
+        } = operation
+        {
+            self.told_to_join.extend_from_slice(nodes);
+        }
+        let inverse = inverse(operation, lab).filter(|it| !self.operations.contains(it));
+        self.operations.extend(inverse);
+    }
+
+    /// Returns whether the cluster was asked for another quorum than the lab has.
+    pub(super) fn has_another_quorum(&self) -> bool {
+        let mut all = self.operations.iter();
+        all.any(|it| matches!(it, Operation::SetQuorum { .. }))
+    }
+}
+
+fn inverse(operation: &Operation, lab: &Lab) -> Option<Operation> {
+    let mut inverse = operation.clone();
+    match &mut inverse {
+        Operation::SetProperty { name, value, .. } => {
+            let (_, harmless) = PROPERTIES.iter().find(|it| it.0 == name)?;
+            *value = PropertyValue::Text((*harmless).to_owned());
+        }
+        Operation::SetPossibleOwners { remove, .. } if *remove => *remove = false,
+        Operation::SetQuorum { witness, disk_only } => {
+            *witness = lab.cluster.witness.clone().into();
+            *disk_only = lab.cluster.quorum.model == base::QuorumModel::DiskOnly;
+        }
+        _ => return None,
+    }
+    Some(inverse)
+}
