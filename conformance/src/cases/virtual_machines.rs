@@ -104,7 +104,7 @@ fn a_migration_needs_the_cluster_name() -> Case {
                 event 1228, and a quick one works"
             .into(),
         clauses: &["RCM-7"],
-        source: &[("16", Mark::Excerpt)],
+        source: &[("16", Mark::Secondary)],
         generations: SINCE_2012,
         run: Box::new(|trial| {
             trial.form(&machine(Lab::of(2).domain(), "web", "", ""))?;

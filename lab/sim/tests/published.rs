@@ -27,7 +27,7 @@ const RELEASES: [(Generation, &str); 4] = [
     (Generation::V2003, "2003"),
     (Generation::V2008, "2008 and 2008 R2"),
     (Generation::V2012, "2012"),
-    (Generation::V2012R2, "2012 R2 to 2022"),
+    (Generation::V2012R2, "2012 R2 and later"),
 ];
 
 const WITNESSES: [(QuorumModel, &str); 3] = [
