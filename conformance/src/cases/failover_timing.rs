@@ -194,8 +194,11 @@ fn node_loss_moves_the_group() -> Case {
                 is_moved,
             )?;
             trial.measure_start(&mut watch, ("the group is online there", start), |seen| {
-                is_moved(seen) && seen.online("app")
-            })
+                is_moved(seen) && seen.runs_on_owner("app")
+            })?;
+            // A node that was only cut off may still be arbitrating.
+            let stopped = timers.disturbed(&timers.arbitrated()).range().1;
+            trial.within(stopped, "it runs nowhere else", |seen| seen.online("app"))
         }),
     }
 }

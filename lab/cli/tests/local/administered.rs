@@ -33,7 +33,7 @@ fn operations_follow_each_other_without_pauses_under_load() {
         &["stop", "n3"],
         &["start", "n3"],
         &["move", "app", "n3"],
-        &["drain", "n3"],
+        &["pause", "n3", "--drain"],
         &["resume", "n3"],
         &["offline", "app"],
         &["move", "app", "n2"],

@@ -162,7 +162,7 @@ impl Race {
                     run.run_until(Timestamp::ZERO + *at, |_| false)?;
                     let second = run.act(rival);
                     let ending = Ending::of(&mut run, [&first, &second])?;
-                    orders.check(&ending, &run).map_or(Ok(()), Err)?;
+                    orders.check(ending, &run).map_or(Ok(()), Err)?;
                     if recovers { run.conclude() } else { Ok(()) }
                 });
                 if let Err(failure) = ended.flatten() {

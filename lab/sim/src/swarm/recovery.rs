@@ -3,7 +3,9 @@
 
 use std::time::Duration;
 
-use base::{GroupState, NodeId, NodeSet, NodeStanding, NodeState, PaxosTag, ResourceState};
+use base::{
+    GroupState, NodeId, NodeSet, NodeStanding, NodeState, PaxosTag, ResourceId, ResourceState,
+};
 use file::model::{Operation, StartOption};
 use middle::settings::NodeSettings;
 use plan::{Names, Plan};
@@ -12,6 +14,7 @@ use play::observation::{NodeSeen, Observation, ResourceSeen};
 use play::report::FailureKind;
 use surroundings::RunState;
 use top::rcm::model::CORE_GROUP;
+use top::restype::ResourceKind;
 
 use super::phases::Run;
 use super::{Act, Failure};
@@ -22,6 +25,8 @@ use crate::world::World;
 const LIVENESS_MAX: Duration = Duration::from_secs(15 * 60);
 /// How often the administrator asks again for groups that are not online.
 const ASK_EVERY: Duration = Duration::from_secs(120);
+/// How long the administrator lets the repair of a network name take.
+const REPAIR_TIME: Duration = Duration::from_secs(5);
 /// How many rounds the return of one node may take: it may have to be upgraded before it is added,
 /// and evicted before that.
 const ROUNDS_PER_NODE: u32 = 3;
@@ -39,6 +44,7 @@ impl Run<'_> {
         // Whoever was evicted comes back in a round of its own, after others that prepare it.
         let mut rounds_more = ROUNDS_PER_NODE * self.world().plan.all().len();
         loop {
+            self.repair_names()?;
             let seen = self.session.observe();
             let unknown = unknown(self.world(), &seen);
             if !unknown.is_empty() && rounds_more > 0 {
@@ -59,7 +65,7 @@ impl Run<'_> {
             let Some(what) = missing(self.world()).filter(|_| !self.stopped) else {
                 return Ok(());
             };
-            if until == limit {
+            if self.world().now() >= limit {
                 return Err(Failure {
                     kind: FailureKind::Liveness,
                     invariant: None,
@@ -69,6 +75,19 @@ impl Run<'_> {
                 });
             }
         }
+    }
+
+    /// Repairs the network names that have failed. An Online that began before the new password
+    /// is stored would fail.
+    fn repair_names(&mut self) -> Result<(), Failure> {
+        let repairs = name_repairs(&self.session.observe(), &self.world().plan);
+        if repairs.is_empty() {
+            return Ok(());
+        }
+        for repair in repairs {
+            self.act(&repair.into());
+        }
+        self.run_until(self.world().now() + REPAIR_TIME, |_| false)
     }
 }
 
@@ -155,6 +174,22 @@ fn repairs(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operation
     });
     let failovers = forced_failovers(seen, &world.plan, unknown);
     evict.chain(resume).chain(online).chain(failovers).collect()
+}
+
+/// A repair that was interrupted leaves a password that only the domain has.
+fn name_repairs(seen: &Observation, plan: &Plan) -> Vec<Operation> {
+    let has_domain = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
+    let has_failed =
+        |id| seen.resources.get(id).and_then(ResourceSeen::state) == Some(ResourceState::Failed);
+    let all = plan.model.resources.iter();
+    let names = all.filter(|(_, it)| has_domain && it.kind() == ResourceKind::NetworkName);
+    let repair = |(id, _): (&ResourceId, _)| Operation::RepairResource {
+        resource: plan.names.of_resource(*id),
+    };
+    names
+        .filter(|(id, _)| has_failed(*id))
+        .map(repair)
+        .collect()
 }
 
 /// An availability group without a primary may have no replica that could take over by itself.

@@ -55,7 +55,12 @@ impl Quorum {
 
     /// Tells the other members if this node has gained or lost the witness.
     pub(super) fn announce_holding(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        let (me, held) = (cx.facts.me, cx.facts.holds_witness());
+        self.set_holding(cx, cx.facts.holds_witness(), out);
+    }
+
+    /// Records whether this node holds the witness, and tells the others if that is new to them.
+    pub(super) fn set_holding(&mut self, cx: &Context<'_>, held: bool, out: &mut Outbox<Output>) {
+        let me = cx.facts.me;
         if held != self.holds(cx) {
             self.holders = if held {
                 self.holders.with(me)

@@ -151,12 +151,13 @@ impl Quorum {
     }
 
     fn view_installed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        let me = cx.facts.me;
-        // This node may have gained or lost the witness since its promise.
+        let held = self.holds(cx);
         let reports = cx.facts.reports();
-        let others = reports.filter(|(node, report)| *node != me && report.holds_witness);
-        let own = self.holds(cx).then_some(me);
-        self.holders = others.map(|(node, _)| node).chain(own).collect();
+        let holders = reports.filter(|(_, report)| report.holds_witness);
+        self.holders = holders.map(|(node, _)| node).collect();
+        // This node may have gained or lost the witness since its promise, and told only the
+        // members of its old view.
+        self.set_holding(cx, held, out);
         self.note_challengers(cx);
         self.consider(cx, out);
     }

@@ -61,6 +61,7 @@ impl Node {
     }
 
     /// Whether a single value below names a group: alone, before its resource or in parentheses.
+    /// The names in an `operation` do not count, because they are looked up when its step runs.
     pub(crate) fn names_group(&self, group: &str) -> bool {
         match &self.value {
             Value::Scalar { text, .. } => {
@@ -68,7 +69,10 @@ impl Node {
                 name == group || name.ends_with(&format!("({group})"))
             }
             Value::List(items) => items.iter().any(|item| item.names_group(group)),
-            Value::Map(entries) => entries.iter().any(|(_, node)| node.names_group(group)),
+            Value::Map(entries) => {
+                let mut entries = entries.iter();
+                entries.any(|(key, node)| key.text != "operation" && node.names_group(group))
+            }
         }
     }
 

@@ -27,8 +27,10 @@ impl Session {
                 option,
                 service_switch,
             } => {
-                let option =
-                    file::words::start_option(&self.lab, *option, service_switch.as_deref());
+                // The cluster may have been upgraded since the file was read.
+                let mut lab = self.lab.clone();
+                lab.cluster.generation = self.world.functional_level();
+                let option = file::words::start_option(&lab, *option, service_switch.as_deref());
                 let (option, nodes) = (option.map_err(Unfit::Unplanned)?, self.select(nodes)?);
                 self.start(&nodes, option)
             }

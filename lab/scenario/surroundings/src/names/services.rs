@@ -100,12 +100,27 @@ const CONTROLLER: Ipv4Addr = Ipv4Addr::LOCALHOST;
 const SEED: u64 = 0x6469_7265_6374;
 
 /// The handlers themselves, without sockets or files.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct InMemory {
     dns: dns::Server,
     netbios: netbios::Server,
     /// The name server asks them as well.
     accounts: Option<Arc<Mutex<Accounts>>>,
+}
+
+/// Copies the accounts too, so that a copy of a lab cannot change a password of the original.
+impl Clone for InMemory {
+    fn clone(&self) -> Self {
+        let copy = |accounts: &Arc<Mutex<Accounts>>| {
+            let accounts = accounts.lock().unwrap_or_else(PoisonError::into_inner);
+            Arc::new(Mutex::new(accounts.clone()))
+        };
+        Self {
+            dns: self.dns.clone(),
+            netbios: self.netbios.clone(),
+            accounts: self.accounts.as_ref().map(copy),
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -242,5 +257,24 @@ impl GssContext for Signing {
 
     fn verify(&mut self, message: &[u8], mic: &[u8]) -> bool {
         self.0.verify(message, mic).is_ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_clone_has_accounts_of_its_own() {
+        let original = in_memory(&Directory::of_domain("corp.example"));
+        let [one, other] = [original.clone(), original];
+        let draw = |services: &dyn Services| {
+            let mut bytes = [0; 8];
+            services.accounts(&mut |_, entropy| entropy.fill(&mut bytes));
+            bytes
+        };
+        let first = draw(&*one);
+        assert_ne!(first, draw(&*one));
+        assert_eq!(first, draw(&*other));
     }
 }

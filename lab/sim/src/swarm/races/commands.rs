@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{GroupState, code};
+use file::model::Operation;
 use middle::database::Value;
 use play::Backend;
 use play::observation::authority;
@@ -24,6 +25,9 @@ const WAIT_MAX: Duration = Duration::from_secs(120);
 
 /// The values of the database that record when a network name was registered or got its password.
 const TIME_STAMPS: [&str; 2] = ["LastDNSUpdateTime", "ResourceData"];
+
+/// The values of a group that record where it has gone, and from where.
+const PLACEMENT: [&str; 2] = ["/DefaultOwner", "/DrainedFrom"];
 
 /// How the cluster has answered an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,6 +62,12 @@ impl Ending {
             answers: begun.map(|it| answer(run, it)),
             state: state(run),
         })
+    }
+
+    /// Leaves out where roles have gone.
+    fn forget_placement(&mut self) {
+        let is_placement = |key: &str| PLACEMENT.iter().any(|it| key.contains(it));
+        self.state.retain(|key, _| !is_placement(key));
     }
 
     fn is_explained_by(&self, serial: &Self) -> bool {
@@ -116,10 +126,25 @@ impl<'a, 'w> SerialOrders<'a, 'w> {
     }
 
     /// Checks that one of the orders explains an ending.
-    pub(super) fn check(&mut self, ending: &Ending, run: &Run<'_>) -> Option<Failure> {
+    pub(super) fn check(&mut self, mut ending: Ending, run: &Run<'_>) -> Option<Failure> {
+        // A stop commits nothing as a whole: it moves its roles one by one, like so many commands.
+        let stops = |it: &&Act| {
+            use Operation::{StopNodes, UpgradeNodes};
+            matches!(
+                it.as_operation(),
+                Some(StopNodes { .. } | UpgradeNodes { .. })
+            )
+        };
+        let has_stop = self.acts.iter().any(stops);
+        if has_stop {
+            ending.forget_placement();
+        }
         for (place, order) in Self::ORDERS.into_iter().enumerate() {
             if place == self.endings.len() {
-                let serial = self.play(order);
+                let mut serial = self.play(order);
+                if has_stop {
+                    serial.forget_placement();
+                }
                 self.endings.push(serial);
             }
             if ending.is_explained_by(&self.endings[place]) {
