@@ -35,7 +35,7 @@ impl Run<'_> {
     /// The liveness phase: all faults end, and everything must come back in time.
     pub(super) fn recover(&mut self) -> Result<(), Failure> {
         self.act(&Act::heal());
-        let (undo, mut told_to_join) = (self.undo.clone(), self.undo.told_to_join.clone());
+        let undo = self.undo.clone();
         let missing = |world: &World| {
             let seen = Observation::of(world);
             missing(&seen, &world.plan.names, undo.has_another_quorum())
@@ -51,7 +51,7 @@ impl Run<'_> {
                 rounds_more -= 1;
                 limit = limit + ASK_EVERY;
             }
-            let mut operations = starts(self.world(), &seen, &mut told_to_join);
+            let mut operations = starts(self.world(), &seen, &undo.told_to_join);
             if !seen.quorate().is_empty() {
                 operations.extend(addition(self.world(), &seen, unknown));
                 operations.extend_from_slice(&undo.operations);
@@ -91,14 +91,11 @@ impl Run<'_> {
     }
 }
 
-/// Starts the services that are stopped or in quarantine, and once those that were told to join.
-fn starts(world: &World, seen: &Observation, told_to_join: &mut Vec<String>) -> Vec<Operation> {
+/// Starts the services that are stopped or in quarantine, and again those that only join.
+fn starts(world: &World, seen: &Observation, told_to_join: &[String]) -> Vec<Operation> {
     let start = |(node, it): (&NodeId, &NodeSeen)| {
         let name = world.plan.names.of_node(*node);
-        // The option stays with a machine whose service has not started yet.
-        let was_told = it.run_state == RunState::Running
-            && world.snapshot(*node).is_some()
-            && told_to_join.extract_if(.., |it| *it == name).count() > 0;
+        let was_told = it.run_state == RunState::Running && told_to_join.contains(&name);
         let option = match it.standing {
             _ if it.quorate => return None,
             NodeStanding::Quarantined => StartOption::ClearQuarantine,

@@ -2,8 +2,11 @@
 
 use file::model::{Lab, Operation, PropertyValue, StartOption};
 
-/// Properties that can keep groups offline, with the value that ends that.
-const PROPERTIES: [(&str, &str); 3] = [
+/// The property that makes every start of a node one that only joins.
+const ONLY_JOINS: &str = "NeedsPreventQuorum";
+/// Properties that can keep groups or nodes offline, with the value that ends that.
+const PROPERTIES: [(&str, &str); 4] = [
+    (ONLY_JOINS, "0"),
     ("AntiAffinityClassNames", ""),
     ("LockedFromMoving", "0"),
     ("Role", "3"),
@@ -14,20 +17,23 @@ const PROPERTIES: [(&str, &str); 3] = [
 pub(super) struct Undo {
     /// For the cluster.
     pub(super) operations: Vec<Operation>,
-    /// The nodes that were started to join only, which would wait for ever if all were.
+    /// The nodes that may have been started to join only, which would wait for ever if all were.
     pub(super) told_to_join: Vec<String>,
 }
 
 impl Undo {
     /// Notes an operation of the plan.
     pub(super) fn note(&mut self, operation: &Operation, lab: &Lab) {
-        if let Operation::StartNodes {
-            nodes,
-            option: Some(StartOption::PreventQuorum),
-            ..
-        } = operation
-        {
-            self.told_to_join.extend_from_slice(nodes);
+        match operation {
+            Operation::StartNodes {
+                nodes,
+                option: Some(StartOption::PreventQuorum),
+                ..
+            } => self.told_to_join.extend_from_slice(nodes),
+            Operation::SetProperty { target, name, .. } if name == ONLY_JOINS => {
+                self.told_to_join.extend(target.name.clone());
+            }
+            _ => {}
         }
         let inverse = inverse(operation, lab).filter(|it| !self.operations.contains(it));
         self.operations.extend(inverse);
