@@ -70,7 +70,7 @@ impl Rig {
         for (node, report) in &mut next.reports {
             // A node that was out comes back as a new incarnation.
             let stays = before.and_then(|it| it.get(node)).map(|it| it.incarnation);
-            report.incarnation = stays.unwrap_or(base::Incarnation(self.epoch.try_into().unwrap()));
+            report.incarnation = stays.unwrap_or(base::Incarnation(self.epoch));
             report.active = true;
         }
         self.facts.view = Some(Arc::new(next));
