@@ -108,6 +108,9 @@ fn a_migration_needs_the_cluster_name() -> Case {
         generations: SINCE_2012,
         run: Box::new(|trial| {
             trial.form(&machine(Lab::of(2).domain(), "web", "", ""))?;
+            trial.within(secs(60), "the cluster's name is online", |seen| {
+                seen.online("Cluster Group")
+            })?;
             trial.fault("{ directory: ad, do: change-password, account: CLU1 }")?;
             let mark = trial.mark();
             trial.refused("{ do: migrate, group: web, to: n2 }", code::LOGON_FAILURE)?;
