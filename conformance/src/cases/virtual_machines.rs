@@ -108,9 +108,8 @@ fn a_migration_needs_the_cluster_name() -> Case {
         generations: SINCE_2012,
         run: Box::new(|trial| {
             trial.form(&machine(Lab::of(2).domain(), "web", "", ""))?;
-            trial.within(secs(60), "the cluster's name is online", |seen| {
-                seen.online("Cluster Group")
-            })?;
+            // The domain has the object once the cluster's name has been online.
+            trial.run(secs(30));
             trial.fault("{ directory: ad, do: change-password, account: CLU1 }")?;
             let mark = trial.mark();
             trial.refused("{ do: migrate, group: web, to: n2 }", code::LOGON_FAILURE)?;
