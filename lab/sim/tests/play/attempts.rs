@@ -22,9 +22,13 @@ scenario:
 
 #[test]
 fn only_an_attempt_passes_when_it_has_no_effect() {
+    // No call meets these in their time.
+    let name = |what| format!("fault: {{ resource: Cluster Name, do: {what}, for: 1ms }}");
     let to_n3 = "action: move-group, group: Cluster Group, to: n3";
     for (step, without) in [
         ("fault: { node: n3, do: crash }", Verdict::Inconclusive),
+        (&name("crash-host"), Verdict::Inconclusive),
+        (&name("flap"), Verdict::Inconclusive),
         (
             &format!("do: request, operation: {{ {to_n3} }}"),
             Verdict::Failed,

@@ -36,11 +36,11 @@ impl Player<'_> {
         }
     }
 
-    /// Injects a fault that may find nothing to break. Returns whether it hit; `None` if the
-    /// backend does not support it.
+    /// Injects a fault that may find nothing to break. Returns whether its hit is awaited; `None`
+    /// if the backend does not support it.
     pub(super) fn attempt_fault(&mut self, row: usize, fault: &Fault) -> Option<bool> {
         match self.session.inject(fault) {
-            Ok(injection) if injection.misses().is_some() => {
+            Ok(injection) if fault.may_miss || injection.misses().is_some() => {
                 self.list_targets(row, Verdict::Passed, &injection);
             }
             Ok(injection) => {

@@ -304,7 +304,8 @@ impl Session {
             (ResourceFault::Hang, true) => Fault::Resource(resource, Behaviour::Hung, Scope::ALL),
             (ResourceFault::Hang, false) => Fault::HangOnce(resource),
             (ResourceFault::CrashHost, _) => {
-                Fault::Resource(resource, Behaviour::Crashing, Scope::ALL)
+                let (node, entry) = (None, Some(base::EntryName::Online));
+                Fault::Resource(resource, Behaviour::Crashing, Scope { node, entry })
             }
             (ResourceFault::Flap, _) => Fault::Resource(resource, Behaviour::Flapping, Scope::ALL),
             (ResourceFault::RemoveShare, _) => Fault::ShareRemoved(resource),

@@ -184,8 +184,11 @@ impl Probe {
 
     /// Returns the one entry point that the fault applies to. Checkpoints are restored for Online.
     fn entry(&self) -> Option<EntryName> {
-        let restore = (self.behaviour == Behaviour::FailingRestore).then_some(EntryName::Online);
-        self.scope.entry.or(restore)
+        self.scope.entry.or(match self.behaviour {
+            Behaviour::FailingRestore => Some(EntryName::Online),
+            Behaviour::Flapping => Some(EntryName::LooksAlive),
+            _ => None,
+        })
     }
 
     fn covers(&self, node: NodeId) -> bool {
