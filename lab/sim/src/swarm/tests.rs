@@ -98,7 +98,7 @@ fn a_saved_seed_is_a_lab_in_which_the_nodes_do_the_same() {
         let lab = checked.lab.unwrap_or_else(|| panic!("{problems}"));
         let mut session = crate::open(lab, Options::new(seed)).unwrap();
         let report = play::play_in(&mut session, seed, &mut |_| {});
-        assert_eq!(report.failure, None, "seed {seed}");
+        assert_eq!(report.verdict, play::report::Verdict::Passed, "seed {seed}");
         let (own, saved) = (
             notices(&run_kept(&plan).unwrap().1),
             notices(session.world()),

@@ -41,6 +41,7 @@ impl Player<'_> {
     pub(super) fn attempt_fault(&mut self, row: usize, fault: &Fault) -> Option<bool> {
         match self.session.inject(fault) {
             Ok(injection) if fault.may_miss || injection.misses().is_some() => {
+                self.decide(row, Verdict::Passed, None);
                 self.list_targets(row, Verdict::Passed, &injection);
             }
             Ok(injection) => {

@@ -157,6 +157,9 @@ impl Probe {
             Some(EntryName::IsAlive) => intervals.map(|it| it.is_alive_interval),
             _ => None,
         };
+        // A check that fails is logged, a moment after its interval has ended.
+        let fails = matches!(self.behaviour, Behaviour::Answers { .. });
+        let interval = interval.map(|it| it + std::time::Duration::from_secs(fails.into()));
         let is_due = |since: &Timestamp| interval.is_some_and(|it| now.since(*since) >= it);
         if !self.is_called && self.online.values().any(is_due) {
             self.is_called = self.entry() == Some(EntryName::IsAlive) || !self.is_watched(world);
