@@ -29,7 +29,7 @@ pub use record::{Place, Problem};
 pub use snapshot::RULE;
 pub use snapshot::replicas::SERVERS;
 pub use unknown::{Fact, Unknown};
-pub use write::{SETUP_STEP, quoted};
+pub use write::SETUP_STEP;
 
 /// A script for Windows PowerShell 3.0 or later that writes all that is read here into one JSON
 /// file. It changes nothing on the cluster.

@@ -4,6 +4,7 @@
 use std::fmt::Write;
 
 use base::GroupState;
+use file::edit::quote;
 use file::model::{Action, Ending, Lab, ObjectKind, Operation, Step as LabStep, StepKind};
 use plan::Names;
 use play::observation::Observation;
@@ -44,7 +45,7 @@ pub(crate) fn lab_file(lab: &Lab, report: &RunReport, end: &Observation, names: 
             let owner = end.owner(*group).map(|node| names.of_node(node));
             let owner = owner.filter(|_| state == "online");
             let owner = owner.map_or(String::new(), |owner| format!(", node: {owner}"));
-            let name = quoted(&name);
+            let name = quote(&name);
             let _ = writeln!(text, "      - {{ role: {name}, is: {state}{owner} }}");
         }
     }
@@ -76,15 +77,6 @@ fn state_word(state: GroupState) -> Option<&'static str> {
     })
 }
 
-/// The name of a group or resource, which may have signs that YAML takes for its own.
-fn quoted(name: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '/');
-    if name.starts_with(|c: char| c.is_ascii_alphabetic()) && name.chars().all(is_plain) {
-        return name.to_owned();
-    }
-    format!("'{}'", name.replace('\'', "''"))
-}
-
 /// Whose property an action sets: its row does not say.
 fn owner(action: &Action) -> Option<String> {
     let Operation::SetProperty { target, .. } = action.operation()? else {
@@ -93,7 +85,7 @@ fn owner(action: &Action) -> Option<String> {
     let (key, name) = (target.kind.label(), target.name.as_ref()?);
     Some(match target.kind {
         ObjectKind::Node | ObjectKind::Network => format!(", {key}: {name}"),
-        _ => format!(", {key}: {}", quoted(name)),
+        _ => format!(", {key}: {}", quote(name)),
     })
 }
 
@@ -218,9 +210,9 @@ mod tests {
             ..crate::RunRequest::default()
         };
         let copy = run_request.play(&|| true).unwrap().copy;
-        let set = "{ do: set, property: FailoverThreshold, value: 3, group: 'SQL: A' }";
+        let set = r#"{ do: set, property: FailoverThreshold, value: 3, group: "SQL: A" }"#;
         assert!(copy.contains(set), "{copy}");
-        assert!(copy.contains("{ role: 'SQL: A', is: "), "{copy}");
+        assert!(copy.contains(r#"{ role: "SQL: A", is: "#), "{copy}");
         let again = file::check("the copy", copy.as_bytes());
         assert!(again.is_good(), "{}", file::render::render(&again, false));
     }

@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 
 use admin::snapshot::{NodeInfo, ResourceInfo};
 use admin::{Properties, Snapshot, Value};
-use import::{quoted, some_of};
+use file::edit::quote;
+use import::some_of;
 
 use crate::baseline::Baseline;
 use crate::subject::Subject;
@@ -188,5 +189,5 @@ fn is(properties: &Properties, name: &str, number: u64) -> bool {
 }
 
 fn path(resource: &ResourceInfo) -> String {
-    quoted(&format!("{}/{}", resource.group, resource.name))
+    quote(&format!("{}/{}", resource.group, resource.name))
 }

@@ -3,7 +3,8 @@
 
 use admin::snapshot::{ReplicaInfo, ResourceInfo};
 use admin::{ReplicaState, Value};
-use import::{SERVERS, kind_of, quoted};
+use file::edit::quote;
+use import::{SERVERS, kind_of};
 
 use super::{Change, Remedy, Search, for_roles, string};
 
@@ -167,6 +168,6 @@ fn replica<'a>(group: &'a ResourceInfo, node: &String) -> Option<&'a ReplicaInfo
 fn keys(partner: &Partner<'_>) -> String {
     let [primary, node] = [partner.primary, partner.node]
         .map(|it| format!("{it}: {{ commit: synchronous, failover: automatic }}"));
-    let [role, name] = [&partner.group.group, &partner.group.name].map(|it| quoted(it));
+    let [role, name] = [&partner.group.group, &partner.group.name].map(|it| quote(it));
     format!("    {role}: {{ resources: {{ {name}: {{ replicas: {{ {primary}, {node} }} }} }} }}\n")
 }

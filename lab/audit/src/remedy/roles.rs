@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use admin::Snapshot;
 use admin::snapshot::{ResourceInfo, machine_name};
-use import::{kind_of, quoted};
+use file::edit::quote;
+use import::kind_of;
 
 use super::{Change, Remedy, Search, for_roles, is, path, string};
 use crate::trial::list;
@@ -196,7 +197,7 @@ impl<'a> Search<'a> {
                 )],
                 steps: vec![format!(
                     "{{ do: set, group: {}, property: {name}, value: {good} }}",
-                    quoted(&it.name)
+                    quote(&it.name)
                 )],
             }),
         )

@@ -178,7 +178,7 @@ pub(crate) fn lab_file(
             list(others)
         );
     }
-    let about = import::quoted(&failure.words(None));
+    let about = file::edit::quote(&failure.words(None));
     Ok(extended(
         &baseline.lab.text,
         &[format!("about: {about}\n+scenario:\n{scenario}")],

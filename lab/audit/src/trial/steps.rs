@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use admin::{ResourceState, Snapshot, Value};
-use import::{Location, quoted};
+use file::edit::quote;
+use import::Location;
 
 use crate::baseline::Baseline;
 use crate::failure::FailureKind::{
@@ -91,7 +92,7 @@ impl Scene<'_> {
     }
 
     fn steps(&self, part: &Part) -> Vec<Step> {
-        let (nodes, object) = (list(part.nodes.iter()), quoted(&part.object));
+        let (nodes, object) = (list(part.nodes.iter()), quote(&part.object));
         let others = || {
             list(
                 self.members()
@@ -120,7 +121,7 @@ impl Scene<'_> {
                 let main = roles
                     .find(|it| it.name == part.object)
                     .and_then(|it| it.main.as_ref());
-                let path = quoted(&format!(
+                let path = quote(&format!(
                     "{}/{}",
                     part.object,
                     main.map_or("", String::as_str)
@@ -149,7 +150,7 @@ impl Scene<'_> {
             .arrays()
             .filter(|_| is_lost(&self.baseline.array));
         let arrays =
-            arrays.map(|it| Step::Fault(format!("{{ array: {}, do: power-off }}", quoted(it))));
+            arrays.map(|it| Step::Fault(format!("{{ array: {}, do: power-off }}", quote(it))));
         let witness = self
             .witness_fault()
             .filter(|_| is_lost(&self.baseline.witness));
@@ -166,7 +167,7 @@ impl Scene<'_> {
         let witness = far_from(&self.baseline.witness)
             .map(|it| format!("{{ witness: {it}, do: unreachable }}"));
         let paths = self.baseline.arrays().filter_map(|array| {
-            let (array, from) = (quoted(array), far_from(&self.baseline.array)?);
+            let (array, from) = (quote(array), far_from(&self.baseline.array)?);
             Some(format!(
                 "{{ path: {{ array: {array}, from: {from} }}, do: drop }}"
             ))
@@ -230,6 +231,6 @@ impl Scene<'_> {
 pub(crate) fn list<'a>(names: impl Iterator<Item = &'a String>) -> String {
     format!(
         "[{}]",
-        names.map(|it| quoted(it)).collect::<Vec<_>>().join(", ")
+        names.map(|it| quote(it)).collect::<Vec<_>>().join(", ")
     )
 }

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use anyhow::Error;
 use base::Rng;
+use file::edit::quote;
 use file::model::{Group, Lab, Step, StepKind};
 use file::span_text;
 use plan::Plan;
-use play::random::{Generator, catalog, quote};
+use play::random::{Generator, catalog};
 
 use super::Drawer;
 

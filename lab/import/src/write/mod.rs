@@ -19,7 +19,6 @@ use keys::Setter;
 use yaml::{Yaml, list, map, raw, text};
 
 pub use scenario::SETUP_STEP;
-pub use yaml::quoted;
 
 /// The names of the endpoint of the witness and of the router.
 const WITNESS: &str = "witness";

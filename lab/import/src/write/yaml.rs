@@ -1,22 +1,9 @@
 //! YAML as people write lab files: short values in one line, long ones as blocks.
 
+use file::edit::quote;
+
 /// Longest line that a mapping or list is put into.
 const WIDTH: usize = 100;
-
-/// A text as YAML, quoted where it has to be.
-#[must_use]
-pub fn quoted(text: &str) -> String {
-    let is_plain = text
-        .chars()
-        .all(|c| c.is_ascii_alphanumeric() || "-_./".contains(c));
-    let is_special = ["null", "true", "false"]
-        .iter()
-        .any(|it| it.eq_ignore_ascii_case(text));
-    match is_plain && !is_special && text.starts_with(char::is_alphabetic) {
-        true => text.to_owned(),
-        false => serde_json::Value::from(text).to_string(),
-    }
-}
 
 #[derive(Clone, Debug)]
 pub(super) enum Yaml {
@@ -31,7 +18,7 @@ pub(super) fn raw(text: impl ToString) -> Yaml {
 }
 
 pub(super) fn text(text: &str) -> Yaml {
-    Yaml::Raw(quoted(text))
+    Yaml::Raw(quote(text))
 }
 
 pub(super) fn list<T: AsRef<str>>(items: impl IntoIterator<Item = T>) -> Yaml {
@@ -42,7 +29,7 @@ pub(super) fn map<K: AsRef<str>>(entries: impl IntoIterator<Item = (K, Yaml)>) -
     Yaml::Map(
         entries
             .into_iter()
-            .map(|(key, it)| (quoted(key.as_ref()), it))
+            .map(|(key, it)| (quote(key.as_ref()), it))
             .collect(),
     )
 }

@@ -159,13 +159,14 @@ pub fn check_witness(lab: &Lab, witness: &Witness) -> Result<(), String> {
 /// The option that a cluster service is started with, given as such or as a switch like `/fq`.
 ///
 /// # Errors
-/// Both are given, or the lab's release or quorum model has no such option; in one line.
+/// Both are given, or `release` or the lab's quorum model has no such option; in one line.
 pub fn start_option(
     lab: &Lab,
+    release: base::Generation,
     option: Option<StartOption>,
     switch: Option<&str>,
 ) -> Result<StartOption, String> {
-    first_error(|decoder| running::start_option(lab, option, switch, decoder))
+    first_error(|decoder| running::start_option(lab, release, option, switch, decoder))
 }
 
 /// Applies rules to something that has no source text to point at.

@@ -40,6 +40,14 @@ pub struct NodeSeen {
     pub tag: Option<PaxosTag>,
 }
 
+impl NodeSeen {
+    /// Returns whether quarantine keeps the node out of the cluster.
+    #[must_use]
+    pub fn is_kept_out(&self) -> bool {
+        self.standing == NodeStanding::Quarantined && !self.quorate
+    }
+}
+
 /// One group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupSeen {

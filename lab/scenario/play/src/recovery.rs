@@ -6,9 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use base::{
-    DiskId, GroupId, NodeId, NodeStanding, ResourceId, ResourceState, StartMode, Timestamp,
-};
+use base::{DiskId, GroupId, NodeId, ResourceId, ResourceState, StartMode, Timestamp};
 use surroundings::{Fault, RunState};
 use top::api::AdminCommand;
 use top::rcm::model::Model;
@@ -36,12 +34,11 @@ pub fn heal_machine(world: &mut dyn Backend, node: NodeId) {
 }
 
 /// Restarts a node that is kept out by quarantine, so that it is let in; whether it was one.
-pub fn clear_quarantine(world: &mut dyn Backend, node: NodeId, seen: &NodeSeen) -> bool {
-    let is_kept_out = seen.standing == NodeStanding::Quarantined && !seen.quorate;
-    if is_kept_out {
+fn clear_quarantine(world: &mut dyn Backend, node: NodeId, seen: &NodeSeen) -> bool {
+    if seen.is_kept_out() {
         machines::start_with(world, node, StartMode::ClearQuarantine);
     }
-    is_kept_out
+    seen.is_kept_out()
 }
 
 /// A recovery under way. It respects what administrators have stopped or taken offline.

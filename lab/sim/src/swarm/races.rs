@@ -68,12 +68,6 @@ pub struct RaceOutcome {
 }
 
 impl Race {
-    /// The plan without the faults that race with it.
-    #[must_use]
-    pub fn plan(&self) -> &SwarmPlan {
-        &self.plan
-    }
-
     /// Tries all rivals at all steps, up to the first failure.
     ///
     /// # Errors

@@ -3,9 +3,7 @@
 
 use std::time::Duration;
 
-use base::{
-    GroupState, NodeId, NodeSet, NodeStanding, NodeState, PaxosTag, ResourceId, ResourceState,
-};
+use base::{GroupState, NodeId, NodeSet, NodeState, PaxosTag, ResourceId, ResourceState};
 use file::model::{Operation, StartOption};
 use middle::settings::NodeSettings;
 use plan::{Names, Plan};
@@ -96,11 +94,12 @@ fn starts(world: &World, seen: &Observation, told_to_join: &[String]) -> Vec<Ope
     let start = |(node, it): (&NodeId, &NodeSeen)| {
         let name = world.plan.names.of_node(*node);
         let was_told = it.run_state == RunState::Running && told_to_join.contains(&name);
-        let option = match it.standing {
-            _ if it.quorate => return None,
-            NodeStanding::Quarantined => StartOption::ClearQuarantine,
-            _ if was_told || it.run_state == RunState::Stopped => StartOption::Plain,
-            _ => return None,
+        let option = if it.is_kept_out() {
+            StartOption::ClearQuarantine
+        } else if !it.quorate && (was_told || it.run_state == RunState::Stopped) {
+            StartOption::Plain
+        } else {
+            return None;
         };
         Some(Operation::StartNodes {
             nodes: vec![name],

@@ -44,6 +44,22 @@ fn only_an_attempt_passes_when_it_has_no_effect() {
 }
 
 #[test]
+fn a_flap_that_met_only_a_passing_check_has_not_hit() {
+    let flap = |after: u32, lasts: u32| {
+        let fault = format!("{{ resource: Cluster Name, do: flap, for: {lasts}s }}");
+        verdict(&format!("run: {after}s }}\n  - {{ fault: {fault}"))
+    };
+    // Five seconds contain one LooksAlive, which passes for one of two consecutive starts.
+    let short = [flap(7, 5), flap(12, 5)];
+    assert!(short.contains(&Ok(Verdict::Inconclusive)), "{short:?}");
+    assert!(short.contains(&Ok(Verdict::Passed)), "{short:?}");
+    assert_eq!(
+        [flap(7, 11), flap(12, 11)],
+        [const { Ok(Verdict::Passed) }; 2]
+    );
+}
+
+#[test]
 fn a_request_is_checked_as_far_as_the_file_tells() {
     let pause = "action: pause-node, node: n2";
     let sent = format!("do: request, operation: {{ {pause} }}, via: n2");

@@ -200,7 +200,8 @@ impl Hive {
 
     /// Returns a value without the owners that are no nodes any more; `None` if it names only one.
     /// An owner proposes such values before it has the lock, so an eviction may come in between.
-    fn without_evicted(&self, key: &str, name: &str, value: &Value) -> Option<Value> {
+    #[must_use]
+    pub fn without_evicted(&self, key: &str, name: &str, value: &Value) -> Option<Value> {
         let is_node =
             |node: &dyn ToString| !self.is_deleted(&format!("Nodes\\{}", node.to_string()));
         match (name, value) {

@@ -141,10 +141,16 @@ impl Document {
     }
 }
 
-/// A text as a YAML value, quoted unless it is a plain name.
+/// Writes a text as a YAML value, with quotes unless it is a plain name.
 #[must_use]
 pub fn quote(text: &str) -> String {
-    crate::write::word(&key(text))
+    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_./".contains(it);
+    let is_keyword = ["null", "true", "false"].contains(&text.to_lowercase().as_str());
+    let is_name = text.starts_with(|it: char| it.is_ascii_alphabetic()) && !is_keyword;
+    match is_name && text.chars().all(is_plain) {
+        true => text.to_owned(),
+        false => crate::write::quoted(text),
+    }
 }
 
 /// Writes the ranges among the keys as an old version reads them.

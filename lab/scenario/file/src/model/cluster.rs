@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::{Generation, QuorumModel};
 
-use super::{LunRef, RegisteredType, Resource, ResourceKind};
+use super::{LunRef, RegisteredType, Resource};
 use crate::position::Position;
 
 /// Smallest disk witness (reference section 4.1, "Disk witness needs").
@@ -237,12 +237,8 @@ impl Group {
                 }
             }
         }
-        let disks = self.resources.iter().filter_map(|it| match &it.kind {
-            ResourceKind::PhysicalDisk { lun } | ResourceKind::ClusterSharedVolume { lun } => {
-                Some((it.name.as_str(), lun))
-            }
-            _ => None,
-        });
+        let disks = self.resources.iter();
+        let disks = disks.filter_map(|it| Some((it.name.as_str(), it.kind.lun()?)));
         let disks: Vec<(&str, &LunRef)> = disks.collect();
         let own = disks.iter().find(|(disk, _)| needed.contains(disk));
         let only = disks.first().filter(|_| disks.len() == 1);

@@ -48,12 +48,7 @@ impl Lab {
         let groups = self.cluster.groups.iter();
         let used: Vec<&LunRef> = groups
             .flat_map(|group| &group.resources)
-            .filter_map(|resource| match &resource.kind {
-                ResourceKind::PhysicalDisk { lun } | ResourceKind::ClusterSharedVolume { lun } => {
-                    Some(lun)
-                }
-                _ => None,
-            })
+            .filter_map(|resource| resource.kind.lun())
             .collect();
         let is_free = |lun: &LunRef| {
             let is_witness = self.cluster.witness == Witness::Disk(lun.clone());

@@ -174,6 +174,15 @@ pub struct PollPolicy {
 }
 
 impl ResourceKind {
+    /// Returns the LUN of a disk or shared volume.
+    #[must_use]
+    pub fn lun(&self) -> Option<&LunRef> {
+        match self {
+            Self::PhysicalDisk { lun } | Self::ClusterSharedVolume { lun } => Some(lun),
+            _ => None,
+        }
+    }
+
     /// Returns the entry of its type in the table of resource types.
     pub(crate) fn of_type(&self) -> base::restype::ResourceKind {
         use base::restype::ResourceKind as Type;

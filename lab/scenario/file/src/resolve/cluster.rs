@@ -419,11 +419,19 @@ pub(crate) fn since(
     lab: &Lab,
     decoder: &mut Decoder<'_>,
 ) {
-    if lab.cluster.generation < generation {
-        let message = format!(
-            "{what} came with {generation}, the cluster is {}",
-            lab.cluster.generation
-        );
+    since_for(generation, what, span, lab.cluster.generation, decoder);
+}
+
+/// As [`since`], for a cluster that is at `release`, which an upgrade may have raised.
+pub(super) fn since_for(
+    generation: Generation,
+    what: &str,
+    span: Span,
+    release: Generation,
+    decoder: &mut Decoder<'_>,
+) {
+    if release < generation {
+        let message = format!("{what} came with {generation}, the cluster is {release}");
         decoder.sink.report(
             Diagnostic::error(Rule::Generation, span, message)
                 .hint("remove the setting, or raise `cluster.generation`"),

@@ -35,14 +35,10 @@ pub(super) fn path(
         .split('/')
         .filter(|it| !matches!(*it, "" | "."));
     let path = format!("/{}", parts.collect::<Vec<_>>().join("/"));
-    let problem = match kind {
-        ResourceKind::PhysicalDisk { lun } | ResourceKind::ClusterSharedVolume { lun, .. } => {
-            bad_path(&given.value.0, &path)
-                .or_else(|| place.lab.lun(lun).and_then(bad_lun))
-                .or_else(|| overlap(&path, &users.mounts))
-        }
-        _ => return None,
-    };
+    let lun = kind.lun()?;
+    let problem = bad_path(&given.value.0, &path)
+        .or_else(|| place.lab.lun(lun).and_then(bad_lun))
+        .or_else(|| overlap(&path, &users.mounts));
     if let Some(problem) = problem {
         report(problem, given.span, decoder);
         return None;

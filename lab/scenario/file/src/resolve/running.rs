@@ -90,6 +90,7 @@ pub(crate) fn check_witness(lab: &Lab, witness: &Witness, decoder: &mut Decoder<
 /// The option of a start, given as such or as a switch.
 pub(crate) fn start_option(
     lab: &Lab,
+    release: base::Generation,
     option: Option<StartOption>,
     switch: Option<&str>,
     decoder: &mut Decoder<'_>,
@@ -98,5 +99,5 @@ pub(crate) fn start_option(
     let switch = switch.map(|it| Text(it.to_owned()));
     let switch = switch.map(|value| At { value, span });
     let given = option.map(|it| (span, it)).into_iter().collect();
-    start::one_of(given, switch.as_ref(), lab, decoder)
+    start::one_of(given, switch.as_ref(), release, lab, decoder)
 }

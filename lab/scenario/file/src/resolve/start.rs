@@ -6,7 +6,7 @@
 
 use base::{Feature, Generation, QuorumModel};
 
-use super::cluster::since;
+use super::cluster::since_for;
 use crate::diagnostic::Diagnostic;
 use crate::model::{Lab, StartOption};
 use crate::rule::Rule;
@@ -49,23 +49,24 @@ pub(super) fn option(
     ];
     let keys = keys.into_iter().zip(options);
     let keys = keys.filter_map(|(at, option)| Some((at.filter(|at| at.value)?.span, option)));
-    one_of(keys.collect(), switch, lab, decoder)
+    one_of(keys.collect(), switch, lab.cluster.generation, lab, decoder)
 }
 
-/// The only option among those given and that of the switch.
+/// The only option among those given and that of the switch, for a cluster that is at `release`.
 pub(super) fn one_of(
     mut given: Vec<(Span, StartOption)>,
     switch: Option<&At<Text>>,
+    release: Generation,
     lab: &Lab,
     decoder: &mut Decoder<'_>,
 ) -> Option<StartOption> {
     if let Some(at) = switch {
-        given.push((at.span, self::switch(at, lab.cluster.generation, decoder)?));
+        given.push((at.span, self::switch(at, release, decoder)?));
     }
     match given.as_slice() {
         [] => Some(StartOption::Plain),
         [(span, option)] => {
-            check(*option, *span, lab, decoder);
+            check(*option, *span, release, lab, decoder);
             Some(*option)
         }
         [_, (span, _), ..] => {
@@ -115,16 +116,34 @@ fn switch(at: &At<Text>, generation: Generation, decoder: &mut Decoder<'_>) -> O
 }
 
 /// Whether the option is one of this generation and of its quorum model.
-fn check(option: StartOption, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
-    let of_2003 = lab.cluster.generation.has(Feature::MscsStartOptions);
+fn check(
+    option: StartOption,
+    span: Span,
+    release: Generation,
+    lab: &Lab,
+    decoder: &mut Decoder<'_>,
+) {
+    let of_2003 = release.has(Feature::MscsStartOptions);
     let disk = lab.cluster.quorum.model == QuorumModel::DiskOnly;
     let problem = match option {
         StartOption::PreventQuorum => {
-            since(Generation::V2008, "`prevent-quorum`", span, lab, decoder);
+            since_for(
+                Generation::V2008,
+                "`prevent-quorum`",
+                span,
+                release,
+                decoder,
+            );
             None
         }
         StartOption::ClearQuarantine => {
-            since(Generation::V2016, "`clear-quarantine`", span, lab, decoder);
+            since_for(
+                Generation::V2016,
+                "`clear-quarantine`",
+                span,
+                release,
+                decoder,
+            );
             None
         }
         StartOption::ForceQuorum if of_2003 && disk => Some((

@@ -203,7 +203,7 @@ impl dyn Backend {
 }
 
 /// Logs why a command has failed, where nobody waits for its result.
-pub fn log_failure(lab: &mut dyn Backend, result: Result<(), Unable>) {
+pub(crate) fn log_failure(lab: &mut dyn Backend, result: Result<(), Unable>) {
     if let Err(why) = result {
         lab.record(WorldEvent::Step(why.to_string()));
     }

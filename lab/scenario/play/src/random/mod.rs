@@ -10,6 +10,7 @@ mod properties;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, ResourceId, Rng};
+use file::edit::quote;
 use file::model::{EndpointKind, Lab, ResourceKind};
 use plan::Plan;
 use top::rcm::model::ResourceSettings;
@@ -202,7 +203,9 @@ impl<'a> Generator<'a> {
                 let fitting = disks.filter(|it| it.can_be_witness());
                 fitting.map(|it| names.of_disk(it.id)).collect()
             }
-            "role-lun" => declared.filter_map(|(_, it)| lun_of(&it.kind)).collect(),
+            "role-lun" => declared
+                .filter_map(|(_, it)| Some(it.kind.lun()?.to_string()))
+                .collect(),
             "role" => {
                 let groups = plan.model.groups.keys();
                 groups.map(|it| names.of_group(*it)).collect()
@@ -232,27 +235,6 @@ impl<'a> Generator<'a> {
             "program-type" => vec![program_type().to_owned()],
             _ => Vec::new(),
         }
-    }
-}
-
-/// Writes a name as a YAML value, with quotes only where it needs them.
-#[must_use]
-pub fn quote(name: &str) -> String {
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_/() ".contains(it);
-    let is_text = name.starts_with(|it: char| it.is_ascii_alphabetic())
-        && !["true", "false", "null"].contains(&name.to_lowercase().as_str());
-    match is_text && name.chars().all(is_plain) && !name.ends_with(' ') {
-        true => name.to_owned(),
-        false => serde_json::Value::from(name).to_string(),
-    }
-}
-
-fn lun_of(kind: &ResourceKind) -> Option<String> {
-    match kind {
-        ResourceKind::PhysicalDisk { lun } | ResourceKind::ClusterSharedVolume { lun } => {
-            Some(lun.to_string())
-        }
-        _ => None,
     }
 }
 

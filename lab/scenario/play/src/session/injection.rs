@@ -176,8 +176,7 @@ fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec
             vec![(world.plan.names.of_array(*array), Probe::Known(restarted))]
         }
         Made::Fault(Fault::Resource(resource, behaviour, scope))
-            if *scope != Scope::ALL
-                || matches!(behaviour, Behaviour::FailingRestore | Behaviour::Flapping) =>
+            if *scope != Scope::ALL || *behaviour == Behaviour::Flapping =>
         {
             let nodes = whole.iter().filter_map(|it| match it {
                 Made::Fault(Fault::Resource(.., scope)) => Some(scope.node),

@@ -28,9 +28,8 @@ impl Session {
                 service_switch,
             } => {
                 // The cluster may have been upgraded since the file was read.
-                let mut lab = self.lab.clone();
-                lab.cluster.generation = self.world.functional_level();
-                let option = file::words::start_option(&lab, *option, service_switch.as_deref());
+                let (release, switch) = (self.world.functional_level(), service_switch.as_deref());
+                let option = file::words::start_option(&self.lab, release, *option, switch);
                 let (option, nodes) = (option.map_err(Unfit::Unplanned)?, self.select(nodes)?);
                 self.start(&nodes, option)
             }

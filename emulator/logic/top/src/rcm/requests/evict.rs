@@ -87,7 +87,7 @@ impl Rcm {
         if hive.dword("", "LowerQuorumPriorityNodeID") == Some(node.number().into()) {
             hive.set("", "LowerQuorumPriorityNodeID", Value::Dword(0));
         }
-        self.forget_owner(&mut hive, node);
+        forget_owner(&mut hive, node);
         FaultDomains::forget_node(&mut hive, node);
         let staying = members(turn).without(node);
         hand_votes_over(turn, &mut hive, staying, self.witness.serves());
@@ -111,25 +111,17 @@ impl Rcm {
             .chain(states)
             .collect())
     }
+}
 
-    fn forget_owner(&self, hive: &mut Hive, node: NodeId) {
-        let (gone, drained) = (node.to_string(), drained_from(node));
-        for (key, values) in &hive.keys().clone() {
-            for (name, value) in values.iter() {
-                let list = matches!(name.as_str(), "PossibleOwners" | "PreferredOwners");
-                match value {
-                    Value::Texts(owners) if list && owners.contains(&gone) => {
-                        let others = owners.iter().filter(|it| **it != gone).cloned();
-                        hive.set(key, name, Value::Texts(others.collect()));
-                    }
-                    Value::Dword(owner)
-                        if name == "DefaultOwner" && *owner == u32::from(node.number()) =>
-                    {
-                        hive.unset(key, name);
-                    }
-                    _ if *name == drained => hive.unset(key, name),
-                    _ => {}
-                }
+/// Removes an evicted node, whose key is gone, from the owners of all groups and resources.
+fn forget_owner(hive: &mut Hive, node: NodeId) {
+    let drained = drained_from(node);
+    for (key, values) in &hive.keys().clone() {
+        for (name, value) in values.iter() {
+            match hive.without_evicted(key, name, value) {
+                Some(kept) if *name != drained && kept == *value => {}
+                Some(kept) if *name != drained => hive.set(key, name, kept),
+                _ => hive.unset(key, name),
             }
         }
     }

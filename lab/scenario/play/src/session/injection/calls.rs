@@ -131,11 +131,11 @@ impl Probe {
                 resource, entry, ..
             } if resource == self.resource => self.call(entry),
             Notice::LooksAliveFailed { resource } if resource == self.resource => {
-                self.call(EntryName::LooksAlive);
+                self.fail_check(EntryName::LooksAlive);
                 self.call(EntryName::IsAlive);
             }
             Notice::IsAliveFailed { resource } if resource == self.resource => {
-                self.call(EntryName::IsAlive);
+                self.fail_check(EntryName::IsAlive);
             }
             _ => {}
         }
@@ -143,7 +143,7 @@ impl Probe {
 
     /// A fault of all entry points acts on a resource that is online at once.
     fn come_online(&mut self, node: NodeId, at: Timestamp) {
-        self.is_called |= self.entry().is_none();
+        self.is_called |= self.scope.entry.is_none() && !self.flaps();
         self.online.insert(node, at);
     }
 
@@ -152,7 +152,7 @@ impl Probe {
         let plan = &world.plan;
         let settings = plan.model.resources.get(&self.resource);
         let intervals = settings.map(|it| plan.model.intervals(it, &plan.defaults));
-        let interval = match self.entry() {
+        let interval = match self.scope.entry {
             Some(EntryName::LooksAlive) => intervals.map(|it| it.looks_alive_interval),
             Some(EntryName::IsAlive) => intervals.map(|it| it.is_alive_interval),
             _ => None,
@@ -162,7 +162,8 @@ impl Probe {
         let interval = interval.map(|it| it + std::time::Duration::from_secs(fails.into()));
         let is_due = |since: &Timestamp| interval.is_some_and(|it| now.since(*since) >= it);
         if !self.is_called && self.online.values().any(is_due) {
-            self.is_called = self.entry() == Some(EntryName::IsAlive) || !self.is_watched(world);
+            self.is_called =
+                self.scope.entry == Some(EntryName::IsAlive) || !self.is_watched(world);
             self.online.clear();
         }
     }
@@ -182,16 +183,17 @@ impl Probe {
     }
 
     fn call(&mut self, entry: EntryName) {
-        self.is_called |= self.entry().is_none_or(|it| it == entry);
+        self.is_called |= !self.flaps() && self.scope.entry.is_none_or(|it| it == entry);
     }
 
-    /// Returns the one entry point that the fault applies to. Checkpoints are restored for Online.
-    fn entry(&self) -> Option<EntryName> {
-        self.scope.entry.or(match self.behaviour {
-            Behaviour::FailingRestore => Some(EntryName::Online),
-            Behaviour::Flapping => Some(EntryName::LooksAlive),
-            _ => None,
-        })
+    fn fail_check(&mut self, entry: EntryName) {
+        self.call(entry);
+        self.is_called |= self.flaps();
+    }
+
+    /// Returns whether only every other check fails, so that a call alone is no evidence.
+    fn flaps(&self) -> bool {
+        self.behaviour == Behaviour::Flapping
     }
 
     fn covers(&self, node: NodeId) -> bool {
@@ -204,11 +206,12 @@ impl Probe {
         } else {
             ""
         };
-        match self.entry() {
+        match self.scope.entry {
             Some(entry) if entry.is_check() => {
                 format!("it was not online{there} for a whole interval of {entry} during the fault")
             }
             Some(entry) => format!("{entry} was not called{there} during the fault"),
+            None if self.flaps() => "no health check failed during the fault".to_owned(),
             None => format!("none of its entry points was called{there} during the fault"),
         }
     }
