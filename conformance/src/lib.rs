@@ -20,7 +20,6 @@ mod report;
 mod selection;
 mod shape;
 mod sources;
-pub mod storage;
 mod subject;
 mod suite;
 mod table;

@@ -51,8 +51,9 @@ impl Selection {
     pub fn cases(&self) -> Vec<Case> {
         let mut cases = cases::all();
         if let Some(filter) = &self.filter {
-            let is_exact = cases.iter().any(|case| has_id(case, filter))
-                || !crate::storage::list(Some(filter)).is_empty();
+            // A run of the cases for disk arrays must not pass by cases that only mention storage.
+            let is_storage = filter.split('/').next() == Some("storage");
+            let is_exact = is_storage || cases.iter().any(|case| has_id(case, filter));
             cases.retain(|case| {
                 if is_exact {
                     has_id(case, filter)

@@ -1,20 +1,11 @@
-//! What a lab has made, written down before it is made.
-//!
-//! Whoever dies between the two lines of an entry has at most begun the ledger entry, and undoing a
-//! ledger entry that never happened does nothing. So the ledger is all that is needed to take a lab
-//! away.
+//! The entries of a lab's ledger, which is all that is needed to remove the lab.
 
-use std::fs::File;
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
 use crate::gate::Gate;
-
-/// Environment variable: the lab kills itself just before (`N`) or just after (`N+`) its so many'th
-/// ledger entry, as if somebody had pulled the plug. For tests of the clean-up.
-const DIE_AT: &str = "LOOKSALIVE_DIE_AT_DEED";
 
 /// Something that a lab makes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,70 +63,26 @@ pub(crate) fn cgroup(path: &Path) -> Option<PathBuf> {
     })
 }
 
-/// The ledger of one lab.
+/// The ledger of one lab. It takes no entry once the lab is being removed.
 #[derive(Debug)]
-pub struct Ledger {
-    file: File,
+pub(crate) struct Ledger {
+    file: ::ledger::Ledger,
     gate: Gate,
-    written: u32,
-    /// A line was not written to its end, for want of room.
-    torn: bool,
-    die_at: Option<(u32, bool)>,
 }
 
 impl Ledger {
-    /// A new one.
     pub(crate) fn create(path: &Path, gate: Gate) -> io::Result<Self> {
-        let file = File::options().create_new(true).append(true).open(path)?;
-        Ok(Self {
-            file,
-            gate,
-            written: 0,
-            torn: false,
-            die_at: std::env::var(DIE_AT).ok().and_then(|text| death(&text)),
-        })
+        let file = ::ledger::Ledger::create(path)?;
+        Ok(Self { file, gate })
     }
 
-    /// A new one for what is done to something that is no lab.
-    ///
-    /// # Errors
-    /// When the file is there already, or cannot be made.
-    pub fn apart(path: &Path) -> io::Result<Self> {
-        Self::create(path, Gate::default())
-    }
-
-    /// Writes the ledger entry down and then does it.
-    ///
-    /// # Errors
-    /// When it cannot be written, and then it is not done; or when it fails.
-    pub fn enter<T>(
+    /// Writes an entry, and then makes its change.
+    pub(crate) fn enter<T>(
         &mut self,
-        ledger_entry: &impl Serialize,
-        act: impl FnOnce() -> io::Result<T>,
+        entry: &LedgerEntry,
+        change: impl FnOnce() -> io::Result<T>,
     ) -> io::Result<T> {
         let _open = self.gate.enter();
-        let start = if self.torn { "\n" } else { "" };
-        let line = format!("{start}{}\n", serde_json::to_string(ledger_entry)?);
-        self.torn = true;
-        self.file.write_all(line.as_bytes())?;
-        self.torn = false;
-        self.file.sync_data()?;
-        self.written += 1;
-        die_if(self.die_at == Some((self.written, false)));
-        let done = act();
-        die_if(self.die_at == Some((self.written, true)));
-        done
+        self.file.enter(entry, change)
     }
-}
-
-fn die_if(due: bool) {
-    if due {
-        let me = rustix::process::getpid();
-        let _dead = rustix::process::kill_process(me, rustix::process::Signal::KILL);
-    }
-}
-
-fn death(text: &str) -> Option<(u32, bool)> {
-    let number = text.strip_suffix('+').unwrap_or(text);
-    Some((number.parse().ok()?, text.ends_with('+')))
 }

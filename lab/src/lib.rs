@@ -43,7 +43,6 @@ pub use daemon::{NotStarted, Recorder, Startup, serve};
 pub use error::LabError;
 pub use folder::{LabFolder, root};
 pub use gate::take_all_down;
-pub use ledger::Ledger;
 pub use live::{Backend, Live, LiveOptions};
 pub use nic_start::{NicStart, UnknownMachine, every_machine};
 pub use part_logs::copy_log;

@@ -59,7 +59,7 @@ impl Tests {
             (Some("lab/cli"), "docker") => "docker",
             (Some("lab/cli"), "nics") => "slow",
             (Some("lab/sim" | "lab/import" | "lab/audit"), _) => "virtual-time",
-            (Some("conformance" | "xtask"), _) => "virtual-time",
+            (Some("conformance" | "conformance/storage" | "xtask"), _) => "virtual-time",
             _ if self.package.starts_with("emulator/logic") => "virtual-time",
             _ => "wall-clock",
         }

@@ -10,12 +10,16 @@ use crate::link::{Answer, Link};
 use crate::look::{Look, Program, Records, Setup};
 use crate::operation::{Member, RemoteOperation, Turn, Verify};
 use crate::secrets::Secrets;
+use crate::transport::Launch;
 use crate::{dialect, transcript};
 
 /// How long a command may take: stopping a service waits for its groups.
 const ANSWER_MAX: Duration = Duration::from_secs(300);
 /// How long a look waits for a node that may have no power.
 const AWAY_MAX: Duration = Duration::from_millis(200);
+/// After how much silence the session with such a node is replaced. SSH gives up by itself about
+/// then, but remoting tries to restore a lost connection for minutes.
+const LOST_AFTER: Duration = Duration::from_secs(30);
 /// How long a request may take that does not involve the cluster service.
 const QUICK_MAX: Duration = Duration::from_secs(1);
 
@@ -203,6 +207,25 @@ impl Cluster {
         answers.into_iter().next().unwrap_or_else(none)
     }
 
+    /// Sends each node its command at once, and returns what they print or why they do not.
+    pub(crate) fn ask_each(
+        &mut self,
+        commands: BTreeMap<String, String>,
+        timeout: Duration,
+    ) -> BTreeMap<String, Result<String, String>> {
+        let end = Instant::now() + timeout;
+        let send = |(alias, command): (String, String)| {
+            let sent = self.link(&alias, Session::Main).map(|it| it.send(&command));
+            (alias, sent)
+        };
+        let sent: Vec<_> = commands.into_iter().map(send).collect();
+        let receive = |(alias, sent): (String, Result<(), String>)| {
+            let printed = sent.and_then(|()| self.answer(&alias, end)?.done());
+            (alias, printed)
+        };
+        sent.into_iter().map(receive).collect()
+    }
+
     /// Those of the nodes that answer within a second.
     pub(crate) fn answering(&mut self, mut nodes: Vec<Member>) -> Vec<Member> {
         let ask = |it: &Member| RemoteOperation::Verify(it.clone(), Verify::Power);
@@ -306,7 +329,8 @@ impl Cluster {
 
     fn link(&mut self, alias: &str, session: Session) -> Result<&mut Link, String> {
         let key = (alias.to_owned(), session);
-        let link = match self.links.remove(&key) {
+        let is_lost = |it: &Link| self.away.contains(alias) && it.is_silent_for(LOST_AFTER);
+        let link = match self.links.remove(&key).filter(|it| !is_lost(it)) {
             Some(link) => link,
             None => {
                 let known = self.file.nodes.iter().find(|(name, _)| name == alias);
@@ -315,7 +339,8 @@ impl Cluster {
                     Session::Main => alias.to_owned(),
                     Session::Watch => format!("{alias} (second session)"),
                 };
-                Link::open(&name, destination, dialect::of(&self.file), &self.secrets)?
+                let launch = Launch::of(&self.file, destination);
+                Link::open(&name, launch, dialect::of(&self.file), &self.secrets)?
             }
         };
         Ok(self.links.entry(key).or_insert(link))

@@ -1,8 +1,14 @@
 //! Why a node cannot be used, and what to do about it.
 
-use file::ClusterKind;
+use std::time::Duration;
+
+use file::{ClusterKind, RealCluster, Transport};
+
+/// How long a diagnosis waits for all nodes together.
+pub(crate) const DIAGNOSIS_MAX: Duration = Duration::from_secs(25);
 
 pub(crate) const SSH_FAILED: &str = "ssh failed";
+pub(crate) const REMOTING_FAILED: &str = "remoting failed";
 pub(crate) const NO_SHELL: &str = "the login did not start the agent's shell";
 pub(crate) const NO_INPUT: &str = "the shell started, but hangs reading its standard input";
 pub(crate) const NO_AGENT: &str = "the shell started, but ended before the agent was loaded";
@@ -14,8 +20,8 @@ pub(crate) const NO_REPLY: &str = "the agent runs, but has not answered";
 const ADVICE: &[(&str, &str, Option<&str>)] = &[
     (
         RESTRICTED,
-        "AppLocker or App Control enforces that; exempt this account, or test a cluster without \
-         the policy",
+        "AppLocker or App Control enforces that, on the node or on this machine; exempt this \
+         account, or use machines without the policy",
         None,
     ),
     (
@@ -42,6 +48,12 @@ const ADVICE: &[(&str, &str, Option<&str>)] = &[
         NO_REPLY,
         "the node is overloaded or its cluster service hangs: try `Get-Cluster` there",
         Some("the node is overloaded or its cluster service hangs: try `crm_mon -1` there"),
+    ),
+    (
+        "under the execution policy",
+        "it blocks the script files of Windows' own modules; set it to RemoteSigned on the node, \
+         the default of servers (`Get-ExecutionPolicy -List` shows who sets it)",
+        None,
     ),
     (
         "FailoverClusters cannot be loaded",
@@ -99,11 +111,90 @@ const ADVICE: &[(&str, &str, Option<&str>)] = &[
     ),
 ];
 
-/// What to do about a node that cannot be used for this reason.
-pub(crate) fn advice(kind: ClusterKind, why: &str) -> &'static str {
-    match ADVICE.iter().find(|(cause, ..)| why.contains(cause)) {
-        Some((_, _, Some(pacemaker))) if kind == ClusterKind::Pacemaker => pacemaker,
-        Some((_, advice, _)) => advice,
-        None => "correct that, or report it with the transcript of `doctor --report DIR`",
+/// Parts of a cause with the advice for remoting; these come before [`ADVICE`].
+///
+/// The single words are error ids of PowerShell, which are not translated. The fixes are those of
+/// Microsoft's about_Remote_Troubleshooting and about_Remote_Requirements.
+const REMOTING: &[(&[&str], &str)] = &[
+    (
+        &["cannot start powershell.exe"],
+        "remoting needs Windows PowerShell on this machine: run looksalive on Windows or in WSL, \
+         or use a subject file with SSH",
+    ),
+    (
+        &["is not a node"],
+        "name a cluster with --cluster NAME, or run looksalive on one of its nodes",
+    ),
+    (
+        &["ScriptsNotAllowed"],
+        "the node's default endpoint allows no scripts; restore it with `Enable-PSRemoting`, or \
+         use a subject file with SSH",
+    ),
+    (
+        &["CannotUseIPAddress"],
+        "name nodes by their computer names: Kerberos does not work with an address",
+    ),
+    (
+        &[
+            "ServerNotTrusted",
+            "WorkgroupCannotUseKerberos",
+            "ExplicitCredentialsRequired",
+        ],
+        "run looksalive on a machine of the cluster's domain; in a workgroup, add the nodes to \
+         WSMan:\\localhost\\Client\\TrustedHosts and use an account that exists on all of them",
+    ),
+    (
+        &["AccessDenied", "LogonFailure", "(error 5)"],
+        "use an account that is an administrator of every node, in a console that was started \
+         with Run as administrator. A remote session cannot pass its log-on on, so start \
+         looksalive at the console or by Remote Desktop",
+    ),
+    (
+        &["ComputerNotFound", "NetworkPathNotFound"],
+        "check the name with `Resolve-DnsName`; if it is the cluster's own name, give that of a \
+         node, or install RSAT-Clustering-PowerShell here",
+    ),
+    (
+        &["AuthenticationFailed", "TargetUnknown"],
+        "Kerberos has refused: check both clocks and the node's SPN; if it is the cluster's own \
+         name, give that of a node. A remote session cannot pass its log-on on, so start \
+         looksalive at the console or by Remote Desktop",
+    ),
+    (
+        &[
+            "InvalidResourceUri",
+            "RemoteSessionDisallowed",
+            "RemoteConnectionDisallowed",
+        ],
+        "remoting is switched off or its endpoint is missing: run `Enable-PSRemoting` on the \
+         node, and check the policy Allow Remote Shell Access",
+    ),
+    (
+        &[REMOTING_FAILED, NO_INPUT],
+        "`Test-WSMan NODE` must work: check that the node is on, that `Enable-PSRemoting` was run \
+         there, and that firewalls pass TCP port 5985",
+    ),
+    (
+        &[NO_SHELL],
+        "`powershell.exe -NoProfile -Command hostname` must work on this machine; see whether \
+         endpoint protection has stopped it",
+    ),
+];
+
+/// Returns what to do about a node of this cluster that cannot be used for this reason.
+pub(crate) fn advice(file: &RealCluster, why: &str) -> &'static str {
+    let known = ADVICE.iter().find(|(cause, ..)| why.contains(cause));
+    match known.and_then(|(.., pacemaker)| *pacemaker) {
+        Some(advice) if file.kind == ClusterKind::Pacemaker => advice,
+        _ => advice_for(file.transport, why),
     }
+}
+
+/// As [`advice`], for a node of Windows.
+pub(crate) fn advice_for(transport: Transport, why: &str) -> &'static str {
+    let mut remoting = REMOTING.iter().filter(|_| transport == Transport::Remoting);
+    let remoting = remoting.find(|(causes, _)| causes.iter().any(|it| why.contains(it)));
+    let common = ADVICE.iter().find(|(cause, ..)| why.contains(cause));
+    let advice = remoting.map(|it| it.1).or(common.map(|it| it.1));
+    advice.unwrap_or("correct that, or report it with the transcript of `doctor --report DIR`")
 }

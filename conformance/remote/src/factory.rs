@@ -117,7 +117,7 @@ impl Factory for Remote {
             .is_empty()
         {
             return Err(broken(
-                "earlier changes stand; see `looksalive gc --subject FILE`",
+                "earlier changes stand; run `looksalive gc` with the same --subject or --cluster",
             ));
         }
         let (shared, survey) = (Arc::clone(&self.shared), Arc::clone(&self.survey));

@@ -1,10 +1,10 @@
-//! Runs the commands of this machine that switch the power of nodes.
+//! Runs the commands of this machine that switch the power of nodes, in `sh` or, on Windows, in
+//! PowerShell.
 //!
 //! They often contain passwords, and may print them. So a command is never quoted, and what it
 //! prints goes to the terminal only.
 
-use std::os::unix::process::CommandExt;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -22,13 +22,14 @@ pub(crate) struct Hook {
 impl Hook {
     pub(crate) fn start(name: &'static str, node: &str, command: &str) -> Result<Self, String> {
         transcript::write(node, "hook", name);
-        let mut shell = Command::new("sh");
-        shell.args(["-c", command]).process_group(0);
+        let mut shell = platform::shell(command);
+        platform::ignore_interrupt(&mut shell);
         let shell = shell.stdin(Stdio::null()).stdout(Stdio::null()).spawn();
         Ok(Self {
             name,
             node: node.to_owned(),
-            shell: shell.map_err(|why| format!("cannot start sh: {why}"))?,
+            shell: shell
+                .map_err(|why| format!("cannot start the shell of the {name} hook: {why}"))?,
         })
     }
 

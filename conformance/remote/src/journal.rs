@@ -1,12 +1,11 @@
 //! The ledger of a real cluster: how each change is taken back, on the disk before it is made.
 
-use std::fs::{self, DirBuilder, File, TryLockError};
+use std::fs::{self, File, TryLockError};
 use std::io;
-use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use file::RealCluster;
-use lab::Ledger;
+use ledger::Ledger;
 
 use crate::operation::RemoteOperation;
 
@@ -25,10 +24,7 @@ impl Journal {
     }
 
     pub(crate) fn at(folder: &Path) -> io::Result<Self> {
-        DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(folder)?;
+        platform::create_private_folder(folder)?;
         let lock = File::create(folder.join("lock"))?;
         lock.try_lock().map_err(|why| match why {
             TryLockError::WouldBlock => io::Error::other("another run has this cluster now"),
@@ -49,7 +45,7 @@ impl Journal {
     ) -> io::Result<T> {
         let ledger = match self.ledger.take() {
             Some(ledger) => ledger,
-            None => Ledger::apart(&self.path)?,
+            None => Ledger::create(&self.path)?,
         };
         self.ledger.insert(ledger).enter(&undo, || Ok(act()))
     }
@@ -84,13 +80,7 @@ impl Journal {
 /// Not among temporary files, as labs are: what was done to a cluster outlasts a restart of this
 /// machine. Two clusters may have one name, but not one address as well.
 fn folder(file: &RealCluster) -> Option<PathBuf> {
-    let set = |name| {
-        std::env::var_os(name)
-            .filter(|it| !it.is_empty())
-            .map(PathBuf::from)
-    };
-    let state = set("XDG_STATE_HOME").or_else(|| Some(set("HOME")?.join(".local/state")));
-    let root = set("LOOKSALIVE_STATE").or_else(|| Some(state?.join("looksalive")))?;
+    let root = platform::state_folder()?;
     let first = file
         .nodes
         .iter()

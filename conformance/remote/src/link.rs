@@ -1,21 +1,24 @@
-//! One SSH session that stays, with an agent at its end: a request a line, an answer a line.
+//! One session that stays, with an agent at its end: a request a line, an answer a line.
 //!
 //! The shell prints `#la-started` before it reads anything, and the agent `#la-ready` once it is
-//! loaded. How far a session got says why it failed.
+//! loaded. The relay of remoting prints `#la-failed` if it cannot reach its node. How far a session
+//! got says why it failed.
 
 use std::io::{BufRead, BufReader, Read, Write};
-use std::os::unix::process::CommandExt;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 
-use crate::diagnosis::{NO_AGENT, NO_INPUT, NO_REPLY, NO_SHELL, RESTRICTED, SSH_FAILED};
+use crate::diagnosis::{
+    NO_AGENT, NO_INPUT, NO_REPLY, NO_SHELL, REMOTING_FAILED, RESTRICTED, SSH_FAILED,
+};
 use crate::dialect::Dialect;
 use crate::secrets::Secrets;
 use crate::transcript;
+use crate::transport::Launch;
 
 const LINE_BYTES_MAX: u64 = 1 << 20;
 /// How many lines wait to be read. A banner must fit while another node is waited for.
@@ -28,13 +31,6 @@ const RECORDED: usize = 1000;
 const START_MAX: Duration = Duration::from_secs(60);
 /// The exit code of `ssh` for its own errors.
 const SSH_ERROR: i32 = 255;
-/// Whoever has to type a password uses an agent; a dead link ends within half a minute.
-const OPTIONS: [&str; 4] = [
-    "BatchMode=yes",
-    "ConnectTimeout=10",
-    "ServerAliveInterval=10",
-    "ServerAliveCountMax=2",
-];
 
 /// How a command ended.
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -68,7 +64,9 @@ pub(crate) struct Link {
     node: String,
     dialect: &'static dyn Dialect,
     secrets: Secrets,
-    ssh: Child,
+    process: Child,
+    /// Lines for its standard input, until that is closed.
+    input: Option<SyncSender<String>>,
     lines: Receiver<String>,
     opened: Instant,
     stage: Stage,
@@ -78,6 +76,8 @@ pub(crate) struct Link {
     open: u32,
     /// The last request.
     asked: String,
+    /// When the last answer came or, if no request was open then, the next one was sent.
+    silent_since: Instant,
 }
 
 impl std::fmt::Debug for Link {
@@ -90,21 +90,21 @@ impl Link {
     /// Returns at once: requests wait until the session stands.
     pub(crate) fn open(
         node: &str,
-        destination: &str,
+        launch: Launch,
         dialect: &'static dyn Dialect,
         secrets: &Secrets,
     ) -> Result<Self, String> {
-        let mut ssh = Command::new("ssh");
-        let (shell, _) = dialect.agent();
-        ssh.args(OPTIONS.map(|it| format!("-o{it}")));
-        ssh.args(["-T", "--", destination, &shell]);
-        transcript::write(node, "connect", &shell);
-        Self::through(ssh, node, dialect, secrets).map_err(|why| format!("cannot start ssh: {why}"))
+        transcript::write(node, "connect", &launch.loader);
+        let program = launch.program;
+        let link = Self::spawn(node, launch, dialect, secrets);
+        link.map_err(|why| format!("cannot start {program}: {why}"))
     }
 
-    pub(crate) fn through(
-        mut command: Command,
+    fn spawn(
         node: &str,
+        Launch {
+            mut command, agent, ..
+        }: Launch,
         dialect: &'static dyn Dialect,
         secrets: &Secrets,
     ) -> std::io::Result<Self> {
@@ -114,7 +114,13 @@ impl Link {
             .stdout(writer.try_clone()?)
             .stderr(writer);
         // Ctrl-C is not to reach it: changes are taken back through it.
-        let ssh = command.process_group(0).spawn()?;
+        let mut process = platform::ignore_interrupt(&mut command).spawn()?;
+        let (input, requests) = mpsc::sync_channel::<String>(LINES_MAX);
+        if let Some(mut pipe) = process.stdin.take() {
+            // The agent is larger than a pipe of Windows, and a shell that hangs never reads it.
+            let write = move |line: String| pipe.write_all(line.as_bytes());
+            thread::spawn(move || requests.into_iter().try_for_each(write));
+        }
         let (sender, lines) = mpsc::sync_channel(LINES_MAX);
         let (name, hidden) = (node.to_owned(), secrets.clone());
         thread::spawn(move || listen(BufReader::new(part_output), &sender, &name, &hidden));
@@ -122,20 +128,25 @@ impl Link {
             node: node.to_owned(),
             dialect,
             secrets: secrets.clone(),
-            ssh,
+            process,
+            input: Some(input),
             lines,
             opened: Instant::now(),
             stage: Stage::Connecting,
             output: Vec::new(),
             open: 0,
             asked: String::new(),
+            silent_since: Instant::now(),
         };
-        link.write(&dialect.agent().1);
+        link.write(&agent);
         Ok(link)
     }
 
     pub(crate) fn send(&mut self, command: &str) {
         transcript::write(&self.node, "request", &self.secrets.hide(command));
+        if self.open == 0 {
+            self.silent_since = Instant::now();
+        }
         self.open += 1;
         command.clone_into(&mut self.asked);
         self.write(&self.dialect.request(command));
@@ -144,6 +155,11 @@ impl Link {
     /// Whether this was the last request, and has no answer yet.
     pub(crate) fn awaits(&self, command: &str) -> bool {
         self.open > 0 && self.asked == command
+    }
+
+    /// Returns whether an agent that was running has left a request unanswered for so long.
+    pub(crate) fn is_silent_for(&self, time: Duration) -> bool {
+        self.stage == Stage::Ready && self.open > 0 && self.silent_since.elapsed() > time
     }
 
     /// The answer to the last request, if it comes in time. After an error the link is dead.
@@ -193,8 +209,12 @@ impl Link {
                 answer.text = self.secrets.hide(&answer.text);
             }
             self.open = self.open.saturating_sub(1);
+            self.silent_since = Instant::now();
             self.output.clear();
             return Ok(Some(answer));
+        }
+        if let Some(why) = line.strip_prefix("#la-failed ") {
+            return Err(format!("{REMOTING_FAILED}: {}", self.quoted(why)));
         }
         match line.strip_prefix("#la-started").map(str::trim) {
             Some("" | "FullLanguage") => (self.stage, self.output) = (Stage::Started, Vec::new()),
@@ -210,10 +230,10 @@ impl Link {
     }
 
     fn ended(&mut self) -> String {
-        let _ended_before = self.ssh.stdin.take();
+        self.input = None;
         let exited = |_| {
             thread::sleep(Duration::from_millis(10));
-            self.ssh.try_wait().ok().flatten()
+            self.process.try_wait().ok().flatten()
         };
         let code = (0..100).find_map(exited).and_then(|it| it.code());
         self.with_output(match self.stage {
@@ -235,22 +255,22 @@ impl Link {
         let line = self.secrets.hide(line);
         line.chars()
             .filter(|it| !it.is_control())
-            .take(200)
+            .take(300)
             .collect()
     }
 
     fn write(&mut self, line: &str) {
-        if let Some(input) = &mut self.ssh.stdin {
-            // A client that has ended says why, which tells more than the broken pipe.
-            let _ended = input.write_all(format!("{line}\n").as_bytes());
+        if let Some(input) = &self.input {
+            // A client that has ended says why, and one that reads nothing runs into a timeout.
+            let _ended = input.try_send(format!("{line}\n"));
         }
     }
 }
 
 impl Drop for Link {
     fn drop(&mut self) {
-        let _ended_before = self.ssh.kill();
-        let _status = self.ssh.wait();
+        let _ended_before = self.process.kill();
+        let _status = self.process.wait();
     }
 }
 

@@ -27,8 +27,8 @@ pub(crate) struct Setup {
     pub(crate) records: Records,
     /// Why firewall rules of ours would have no effect.
     pub(crate) no_firewall: Option<String>,
-    /// Why SSH would not answer after a reboot.
-    pub(crate) no_ssh: Option<String>,
+    /// Why the node could not be reached after a reboot.
+    pub(crate) no_logon: Option<String>,
     /// Shared volumes, pools and disks that are online outside of any role.
     pub(crate) storage: Vec<String>,
     /// The interfaces on `networks` that are not up.

@@ -1,20 +1,18 @@
 //! What a cluster is like before anything is done to it, and whether it is fit to be tested.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use base::Generation;
-use file::{ClusterKind, May, RealCluster};
+use file::{ClusterKind, May, RealCluster, Transport};
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
+use crate::diagnosis::DIAGNOSIS_MAX;
 use crate::journal::Journal;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Member, Own};
 use crate::{diagnosis, transcript};
-
-/// How long [`diagnose`] waits for all nodes together.
-const DIAGNOSIS_MAX: Duration = Duration::from_secs(25);
 
 /// What to do about a witness that is not online.
 pub(crate) const WITNESS_REMEDY: &str =
@@ -32,7 +30,11 @@ pub struct Finding {
 }
 
 impl Finding {
-    fn new(needs: impl Into<String>, missing: Option<String>, remedy: &'static str) -> Self {
+    pub(crate) fn new(
+        needs: impl Into<String>,
+        missing: Option<String>,
+        remedy: &'static str,
+    ) -> Self {
         Self {
             needs: needs.into(),
             missing,
@@ -85,7 +87,8 @@ fn examine_until(file: &RealCluster, deadline: Option<Instant>) -> (Vec<Finding>
             .map(|_| "a run has left changes behind".to_owned()),
         Err(why) => Some(why),
     };
-    let remedy = "`looksalive gc --subject FILE`, once no run has the cluster";
+    let remedy =
+        "`looksalive gc` with the same --subject or --cluster, once no run has the cluster";
     findings.push(Finding::new("an empty ledger", missing, remedy));
     record(&findings);
     (findings, survey)
@@ -113,7 +116,7 @@ fn take(cluster: &mut Cluster) -> (Vec<Finding>, Option<Survey>) {
         let needs = format!("{alias} as a member that answers");
         let node = answers.and_then(|(look, setup)| Told::of(alias, look, setup));
         let missing = node.map(|it| told.push(it)).err();
-        let remedy = diagnosis::advice(cluster.file.kind, missing.as_deref().unwrap_or_default());
+        let remedy = diagnosis::advice(&cluster.file, missing.as_deref().unwrap_or_default());
         findings.push(Finding::new(needs, missing, remedy));
     }
     let survey = Survey::of(&cluster.file, told);
@@ -173,7 +176,7 @@ impl Survey {
             members: told.iter().map(|it| it.member.clone()).collect(),
             setup: Setup {
                 no_firewall: any(|it| &it.no_firewall),
-                no_ssh: any(|it| &it.no_ssh),
+                no_logon: any(|it| &it.no_logon),
                 ..first.setup.clone()
             },
             look: first.look.clone(),
@@ -275,9 +278,15 @@ impl Survey {
                 "switch it on and let it apply local rules (Linux: install nftables), or take \
                  `partition` out of `may`",
             ),
+            May::Reboot if self.file.transport == Transport::Remoting => (
+                "remoting that starts with every node",
+                &self.setup.no_logon,
+                "`Set-Service WinRM -StartupType Automatic`, and run looksalive on a machine \
+                 outside the cluster; or take `reboot` out of `may`",
+            ),
             May::Reboot => (
                 "SSH that starts with every node",
-                &self.setup.no_ssh,
+                &self.setup.no_logon,
                 "`Set-Service sshd -StartupType Automatic` (Linux: `systemctl enable ssh`), or \
                  take `reboot` out of `may`",
             ),

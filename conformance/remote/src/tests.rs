@@ -54,6 +54,7 @@ fn two_nodes(may: &[May]) -> Survey {
     let file = RealCluster {
         kind: ClusterKind::Windows,
         name: Some("CLU1".into()),
+        transport: file::Transport::Ssh,
         nodes: Vec::new(),
         may: may.to_vec(),
         hooks: Some(hooks),

@@ -64,8 +64,8 @@ impl Guarded {
         while let Some(why) = self.attempt(&mut left, began.elapsed() + UNDO_MAX / 2 > limit) {
             if began.elapsed() > limit {
                 return Err(format!(
-                    "the rollback is incomplete: {why}; `looksalive gc --subject FILE` \
-                     continues with {}",
+                    "the rollback is incomplete: {why}; `looksalive gc` with the same --subject or \
+                     --cluster continues with {}",
                     self.journal.path.display()
                 ));
             }

@@ -141,7 +141,7 @@ fn annotate(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow::
 }
 
 /// Reads a lab file for a command that runs it; what is wrong with it goes to standard error.
-#[cfg(feature = "real")]
+#[cfg(live)]
 pub(crate) fn load(path: &Path) -> Option<Lab> {
     load_with(path, &Variables::default())
 }

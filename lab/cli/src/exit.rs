@@ -12,10 +12,7 @@ pub(crate) const INTERRUPTED: u8 = 130;
 
 /// How a command ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[cfg_attr(
-    not(feature = "real"),
-    expect(dead_code, reason = "some are for real labs")
-)]
+#[cfg_attr(not(live), expect(dead_code, reason = "some are for real labs"))]
 pub(crate) enum Exit {
     /// 0: all good.
     Good,

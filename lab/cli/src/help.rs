@@ -1,34 +1,40 @@
-//! The top-level help: commands grouped by task, with examples.
+//! The top-level help: the commands of a first day, the names of the others, and examples.
 
 use clap::Command;
 
-/// Every command that is not hidden, in the order of the help.
-const TASKS: [(&str, &[&str]); 6] = [
+/// The commands that get a line each. Every system has them.
+const FIRST_DAY: [(&str, &[&str]); 2] = [
     (
         "Write and run labs",
         &["run", "new", "check", "open", "lessons", "explain"],
     ),
     (
-        "Work with a running lab",
-        &[
-            "up", "ps", "inspect", "cluster", "pwsh", "fault", "heal", "expect", "events", "logs",
-            "exec", "shares", "nic", "down",
-        ],
+        "Test a real cluster or array",
+        &["audit", "import", "conformance", "doctor"],
+    ),
+];
+
+/// All other commands that are not hidden, a line for each group.
+const OTHERS: [(&str, &[&str]); 6] = [
+    (
+        "Running labs",
+        &["up", "ps", "inspect", "events", "logs", "down", "gc"],
     ),
     (
-        "Test a real cluster or array",
-        &["audit", "conformance", "import"],
+        "Act on a running lab",
+        &[
+            "cluster", "pwsh", "fault", "heal", "expect", "exec", "shares", "nic",
+        ],
     ),
     (
         "Search for failures",
-        &[
-            "swarm", "replay", "shrink", "parity", "job", "merge", "image",
-        ],
+        &["swarm", "replay", "shrink", "parity"],
     ),
+    ("Many machines", &["job", "merge", "image"]),
     ("Standalone services", &["target", "directory"]),
     (
         "Set up and measure",
-        &["doctor", "gc", "bench", "schema", "completion", "manual"],
+        &["schema", "completion", "manual", "bench"],
     ),
 ];
 
@@ -37,21 +43,22 @@ Examples:
   looksalive run two-node-disk-witness     watch a failover in the simulator
   looksalive new mine                      write mine.lab.yaml; then: looksalive run mine
   looksalive open 1                        take the first lesson in the browser
-  looksalive up real-time                  start a lab of processes; then: looksalive pwsh
+  looksalive audit --cluster CLU1          find what would take a real cluster down
   looksalive COMMAND --help                the options of a command";
 
 /// The program with its list of commands grouped; clap has only one list.
 pub(crate) fn grouped(program: Command) -> Command {
-    let tasks: String = TASKS.iter().map(|it| task(&program, it)).collect();
+    let tasks: String = FIRST_DAY.iter().map(|it| task(&program, it)).collect();
+    let others: String = OTHERS.iter().map(|it| names(&program, it)).collect();
     program.help_template(format!(
-        "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{tasks}Options:\n{{options}}\n\n\
-         {EXAMPLES}{{after-help}}"
+        "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{tasks}More commands:\n{others}\n\
+         Options:\n{{options}}\n\n{EXAMPLES}{{after-help}}"
     ))
 }
 
 /// The commands of the whole program, of which this build may lack some.
 pub(crate) fn commands() -> impl Iterator<Item = &'static str> {
-    TASKS.iter().flat_map(|it| it.1).copied()
+    FIRST_DAY.iter().chain(&OTHERS).flat_map(|it| it.1).copied()
 }
 
 /// Empty if this build has none of its commands.
@@ -61,6 +68,17 @@ fn task(program: &Command, (title, names): &(&str, &[&str])) -> String {
     match commands.filter_map(line).collect::<String>() {
         lines if lines.is_empty() => lines,
         lines => format!("{title}:\n{lines}\n"),
+    }
+}
+
+/// Returns one line with the commands of a group that this build has, or nothing.
+fn names(program: &Command, (title, names): &(&str, &[&str])) -> String {
+    let present = names
+        .iter()
+        .filter(|it| program.find_subcommand(it).is_some());
+    match present.copied().collect::<Vec<_>>().join(", ") {
+        names if names.is_empty() => names,
+        names => format!("  {:<22} {names}\n", format!("{title}:")),
     }
 }
 
@@ -74,10 +92,21 @@ mod tests {
     fn every_visible_command_is_listed_once_and_fits_a_line() {
         let program = crate::Arguments::command();
         let help = grouped(program.clone()).render_help().to_string();
+        let (first_day, others) = help.split_once("More commands:\n").unwrap();
+        let described = first_day
+            .lines()
+            .filter_map(|it| it.strip_prefix("  ")?.split(' ').next());
+        assert_eq!(described.clone().count(), 10);
+        let others = others
+            .lines()
+            .map_while(|it| Some(it.split_once(':')?.1.trim()));
+        let listed: Vec<&str> = described
+            .chain(others.flat_map(|it| it.split(", ")))
+            .collect();
         for command in program.get_subcommands() {
-            let start = format!("  {} ", command.get_name());
-            let listed = help.lines().filter(|it| it.starts_with(&start)).count();
-            assert_eq!(listed, usize::from(!command.is_hide_set()), "{start}");
+            let name = command.get_name();
+            let count = listed.iter().filter(|it| **it == name).count();
+            assert_eq!(count, usize::from(!command.is_hide_set()), "{name}");
         }
         assert!(help.lines().all(|it| it.len() <= 100), "{help}");
     }

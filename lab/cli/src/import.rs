@@ -1,6 +1,5 @@
 //! `looksalive import`: the lab file of a real cluster, from what PowerShell lists of it.
 
-mod remote;
 mod sources;
 
 use base::Generation;
@@ -10,9 +9,7 @@ use import::{Model, NoteKind};
 use crate::exit::Exit;
 use crate::output;
 
-#[cfg(feature = "real")]
-pub(crate) use sources::real_cluster;
-pub(crate) use sources::{Refusal, Sources};
+pub(crate) use sources::{Inputs, Refusal, Sources};
 
 /// Create a lab file from PowerShell listings of a real cluster
 ///
@@ -26,7 +23,7 @@ pub(crate) struct Import {
     sources: Sources,
 
     /// Print the read-only PowerShell script to run on a node; it writes cluster.json
-    #[arg(long, conflicts_with_all = ["files", "subject", "lose", "generation"])]
+    #[arg(long, conflicts_with_all = ["files", "subject", "cluster", "lose", "generation"])]
     commands: bool,
 
     /// The scenario is the loss of this node; default: of each, one after the other

@@ -44,7 +44,7 @@ fn targets(filter: &str) -> Targets {
 }
 
 /// The environment that makes another process of this program log as this one does.
-#[cfg(feature = "real")]
+#[cfg(live)]
 pub(crate) fn environment() -> Vec<(&'static str, String)> {
     let filter = FILTER.get().filter(|it| !it.is_empty());
     filter

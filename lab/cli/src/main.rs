@@ -5,6 +5,7 @@ mod audit;
 mod backend;
 mod built_in;
 mod check;
+mod cluster_name;
 mod completion;
 mod exit;
 mod format;
@@ -15,38 +16,43 @@ mod left_out;
 mod lessons;
 mod logging;
 mod manual;
-#[cfg(not(feature = "real"))]
+#[cfg(not(live))]
 mod missing;
 mod mistyped;
 mod new;
 mod open;
 mod output;
-#[cfg(feature = "real")]
+#[cfg(live)]
 mod real;
 mod replay;
-#[cfg_attr(not(feature = "real"), expect(dead_code, reason = "`merge` uses it"))]
+#[cfg_attr(not(live), expect(dead_code, reason = "`merge` and `job` use it"))]
 mod results;
 mod run;
 mod schedule;
 mod schema;
-#[cfg_attr(not(feature = "real"), expect(dead_code, reason = "`merge` uses it"))]
+#[cfg_attr(not(live), expect(dead_code, reason = "`merge` and `job` use it"))]
 mod shard;
 mod shrink;
-#[cfg_attr(not(feature = "real"), expect(dead_code, reason = "`merge` uses it"))]
+#[cfg(feature = "suite")]
+mod suite;
+#[cfg_attr(not(live), expect(dead_code, reason = "`merge` and `job` use it"))]
 mod swarm;
 mod units;
 mod variables;
 
-#[cfg(not(feature = "real"))]
+#[cfg(not(live))]
 use std::ffi::OsString;
+use std::io::IsTerminal;
 use std::panic::{self, UnwindSafe};
 use std::process::ExitCode;
 
 use clap::{ArgAction, CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use exit::Exit;
-#[cfg(not(feature = "real"))]
-use missing as real;
+#[cfg(not(live))]
+use missing::real;
+#[cfg(not(feature = "suite"))]
+use missing::suite;
 
 /// Test lab and conformance emulator for Windows-style failover clusters.
 #[derive(Debug, Parser)]
@@ -81,11 +87,14 @@ enum Command {
     Swarm(swarm::Swarm),
     Replay(replay::Replay),
     Shrink(shrink::Shrink),
-    #[cfg(feature = "real")]
+    #[cfg(feature = "suite")]
+    #[command(flatten)]
+    Suite(Box<suite::Command>),
+    #[cfg(live)]
     #[command(flatten)]
     Real(Box<real::Command>),
-    /// Any other command: this build has only the simulator
-    #[cfg(not(feature = "real"))]
+    /// Any other command, which this build lacks
+    #[cfg(not(live))]
     #[command(external_subcommand)]
     Missing(Vec<OsString>),
 }
@@ -94,7 +103,7 @@ fn main() -> ExitCode {
     panic::set_hook(Box::new(|info| {
         output::error(&format!("internal error: {info}"));
     }));
-    #[cfg(feature = "real")]
+    #[cfg(live)]
     if let Some(code) = real::cluster_exe::run_if_called() {
         return code;
     }
@@ -113,7 +122,11 @@ fn guarded(command: impl FnOnce() -> Exit + UnwindSafe) -> Exit {
 }
 
 fn run() -> Exit {
-    let matches = help::grouped(Arguments::command()).try_get_matches();
+    let mut argv = platform::arguments();
+    if argv.len() == 1 && std::io::stdout().is_terminal() && platform::is_double_click() {
+        argv.push("open".into());
+    }
+    let matches = help::grouped(Arguments::command()).try_get_matches_from(argv);
     let arguments = match matches.and_then(|it| Arguments::from_arg_matches(&it)) {
         Ok(arguments) => arguments,
         Err(error) => return usage(error),
@@ -134,9 +147,11 @@ fn run() -> Exit {
         Command::Swarm(command) => command.run(),
         Command::Replay(command) => command.run(),
         Command::Shrink(command) => command.run(),
-        #[cfg(feature = "real")]
+        #[cfg(feature = "suite")]
+        Command::Suite(command) => command.run(),
+        #[cfg(live)]
         Command::Real(command) => command.run(),
-        #[cfg(not(feature = "real"))]
+        #[cfg(not(live))]
         Command::Missing(argv) => Ok(missing::refuse(&argv)),
     };
     outcome.unwrap_or_else(|error| {
@@ -157,15 +172,24 @@ impl Command {
             | Self::Swarm(_)
             | Self::Replay(_)
             | Self::Shrink(_) => true,
-            #[cfg(feature = "real")]
+            #[cfg(feature = "suite")]
+            Self::Suite(command) => command.ends_on_interrupt(),
+            #[cfg(live)]
             Self::Real(command) => command.ends_on_interrupt(),
             _ => false,
         };
         if ends {
             // Without a handler the signal ends the program all the same.
-            let _default = ctrlc::set_handler(real::end);
+            let _default = ctrlc::set_handler(end);
         }
     }
+}
+
+/// Rolls back what this process has done to real clusters, removes its labs, and ends it.
+fn end() {
+    suite::roll_back();
+    real::take_all_down();
+    std::process::exit(exit::INTERRUPTED.into());
 }
 
 /// Help and version are answers, everything else that the parser says is bad usage.

@@ -9,7 +9,7 @@ use std::io::IsTerminal;
 use std::net::{Ipv4Addr, TcpListener};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::{Mutex, PoisonError};
 
 use anyhow::Context;
@@ -111,18 +111,7 @@ impl Open {
 
 /// Opens the address for somebody who sits here. Without a browser the address is printed anyway.
 fn browse(address: &str) {
-    let has_screen = ["DISPLAY", "WAYLAND_DISPLAY"]
-        .iter()
-        .any(|name| std::env::var_os(name).is_some());
-    let command: &[&str] = match std::env::consts::OS {
-        "macos" => &["open"],
-        "windows" => &["cmd", "/C", "start"],
-        _ if has_screen => &["xdg-open"],
-        _ => return,
-    };
-    if let [program, arguments @ ..] = command {
-        let mut command = Command::new(program);
-        command.args(arguments).arg(address);
+    if let Some(mut command) = platform::browser(address) {
         command.stdout(Stdio::null()).stderr(Stdio::null());
         let _nobody_misses_it = command.spawn();
     }

@@ -20,13 +20,13 @@ pub(crate) fn print(text: &str) -> io::Result<()> {
 ///
 /// # Errors
 /// It has no form in JSON.
-#[cfg(feature = "real")]
+#[cfg(feature = "suite")]
 pub(crate) fn json(value: impl serde::Serialize) -> serde_json::Result<String> {
     Ok(format!("{:#}\n", serde_json::to_value(value)?))
 }
 
 /// One event of a server, on one line. A reader that has gone away does not stop the server.
-#[cfg(feature = "real")]
+#[cfg(live)]
 pub(crate) fn json_line(document: &serde_json::Value) {
     let _gone = print(&format!("{document}\n"));
 }
@@ -55,7 +55,7 @@ pub(crate) fn colour() -> bool {
 fn is_colour_wanted() -> bool {
     let no_color = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
     let dumb = std::env::var_os("TERM").is_some_and(|value| value == "dumb");
-    !no_color && !dumb
+    !no_color && !dumb && platform::enable_colours()
 }
 
 fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {

@@ -1,7 +1,7 @@
 //! What the shards of a run have found, in a folder: each writes a file of its own as it goes, goes
 //! on from it when it was ended and is started again, and `merge` reads them all.
 
-#[cfg(feature = "real")]
+#[cfg(feature = "suite")]
 mod census;
 
 use std::fs::{self, File};
@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-#[cfg(feature = "real")]
+#[cfg(feature = "suite")]
 pub(crate) use census::{Census, read_all};
 
 use crate::output;

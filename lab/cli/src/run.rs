@@ -159,7 +159,7 @@ impl Run {
             written.with_context(|| format!("cannot write the page to {}", path.display()))?;
         }
         if let (Some(path), Some(recording)) = (&self.svg, &recording) {
-            let written = std::fs::write(path, real::svg::draw(recording, self.svg_at)?);
+            let written = std::fs::write(path, crate::suite::svg::draw(recording, self.svg_at)?);
             written.with_context(|| format!("cannot write the picture to {}", path.display()))?;
         }
         if format == VerdictFormat::Github {

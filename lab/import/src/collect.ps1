@@ -5,6 +5,7 @@
     $ErrorActionPreference = 'Stop'
     $ProgressPreference = 'SilentlyContinue'
     $failures = New-Object Collections.ArrayList
+    $done = New-Object Collections.ArrayList
     $document = [ordered]@{ looksalive = 2; Counts = [ordered]@{} }
     function Plain($it) {
         if ($null -eq $it -or $it -is [string] -or $it -is [bool]) { return $it }
@@ -35,6 +36,24 @@
         })
         $document.Counts[$section] = $document[$section].Count
     }
+    # As Section, for objects that only the node named by $nodeOf can describe; $get finds that node
+    # in @at. A remote session cannot log on to other nodes, so looksalive runs this script on each
+    # with $LooksalivePart set: 'cluster' notes these objects as missing, 'node' lists those of one.
+    function NodeSection($section, $get, $names, $objects, $nodeOf) {
+        $wanted = @(foreach ($object in $objects) {
+            $node = "$($object | ForEach-Object $nodeOf)"
+            $note = @{ Section = $section; Object = "$object"; Message = "$node did not answer" }
+            if ($LooksalivePart -eq 'cluster') { $null = $failures.Add($note) }
+            elseif (-not $LooksalivePart) { $object }
+            elseif ($node -eq $env:COMPUTERNAME) { $null = $done.Add($note); $object }
+        })
+        $getThere = $get
+        Section $section {
+            $at = @{}
+            if (-not $LooksalivePart) { $at.ComputerName = "$($_ | ForEach-Object $nodeOf)" }
+            $_ | ForEach-Object $getThere
+        } $names $wanted
+    }
     function Quietly($get) { try { & $get } catch { Write-Verbose "$_" } }
     function Column($name, $expression) { @{ Name = $name; Expression = $expression } }
     function Replicas($group) {
@@ -50,7 +69,7 @@
             WHERE g.name = @name'
         $table = New-Object Data.DataTable
         $why = "no instance of SQL Server on $node shows it"
-        $services = Get-CimInstance Win32_Service -ComputerName $node |
+        $services = Get-CimInstance Win32_Service @at |
             Where-Object { $_.State -eq 'Running' -and $_.Name -match '^MSSQL(SERVER$|\$)' }
         foreach ($service in $services) {
             $server = $node + ($service.Name -replace '^MSSQLSERVER$' -replace '^MSSQL\$', '\')
@@ -78,6 +97,19 @@
     $ownerGroup = Column OwnerGroup { "$($object.OwnerGroup)" }
     $parameter = 'ClusterObject', 'Name', 'Value'
     $owner = 'ClusterObject', 'OwnerNodes'
+    NodeSection VMHost { Get-CimInstance Win32_OperatingSystem @at } @(
+        (Column Name { $object.Name }), 'TotalVisibleMemorySize', 'FreePhysicalMemory') $hosts { $_.Name }
+    NodeSection VM { Get-VM @at | Where-Object { $_.IsClustered } } @(
+        'Name', 'VMId', 'MemoryAssigned', 'MemoryStartup', (Column Files {
+            $drives = @($_.HardDrives) + @($_.DVDDrives) | ForEach-Object { $_.Path }
+            @($_.ConfigurationLocation) + $drives | Where-Object { $_ }
+        })) $hosts { $_.Name }
+    NodeSection AvailabilityReplica { Replicas $_ } '*' @(
+        OfType 'SQL Server Availability Group') { $_.OwnerNode }
+    if ($LooksalivePart -eq 'node') {
+        $document.Errors, $document.Done = @($failures), @($done)
+        return $document | ConvertTo-Json -Depth 4 -Compress
+    }
     Section Cluster { Get-Cluster }
     Section ClusterQuorum { Get-ClusterQuorum } 'QuorumResource', 'QuorumType'
     Section ClusterNode { Get-ClusterNode }
@@ -104,14 +136,6 @@
     Section VirtualDisk { if ($cluster.S2DEnabled) { Get-VirtualDisk } } @('FriendlyName',
         'HealthStatus', 'NumberOfDataCopies', 'PhysicalDiskRedundancy', 'ResiliencySettingName',
         'FaultDomainAwareness')
-    Section VMHost { Get-CimInstance Win32_OperatingSystem -ComputerName $_.Name } @(
-        (Column Name { $object.Name }), 'TotalVisibleMemorySize', 'FreePhysicalMemory') $hosts
-    Section VM { Get-VM -ComputerName $_.Name | Where-Object { $_.IsClustered } } @(
-        'Name', 'VMId', 'MemoryAssigned', 'MemoryStartup', (Column Files {
-            $drives = @($_.HardDrives) + @($_.DVDDrives) | ForEach-Object { $_.Path }
-            @($_.ConfigurationLocation) + $drives | Where-Object { $_ }
-        })) $hosts
-    Section AvailabilityReplica { Replicas $_ } '*' @(OfType 'SQL Server Availability Group')
     $document.Errors = @($failures)
     # PowerShell 3.0 and 4.0 fail to indent texts that end with a backslash.
     $document | ConvertTo-Json -Depth 4 -Compress:($PSVersionTable.PSVersion.Major -lt 5)

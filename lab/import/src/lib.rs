@@ -13,6 +13,7 @@ mod inventory;
 mod kind;
 mod model;
 mod notes;
+mod parts;
 mod read;
 mod record;
 mod snapshot;
@@ -24,6 +25,7 @@ use admin::Snapshot;
 
 pub use model::{Location, Model, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
+pub use parts::{Part, merge, why_no_cluster};
 pub use read::{INPUT_BYTES_MAX, Input, is_listing};
 pub use record::{Place, Problem};
 pub use snapshot::RULE;

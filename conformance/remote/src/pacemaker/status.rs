@@ -25,7 +25,7 @@ pub(super) fn setup(text: &str) -> Result<Setup, String> {
         networks: rings.into_values().collect(),
         witness: if has("device") { "device" } else { "none" }.to_owned(),
         no_firewall: (!has("firewall")).then(|| "nft is missing or cannot be used".to_owned()),
-        no_ssh: has("manual-ssh").then(|| "the SSH server is not enabled in systemd".to_owned()),
+        no_logon: has("manual-ssh").then(|| "the SSH server is not enabled in systemd".to_owned()),
         votes: votes.map(|it| (it.text("node"), it.number("is"))).collect(),
         settings: settings(&elements),
         ..Setup::default()

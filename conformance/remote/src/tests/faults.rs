@@ -100,7 +100,7 @@ fn a_script_is_released_before_its_group_goes_and_removed_after_it() {
 #[test]
 fn a_node_whose_ssh_would_not_come_back_keeps_its_power() {
     let mut survey = two_nodes(&ALL);
-    survey.setup.no_ssh = Some("vm2: manual".to_owned());
+    survey.setup.no_logon = Some("vm2: manual".to_owned());
     let mut cluster = Cluster::new(survey.file.clone());
     let mut before = |turn| {
         Faults::default().before(

@@ -3,18 +3,26 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use file::ClusterKind;
+use file::Transport;
 
 use super::{HOUR, two_nodes};
-use crate::diagnosis::advice;
+use crate::diagnosis::advice_for;
+use crate::dialect::Dialect;
 use crate::link::Link;
 use crate::pacemaker::Pacemaker;
 use crate::secrets::Secrets;
+use crate::transport::Launch;
 
 fn session(script: &str) -> Link {
     let mut shell = Command::new("sh");
     shell.args(["-c", script]);
-    Link::through(shell, "n1", &Pacemaker, &Secrets::default()).unwrap()
+    let launch = Launch {
+        command: shell,
+        program: "sh",
+        loader: String::new(),
+        agent: Pacemaker.agent().1,
+    };
+    Link::open("n1", launch, &Pacemaker, &Secrets::default()).unwrap()
 }
 
 #[test]
@@ -57,9 +65,35 @@ fn each_way_to_fail_has_its_own_advice() {
         ),
     ] {
         let why = session(script).receive(Instant::now() + HOUR).unwrap_err();
-        let advice = advice(ClusterKind::Windows, &why);
+        let advice = advice_for(Transport::Ssh, &why);
         assert!(advice.contains(wanted), "{why}: {advice}");
     }
+}
+
+#[test]
+fn each_failure_of_remoting_has_its_own_advice() {
+    for (id, wanted) in [
+        ("AccessDenied", "Run as administrator"),
+        ("CannotUseIPAddress", "computer names"),
+        ("ServerNotTrusted", "TrustedHosts"),
+        ("NetworkPathNotFound", "Resolve-DnsName"),
+        ("AuthenticationFailed", "Kerberos"),
+        ("InvalidResourceUri", "endpoint is missing"),
+        ("WinRMOperationTimeout", "5985"),
+        ("-2144108101", "Test-WSMan"),
+    ] {
+        let script = format!("echo '#la-failed {id},PSSessionOpenFailed Zugriff'; exec sleep 600");
+        let why = session(&script).receive(Instant::now() + HOUR).unwrap_err();
+        let advice = advice_for(Transport::Remoting, &why);
+        assert!(advice.contains(wanted), "{why}: {advice}");
+    }
+}
+
+#[test]
+fn a_request_does_not_wait_for_a_shell_that_never_reads() {
+    let mut deaf = session("exec sleep 600");
+    deaf.send(&"x".repeat(1 << 20));
+    assert!(deaf.receive(Instant::now()).unwrap().is_none());
 }
 
 #[test]

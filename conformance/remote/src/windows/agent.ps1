@@ -1,8 +1,5 @@
-# Runs on a node: one request a line, one answer a line, until the session ends. It follows
-# recorder.ps1 and faults.ps1, and the loader has opened $Requests. Windows PowerShell 5.1 only.
-$ErrorActionPreference = 'Stop'
-$ConfirmPreference = 'None'
-$ProgressPreference = $WarningPreference = 'SilentlyContinue'
+# The commands that requests run on a node. They follow request.ps1, recorder.ps1 and faults.ps1,
+# and $Transport says how the node was reached: ssh, remoting, or local for this very machine.
 $Provider = 'Microsoft-Windows-FailoverClustering'
 $Logs = 'System', "$Provider/Operational"
 $SystemGroups = 'Cluster', 'AvailableStorage', 'CoreSddc', 'UserManager', 'KeyValueStoreManager'
@@ -72,7 +69,7 @@ function Get-Setup {
         dynamic = [bool](Get-Cluster).DynamicQuorum
         records = @(foreach ($log in 0, 1) { [long]@(Get-Logged $log)[0].RecordId })
         no_firewall = "$(Get-FirewallProblem)"
-        no_ssh = "$(Get-SshProblem)"
+        no_logon = "$(Get-LogonProblem)"
         storage = @(Get-Storage)
         broken_interfaces = @(foreach ($it in Get-ClusterNetworkInterface) {
             if ("$($it.Network)" -in $used.Name -and "$($it.State)" -ne 'Up') { $it.Name }
@@ -138,7 +135,9 @@ function Get-Look([long[]]$After) {
     $look = @{ why = 'Its cluster service is stopped.' }
     try { if ($runs) { $look = Get-Membership } }
     catch [Management.Automation.CommandNotFoundException] {
-        throw ("the PowerShell module FailoverClusters cannot be loaded (PowerShell " +
+        $policy = "$(Get-ExecutionPolicy)"
+        $blocked = if ($policy -in 'Restricted', 'AllSigned') { " under the execution policy $policy" }
+        throw ("the PowerShell module FailoverClusters cannot be loaded$blocked (PowerShell " +
             "$($PSVersionTable.PSVersion) lacks $($_.Exception.CommandName))")
     } catch { $look.why = "$($_.Exception.Message) (error $(Get-Code $_.Exception))" }
     $look.host, $look.service = $env:COMPUTERNAME, $runs
@@ -184,37 +183,10 @@ function Invoke-Program([string]$Program) {
     if ($LASTEXITCODE) { throw "$Program ended with ${LASTEXITCODE}: $said" }
 }
 
-# The Win32 error of an exception, or 0. An HRESULT counts only if it is from the cluster or from
-# COM: .NET gives its own ArgumentException that of error 87.
-function Get-Code($Exception) {
-    $code = 0
-    for ($it = $Exception; $it; $it = $it.InnerException) {
-        if ($it -is [ComponentModel.Win32Exception]) { return $it.NativeErrorCode -band 0xffff }
-        $counts = $it -is [Runtime.InteropServices.ExternalException] -or
-            $it.GetType().Name -like 'Cluster*'
-        foreach ($result in $it.ErrorCode, $it.HResult) {
-            $isWin32 = $result -is [int] -and '{0:x8}' -f $result -like '8007*'
-            if ($counts -and $isWin32) { $code = $result -band 0xffff }
-        }
-    }
-    $code
+# Keeps JSON that may be too long for one answer, and returns its length.
+function Save-Output([string]$Json) {
+    $global:SavedOutput = ConvertTo-Ascii $Json
+    $global:SavedOutput.Length
 }
 
-function Send-Line([string]$Line) {
-    [Console]::Out.WriteLine($Line)
-    [Console]::Out.Flush()
-}
-
-Send-Line '#la-ready'
-while ($null -ne ($line = $Requests.ReadLine())) {
-    try {
-        $said = & ([scriptblock]::Create((ConvertFrom-Json $line).run))
-        $answer = @{ ok = $true; text = "$said" }
-    } catch {
-        $answer = @{ ok = $false; text = $_.Exception.Message; code = Get-Code $_.Exception }
-    }
-    # In ASCII, whatever the code page of the console is.
-    $escape = { param($it) '\u{0:x4}' -f [int][char]$it.Value }
-    $json = [regex]::Replace((ConvertTo-Json -Compress $answer), '[^ -~]', $escape)
-    Send-Line "#la $json"
-}
+function Read-Output([int]$Start, [int]$Length) { $global:SavedOutput.Substring($Start, $Length) }

@@ -17,10 +17,13 @@ function Get-FirewallProblem {
     }
 }
 
-function Get-SshProblem {
-    $servers = @(Get-CimInstance Win32_Service -Filter "Name like '%ssh%'" |
+# Says why this node could not be reached after a reboot.
+function Get-LogonProblem {
+    if ($Transport -eq 'local') { return 'looksalive itself runs on this node' }
+    $name = if ($Transport -eq 'ssh') { '%ssh%' } else { 'WinRM' }
+    $servers = @(Get-CimInstance Win32_Service -Filter "Name like '$name'" |
         Where-Object { $_.Started -and $_.Name -ne 'ssh-agent' })
-    if (-not $servers) { return 'no SSH server runs as a service' }
+    if (-not $servers) { return "no server for $Transport runs as a service" }
     if (-not ($servers | Where-Object StartMode -eq Auto)) {
         "the service $($servers[0].Name) does not start automatically"
     }
@@ -83,8 +86,8 @@ function Register-Task([string]$Name, [int]$Seconds, [string]$Command) {
     $null = Register-ScheduledTask @task
 }
 
-# A session that logged on by key has no credentials to pass on, which Start-ClusterNode is
-# documented to need. A task has those of the computer; it removes itself.
+# A session of remoting, or one that logged on by key, has no credentials to pass on, which
+# Start-ClusterNode is documented to need. A task has those of the computer; it removes itself.
 function Invoke-WithCredentials([string]$Command) {
     try { & ([scriptblock]::Create($Command)) } catch {
         $remove = 'Unregister-ScheduledTask -TaskName la-task -Confirm:$false'
@@ -92,7 +95,7 @@ function Invoke-WithCredentials([string]$Command) {
             Register-Task la-task 120 "try { $Command } finally { $remove }"
             Start-ScheduledTask -TaskName la-task
         }
-        throw "``$Command`` failed over SSH, and is now tried as SYSTEM: $($_.Exception.Message)"
+        throw "``$Command`` failed in the session, and is now tried as SYSTEM: $($_.Exception.Message)"
     }
 }
 

@@ -1,5 +1,7 @@
 //! Windows: the cmdlets of the module FailoverClusters, run by `agent.ps1`.
 
+pub(crate) mod remoting;
+
 use file::RealCluster;
 use serde_json::json;
 
@@ -7,20 +9,30 @@ use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Files, Member, Object, Own, Property, RemoteOperation, Turn, Verify};
 
-/// The agent is longer than a command line of Windows may be, so this reads it from the input.
+/// Begins a loader: the command that reads the agent from its input. The agent is too long for a
+/// command line.
 ///
-/// It is plain text, since endpoint protection distrusts encoded commands. Without `$`, `%`, `!`,
-/// backticks and double quotes it reads the same in cmd, PowerShell and sh. OpenSSH for Windows
-/// hands over a pipe that is opened for overlapped IO, on which the console reader of Windows
-/// PowerShell is reported to hang; so the handle gets an asynchronous stream where it can have one.
-const LOADER: &str = "\
+/// A loader is plain text, since endpoint protection distrusts encoded commands. Without `$`, `%`,
+/// `!`, backticks and double quotes it reads the same in cmd, PowerShell and sh.
+const OPEN_INPUT: &str = "\
     '#la-started ' + (Get-Variable ExecutionContext).Value.SessionState.LanguageMode; \
-    Set-Variable Pipe ([Console]::OpenStandardInput()); \
+    Set-Variable Pipe ([Console]::OpenStandardInput()); ";
+/// OpenSSH for Windows hands over a pipe that is opened for overlapped IO, on which the console
+/// reader of Windows PowerShell is reported to hang; so the handle gets an asynchronous stream
+/// where it can have one.
+const REOPEN_INPUT: &str = "\
     try { Set-Variable Pipe (New-Object IO.FileStream (\
     (Get-Variable Pipe).Value.GetType().GetField('_handle', 'NonPublic, Instance')\
-    .GetValue((Get-Variable Pipe).Value), 'Read', 4096, (1 -eq 1))) } catch { }; \
+    .GetValue((Get-Variable Pipe).Value), 'Read', 4096, (1 -eq 1))) } catch { }; ";
+/// Ends a loader.
+const RUN_FIRST_LINE: &str = "\
     Set-Variable Requests (New-Object IO.StreamReader (Get-Variable Pipe).Value); \
-    . ([scriptblock]::Create((ConvertFrom-Json (Get-Variable Requests).Value.ReadLine()).run))";
+    . ([scriptblock]::Create((Get-Variable Requests).Value.ReadLine()))";
+/// Defines `Invoke-Request`, which runs a request and returns its answer.
+const REQUEST: &str = include_str!("request.ps1");
+/// Passes each line of the input to `Invoke-Request`, and prints the answer.
+const SERVE: &str = include_str!("serve.ps1");
+/// Defines the commands of requests.
 const AGENT: &str = concat!(
     "$RecorderScript = @'\n",
     include_str!("recorder.js"),
@@ -41,7 +53,9 @@ impl Dialect for Windows {
 
     fn agent(&self) -> (String, String) {
         let shell = "powershell -NoProfile -NonInteractive -InputFormat None -Command";
-        (format!("{shell} \"{LOADER}\""), self.request(AGENT))
+        let loader = format!("{shell} \"{OPEN_INPUT}{REOPEN_INPUT}{RUN_FIRST_LINE}\"");
+        let script = format!("$Transport = 'ssh'\n{REQUEST}{AGENT}{SERVE}");
+        (loader, one_line(&script))
     }
 
     /// In ASCII, since nobody knows the code page of the console.
@@ -64,7 +78,7 @@ impl Dialect for Windows {
     fn setup(&self, answer: &str) -> Result<Setup, String> {
         let mut setup: Setup = serde_json::from_str(answer).map_err(|why| why.to_string())?;
         // Windows PowerShell writes a missing result as `{}`, so the agent sends empty texts.
-        for problem in [&mut setup.no_firewall, &mut setup.no_ssh] {
+        for problem in [&mut setup.no_firewall, &mut setup.no_logon] {
             problem.take_if(|it| it.is_empty());
         }
         Ok(setup)
@@ -175,6 +189,12 @@ impl Dialect for Windows {
             ),
         })
     }
+}
+
+/// Returns one line of ASCII that runs a script in the scope of its caller.
+fn one_line(script: &str) -> String {
+    let json = text(Windows.request(script));
+    format!(". ([scriptblock]::Create((ConvertFrom-Json {json}).run))")
 }
 
 /// Heartbeats use UDP port 3343, and joins TCP port 3343 (reference section 6.1).
@@ -320,7 +340,8 @@ mod tests {
 
     #[test]
     fn the_command_line_is_plain_text_that_no_shell_changes() {
-        assert!(!LOADER.contains(['$', '%', '!', '`', '"', '\\', '\n']));
+        let loader = [OPEN_INPUT, REOPEN_INPUT, RUN_FIRST_LINE].concat();
+        assert!(!loader.contains(['$', '%', '!', '`', '"', '\\', '\n']));
         assert!(AGENT.is_ascii() && Windows.agent().0.len() < 8191);
     }
 

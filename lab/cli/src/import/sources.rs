@@ -1,27 +1,28 @@
-//! Where the listings of a real cluster come from: files, folders, standard input, or SSH.
+//! Where the listings of a real cluster come from: files, folders, standard input, or its nodes.
 
 use std::fs::{self, File};
-use std::io::{Read, stdin};
+use std::io::{IsTerminal, Read, stdin};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::Args;
 use import::{INPUT_BYTES_MAX, Input, Listed, Problem};
 
-use super::remote;
-use crate::output;
+use crate::cluster_name::{ClusterFlags, ClusterName};
+use crate::{output, suite};
 
 /// The endings of the files of a folder that are read.
 const ENDINGS: [&str; 4] = ["xml", "json", "csv", "txt"];
 
 #[derive(Debug, Args)]
 pub(crate) struct Sources {
-    /// Files or folders with the output, in any order; without one, or with `-`, standard input
+    /// Files or folders with the output, in any order, or `-` for standard input. Without one,
+    /// standard input; on a Windows node, its cluster is asked if nothing comes from there
+    #[arg(conflicts_with = "real_cluster")]
     pub(crate) files: Vec<PathBuf>,
 
-    /// Query the cluster of this subject file over SSH instead
-    #[arg(long, value_name = "FILE", conflicts_with = "files")]
-    subject: Option<PathBuf>,
+    #[command(flatten)]
+    cluster: ClusterFlags,
 }
 
 /// Why input gives no cluster; `None` if that was said already.
@@ -32,6 +33,10 @@ impl Refusal {
     pub(crate) fn of(why: String) -> Self {
         Self(Some(why))
     }
+
+    /// The mistakes of a subject file, which were printed with their places.
+    #[cfg(feature = "suite")]
+    pub(crate) const BAD_SUBJECT_FILE: Self = Self(None);
 
     pub(crate) fn why(&self) -> &str {
         self.0.as_deref().unwrap_or("the subject file is not valid")
@@ -54,7 +59,7 @@ impl From<Problem> for Refusal {
 pub(crate) struct Inputs {
     pub(crate) files: Vec<Input>,
     /// The subject file, and the name that it says the cluster has.
-    expected: Option<(PathBuf, String)>,
+    pub(crate) expected: Option<(PathBuf, String)>,
 }
 
 impl Inputs {
@@ -78,8 +83,10 @@ impl Inputs {
 
 impl Sources {
     pub(crate) fn inputs(&self) -> anyhow::Result<Result<Inputs, Refusal>> {
-        if let Some(subject) = &self.subject {
-            return ask(subject);
+        let this_node = ClusterName::by_default().filter(|_| self.files.is_empty());
+        let at_console = this_node.clone().filter(|_| stdin().is_terminal());
+        if let Some(name) = self.cluster.name().or(at_console) {
+            return suite::collect(&name);
         }
         let standard = [PathBuf::from("-")];
         let mut files = Vec::new();
@@ -91,6 +98,10 @@ impl Sources {
             for file in files_of(path).with_context(|| format!("cannot read {}", path.display()))? {
                 files.push(read(&file)?);
             }
+        }
+        // A scheduled task has no console, and no input either.
+        if let Some(name) = this_node.filter(|_| files.iter().all(|it| it.bytes.is_empty())) {
+            return suite::collect(&name);
         }
         Ok(Ok(Inputs {
             files,
@@ -144,29 +155,4 @@ fn read(path: &Path) -> anyhow::Result<Input> {
     };
     result.with_context(|| format!("cannot read {name}"))?;
     Ok(Input { name, bytes })
-}
-
-/// The real cluster of a file; says what is wrong with the file.
-pub(crate) fn real_cluster(path: &Path) -> anyhow::Result<Option<file::RealCluster>> {
-    let read = file::real_cluster(path);
-    let (checked, cluster) = read.with_context(|| format!("cannot read {}", path.display()))?;
-    output::error_text(&file::render::render(&checked, output::colour_on_error()));
-    Ok(cluster)
-}
-
-fn ask(subject: &Path) -> anyhow::Result<Result<Inputs, Refusal>> {
-    let Some(cluster) = real_cluster(subject)? else {
-        return Ok(Err(Refusal(None)));
-    };
-    if cluster.kind != file::ClusterKind::Windows {
-        return Ok(Err(Refusal::of(
-            "only `subject: windows` becomes a lab: labs decide as Windows does".to_owned(),
-        )));
-    }
-    let (name, bytes) = remote::listings(&cluster)?;
-    let expected = cluster.name.map(|it| (subject.to_owned(), it));
-    Ok(Ok(Inputs {
-        files: vec![Input { name, bytes }],
-        expected,
-    }))
 }

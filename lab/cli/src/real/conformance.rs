@@ -1,461 +1,62 @@
-//! `looksalive conformance`: lists the cases of the suite, or runs them on a subject.
+//! The subjects of `looksalive conformance` that need Linux: labs of processes or containers, disk
+//! arrays and resource DLLs.
 
 mod dll;
-mod kept;
-mod printing;
 mod storage;
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use base::Generation;
-use clap::{Args, Subcommand, ValueEnum};
-use conformance::{
-    Factory, Heard, REFERENCE, Reference, Report, Selection, Simulator, Table, list, run_silently,
-    run_with_progress,
-};
-use file::{May, RealCluster};
-use libtest_mimic::Arguments;
-use remote::Remote;
-use serde_json::json;
+use anyhow::Context;
+use clap::Args;
+use conformance::{Factory, Listed};
 
+use super::local::Subjects;
+use crate::backend::Backend;
 use crate::exit::Exit;
-use crate::format::{Format, VerdictFormat};
-use crate::import::real_cluster;
-use crate::real::{local, subject};
-use crate::shard::{self, Shard};
-use crate::{output, units};
-use kept::KeptRuns;
-use printing::{Style, annotate, counting, print, progress};
+use crate::suite::conformance::{Run, no_array};
 
-/// Version of the JSON that `list` prints.
-const FORMAT_VERSION: u32 = 1;
+pub(crate) use arraysuite::without_secret;
 
-/// Test a cluster, an array or the emulator against documented behaviour
 #[derive(Debug, Args)]
-pub(crate) struct Conformance {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
-#[derive(Debug, Subcommand)]
-enum Verb {
-    /// List the cases
-    List {
-        #[command(flatten)]
-        choice: Choice,
-        /// Output format
-        #[arg(long, value_enum, default_value_t = Format::Text)]
-        format: Format,
-        /// List the documented facts instead, each with the cases that test it
-        #[arg(long, conflicts_with_all = ["generation", "format"])]
-        reference: bool,
-    },
-    /// Run the cases on a subject
-    Run(Box<Run>),
-}
-
-/// How the suite is run.
-#[derive(Debug, Args)]
-pub(crate) struct Run {
-    #[command(flatten)]
-    pub(crate) suite: Suite,
-    /// Change nothing. For a real cluster, print every command that a run would send; for a disk
-    /// array, each test with what it sends
-    #[arg(long, conflicts_with_all = ["shard", "report"])]
-    dry_run: bool,
-    /// Run only shard i of n, written i/n; by default taken from a Kubernetes Indexed Job, a Slurm
-    /// array or a GitLab parallel job. A disk array is always tested whole
-    #[arg(long, value_name = "I/N", value_parser = units::shard)]
-    shard: Option<Shard>,
-    /// Save results in this folder, for `merge` and as report.html; an interrupted run resumes
-    /// from it. For one cluster only. For a disk array it gets the report, and all commands with
-    /// their replies
-    #[arg(long, value_name = "DIR")]
-    report: Option<PathBuf>,
-    /// Output format
-    #[arg(long, value_enum)]
-    format: Option<Style>,
+#[group(skip)]
+pub(crate) struct Flags {
     #[command(flatten)]
     storage: storage::Flags,
     #[command(flatten)]
     dll: dll::DllFlags,
 }
 
-/// What is run, and on what.
-#[derive(Debug, Args)]
-pub(crate) struct Suite {
-    #[command(flatten)]
-    choice: Choice,
-    /// What to test: `sim`, `local`, `docker`, the subject file of a real cluster, or a LUN as
-    /// `iscsi://HOST:PORT/TARGET-NAME/LUN` for each portal, or as `/dev/DEVICE` or
-    /// `ssh://HOST/dev/DEVICE` for each host; several clusters are shown side by side
-    #[arg(long = "subject", value_name = "SUBJECT", default_value = "sim")]
-    pub(crate) subjects: Vec<String>,
-    /// How many seconds of real time a case may take; default: 60 on `local` and `docker`, 900 on a
-    /// real cluster. For a resource DLL, its PendingTimeout and DeadlockTimeout
-    #[arg(long = "timeout", alias = "patience", value_name = "SECONDS")]
-    timeout: Option<u64>,
-    /// On `local` and `docker`, divides all cluster intervals and timeouts by N. CPU and I/O time
-    /// do not shrink, so a high N can cause missed heartbeats: a case that passes only when rerun
-    /// at a lower speed keeps its first verdict and is reported as flaky
-    #[arg(long, value_name = "N", default_value_t = 1)]
-    #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
+/// Returns whether a run names a disk array or a resource DLL, or has flags for one.
+pub(crate) fn applies(run: &Run) -> bool {
+    run.is_on_dll() || run.is_on_storage() || run.linux.storage.need_storage()
+}
+
+/// Tests the disk array or the resource DLL of a run.
+pub(crate) fn run(run: &Run) -> anyhow::Result<Exit> {
+    if run.is_on_dll() {
+        run.on_dll()
+    } else if run.is_on_storage() {
+        run.on_storage()
+    } else {
+        Ok(no_array())
+    }
+}
+
+/// Returns the cases for disk arrays and resource DLLs.
+pub(crate) fn list(filter: Option<&str>) -> Vec<Listed> {
+    let arrays = arraysuite::list(filter).into_iter();
+    arrays.chain(dllsuite::list(filter)).collect()
+}
+
+/// Returns the subject that runs each case in a lab of its own.
+pub(crate) fn labs(
+    backend: Backend,
+    timeout: Duration,
     speed: u32,
-    /// How many cases run at a time; default: one for each CPU on `sim`, eight for each on `local`
-    /// and `docker`, where cases mostly wait
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
-    jobs: Option<u16>,
-}
-
-impl Suite {
-    /// The arguments of the command that runs it.
-    pub(crate) fn argv(&self) -> Vec<String> {
-        let mut argv = vec!["conformance".to_owned(), "run".to_owned()];
-        argv.extend(self.choice.filter.clone());
-        let mut flag = |name: &str, value: String| argv.extend([name.to_owned(), value]);
-        if let Some(generation) = self.choice.generation {
-            flag("--generation", generation.to_string());
-        }
-        if self.choice.is_safe() {
-            flag("--profile", "safe".to_owned());
-        }
-        for subject in &self.subjects {
-            flag("--subject", subject.clone());
-        }
-        let is_real = self.subjects.iter().any(|it| subject::is_file(it));
-        flag("--patience", self.timeout(is_real).as_secs().to_string());
-        flag("--speed", self.speed.to_string());
-        if let Some(jobs) = self.jobs {
-            flag("--jobs", jobs.to_string());
-        }
-        argv
-    }
-
-    /// Whether those arguments would show a CHAP secret.
-    pub(crate) fn has_secret(&self) -> bool {
-        let has = |it: &String| it.starts_with("iscsi://") && it.contains('%');
-        self.subjects.iter().any(has)
-    }
-
-    fn timeout(&self, is_real: bool) -> Duration {
-        let usual = if is_real {
-            subject::TIMEOUT
-        } else {
-            Duration::from_secs(60)
-        };
-        self.timeout.map_or(usual, Duration::from_secs)
-    }
-
-    /// Connects to a real cluster, and says what the run will do to it.
-    fn open(&self, cluster: RealCluster) -> anyhow::Result<Remote> {
-        let cluster = self.choice.restrict(cluster);
-        let remote = Remote::open(&cluster, self.timeout(true), output::error)?;
-        let mut selection = self.choice.selection();
-        selection.generation = selection.generation.or(remote.shared());
-        output::error("rehearsing the cases in the simulator");
-        output::error(&remote.forecast(&selection).to_string());
-        Ok(remote)
-    }
-
-    /// The clusters that are to be tested; no list where a file has mistakes.
-    fn clusters(&self) -> anyhow::Result<Option<Vec<Arc<dyn Factory>>>> {
-        let mut factories: Vec<Arc<dyn Factory>> = Vec::new();
-        let labs = |on| local::Subjects::new(on, self.timeout(false).as_secs(), self.speed);
-        for subject in &self.subjects {
-            factories.push(match subject.as_str() {
-                "sim" => Arc::new(Simulator),
-                "local" => Arc::new(labs(lab::Backend::Local)?),
-                "docker" => Arc::new(labs(lab::Backend::Docker)?),
-                path => match real_cluster(path.as_ref())? {
-                    Some(it) => Arc::new(self.open(it)?),
-                    None => return Ok(None),
-                },
-            });
-        }
-        Ok(Some(factories))
-    }
-}
-
-#[derive(Debug, Args)]
-struct Choice {
-    /// Part of a case's id, or the id of a clause; else any text of an id or title, in any case
-    filter: Option<String>,
-    /// Only the cases of a profile
-    #[arg(long, value_enum)]
-    profile: Option<Profile>,
-    /// Only this release of Windows Server
-    #[arg(
-        long = "release",
-        alias = "generation",
-        value_name = "RELEASE",
-        value_name = "GENERATION"
-    )]
-    generation: Option<Generation>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum Profile {
-    /// For the first run on a cluster: health checks, restarts, moves and properties of roles of
-    /// its own, in at most 15 minutes
-    Safe,
-    /// For a disk array: only what Windows needs. Fit (exit code 0), not fit (1) or not judged (2).
-    /// Registers keys and writes one block, and restores both
-    Windows,
-}
-
-impl Choice {
-    fn is_safe(&self) -> bool {
-        self.profile == Some(Profile::Safe)
-    }
-
-    /// The cluster with no more permissions than the profile needs.
-    fn restrict(&self, mut cluster: RealCluster) -> RealCluster {
-        if self.is_safe() {
-            cluster
-                .may
-                .retain(|it| matches!(it, May::Read | May::OwnGroups));
-        }
-        cluster
-    }
-
-    fn selection(&self) -> Selection {
-        Selection {
-            filter: self.filter.clone(),
-            is_safe: self.is_safe(),
-            generation: self.generation,
-            ..Selection::default()
-        }
-    }
-}
-
-impl Conformance {
-    pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        match self.verb {
-            Verb::List {
-                choice,
-                reference: true,
-                ..
-            } => show_reference(&choice),
-            Verb::List { choice, format, .. } => show(&choice, format),
-            Verb::Run(run) if run.is_on_dll() => run.on_dll(),
-            Verb::Run(run) if run.is_on_storage() => run.on_storage(),
-            Verb::Run(run)
-                if run.storage.need_storage()
-                    || run.suite.choice.profile == Some(Profile::Windows) =>
-            {
-                output::error("these flags are for a disk array: name its LUN with --subject");
-                Ok(Exit::Usage)
-            }
-            Verb::Run(run) if run.dry_run => run.rehearse(),
-            Verb::Run(run) => run.run(),
-        }
-    }
-
-    /// Whether it tests a disk array, which it must restore before an interrupt may end it.
-    pub(crate) fn is_on_storage(&self) -> bool {
-        matches!(&self.verb, Verb::Run(run) if run.is_on_storage())
-    }
-
-    /// Whether it tests a resource DLL, whose Wine it must stop before an interrupt may end it.
-    pub(crate) fn is_on_dll(&self) -> bool {
-        matches!(&self.verb, Verb::Run(run) if run.is_on_dll())
-    }
-
-    /// What is run, if that is asked for.
-    pub(crate) fn suite(self) -> Option<Suite> {
-        match self.verb {
-            Verb::List { .. } => None,
-            Verb::Run(run) => Some(run.suite),
-        }
-    }
-}
-
-impl Run {
-    fn style(&self) -> Style {
-        Style::or_usual(self.format)
-    }
-
-    fn format(&self) -> Option<VerdictFormat> {
-        self.format.map(Style::format)
-    }
-
-    fn is_on_storage(&self) -> bool {
-        self.suite.subjects.iter().any(|it| storage::is_storage(it))
-    }
-
-    fn run(self) -> anyhow::Result<Exit> {
-        if self.suite.subjects.iter().any(|it| subject::is_file(it)) {
-            self.report
-                .as_deref()
-                .map(subject::keep_transcript)
-                .transpose()?;
-        }
-        let Some(clusters) = self.suite.clusters()? else {
-            return Ok(Exit::Usage);
-        };
-        if self.report.is_some() && clusters.len() != 1 {
-            output::error(
-                "--report saves the results of one cluster; name `sim`, `local` or `docker`",
-            );
-            return Ok(Exit::Usage);
-        }
-        let mut selection = self.suite.choice.selection();
-        let release = clusters.iter().find_map(|it| it.shared());
-        selection.generation = selection.generation.or(release);
-        if list(&selection).is_empty() {
-            return nothing(&self.suite.choice);
-        }
-        let selection = Selection {
-            shard: shard::own(self.shard),
-            ..selection
-        };
-        if release.is_some() && selection.shard.is_some() {
-            output::error("a real cluster is tested whole: cases of two shards would disturb it");
-            return Ok(Exit::Usage);
-        }
-        match clusters.as_slice() {
-            [one] => self.on_one(selection, one),
-            several => self.on_all(&selection, several),
-        }
-    }
-
-    fn rehearse(&self) -> anyhow::Result<Exit> {
-        let (suite, format) = (&self.suite, self.style().format().printed());
-        match suite.subjects.as_slice() {
-            _ if list(&suite.choice.selection()).is_empty() => nothing(&suite.choice),
-            [path] if subject::is_file(path) => {
-                let run = (suite.choice.selection(), suite.timeout(true));
-                subject::with(path.as_ref(), |it| {
-                    subject::show(&suite.choice.restrict(it.clone()), Some(run), format)
-                })
-            }
-            _ => {
-                output::error("--dry-run is for one real cluster: name its file with --subject");
-                Ok(Exit::Usage)
-            }
-        }
-    }
-
-    fn on_one(&self, selection: Selection, factory: &Arc<dyn Factory>) -> anyhow::Result<Exit> {
-        let Some(folder) = &self.report else {
-            let nobody: Heard = Arc::new(|_| {});
-            return print(self.style(), &self.play(&selection, factory, &nobody));
-        };
-        let kept = KeptRuns::open(folder, self.suite.argv(), selection.shard)?;
-        let selection = Selection {
-            done: kept.done()?,
-            ..selection
-        };
-        // The report is made of all that was kept, which has these runs too.
-        let _runs_of_now = self.play(&selection, factory, &kept.heard());
-        let report = kept.end(factory.name())?;
-        if selection.shard.is_none() {
-            kept::write_page(folder, &report)?;
-        }
-        print(self.style(), &report)
-    }
-
-    fn play(&self, selection: &Selection, factory: &Arc<dyn Factory>, heard: &Heard) -> Report {
-        let jobs = factory.shared().map(|_| 1).or(self.suite.jobs);
-        let jobs = jobs.map_or_else(|| factory.jobs(), usize::from);
-        match self.style() {
-            Style::Json => run_silently(selection, factory.as_ref(), jobs, heard),
-            Style::Summary => {
-                let heard = counting(heard, selection.runs().len());
-                run_silently(selection, factory.as_ref(), jobs, &heard)
-            }
-            Style::Libtest | Style::Text | Style::Github => {
-                let arguments = Arguments {
-                    test_threads: Some(jobs),
-                    ..progress()
-                };
-                run_with_progress(selection, Arc::clone(factory), &arguments, heard)
-            }
-        }
-    }
-
-    /// Runs the selection on one cluster after the other, and shows them side by side.
-    fn on_all(
-        &self,
-        selection: &Selection,
-        factories: &[Arc<dyn Factory>],
-    ) -> anyhow::Result<Exit> {
-        let nobody: Heard = Arc::new(|_| {});
-        let reports = factories.iter().map(|it| self.play(selection, it, &nobody));
-        let reports: Vec<Report> = reports.collect();
-        reports
-            .iter()
-            .try_for_each(|it| annotate(self.style(), it))?;
-        let table = Table::of(reports);
-        match self.style().format().printed() {
-            Format::Json => output::print(&format!("{}\n", table.json()?))?,
-            Format::Text => output::print(&format!("{table}\n"))?,
-        }
-        Ok(exit(table.exit_code()))
-    }
-}
-
-fn show_reference(choice: &Choice) -> anyhow::Result<Exit> {
-    let reference = Reference::parse(REFERENCE)?;
-    let rows = reference.rows(choice.filter.as_deref());
-    if rows.is_empty() {
-        let filter = choice.filter.as_deref().unwrap_or_default();
-        output::error(&format!(
-            "no row of the reference matches {filter}; without a filter all are shown"
-        ));
-        return Ok(Exit::Usage);
-    }
-    output::print(&format!("{rows}\n{}", reference.table()))?;
-    Ok(Exit::Good)
-}
-
-fn show(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
-    let mut cases = list(&choice.selection());
-    if choice.generation.is_none() && !choice.is_safe() {
-        // What disk arrays must do has no generation.
-        cases.extend(conformance::storage::list(choice.filter.as_deref()));
-        cases.extend(dllsuite::list(choice.filter.as_deref()));
-    }
-    if cases.is_empty() {
-        return nothing(choice);
-    }
-    match format {
-        Format::Json => {
-            let document = json!({ "version": FORMAT_VERSION, "cases": cases });
-            output::print(&format!("{document:#}\n"))?;
-        }
-        Format::Text => {
-            let line = |case: &conformance::Listed| {
-                let (clauses, releases) = (case.clauses.join(" "), case.generations.join(" "));
-                let about = match case.generations.is_empty() {
-                    true if case.id.starts_with("dll/") => "for resource DLLs".to_owned(),
-                    true => "for disk arrays".to_owned(),
-                    false => format!("{clauses} | {releases}"),
-                };
-                format!("{}\n    {}\n    {about}\n", case.id, case.title)
-            };
-            let lines: String = cases.iter().map(line).collect();
-            output::print(&format!("{lines}{} cases\n", cases.len()))?;
-        }
-    }
-    Ok(Exit::Good)
-}
-
-fn nothing(choice: &Choice) -> anyhow::Result<Exit> {
-    let filter = choice.filter.as_deref().unwrap_or("this selection");
-    let filter = conformance::storage::without_secret(filter);
-    output::error(&format!(
-        "no case matches {filter}; `conformance list` shows them all"
-    ));
-    Ok(Exit::Usage)
-}
-
-pub(crate) fn exit(code: u8) -> Exit {
-    match code {
-        0 => Exit::Good,
-        1 => Exit::Failed,
-        _ => Exit::Inconclusive,
-    }
+) -> anyhow::Result<Arc<dyn Factory>> {
+    let machines = backend
+        .machines()
+        .context("the simulator has no machines")?;
+    Ok(Arc::new(Subjects::new(machines, timeout.as_secs(), speed)?))
 }

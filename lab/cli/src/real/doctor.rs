@@ -5,7 +5,6 @@ use std::fs::{self, OpenOptions};
 use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
 
-use clap::Args;
 use file::model::Lab;
 use lab::requirements;
 use plan::Plan;
@@ -16,24 +15,6 @@ use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
-use crate::real::subject;
-
-/// Check what each backend needs, and say how to fix what is missing
-#[derive(Debug, Args)]
-pub(crate) struct Doctor {
-    /// Only this backend, and fail when it lacks something
-    #[arg(long, value_enum)]
-    backend: Option<Backend>,
-    /// Check the real cluster of this subject file instead
-    #[arg(long, value_name = "FILE", conflicts_with = "backend")]
-    subject: Option<PathBuf>,
-    /// Keep the requests to the nodes and their replies in this folder, for a bug report
-    #[arg(long, value_name = "DIR", requires = "subject")]
-    report: Option<PathBuf>,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = Format::Text)]
-    format: Format,
-}
 
 /// One thing that a backend needs.
 struct Need {
@@ -83,35 +64,27 @@ fn ours() -> PathBuf {
     std::env::current_exe().unwrap_or_default()
 }
 
-impl Doctor {
-    pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        if let Some(path) = &self.subject {
-            self.report
-                .as_deref()
-                .map(subject::keep_transcript)
-                .transpose()?;
-            return subject::with(path, |it| subject::doctor(it, self.format));
-        }
-        let mut needs = needs();
-        if let Some(backend) = self.backend {
-            needs.retain(|it| it.backend == backend);
-        }
-        let text = match self.format {
-            Format::Json => format!("{:#}\n", document(&needs)),
-            Format::Text => render(&needs),
-        };
-        output::print(&text)?;
-        // Containers are an offer; who wants them names them.
-        // So are adapters: a lab asks for them.
-        let named = |it: &Need| self.backend.is_some() || it.backend != Backend::Docker;
-        let wanted = |it: &Need| !OPTIONAL.contains(&&*it.what) && named(it);
-        let lacks = |it: &Need| it.missing.is_some() && wanted(it);
-        Ok(if needs.iter().any(lacks) {
-            Exit::NotBuilt
-        } else {
-            Exit::Good
-        })
+/// Prints what one backend or each needs, and how to fix what is missing.
+pub(crate) fn doctor(backend: Option<Backend>, format: Format) -> anyhow::Result<Exit> {
+    let mut needs = needs();
+    if let Some(backend) = backend {
+        needs.retain(|it| it.backend == backend);
     }
+    let text = match format {
+        Format::Json => format!("{:#}\n", document(&needs)),
+        Format::Text => render(&needs),
+    };
+    output::print(&text)?;
+    // Containers are an offer; who wants them names them.
+    // So are adapters: a lab asks for them.
+    let named = |it: &Need| backend.is_some() || it.backend != Backend::Docker;
+    let wanted = |it: &Need| !OPTIONAL.contains(&&*it.what) && named(it);
+    let lacks = |it: &Need| it.missing.is_some() && wanted(it);
+    Ok(if needs.iter().any(lacks) {
+        Exit::NotBuilt
+    } else {
+        Exit::Good
+    })
 }
 
 fn needs() -> Vec<Need> {

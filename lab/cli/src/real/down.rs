@@ -1,7 +1,5 @@
 //! `looksalive down` and `gc`: take a lab down, and take away what dead labs have left.
 
-use std::path::PathBuf;
-
 use clap::Args;
 use lab::{Collected, client};
 use serde_json::{Value, json};
@@ -9,7 +7,7 @@ use serde_json::{Value, json};
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
-use crate::real::{local, subject};
+use crate::real::local;
 use crate::variables::Variables;
 
 /// Stop a lab and remove everything that it created
@@ -19,17 +17,6 @@ pub(crate) struct Down {
     lab: Option<String>,
     #[command(flatten)]
     variables: Variables,
-}
-
-/// Remove what killed labs have left behind
-#[derive(Debug, Args)]
-pub(crate) struct Gc {
-    /// Instead, roll back what a killed run has left on the real cluster of this subject file
-    #[arg(long, value_name = "FILE")]
-    subject: Option<PathBuf>,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = Format::Text)]
-    format: Format,
 }
 
 impl Down {
@@ -52,22 +39,18 @@ impl Down {
     }
 }
 
-impl Gc {
-    pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        if let Some(path) = &self.subject {
-            return subject::with(path, |it| subject::collect(it, self.format));
-        }
-        let collected = lab::collect(&lab::root());
-        let text = match self.format {
-            Format::Json => format!("{:#}\n", document(&collected)),
-            Format::Text => render(&collected),
-        };
-        output::print(&text)?;
-        let kept = collected.labs.iter().any(|it| it.kept.is_some());
-        collected.errors.iter().for_each(|it| output::error(it));
-        let kept = kept || !collected.errors.is_empty();
-        Ok(if kept { Exit::NotBuilt } else { Exit::Good })
-    }
+/// Removes what killed labs have left behind.
+pub(crate) fn gc(format: Format) -> anyhow::Result<Exit> {
+    let collected = lab::collect(&lab::root());
+    let text = match format {
+        Format::Json => format!("{:#}\n", document(&collected)),
+        Format::Text => render(&collected),
+    };
+    output::print(&text)?;
+    let kept = collected.labs.iter().any(|it| it.kept.is_some());
+    collected.errors.iter().for_each(|it| output::error(it));
+    let kept = kept || !collected.errors.is_empty();
+    Ok(if kept { Exit::NotBuilt } else { Exit::Good })
 }
 
 fn document(collected: &Collected) -> Value {

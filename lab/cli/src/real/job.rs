@@ -9,7 +9,7 @@ use anyhow::Context;
 use clap::{Args, Subcommand};
 
 use crate::exit::Exit;
-use crate::real::{conformance, merge};
+use crate::suite::{conformance, merge};
 use crate::swarm::Attack;
 use crate::{check, output, shard};
 use manifest::{LabFile, Pods};

@@ -12,7 +12,7 @@ use plan::Plan;
 use play::Session;
 
 use crate::backend::{self, Expose};
-use crate::exit::{self, Exit};
+use crate::exit::Exit;
 use crate::output;
 
 impl backend::Backend {
@@ -24,13 +24,6 @@ impl backend::Backend {
             Self::Docker => Some(Backend::Docker),
         }
     }
-}
-
-/// What an interrupt does: takes everything down that this process has brought up, and ends it.
-pub(crate) fn end() {
-    remote::take_all_back();
-    lab::take_all_down();
-    std::process::exit(exit::INTERRUPTED.into());
 }
 
 /// Builds a lab that ends with this process.

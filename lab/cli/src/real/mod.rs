@@ -1,12 +1,12 @@
-//! The commands that a build for the simulator alone leaves out: labs of processes and containers,
-//! servers for real clients, the conformance suite, and the JavaScript engine of `run --svg`.
+//! The commands that need a Linux kernel: labs of processes and containers, and servers for real
+//! clients.
 //!
-//! `missing.rs` stands here where the feature `real` is off.
+//! `missing::real` stands here on other systems, and where the feature `real` is off.
 
 mod bench;
 mod cluster;
 pub(crate) mod cluster_exe;
-mod conformance;
+pub(crate) mod conformance;
 mod descriptors;
 mod directory;
 mod dlls;
@@ -14,14 +14,12 @@ mod doctor;
 mod down;
 mod events;
 mod expect;
-mod explain;
 mod fault;
 mod image;
 mod job;
 pub(crate) mod live;
 mod local;
 mod machine;
-mod merge;
 mod nic;
 mod node;
 mod parity;
@@ -29,9 +27,7 @@ mod pwsh;
 mod rhs;
 mod shares;
 mod show;
-mod subject;
 mod supervise;
-pub(crate) mod svg;
 mod target;
 mod up;
 
@@ -46,22 +42,22 @@ use crate::backend::{Backend, Expose};
 use crate::exit::Exit;
 use crate::run;
 
+pub(crate) use descriptors::allow_many as allow_many_files;
 pub(crate) use dlls::unloadable;
-pub(crate) use doctor::{enters_containers, missing};
+pub(crate) use doctor::{doctor, enters_containers, missing};
+pub(crate) use down::gc;
 pub(crate) use lab::docker::processors;
-pub(crate) use local::end;
+pub(crate) use lab::take_all_down;
+pub(crate) use show::inspect;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     Job(job::Job),
-    Merge(merge::Merge),
     Image(image::Image),
-    Conformance(conformance::Conformance),
     Parity(parity::Parity),
     Bench(bench::Bench),
     Up(up::Up),
     Ps(show::Ps),
-    Inspect(show::Inspect),
     Events(events::Events),
     Logs(events::Logs),
     Exec(events::Exec),
@@ -70,10 +66,7 @@ pub(crate) enum Command {
     Fault(fault::Fault),
     Heal(fault::Heal),
     Expect(expect::Expect),
-    Explain(explain::Explain),
     Down(down::Down),
-    Gc(down::Gc),
-    Doctor(doctor::Doctor),
     Target(target::Target),
     Directory(directory::Directory),
     Shares(shares::Shares),
@@ -89,14 +82,11 @@ impl Command {
         descriptors::allow_many();
         match self {
             Self::Job(command) => command.run(),
-            Self::Merge(command) => command.run(),
             Self::Image(command) => command.run(),
-            Self::Conformance(command) => command.run(),
             Self::Parity(command) => command.run(),
             Self::Bench(command) => command.run(),
             Self::Up(command) => command.run(),
             Self::Ps(command) => command.run(),
-            Self::Inspect(command) => command.run(),
             Self::Events(command) => command.run(),
             Self::Logs(command) => command.run(),
             Self::Exec(command) => command.run(),
@@ -105,10 +95,7 @@ impl Command {
             Self::Fault(command) => command.run(),
             Self::Heal(command) => command.run(),
             Self::Expect(command) => command.run(),
-            Self::Explain(command) => command.run(),
             Self::Down(command) => command.run(),
-            Self::Gc(command) => command.run(),
-            Self::Doctor(command) => command.run(),
             Self::Target(command) => command.run(),
             Self::Directory(command) => command.run(),
             Self::Shares(command) => command.run(),
@@ -123,10 +110,7 @@ impl Command {
     /// Whether Ctrl-C takes down what the command has brought up and ends it; the others stop
     /// gracefully by themselves.
     pub(crate) fn ends_on_interrupt(&self) -> bool {
-        match self {
-            Self::Conformance(command) => !command.is_on_storage() && !command.is_on_dll(),
-            other => matches!(other, Self::Parity(_) | Self::Bench(_)),
-        }
+        matches!(self, Self::Parity(_) | Self::Bench(_))
     }
 }
 

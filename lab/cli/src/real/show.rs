@@ -1,7 +1,6 @@
 //! `looksalive ps` and `inspect`: what labs are up, and what is in one of them.
 
 use std::fmt::{Display, Write};
-use std::path::PathBuf;
 use std::time::Duration;
 
 use admin::status::{DiskStatus, GroupStatus, NodeStatus, WitnessStatus};
@@ -14,24 +13,11 @@ use serde_json::json;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
-use crate::real::{local, subject};
+use crate::real::local;
 
 /// List running labs, and leftovers of killed ones
 #[derive(Debug, Args)]
 pub(crate) struct Ps {
-    /// Output format
-    #[arg(long, value_enum, default_value_t = Format::Text)]
-    format: Format,
-}
-
-/// Show the nodes, roles, disks and faults of a running lab
-#[derive(Debug, Args)]
-pub(crate) struct Inspect {
-    /// The lab; optional if only one lab is running
-    lab: Option<String>,
-    /// Instead, show the real cluster of this subject file, and which cases apply to it
-    #[arg(long, value_name = "FILE", conflicts_with = "lab")]
-    subject: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -130,21 +116,17 @@ fn summary(status: &Status) -> String {
     )
 }
 
-impl Inspect {
-    pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        if let Some(path) = &self.subject {
-            return subject::with(path, |it| subject::show(it, None, self.format));
-        }
-        let inspected = match local::find(self.lab.as_deref()) {
-            Ok(folder) => inspected(&folder)?,
-            Err(exit) => return Ok(exit),
-        };
-        output::print(&match self.format {
-            Format::Json => output::json(inspected)?,
-            Format::Text => inspect(&inspected),
-        })?;
-        Ok(Exit::Good)
-    }
+/// Prints the nodes, roles, disks and faults of a running lab.
+pub(crate) fn inspect(lab: Option<&str>, format: Format) -> anyhow::Result<Exit> {
+    let inspected = match local::find(lab) {
+        Ok(folder) => inspected(&folder)?,
+        Err(exit) => return Ok(exit),
+    };
+    output::print(&match format {
+        Format::Json => output::json(inspected)?,
+        Format::Text => inspected_text(&inspected),
+    })?;
+    Ok(Exit::Good)
 }
 
 /// The secret is read here and not sent by the lab, so that no other command prints it.
@@ -172,7 +154,7 @@ pub(crate) fn up(
     format!("{lab} is up: {nodes} nodes, quorate after {seconds:.2} s ({uid})\n")
 }
 
-fn inspect(Inspected { status, chap }: &Inspected) -> String {
+fn inspected_text(Inspected { status, chap }: &Inspected) -> String {
     let Status {
         lab,
         uid,

@@ -134,7 +134,7 @@ impl Up {
     fn keep(self, lab: file::model::Lab, machines: lab::Backend) -> anyhow::Result<Exit> {
         // Nothing that is typed at the terminal reaches it, and it survives the terminal's end.
         setsid()?;
-        ctrlc::set_handler(local::end)?;
+        ctrlc::set_handler(crate::end)?;
         let seed = crate::run::seed(&lab, self.seed);
         let machines = (machines, self.expose);
         let local =

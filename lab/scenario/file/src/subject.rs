@@ -18,6 +18,15 @@ pub enum ClusterKind {
     Pacemaker,
 }
 
+/// How the nodes of a real cluster are reached.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Transport {
+    /// The OpenSSH client of this machine.
+    Ssh,
+    /// PowerShell remoting, through the Windows PowerShell of this machine.
+    Remoting,
+}
+
 /// What may be done to a real cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum May {
@@ -72,7 +81,9 @@ pub struct RealCluster {
     pub kind: ClusterKind,
     /// Its name, if the file has one: any other cluster that answers is left alone.
     pub name: Option<String>,
-    /// Its nodes with what SSH reaches each by, in file order; never empty.
+    /// How its nodes are reached.
+    pub transport: Transport,
+    /// Its nodes with their destinations for the transport, in file order; never empty.
     pub nodes: Vec<(String, String)>,
     /// What may be done to it besides reading; nothing unless it has a name.
     pub may: Vec<May>,
@@ -82,7 +93,7 @@ pub struct RealCluster {
     pub program: Option<String>,
     /// How many times faster than time its clocks run: 1 to 100.
     pub speed: u32,
-    /// How long a node may take from power-on until it answers over SSH, in real time.
+    /// How long a node may take from power-on until it answers, in real time.
     pub boot_timeout: Duration,
     /// After how much real time a node removes the firewall rules of a partition by itself.
     pub partition_timeout: Duration,
@@ -91,6 +102,23 @@ pub struct RealCluster {
 impl RealCluster {
     /// The default of `boot-timeout` and of `partition-timeout`.
     pub const TIMEOUT: Duration = Duration::from_secs(900);
+
+    /// Returns a Windows cluster that is only read, by remoting, with all defaults.
+    #[must_use]
+    pub fn by_remoting(name: Option<String>, nodes: Vec<(String, String)>) -> Self {
+        Self {
+            kind: ClusterKind::Windows,
+            name,
+            transport: Transport::Remoting,
+            nodes,
+            may: Vec::new(),
+            hooks: None,
+            program: None,
+            speed: 1,
+            boot_timeout: Self::TIMEOUT,
+            partition_timeout: Self::TIMEOUT,
+        }
+    }
 }
 
 /// Reads and checks the file of a real cluster. There is a cluster when there is no error.
@@ -156,6 +184,7 @@ fn resolve(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Option<RealCluster>
         speed: speed.map_or(1, |it| it.value.0),
         boot_timeout: timeout(file.boot_timeout.as_ref(), decoder),
         partition_timeout: timeout(file.partition_timeout.as_ref(), decoder),
+        transport: transport(file, decoder),
         kind: file.subject.as_ref()?.value,
         name: file.cluster.as_ref().map(|it| it.value.0.clone()),
         nodes: nodes
@@ -163,6 +192,24 @@ fn resolve(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Option<RealCluster>
             .map(|it| (it.name.clone(), it.value.value.0.clone()))
             .collect(),
     })
+}
+
+fn transport(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Transport {
+    let given = file.transport.as_ref();
+    let Some(remoting) = given.filter(|it| it.value == Transport::Remoting) else {
+        return Transport::Ssh;
+    };
+    if file.subject.as_ref().map(|it| it.value) == Some(ClusterKind::Pacemaker) {
+        let message = "`remoting` is for `subject: windows`; Pacemaker is reached by `ssh`";
+        decoder.sink.error(Rule::BadValue, remoting.span, message);
+    }
+    for node in file.nodes.iter().flat_map(|it| &it.entries) {
+        if node.value.value.0.contains(['@', '/']) {
+            let message = "remoting uses your own log-on; write only the node's computer name";
+            decoder.sink.error(Rule::BadValue, node.value.span, message);
+        }
+    }
+    Transport::Remoting
 }
 
 /// An address may lead to another cluster tomorrow, so leave to change one goes with its name.
@@ -227,6 +274,19 @@ mod tests {
         assert!(hooks("{ power-off: 'off {node}', power-on: 'on {node}' }").is_some());
         assert!(hooks("{ power-off: 'off {node}' }").is_none());
         assert!(hooks("{ power-off: 'off all', power-on: 'on {node}' }").is_none());
+    }
+
+    #[test]
+    fn remoting_takes_computer_names_of_a_windows_cluster() {
+        let file = |kind, node| {
+            found(&format!(
+                "subject: {kind}\ntransport: remoting\nnodes: {{ a: {node} }}"
+            ))
+        };
+        let good = file("windows", "a.example.com").0;
+        assert_eq!(good.map(|it| it.transport), Some(Transport::Remoting));
+        assert_eq!(file("windows", "admin@a").1, ["3:13 bad-value"]);
+        assert_eq!(file("pacemaker", "a").1, ["2:12 bad-value"]);
     }
 
     #[test]

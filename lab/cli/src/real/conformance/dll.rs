@@ -8,11 +8,11 @@ use clap::Args;
 use dllsuite::Subject;
 use resdll::{Tools, Width};
 
-use super::printing::{Style, print};
-use super::{Run, nothing};
 use crate::exit::Exit;
 use crate::output;
 use crate::real::dlls;
+use crate::suite::conformance::printing::{Style, print};
+use crate::suite::conformance::{Run, nothing};
 
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
@@ -32,7 +32,7 @@ pub(super) struct DllFlags {
 
 impl Run {
     pub(super) fn is_on_dll(&self) -> bool {
-        self.suite.subjects.iter().any(|it| is_dll(it)) || self.dll != DllFlags::default()
+        self.suite.subjects.iter().any(|it| is_dll(it)) || self.linux.dll != DllFlags::default()
     }
 
     pub(super) fn on_dll(&self) -> anyhow::Result<Exit> {
@@ -43,13 +43,13 @@ impl Run {
         if dllsuite::list(filter).is_empty() {
             return nothing(&self.suite.choice);
         }
-        let files = [path].into_iter().chain(self.dll.setup.as_deref());
+        let files = [path].into_iter().chain(self.linux.dll.setup.as_deref());
         let stem = path.file_stem().unwrap_or_default().display().to_string();
         let subject = Subject {
             tools: Tools::prepare(&dlls::cache()?, width, output::error)?,
             files: files.map(std::path::absolute).collect::<Result<_, _>>()?,
-            type_name: self.dll.resource_type.clone().unwrap_or(stem),
-            properties: self.dll.properties.clone(),
+            type_name: self.linux.dll.resource_type.clone().unwrap_or(stem),
+            properties: self.linux.dll.properties.clone(),
             timeout: self.suite.timeout.map(Duration::from_secs),
             interrupted: &INTERRUPTED,
         };
@@ -84,14 +84,14 @@ impl Run {
             ("--jobs", suite.jobs.is_some()),
             ("--speed", suite.speed != 1),
             ("--timeout 0", suite.timeout == Some(0)),
-            ("a flag for disk arrays", self.storage.need_storage()),
+            ("a flag for disk arrays", self.linux.storage.need_storage()),
         ];
         if let Some((flag, _)) = refused.iter().find(|it| it.1) {
             return Err(format!(
                 "{flag} does not apply to a resource DLL; leave it out"
             ));
         }
-        if let Some(setup) = self.dll.setup.as_ref().filter(|it| !it.is_file()) {
+        if let Some(setup) = self.linux.dll.setup.as_ref().filter(|it| !it.is_file()) {
             return Err(format!("there is no file {} for --setup", setup.display()));
         }
         Ok((path, resdll::inspect(path)?))

@@ -3,24 +3,24 @@
 mod flags;
 mod printing;
 
-use std::env;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use anyhow::anyhow;
-use conformance::storage::block::Device;
-use conformance::storage::{self, Accounts, Address, Options, Subject};
+use arraysuite::block::Device;
+use arraysuite::{Accounts, Address, Options, Subject};
 
-use super::{Run, exit, nothing};
 use crate::exit::Exit;
 use crate::output;
-use crate::real::subject;
+use crate::suite::conformance::printing::Style;
+use crate::suite::conformance::{Run, exit, nothing};
+use crate::suite::subject;
 pub(super) use flags::Flags;
 use printing::Printer;
 
 /// Whether a subject names storage, or is meant to: it is no backend and no subject file.
-pub(super) fn is_storage(text: &str) -> bool {
+fn is_storage(text: &str) -> bool {
     let is_backend = ["sim", "local", "docker"].contains(&text);
     Device::parse(text).is_some() || !is_backend && !subject::is_file(text)
 }
@@ -49,6 +49,10 @@ impl Subjects {
 }
 
 impl Run {
+    pub(super) fn is_on_storage(&self) -> bool {
+        self.suite.subjects.iter().any(|it| is_storage(it))
+    }
+
     pub(super) fn on_storage(&self) -> anyhow::Result<Exit> {
         let subjects = match self.storage_subjects() {
             Ok(subjects) => subjects,
@@ -58,18 +62,20 @@ impl Run {
             }
         };
         let filter = self.suite.choice.filter.as_deref();
-        if storage::list(filter).is_empty() {
+        if arraysuite::list(filter).is_empty() {
             return nothing(&self.suite.choice);
         }
         let mut options = self
+            .linux
             .storage
             .options(folder(), self.suite.choice.profile.is_some());
         let cases = self.suite.choice.profile.is_none().then_some(filter);
+        let format = self.format.map(Style::format);
         if self.dry_run {
-            let plan = storage::plan(storage::is_full(filter), cases, &options);
-            return printing::plan(self.format(), &subjects.names(), &plan);
+            let plan = arraysuite::plan(arraysuite::is_full(filter), cases, &options);
+            return printing::plan(format, &subjects.names(), &plan);
         }
-        let mut printer = Printer::new(self.format(), self.report.as_deref())?;
+        let mut printer = Printer::new(format, self.report.as_deref())?;
         options.transcript = printer.transcript();
         let interrupt = Arc::clone(&options.interrupt);
         ctrlc::set_handler(move || {
@@ -85,7 +91,7 @@ impl Run {
 
     /// The subjects, if the command line makes sense for them.
     fn storage_subjects(&self) -> Result<Subjects, String> {
-        let subjects = parse(&self.suite.subjects, &self.storage)?;
+        let subjects = parse(&self.suite.subjects, &self.linux.storage)?;
         let (names, has_profile) = (subjects.names(), self.suite.choice.profile.is_some());
         let twice = (1..names.len()).find(|at| names[..*at].contains(&names[*at]));
         let mistake = match (&subjects, twice) {
@@ -96,7 +102,7 @@ impl Run {
             _ if self.shard.is_some() => {
                 "a disk array is tested whole: cases of two shards would disturb it"
             }
-            _ if has_profile && !storage::is_full(self.suite.choice.filter.as_deref()) => {
+            _ if has_profile && !arraysuite::is_full(self.suite.choice.filter.as_deref()) => {
                 "a profile runs whole: write `conformance run storage --profile windows`"
             }
             (Subjects::Devices(_), _) if !has_profile => {
@@ -139,7 +145,7 @@ fn run(
     printer: &mut Printer,
 ) -> anyhow::Result<u8> {
     let validate = || {
-        anyhow::Ok(storage::validate(
+        anyhow::Ok(arraysuite::validate(
             subjects.open()?,
             options,
             &output::error,
@@ -150,12 +156,12 @@ fn run(
         printer.profile(&validation)?;
         return Ok(validation.verdict.exit_code());
     };
-    let windows = storage::is_full(filter).then(validate).transpose()?;
+    let windows = arraysuite::is_full(filter).then(validate).transpose()?;
     windows.iter().try_for_each(|it| printer.before_cases(it))?;
     let lun = (&addresses[0], accounts);
     let left = windows.iter().flat_map(|it| it.not_restored.clone());
     let left: Vec<String> = left.collect();
-    let findings = storage::run_cases(filter, lun, windows, (options, &output::error));
+    let findings = arraysuite::run_cases(filter, lun, windows, (options, &output::error));
     // No JSON is printed after an error, and this must not get lost with it.
     let findings = findings.inspect_err(|_| left.iter().for_each(|it| output::error(it)))?;
     printer.findings(&findings)?;
@@ -164,12 +170,7 @@ fn run(
 
 /// Where copies of blocks are kept. Unlike the folders of labs, it should survive a reboot.
 fn folder() -> PathBuf {
-    let variable = |name| env::var_os(name).filter(|it| !it.is_empty());
-    let in_home = || Some(PathBuf::from(variable("HOME")?).join(".local/state"));
-    let state = variable("XDG_STATE_HOME")
-        .map(PathBuf::from)
-        .or_else(in_home);
-    let state = state.filter(|_| variable("LOOKSALIVE_STATE").is_none());
-    let root = state.map_or_else(lab::root, |it| it.join("looksalive"));
-    root.join("storage")
+    platform::state_folder()
+        .unwrap_or_else(lab::root)
+        .join("storage")
 }

@@ -50,7 +50,7 @@ fn bind(text: &str) -> Result<Bind, Problem> {
     };
     let target = Path::new(target);
     let goes_up = target.components().any(|it| it == Component::ParentDir);
-    if !target.is_absolute() || target.parent().is_none() || goes_up {
+    if !target.has_root() || target.parent().is_none() || goes_up {
         let hint = "the target is an absolute path below `/`, without `..`";
         return Err(problem(hint));
     }

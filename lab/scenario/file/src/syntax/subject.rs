@@ -7,7 +7,7 @@ use super::number::Natural;
 use super::plain::Text;
 use super::{At, Pairs, Problem};
 use crate::rule::Rule;
-use crate::subject::{ClusterKind, May};
+use crate::subject::{ClusterKind, May, Transport};
 
 record! {
     /// A real cluster, and how its nodes are reached.
@@ -16,7 +16,9 @@ record! {
         required subject: At<ClusterKind>,
         /// Its name: any other cluster that answers is left alone.
         optional cluster: At<Text>,
-        /// Its nodes, each with what SSH reaches it by.
+        /// How its nodes are reached; by default `ssh`.
+        optional transport: At<Transport>,
+        /// Its nodes, each with its SSH destination or, for remoting, its computer name.
         required nodes: Pairs<At<Destination>>,
         /// What the conformance suite may do to it; without this it is only read.
         optional may: Vec<At<May>>,
@@ -26,7 +28,7 @@ record! {
         optional program: At<Text>,
         /// How many times faster than time its clocks run: for a lab that stands in for it.
         optional speed: At<Natural>,
-        /// How long a node may take from power-on until it answers over SSH; by default 15m.
+        /// How long a node may take from power-on until it answers; by default 15m.
         optional boot_timeout: At<Duration>,
         /// When a node removes the firewall rules of a partition by itself; by default 15m.
         optional partition_timeout: At<Duration>,
@@ -69,7 +71,16 @@ keywords! {
     later {}
 }
 
-/// What the SSH client takes as its destination.
+keywords! {
+    /// How the nodes of a real cluster are reached.
+    Transport {
+        "ssh" => Self::Ssh, "OpenSSH, with a key.";
+        "remoting" => Self::Remoting, "PowerShell remoting, with your own log-on.";
+    }
+    later {}
+}
+
+/// What the SSH client takes as its destination, or a computer name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Destination(pub(crate) String);
 

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::{env, fs};
 
+use arraysuite::{Accounts, Options, Secret};
 use clap::Args;
-use conformance::storage::{Accounts, Options, Secret};
 
 /// How a disk array is tested.
 #[derive(Debug, Default, PartialEq, Args)]

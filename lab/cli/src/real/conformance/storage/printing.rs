@@ -4,10 +4,10 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use conformance::Verdict;
-use conformance::storage::{
+use arraysuite::{
     Cause, Findings, LunFailure, Planned, Status, TestResult, Transcript, Validation,
 };
+use conformance::Verdict;
 use serde::Serialize;
 use serde_json::json;
 

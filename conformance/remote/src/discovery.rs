@@ -1,0 +1,61 @@
+//! Finds the nodes of a Windows cluster for which there is no subject file.
+
+use std::time::Instant;
+
+use file::{RealCluster, Transport};
+use serde::Deserialize;
+
+use crate::diagnosis::{self, DIAGNOSIS_MAX};
+use crate::link::Link;
+use crate::secrets::Secrets;
+use crate::survey::Finding;
+use crate::transport::Launch;
+use crate::windows::{Windows, remoting};
+
+/// The name that stands for the cluster of this machine, as in `Get-Cluster -Name .`.
+pub const THIS_NODE: &str = ".";
+
+/// What `Find-Cluster` of `discover.ps1` prints.
+#[derive(Deserialize)]
+struct Found {
+    name: String,
+    domain: String,
+    nodes: Vec<String>,
+}
+
+/// Asks a cluster or one of its nodes for all nodes, with the user's own log-on.
+///
+/// The result is reached by remoting, and may only be read.
+///
+/// # Errors
+/// The cluster has not answered within 25 seconds; the finding has the cause and what to do.
+pub fn discover(name: &str) -> Result<RealCluster, Finding> {
+    ask(name).map_err(|why| {
+        let needs = match name {
+            THIS_NODE => "a cluster on this machine".to_owned(),
+            name => format!("an answer from {name}"),
+        };
+        let remedy = diagnosis::advice_for(Transport::Remoting, &why);
+        Finding::new(needs, Some(why), remedy)
+    })
+}
+
+fn ask(name: &str) -> Result<RealCluster, String> {
+    let (agent, request) = remoting::discovery(name);
+    let launch = Launch::in_powershell(agent);
+    let mut link = Link::open(name, launch, &Windows, &Secrets::default())?;
+    link.send(&request);
+    let answer = link.receive(Instant::now() + DIAGNOSIS_MAX)?;
+    let printed = answer.ok_or_else(|| link.silence())?.done()?;
+    let found: Found = serde_json::from_str(&printed)
+        .map_err(|why| format!("its answer cannot be read: {why}"))?;
+    if found.nodes.is_empty() {
+        return Err("it lists no nodes".to_owned());
+    }
+    let node = |name: &String| match found.domain.as_str() {
+        "" => (name.clone(), name.clone()),
+        domain => (name.clone(), format!("{name}.{domain}")),
+    };
+    let nodes = found.nodes.iter().map(node).collect();
+    Ok(RealCluster::by_remoting(Some(found.name), nodes))
+}

@@ -1,0 +1,60 @@
+//! How a session with a node is started: by `ssh`, or by PowerShell remoting.
+//!
+//! Either way a process of this machine takes requests on its standard input and prints answers.
+//! Its first input is the agent, which is too long for a command line.
+
+use std::process::Command;
+
+use file::{RealCluster, Transport};
+
+use crate::{dialect, windows};
+
+/// Whoever has to type a password uses an SSH agent; a dead link ends within half a minute.
+const SSH_OPTIONS: [&str; 4] = [
+    "BatchMode=yes",
+    "ConnectTimeout=10",
+    "ServerAliveInterval=10",
+    "ServerAliveCountMax=2",
+];
+
+/// The process of a session, before it is started.
+pub(crate) struct Launch {
+    pub(crate) command: Command,
+    /// The name of the program, for messages.
+    pub(crate) program: &'static str,
+    /// What the transcript shows of the command.
+    pub(crate) loader: String,
+    /// The first line of input.
+    pub(crate) agent: String,
+}
+
+impl Launch {
+    /// Returns what starts the agent on the node at `destination`.
+    pub(crate) fn of(file: &RealCluster, destination: &str) -> Self {
+        if file.transport == Transport::Remoting {
+            return Self::in_powershell(windows::remoting::agent(destination));
+        }
+        let (loader, agent) = dialect::of(file).agent();
+        let mut command = Command::new("ssh");
+        command.args(SSH_OPTIONS.map(|it| format!("-o{it}")));
+        command.args(["-T", "--", destination, &loader]);
+        Self {
+            command,
+            program: "ssh",
+            loader,
+            agent,
+        }
+    }
+
+    /// Returns what runs `agent` in the Windows PowerShell of this machine.
+    pub(crate) fn in_powershell(agent: String) -> Self {
+        let (mut command, loader) = (platform::windows_powershell(), windows::remoting::loader());
+        command.arg(&loader);
+        Self {
+            command,
+            program: "powershell.exe",
+            loader,
+            agent,
+        }
+    }
+}

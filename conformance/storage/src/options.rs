@@ -1,0 +1,46 @@
+//! What a run on a disk array may do, and where it keeps things.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use crate::transcript::Transcript;
+
+/// The settings of a run on a disk array. The default only reads.
+#[derive(Debug, Clone, Default)]
+pub struct Options {
+    /// Whether it may register keys and write a scratch block.
+    pub may_write: bool,
+    /// Whether SPC cases may reset the whole target, which disturbs its other LUNs.
+    pub may_reset_target: bool,
+    /// Serial numbers of LUNs that are tested even if they hold data or foreign keys.
+    pub serials: Vec<String>,
+    /// The folder for locks, and for copies of blocks that must survive `kill -9`.
+    pub folder: PathBuf,
+    /// The arbitration clock.
+    pub timing: Timing,
+    /// Where commands and replies are logged.
+    pub transcript: Transcript,
+    /// Set this to stop the run; it restores the LUN and returns.
+    pub interrupt: Arc<AtomicBool>,
+}
+
+/// The clock of disk arbitration. Only tests of the profile itself change it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Timing {
+    /// How long an owner waits between checks of its disk; a challenger waits twice as long.
+    pub interval: Duration,
+    /// How long a reply or a defence may take: what is left of the challenger's wait.
+    pub limit: Duration,
+}
+
+impl Default for Timing {
+    /// DiskArbInterval is 3 s (MS-CSVP); Server 2022 is reported to wait 6 s as a challenger.
+    fn default() -> Self {
+        Self {
+            interval: Duration::from_secs(3),
+            limit: Duration::from_secs(3),
+        }
+    }
+}

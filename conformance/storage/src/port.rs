@@ -1,0 +1,138 @@
+//! One host's access to a LUN, whatever the transport.
+//!
+//! The Windows profile and the safety checks send all their commands through [`Port`], and only
+//! these: INQUIRY (standard data, VPD pages 80h and 83h), TEST UNIT READY, READ CAPACITY (10 and
+//! 16), READ(10), WRITE(10), PERSISTENT RESERVE IN (READ KEYS, READ RESERVATION) and PERSISTENT
+//! RESERVE OUT (REGISTER, REGISTER AND IGNORE EXISTING KEY, RESERVE, RELEASE, CLEAR, PREEMPT).
+
+use std::fmt;
+
+pub use libiscsi::Answer;
+
+use crate::answer::{self, GOOD, UNIT_ATTENTION};
+use crate::initiator::{REGISTER, REGISTER_AND_IGNORE};
+
+/// One host's access to a LUN: a session, a block device, or a multipath map.
+///
+/// A port with several paths registers and unregisters its key on all of them, so READ KEYS may
+/// list that key several times.
+pub trait Port: Send {
+    /// A name for messages, such as `ssh://node-1/dev/sdb`. It never contains a secret.
+    fn name(&self) -> String;
+
+    /// Sends a command that writes `data_out`, or reads up to `data_in_max` bytes, or does neither.
+    /// Unit attentions and BUSY may be returned; the caller retries.
+    ///
+    /// # Errors
+    /// Why there is no SCSI status: a timeout, or a broken transport. The caller goes on to use the
+    /// port to restore the LUN, so it should reconnect on the next call if it can.
+    fn send(&mut self, cdb: &[u8], data_out: &[u8], data_in_max: usize) -> Result<Answer, String>;
+
+    /// The bus that the host sees the LUN on.
+    fn bus(&self) -> Bus {
+        Bus::Unknown
+    }
+
+    /// The single paths of a multipath port, each the same I_T nexus that this port uses for it.
+    /// They are used beside this port, for reading state and for reading and writing blocks.
+    ///
+    /// # Errors
+    /// Why a path cannot be opened.
+    fn paths(&mut self) -> Result<Vec<Box<dyn Port>>, String> {
+        Ok(Vec::new())
+    }
+
+    /// Opens one more session of the same initiator, which is a new I_T nexus; `None` if the
+    /// transport cannot do that. Equal values of `number` give the same nexus.
+    ///
+    /// # Errors
+    /// Why the target refuses the session.
+    fn extra_session(&mut self, _number: u16) -> Result<Option<Box<dyn Port>>, String> {
+        Ok(None)
+    }
+
+    /// The host's own tool for reservations on these paths, if it needs one. [`Port::send`] must
+    /// not use it, because the tool gets a verdict apart from the array's.
+    fn tool(&mut self) -> Option<Tool> {
+        None
+    }
+}
+
+/// Software of a host that spreads reservation commands over its paths.
+#[derive(Debug)]
+pub struct Tool {
+    /// Its name, such as `mpathpersist`.
+    pub name: &'static str,
+    /// The same I_T nexuses through the tool, or why it cannot be used.
+    pub port: Result<Box<dyn Port>, String>,
+}
+
+/// Sends as a multipath driver does: keys are registered on all paths, and other commands take the
+/// first path that is not on standby. There must be a path.
+pub(super) fn send_on_paths(
+    paths: &mut [impl Port],
+    cdb: &[u8],
+    data_out: &[u8],
+    data_in_max: usize,
+) -> Result<Answer, String> {
+    let registers = matches!(cdb, [0x5f, REGISTER | REGISTER_AND_IGNORE, ..]);
+    let mut reply = paths[0].send(cdb, data_out, data_in_max)?;
+    for path in &mut paths[1..] {
+        if !(registers && reply.status == GOOD || answer::is_standby(&reply)) {
+            break;
+        }
+        // The caller's retry after a unit attention would repeat the paths that are done.
+        for _ in 0..16 {
+            reply = path.send(cdb, data_out, data_in_max)?;
+            if !matches!(reply.sense, Some((UNIT_ATTENTION, _))) {
+                break;
+            }
+        }
+    }
+    Ok(reply)
+}
+
+impl fmt::Debug for dyn Port {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name())
+    }
+}
+
+/// How a host is attached to a LUN.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Bus {
+    /// iSCSI.
+    Iscsi,
+    /// Fibre Channel.
+    FibreChannel,
+    /// Serial Attached SCSI.
+    Sas,
+    /// NVMe, over any transport.
+    Nvme,
+    /// virtio-scsi or virtio-blk.
+    Virtio,
+    /// Parallel SCSI, real or emulated.
+    ParallelScsi,
+    /// ATA or SATA.
+    Ata,
+    /// USB.
+    Usb,
+    /// The host does not say.
+    Unknown,
+}
+
+impl fmt::Display for Bus {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Iscsi => "iSCSI",
+            Self::FibreChannel => "Fibre Channel",
+            Self::Sas => "SAS",
+            Self::Nvme => "NVMe",
+            Self::Virtio => "virtio",
+            Self::ParallelScsi => "parallel SCSI",
+            Self::Ata => "ATA",
+            Self::Usb => "USB",
+            Self::Unknown => "an unknown bus",
+        })
+    }
+}

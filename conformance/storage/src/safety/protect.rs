@@ -1,0 +1,117 @@
+//! The order of a run that writes: survey, refuse or announce, prepare, test, restore.
+
+use std::fs;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
+use super::{Announce, Guard, Scratch, Survey, Usage, is_named};
+use crate::answer::Want;
+use crate::host::Problem;
+use crate::lun::Lun;
+use crate::options::Options;
+
+/// Why tests that write did not run.
+#[derive(Debug)]
+pub(crate) enum Unprepared {
+    /// The run may only read.
+    ReadOnly,
+    /// It would not be safe.
+    Refused(String),
+    /// The LUN with this index gave a wrong reply, or none.
+    Problem(usize, Problem),
+}
+
+impl Unprepared {
+    /// Reading keys conflicts only with a reservation of SPC-2, so that LUN is in use.
+    pub(super) fn of(at: usize, problem: Problem) -> Self {
+        match problem.failure() {
+            Some(it) if it.actual == Want::Conflict.to_string() => Self::Refused(format!(
+                "another host has reserved the LUN, perhaps with RESERVE(6): {}",
+                problem.summary()
+            )),
+            _ => Self::Problem(at, problem),
+        }
+    }
+}
+
+/// What happened around the tests.
+#[derive(Debug, Default)]
+pub(crate) struct Protection {
+    /// What was on each LUN, as far as they were surveyed.
+    pub usages: Vec<Usage>,
+    pub unprepared: Option<Unprepared>,
+    /// Keys of other hosts that are gone, as was announced.
+    pub lost: Vec<String>,
+    /// What should have been restored and was not.
+    pub errors: Vec<String>,
+}
+
+/// Runs `tests` on LUNs without keys, each with its scratch block, and restores the LUNs. If one
+/// LUN is refused, none is touched.
+pub(crate) fn protect(
+    luns: &mut [Lun],
+    context: (&Options, Announce<'_>),
+    tests: impl FnOnce(&mut [Lun], Vec<Scratch>),
+) -> Protection {
+    let (mut protection, mut guards) = (Protection::default(), Vec::new());
+    context.0.transcript.heading("safety checks");
+    let ran = catch_unwind(AssertUnwindSafe(|| {
+        let scratches = prepare(luns, context, &mut protection.usages, &mut guards);
+        scratches.map(|scratches| tests(luns, scratches))
+    }));
+    context.0.transcript.heading("restoring");
+    let mut copies = Vec::new();
+    for (guard, lun) in guards.into_iter().zip(luns) {
+        let restored = guard.restore(lun);
+        protection.errors.extend(restored.errors);
+        protection.lost.extend(restored.lost);
+        copies.extend(restored.copy);
+    }
+    for copy in copies.iter().filter(|_| protection.errors.is_empty()) {
+        let _a_stale_copy_does_no_harm = fs::remove_file(copy);
+    }
+    protection.unprepared = ran.unwrap_or_else(|panic| resume_unwind(panic)).err();
+    protection
+}
+
+fn prepare(
+    luns: &mut [Lun],
+    (options, announce): (&Options, Announce<'_>),
+    usages: &mut Vec<Usage>,
+    guards: &mut Vec<Guard>,
+) -> Result<Vec<Scratch>, Unprepared> {
+    let mut surveys = Vec::new();
+    for (at, lun) in luns.iter_mut().enumerate() {
+        let survey = Survey::take(lun).map_err(|it| Unprepared::of(at, it))?;
+        usages.push(survey.usage());
+        surveys.push(survey);
+    }
+    if !options.may_write {
+        return Err(Unprepared::ReadOnly);
+    }
+    refuse(luns, &surveys, options).map_err(Unprepared::Refused)?;
+    let guard = |(lun, survey)| Guard::new(lun, survey, options, announce);
+    let all: Result<_, _> = luns.iter().zip(&surveys).map(guard).collect();
+    *guards = all.map_err(Unprepared::Refused)?;
+    let all = guards.iter_mut().zip(luns).zip(surveys).enumerate();
+    all.map(|(at, ((guard, lun), survey))| guard.prepare((at, lun), survey, (options, announce)))
+        .collect()
+}
+
+fn refuse(luns: &[Lun], surveys: &[Survey], options: &Options) -> Result<(), String> {
+    // A serial number that matches nothing suggests that the address is not the intended one.
+    if !options.serials.is_empty() && !luns.iter().any(|lun| is_named(lun, options)) {
+        let serials: Vec<&str> = luns.iter().map(|it| it.identity.serial.as_str()).collect();
+        let (given, found) = (options.serials.join(", "), serials.join(", "));
+        return Err(format!(
+            "--serial says {given}, but the serial number is {found}; check the address"
+        ));
+    }
+    let refusals = luns.iter().zip(surveys);
+    let refusals: Vec<_> = refusals
+        .flat_map(|it| it.1.refusal(it.0, options))
+        .collect();
+    match refusals.is_empty() {
+        true => Ok(()),
+        false => Err(refusals.join(". ")),
+    }
+}

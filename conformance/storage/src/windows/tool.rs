@@ -1,0 +1,47 @@
+//! The tests that write, once more through the multipath tools of the hosts.
+//!
+//! The array has passed them over its single paths, so what fails now is the tool's defect. Safety
+//! checks and the restoration never go through a tool.
+
+use std::mem::swap;
+
+use super::report::{ToolResult, Validation};
+use super::{Disk, TESTS, run_writing};
+use crate::host::Host;
+use crate::port::Tool;
+
+/// `None` if no host has a tool.
+pub(super) fn validate(disks: &mut [Disk<'_>]) -> Option<ToolResult> {
+    let options = disks.first()?.options;
+    let writing = TESTS.iter().filter(|test| test.writes.is_some());
+    let mut report = Validation::new(writing.map(|test| test.name));
+    let mut tool_name = None;
+    let through_tool = |host: &mut Host| {
+        let Tool { name, port } = host.port.tool()?;
+        tool_name = Some(name);
+        let port = port.map_err(|why| report.stop(format!("{}: {why}", host.name)));
+        let mut through = Host::new(port.ok()?, options);
+        through.name = format!("{} through {name}", host.name);
+        Some(through)
+    };
+    let mut others: Vec<_> = hosts(disks).map(through_tool).collect();
+    let name = tool_name?;
+    exchange(disks, &mut others);
+    run_writing(disks, &mut report);
+    exchange(disks, &mut others);
+    Some(report.of_tool(name))
+}
+
+fn hosts<'a>(disks: &'a mut [Disk<'_>]) -> impl Iterator<Item = &'a mut Host> {
+    disks.iter_mut().flat_map(|disk| &mut disk.lun.hosts)
+}
+
+/// Exchanges each host for its counterpart, which takes over the single paths.
+fn exchange(disks: &mut [Disk<'_>], others: &mut [Option<Host>]) {
+    for (host, other) in hosts(disks).zip(others) {
+        if let Some(other) = other {
+            swap(host, other);
+            swap(&mut host.paths, &mut other.paths);
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! How a command line names a real cluster: by its subject file, or by its name.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+
+/// A real cluster as the user has named it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ClusterName {
+    /// The path of its subject file.
+    File(PathBuf),
+    /// Its own name or that of a node, which is asked for the other nodes.
+    Computer(String),
+    /// The cluster that this machine is a node of.
+    ThisNode,
+}
+
+impl ClusterName {
+    /// Returns what `--subject` names. On Windows `local` is the cluster of this node.
+    pub(crate) fn of_subject(subject: &Path) -> Self {
+        match platform::IS_WINDOWS && subject.as_os_str() == "local" {
+            true => Self::ThisNode,
+            false => Self::File(subject.to_owned()),
+        }
+    }
+
+    /// Returns the cluster of a command that names none: on Windows, that of this node.
+    pub(crate) fn by_default() -> Option<Self> {
+        platform::IS_WINDOWS.then_some(Self::ThisNode)
+    }
+}
+
+/// The flags that name a real cluster.
+#[derive(Debug, Args)]
+#[group(id = "real_cluster", multiple = false)]
+pub(crate) struct ClusterFlags {
+    /// Ask the real cluster of this subject file; on Windows, `local` is the cluster of this node
+    #[arg(long, value_name = "FILE")]
+    subject: Option<PathBuf>,
+    /// Ask the Windows cluster of this name, by PowerShell remoting with your own log-on
+    #[arg(long, value_name = "NAME")]
+    cluster: Option<String>,
+}
+
+impl ClusterFlags {
+    pub(crate) fn name(&self) -> Option<ClusterName> {
+        let subject = self.subject.as_deref().map(ClusterName::of_subject);
+        subject.or(self.cluster.clone().map(ClusterName::Computer))
+    }
+}

@@ -1,0 +1,64 @@
+//! Stands for `real` in a build without labs of processes and containers.
+
+#[cfg(feature = "suite")]
+mod for_suite;
+
+use anyhow::bail;
+use file::model::Lab;
+use page::Recording;
+use play::report::RunReport;
+
+use super::lacks;
+use crate::backend::{Backend, Expose};
+
+#[cfg(feature = "suite")]
+pub(crate) use for_suite::{allow_many_files, conformance, doctor, gc, inspect};
+
+/// This build has no labs that outlast it.
+pub(crate) fn take_all_down() {}
+
+/// How many processors there are for containers.
+pub(crate) fn processors() -> u32 {
+    let own = std::thread::available_parallelism().map_or(1, usize::from);
+    u32::try_from(own).unwrap_or(u32::MAX)
+}
+
+/// This build has no containers.
+pub(crate) fn enters_containers() -> bool {
+    false
+}
+
+/// The simulator needs nothing of this computer.
+pub(crate) fn missing(_: &Lab, _: Backend) -> Vec<String> {
+    Vec::new()
+}
+
+/// This build reads no resource DLLs.
+pub(crate) fn unloadable(_: &Lab, _: Backend) -> Vec<(file::Position, String)> {
+    Vec::new()
+}
+
+pub(crate) fn play(
+    _: Lab,
+    _: u64,
+    backend: Backend,
+    _: (Option<Expose>, bool),
+    _: Option<&mut Option<Vec<u8>>>,
+) -> anyhow::Result<(RunReport, Option<Recording>)> {
+    bail!(lacks(&format!("the backend `{}`", backend.label())))
+}
+
+/// This build sees no lab that is up.
+pub(crate) mod live {
+    pub(crate) fn watched(_: Option<&str>) -> anyhow::Result<crate::open::Watched> {
+        anyhow::bail!(super::lacks("the page of a running lab"))
+    }
+
+    pub(crate) fn names() -> Vec<String> {
+        Vec::new()
+    }
+
+    pub(crate) fn status(_: Option<&str>) -> Option<admin::Status> {
+        None
+    }
+}

@@ -1,0 +1,60 @@
+//! Runs the collector of `audit` and `import` on the nodes of a real cluster.
+
+use anyhow::{Context, bail};
+use file::ClusterKind;
+use import::{INPUT_BYTES_MAX, Input, Part};
+use remote::Reader;
+
+use super::subject;
+use crate::cluster_name::ClusterName;
+use crate::import::{Inputs, Refusal};
+use crate::output;
+
+/// Returns the listings of a cluster. Only commands that read are sent.
+pub(crate) fn collect(name: &ClusterName) -> anyhow::Result<Result<Inputs, Refusal>> {
+    let Some(cluster) = subject::find(name)? else {
+        return Ok(Err(Refusal::BAD_SUBJECT_FILE));
+    };
+    if cluster.kind != ClusterKind::Windows {
+        let why = "only `subject: windows` becomes a lab: labs decide as Windows does";
+        return Ok(Err(Refusal::of(why.to_owned())));
+    }
+    output::error("asking the nodes of the cluster");
+    let files = vec![listings(&mut Reader::connect(&cluster))?];
+    let expected = match name {
+        ClusterName::File(path) => cluster.name.map(|it| (path.clone(), it)),
+        _ => None,
+    };
+    Ok(Ok(Inputs { files, expected }))
+}
+
+/// Returns the collector's document, under the name of the node that listed the cluster.
+fn listings(reader: &mut Reader) -> anyhow::Result<Input> {
+    let silent = reader.silent.iter();
+    let mut problems: Vec<String> = silent.map(|(node, why)| format!("{node}: {why}")).collect();
+    let nodes = reader.nodes();
+    let mut run = |nodes: &[String], part: Part| {
+        let outputs = reader.run(nodes, &part.script(), INPUT_BYTES_MAX);
+        let outputs = outputs.into_iter();
+        outputs.map(|(node, it)| it.map_err(|why| format!("{node}: {why}")))
+    };
+    for name in &nodes {
+        // A node whose service is stopped answers too, with errors in place of the cluster.
+        let cluster = run(std::slice::from_ref(name), Part::Cluster).collect::<Result<String, _>>();
+        let cluster = cluster.and_then(|it| match import::why_no_cluster(&it) {
+            Some(why) => Err(format!("{name}: {why}")),
+            None => Ok(it),
+        });
+        let Ok(cluster) = cluster.map_err(|why| problems.push(why)) else {
+            continue;
+        };
+        let parts =
+            run(&nodes, Part::Node).filter_map(|it| it.map_err(|why| problems.push(why)).ok());
+        let whole = import::merge(&cluster, &parts.collect::<Vec<_>>());
+        let whole = whole.context("the collector's output cannot be read")?;
+        problems.iter().for_each(|it| output::error(it));
+        let (name, bytes) = (name.clone(), whole.into_bytes());
+        return Ok(Input { name, bytes });
+    }
+    bail!("no node lists its cluster:\n  {}", problems.join("\n  "))
+}

@@ -1,0 +1,489 @@
+//! `looksalive conformance`: lists the cases of the suite, or runs them on a subject.
+
+mod kept;
+pub(crate) mod printing;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use base::Generation;
+use clap::{Args, Subcommand, ValueEnum};
+use conformance::{
+    Factory, Heard, REFERENCE, Reference, Report, Selection, Simulator, Table, list, run_silently,
+    run_with_progress,
+};
+use file::{May, RealCluster};
+use libtest_mimic::Arguments;
+use remote::Remote;
+use serde_json::json;
+
+use super::subject;
+use crate::backend::Backend;
+use crate::cluster_name::ClusterName;
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::real::conformance as linux;
+use crate::shard::{self, Shard};
+use crate::{output, units};
+use kept::KeptRuns;
+use printing::{Style, annotate, counting, print, progress};
+
+/// Version of the JSON that `list` prints.
+const FORMAT_VERSION: u32 = 1;
+
+/// Test a cluster, an array or the emulator against documented behaviour
+#[derive(Debug, Args)]
+pub(crate) struct Conformance {
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Debug, Subcommand)]
+enum Verb {
+    /// List the cases
+    List {
+        #[command(flatten)]
+        choice: Choice,
+        /// Output format
+        #[arg(long, value_enum, default_value_t = Format::Text)]
+        format: Format,
+        /// List the documented facts instead, each with the cases that test it
+        #[arg(long, conflicts_with_all = ["generation", "format"])]
+        reference: bool,
+    },
+    /// Run the cases on a subject
+    Run(Box<Run>),
+}
+
+/// How the suite is run.
+#[derive(Debug, Args)]
+pub(crate) struct Run {
+    #[command(flatten)]
+    pub(crate) suite: Suite,
+    /// Change nothing. For a real cluster, print every command that a run would send; for a disk
+    /// array, each test with what it sends
+    #[arg(long, conflicts_with_all = ["shard", "report"])]
+    pub(crate) dry_run: bool,
+    /// Run only shard i of n, written i/n; by default taken from a Kubernetes Indexed Job, a Slurm
+    /// array or a GitLab parallel job. A disk array is always tested whole
+    #[arg(long, value_name = "I/N", value_parser = units::shard)]
+    pub(crate) shard: Option<Shard>,
+    /// Save results in this folder, for `merge` and as report.html; an interrupted run resumes
+    /// from it. For one cluster only. For a disk array it gets the report, and all commands with
+    /// their replies
+    #[arg(long, value_name = "DIR")]
+    pub(crate) report: Option<PathBuf>,
+    /// Output format
+    #[arg(long, value_enum)]
+    pub(crate) format: Option<Style>,
+    /// Do not ask before a cluster without a subject file is changed
+    #[arg(long, short)]
+    yes: bool,
+    #[command(flatten)]
+    pub(crate) linux: linux::Flags,
+}
+
+/// What is run, and on what.
+#[derive(Debug, Args)]
+pub(crate) struct Suite {
+    #[command(flatten)]
+    pub(crate) choice: Choice,
+    /// What to test: `sim`, `local`, `docker`, the subject file of a real cluster, or a LUN as
+    /// `iscsi://HOST:PORT/TARGET-NAME/LUN` for each portal, or as `/dev/DEVICE` or
+    /// `ssh://HOST/dev/DEVICE` for each host; several clusters are shown side by side. On Windows,
+    /// `local` is the cluster of this node
+    #[arg(long = "subject", value_name = "SUBJECT", default_value = "sim")]
+    pub(crate) subjects: Vec<String>,
+    /// Test the Windows cluster of this name, by PowerShell remoting with your own log-on
+    #[arg(long, value_name = "NAME", conflicts_with = "subjects")]
+    pub(crate) cluster: Option<String>,
+    /// How many seconds of real time a case may take; default: 60 on `local` and `docker`, 900 on a
+    /// real cluster. For a resource DLL, its PendingTimeout and DeadlockTimeout
+    #[arg(long = "timeout", alias = "patience", value_name = "SECONDS")]
+    pub(crate) timeout: Option<u64>,
+    /// On `local` and `docker`, divides all cluster intervals and timeouts by N. CPU and I/O time
+    /// do not shrink, so a high N can cause missed heartbeats: a case that passes only when rerun
+    /// at a lower speed keeps its first verdict and is reported as flaky
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
+    pub(crate) speed: u32,
+    /// How many cases run at a time; default: one for each CPU on `sim`, eight for each on `local`
+    /// and `docker`, where cases mostly wait
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) jobs: Option<u16>,
+}
+
+impl Suite {
+    /// The arguments of the command that runs it.
+    pub(crate) fn argv(&self) -> Vec<String> {
+        let mut argv = vec!["conformance".to_owned(), "run".to_owned()];
+        argv.extend(self.choice.filter.clone());
+        let mut flag = |name: &str, value: String| argv.extend([name.to_owned(), value]);
+        if let Some(generation) = self.choice.generation {
+            flag("--generation", generation.to_string());
+        }
+        if self.choice.is_safe() {
+            flag("--profile", "safe".to_owned());
+        }
+        match &self.cluster {
+            Some(name) => flag("--cluster", name.clone()),
+            None => self
+                .subjects
+                .iter()
+                .for_each(|it| flag("--subject", it.clone())),
+        }
+        let is_real = self.has_real_cluster();
+        flag("--patience", self.timeout(is_real).as_secs().to_string());
+        flag("--speed", self.speed.to_string());
+        if let Some(jobs) = self.jobs {
+            flag("--jobs", jobs.to_string());
+        }
+        argv
+    }
+
+    /// Whether those arguments would show a CHAP secret.
+    #[cfg(live)]
+    pub(crate) fn has_secret(&self) -> bool {
+        let has = |it: &String| it.starts_with("iscsi://") && it.contains('%');
+        self.subjects.iter().any(has)
+    }
+
+    fn timeout(&self, is_real: bool) -> Duration {
+        let usual = if is_real {
+            subject::TIMEOUT
+        } else {
+            Duration::from_secs(60)
+        };
+        self.timeout.map_or(usual, Duration::from_secs)
+    }
+
+    /// Connects to a real cluster, and says what the run will do to it.
+    fn open(&self, cluster: RealCluster) -> anyhow::Result<Remote> {
+        let cluster = self.choice.restrict(cluster);
+        let remote = Remote::open(&cluster, self.timeout(true), output::error)?;
+        let mut selection = self.choice.selection();
+        selection.generation = selection.generation.or(remote.shared());
+        output::error("rehearsing the cases in the simulator");
+        output::error(&remote.forecast(&selection).to_string());
+        Ok(remote)
+    }
+
+    /// Returns what the subjects stand for, if they are clusters.
+    fn chosen(&self) -> Vec<Chosen> {
+        if let Some(name) = &self.cluster {
+            return vec![Chosen::Real(ClusterName::Computer(name.clone()))];
+        }
+        let chosen = |subject: &String| match ClusterName::of_subject(subject.as_ref()) {
+            name @ ClusterName::ThisNode => Chosen::Real(name),
+            name => Backend::from_str(subject, false).map_or(Chosen::Real(name), Chosen::Labs),
+        };
+        self.subjects.iter().map(chosen).collect()
+    }
+
+    fn has_real_cluster(&self) -> bool {
+        self.chosen().iter().any(|it| matches!(it, Chosen::Real(_)))
+    }
+
+    /// Returns the clusters to test, or the exit code if a file has mistakes or the user declines.
+    fn clusters(&self, has_consent: bool) -> anyhow::Result<Result<Vec<Arc<dyn Factory>>, Exit>> {
+        let mut factories: Vec<Arc<dyn Factory>> = Vec::new();
+        for chosen in self.chosen() {
+            factories.push(match chosen {
+                Chosen::Labs(Backend::Sim) => Arc::new(Simulator),
+                Chosen::Labs(backend) => linux::labs(backend, self.timeout(false), self.speed)?,
+                Chosen::Real(name) => {
+                    let Some(cluster) = subject::find(&name)? else {
+                        return Ok(Err(Exit::Usage));
+                    };
+                    let (selection, timeout) = (self.choice.selection(), self.timeout(true));
+                    if !has_consent
+                        && !matches!(name, ClusterName::File(_))
+                        && let Some(exit) = subject::confirm(&cluster, selection, timeout)?
+                    {
+                        return Ok(Err(exit));
+                    }
+                    Arc::new(self.open(cluster)?)
+                }
+            });
+        }
+        Ok(Ok(factories))
+    }
+}
+
+/// A cluster to test.
+enum Chosen {
+    /// The emulator, with a lab for each case.
+    Labs(Backend),
+    Real(ClusterName),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Choice {
+    /// Part of a case's id, or the id of a clause; else any text of an id or title, in any case
+    pub(crate) filter: Option<String>,
+    /// Only the cases of a profile
+    #[arg(long, value_enum)]
+    pub(crate) profile: Option<Profile>,
+    /// Only this release of Windows Server
+    #[arg(
+        long = "release",
+        alias = "generation",
+        value_name = "RELEASE",
+        value_name = "GENERATION"
+    )]
+    pub(crate) generation: Option<Generation>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Profile {
+    /// For the first run on a cluster: health checks, restarts, moves and properties of roles of
+    /// its own, in at most 15 minutes
+    Safe,
+    /// For a disk array: only what Windows needs. Fit (exit code 0), not fit (1) or not judged (2).
+    /// Registers keys and writes one block, and restores both
+    Windows,
+}
+
+impl Choice {
+    pub(crate) fn is_safe(&self) -> bool {
+        self.profile == Some(Profile::Safe)
+    }
+
+    /// The cluster with no more permissions than the profile needs.
+    fn restrict(&self, mut cluster: RealCluster) -> RealCluster {
+        if self.is_safe() {
+            cluster
+                .may
+                .retain(|it| matches!(it, May::Read | May::OwnGroups));
+        }
+        cluster
+    }
+
+    fn selection(&self) -> Selection {
+        Selection {
+            filter: self.filter.clone(),
+            is_safe: self.is_safe(),
+            generation: self.generation,
+            ..Selection::default()
+        }
+    }
+}
+
+impl Conformance {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        match self.verb {
+            Verb::List {
+                choice,
+                reference: true,
+                ..
+            } => show_reference(&choice),
+            Verb::List { choice, format, .. } => show(&choice, format),
+            Verb::Run(run) if linux::applies(&run) => linux::run(&run),
+            Verb::Run(run) if run.suite.choice.profile == Some(Profile::Windows) => Ok(no_array()),
+            Verb::Run(run) if run.dry_run => run.rehearse(),
+            Verb::Run(run) => run.run(),
+        }
+    }
+
+    /// Returns `false` for a disk array or a resource DLL, whose run cleans up by itself.
+    pub(crate) fn ends_on_interrupt(&self) -> bool {
+        !matches!(&self.verb, Verb::Run(run) if linux::applies(run))
+    }
+
+    /// What is run, if that is asked for.
+    pub(crate) fn suite(self) -> Option<Suite> {
+        match self.verb {
+            Verb::List { .. } => None,
+            Verb::Run(run) => Some(run.suite),
+        }
+    }
+}
+
+impl Run {
+    pub(crate) fn style(&self) -> Style {
+        Style::or_usual(self.format)
+    }
+
+    fn run(self) -> anyhow::Result<Exit> {
+        if self.suite.has_real_cluster() {
+            self.report
+                .as_deref()
+                .map(subject::keep_transcript)
+                .transpose()?;
+        }
+        let clusters = match self.suite.clusters(self.yes)? {
+            Ok(clusters) => clusters,
+            Err(exit) => return Ok(exit),
+        };
+        if self.report.is_some() && clusters.len() != 1 {
+            output::error(
+                "--report saves the results of one cluster; name `sim`, `local` or `docker`",
+            );
+            return Ok(Exit::Usage);
+        }
+        let mut selection = self.suite.choice.selection();
+        let release = clusters.iter().find_map(|it| it.shared());
+        selection.generation = selection.generation.or(release);
+        if list(&selection).is_empty() {
+            return nothing(&self.suite.choice);
+        }
+        let selection = Selection {
+            shard: shard::own(self.shard),
+            ..selection
+        };
+        if release.is_some() && selection.shard.is_some() {
+            output::error("a real cluster is tested whole: cases of two shards would disturb it");
+            return Ok(Exit::Usage);
+        }
+        match clusters.as_slice() {
+            [one] => self.on_one(selection, one),
+            several => self.on_all(&selection, several),
+        }
+    }
+
+    fn rehearse(&self) -> anyhow::Result<Exit> {
+        let (suite, format) = (&self.suite, self.style().format().printed());
+        match suite.chosen().as_slice() {
+            _ if list(&suite.choice.selection()).is_empty() => nothing(&suite.choice),
+            [Chosen::Real(name)] => {
+                let run = (suite.choice.selection(), suite.timeout(true));
+                subject::with(name, |it| {
+                    subject::show(&suite.choice.restrict(it.clone()), Some(run), format)
+                })
+            }
+            _ => {
+                output::error(
+                    "--dry-run is for one real cluster: name it with --subject or --cluster",
+                );
+                Ok(Exit::Usage)
+            }
+        }
+    }
+
+    fn on_one(&self, selection: Selection, factory: &Arc<dyn Factory>) -> anyhow::Result<Exit> {
+        let Some(folder) = &self.report else {
+            let nobody: Heard = Arc::new(|_| {});
+            return print(self.style(), &self.play(&selection, factory, &nobody));
+        };
+        let kept = KeptRuns::open(folder, self.suite.argv(), selection.shard)?;
+        let selection = Selection {
+            done: kept.done()?,
+            ..selection
+        };
+        // The report is made of all that was kept, which has these runs too.
+        let _runs_of_now = self.play(&selection, factory, &kept.heard());
+        let report = kept.end(factory.name())?;
+        if selection.shard.is_none() {
+            kept::write_page(folder, &report)?;
+        }
+        print(self.style(), &report)
+    }
+
+    fn play(&self, selection: &Selection, factory: &Arc<dyn Factory>, heard: &Heard) -> Report {
+        let jobs = factory.shared().map(|_| 1).or(self.suite.jobs);
+        let jobs = jobs.map_or_else(|| factory.jobs(), usize::from);
+        match self.style() {
+            Style::Json => run_silently(selection, factory.as_ref(), jobs, heard),
+            Style::Summary => {
+                let heard = counting(heard, selection.runs().len());
+                run_silently(selection, factory.as_ref(), jobs, &heard)
+            }
+            Style::Libtest | Style::Text | Style::Github => {
+                let arguments = Arguments {
+                    test_threads: Some(jobs),
+                    ..progress()
+                };
+                run_with_progress(selection, Arc::clone(factory), &arguments, heard)
+            }
+        }
+    }
+
+    /// Runs the selection on one cluster after the other, and shows them side by side.
+    fn on_all(
+        &self,
+        selection: &Selection,
+        factories: &[Arc<dyn Factory>],
+    ) -> anyhow::Result<Exit> {
+        let nobody: Heard = Arc::new(|_| {});
+        let reports = factories.iter().map(|it| self.play(selection, it, &nobody));
+        let reports: Vec<Report> = reports.collect();
+        reports
+            .iter()
+            .try_for_each(|it| annotate(self.style(), it))?;
+        let table = Table::of(reports);
+        match self.style().format().printed() {
+            Format::Json => output::print(&format!("{}\n", table.json()?))?,
+            Format::Text => output::print(&format!("{table}\n"))?,
+        }
+        Ok(exit(table.exit_code()))
+    }
+}
+
+fn show_reference(choice: &Choice) -> anyhow::Result<Exit> {
+    let reference = Reference::parse(REFERENCE)?;
+    let rows = reference.rows(choice.filter.as_deref());
+    if rows.is_empty() {
+        let filter = choice.filter.as_deref().unwrap_or_default();
+        output::error(&format!(
+            "no row of the reference matches {filter}; without a filter all are shown"
+        ));
+        return Ok(Exit::Usage);
+    }
+    output::print(&format!("{rows}\n{}", reference.table()))?;
+    Ok(Exit::Good)
+}
+
+fn show(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
+    let mut cases = list(&choice.selection());
+    if choice.generation.is_none() && !choice.is_safe() {
+        // What disk arrays must do has no generation.
+        cases.extend(linux::list(choice.filter.as_deref()));
+    }
+    if cases.is_empty() {
+        return nothing(choice);
+    }
+    match format {
+        Format::Json => {
+            let document = json!({ "version": FORMAT_VERSION, "cases": cases });
+            output::print(&format!("{document:#}\n"))?;
+        }
+        Format::Text => {
+            let line = |case: &conformance::Listed| {
+                let (clauses, releases) = (case.clauses.join(" "), case.generations.join(" "));
+                let about = match case.generations.is_empty() {
+                    true if case.id.starts_with("dll/") => "for resource DLLs".to_owned(),
+                    true => "for disk arrays".to_owned(),
+                    false => format!("{clauses} | {releases}"),
+                };
+                format!("{}\n    {}\n    {about}\n", case.id, case.title)
+            };
+            let lines: String = cases.iter().map(line).collect();
+            output::print(&format!("{lines}{} cases\n", cases.len()))?;
+        }
+    }
+    Ok(Exit::Good)
+}
+
+pub(crate) fn nothing(choice: &Choice) -> anyhow::Result<Exit> {
+    let filter = choice.filter.as_deref().unwrap_or("this selection");
+    let filter = linux::without_secret(filter);
+    output::error(&format!(
+        "no case matches {filter}; `conformance list` shows them all"
+    ));
+    Ok(Exit::Usage)
+}
+
+/// Refuses flags for a disk array in a run that names none.
+pub(crate) fn no_array() -> Exit {
+    output::error("these flags are for a disk array: name its LUN with --subject");
+    Exit::Usage
+}
+
+pub(crate) fn exit(code: u8) -> Exit {
+    match code {
+        0 => Exit::Good,
+        1 => Exit::Failed,
+        _ => Exit::Inconclusive,
+    }
+}

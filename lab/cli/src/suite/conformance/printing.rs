@@ -1,0 +1,124 @@
+//! How a run of the suite on clusters is shown.
+
+use std::io::{IsTerminal, Write, stderr, stdout};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use clap::ValueEnum;
+use conformance::{Heard, Report, Row, Summary, Verdict};
+use libtest_mimic::{Arguments, ColorSetting};
+
+use super::exit;
+use crate::exit::Exit;
+use crate::format::{Format, VerdictFormat};
+use crate::github::{self, Finding, Level};
+use crate::output;
+
+/// How the results are printed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Style {
+    /// One page on health checks, quorum and failover timing; the default on a terminal
+    Summary,
+    /// A line for each run as from `cargo test`, then all details; the default in a pipe
+    Libtest,
+    /// The same as `libtest`
+    Text,
+    /// One JSON document on standard output
+    Json,
+    /// As `libtest`, with annotations and a step summary; the default in GitHub Actions
+    Github,
+}
+
+impl Style {
+    /// What was asked for, or what is usual where this runs.
+    pub(super) fn or_usual(asked: Option<Self>) -> Self {
+        match (asked, VerdictFormat::or_usual(None)) {
+            (Some(asked), _) => asked,
+            (None, VerdictFormat::Github) => Self::Github,
+            (None, _) if stdout().is_terminal() => Self::Summary,
+            (None, _) => Self::Libtest,
+        }
+    }
+
+    pub(crate) fn format(self) -> VerdictFormat {
+        match self {
+            Self::Summary | Self::Libtest | Self::Text => VerdictFormat::Text,
+            Self::Json => VerdictFormat::Json,
+            Self::Github => VerdictFormat::Github,
+        }
+    }
+}
+
+/// Also counts the runs that have ended, in one line of a terminal.
+pub(super) fn counting(heard: &Heard, runs: usize) -> Heard {
+    let (heard, ended) = (Arc::clone(heard), AtomicUsize::new(0));
+    Arc::new(move |row| {
+        heard(row);
+        let ended = ended.fetch_add(1, Ordering::Relaxed) + 1;
+        if stderr().is_terminal() {
+            let line = if ended < runs {
+                format!("{ended} of {runs} runs")
+            } else {
+                String::new()
+            };
+            let _closed = write!(stderr(), "\r{line:<24}\r");
+        }
+    })
+}
+
+/// How libtest's progress lines look.
+pub(super) fn progress() -> Arguments {
+    let plain = !stdout().is_terminal() || std::env::var_os("NO_COLOR").is_some();
+    let color = if plain {
+        ColorSetting::Never
+    } else {
+        ColorSetting::Auto
+    };
+    Arguments {
+        color: Some(color),
+        ..Arguments::default()
+    }
+}
+
+pub(crate) fn print(style: Style, report: &Report) -> anyhow::Result<Exit> {
+    match style.format().printed() {
+        Format::Json => output::print(&format!("{}\n", report.json()?))?,
+        Format::Text if style == Style::Summary => {
+            output::print(&format!("{}\n", Summary(report)))?
+        }
+        Format::Text => output::print(&format!("{report}\n"))?,
+    }
+    annotate(style, report)?;
+    Ok(exit(report.exit_code()))
+}
+
+/// Shows in GitHub Actions which cases did not pass.
+pub(super) fn annotate(style: Style, report: &Report) -> anyhow::Result<()> {
+    if style != Style::Github {
+        return Ok(());
+    }
+    let finding = |row: &Row| {
+        let level = match row.verdict {
+            Verdict::Failed => Level::Error,
+            Verdict::Inconclusive => Level::Warning,
+            Verdict::Passed | Verdict::NotApplicable => return None,
+        };
+        let generation = row.generation.as_deref().unwrap_or_default();
+        let mark = if row.flaky { " (flaky)" } else { "" };
+        Some(Finding {
+            level,
+            place: None,
+            title: format!("{} {generation}", row.case).trim_end().to_owned() + mark,
+            message: row.why.clone().unwrap_or_else(|| row.title.clone()),
+        })
+    };
+    let mut findings: Vec<Finding> = report.cases.iter().filter_map(finding).collect();
+    findings.extend(report.unchecked_line().map(|message| Finding {
+        level: Level::Warning,
+        place: None,
+        title: "invariants not checked".to_owned(),
+        message,
+    }));
+    let title = format!("conformance of {}: {}", report.subject, report.verdict);
+    github::tell(&findings, &title, &report.to_string())
+}

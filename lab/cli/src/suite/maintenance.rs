@@ -1,0 +1,84 @@
+//! `looksalive inspect`, `doctor` and `gc`: for a real cluster if one is named, and otherwise for
+//! the labs of this machine. Windows has no such labs, so there it is the cluster of this node.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+use super::subject;
+use crate::backend::Backend;
+use crate::cluster_name::{ClusterFlags, ClusterName};
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::real;
+
+/// Show the nodes, roles, disks and faults of a running lab, or which cases apply to a real cluster
+#[derive(Debug, Args)]
+pub(crate) struct Inspect {
+    /// The lab; optional if only one lab is running
+    #[arg(conflicts_with = "real_cluster")]
+    lab: Option<String>,
+    #[command(flatten)]
+    cluster: ClusterFlags,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+}
+
+/// Check what a backend or a real cluster needs, and say how to fix what is missing
+#[derive(Debug, Args)]
+pub(crate) struct Doctor {
+    /// Only this backend, and fail when it lacks something
+    #[arg(long, value_enum, conflicts_with = "real_cluster")]
+    backend: Option<Backend>,
+    #[command(flatten)]
+    cluster: ClusterFlags,
+    /// Keep the requests to the nodes and their replies in this folder, for a bug report
+    #[arg(long, value_name = "DIR", requires = "real_cluster")]
+    report: Option<PathBuf>,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+}
+
+/// Remove what killed labs have left behind, or roll back a killed run on a real cluster
+#[derive(Debug, Args)]
+pub(crate) struct Gc {
+    #[command(flatten)]
+    cluster: ClusterFlags,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+}
+
+impl Inspect {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let default = ClusterName::by_default().filter(|_| self.lab.is_none());
+        match self.cluster.name().or(default) {
+            Some(name) => subject::with(&name, |it| subject::show(it, None, self.format)),
+            None => real::inspect(self.lab.as_deref(), self.format),
+        }
+    }
+}
+
+impl Doctor {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let default = ClusterName::by_default().filter(|_| self.backend.is_none());
+        let Some(name) = self.cluster.name().or(default) else {
+            return real::doctor(self.backend, self.format);
+        };
+        if let Some(folder) = &self.report {
+            subject::keep_transcript(folder)?;
+        }
+        subject::doctor(&name, self.format)
+    }
+}
+
+impl Gc {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        match self.cluster.name().or(ClusterName::by_default()) {
+            Some(name) => subject::with(&name, |it| subject::collect(it, self.format)),
+            None => real::gc(self.format),
+        }
+    }
+}

@@ -1,0 +1,216 @@
+//! `looksalive merge`: what the shards of a run have found, as one report.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail, ensure};
+use clap::{Args, Parser};
+use conformance::{Kept, Report, Verdict};
+use serde_json::{Value, json};
+
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::results::{self, Census, Work};
+#[cfg(live)]
+use crate::shard::Shard;
+use crate::suite::{self, conformance::exit};
+use crate::swarm::{Attack, Tally};
+use crate::{Arguments, Command, output};
+
+/// Version of the JSON that the command prints of seeds.
+const FORMAT_VERSION: u32 = 1;
+
+/// Merge the results of shards into one report, also while they run
+#[derive(Debug, Args)]
+pub(crate) struct Merge {
+    /// The folder that all shards were given with --report
+    folder: PathBuf,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+}
+
+/// What was found, with what its command says about it.
+enum Results {
+    Seeds(Box<Attack>, Option<Tally>),
+    /// Of cases, on a subject.
+    Cases(String, Vec<Kept>),
+}
+
+/// Runs of the suite that are kept in mind; it has fewer.
+const RUNS_MAX: usize = 100_000;
+
+impl Results {
+    /// Nothing yet, of the command that shards had.
+    fn of(work: &Work) -> anyhow::Result<Self> {
+        // The files may be somebody else's, so their command is read as strictly as a typed one.
+        let name = "looksalive".to_owned();
+        let argv = [name].into_iter().chain(work.command.iter().cloned());
+        let command = Arguments::try_parse_from(argv).map(|it| it.command);
+        match command.context("it is of a command that this release lacks")? {
+            Command::Swarm(swarm) => Ok(Self::Seeds(Box::new(swarm.attack), None)),
+            Command::Suite(command) => {
+                let suite::Command::Conformance(command) = *command else {
+                    bail!("its command has no results");
+                };
+                let suite = command.suite().context("listing cases has no results")?;
+                let subject = suite.cluster.or(suite.subjects.into_iter().next());
+                Ok(Self::Cases(subject.unwrap_or_default(), Vec::new()))
+            }
+            _ => bail!("its command has no results"),
+        }
+    }
+
+    /// Takes in what one shard has found.
+    fn take(&mut self, found: Value) -> anyhow::Result<()> {
+        let because = "it has not what its command finds";
+        match self {
+            Self::Seeds(_, all) => {
+                let found: Tally = serde_json::from_value(found).context(because)?;
+                match all {
+                    Some(all) => all.join(found),
+                    None => *all = Some(found),
+                }
+            }
+            Self::Cases(_, all) => {
+                let found: Vec<Kept> = serde_json::from_value(found).context(because)?;
+                all.extend(found);
+                ensure!(all.len() <= RUNS_MAX, "the suite has fewer runs than these");
+            }
+        }
+        Ok(())
+    }
+
+    /// The first failure, and how to play it again.
+    #[cfg(live)]
+    fn first_failure(&self) -> anyhow::Result<Option<String>> {
+        Ok(match self {
+            Self::Seeds(attack, tally) => tally.as_ref().and_then(|it| it.first_failure(attack)),
+            Self::Cases(subject, runs) => {
+                let report = Report::of_kept(subject, runs)?;
+                let mut rows = report.cases.iter();
+                let failed = rows.find(|row| row.verdict == Verdict::Failed);
+                failed.map(|row| format!("{row}\n"))
+            }
+        })
+    }
+}
+
+/// The first failure that a shard has written down, in words.
+///
+/// # Errors
+/// When what it has written cannot be read.
+#[cfg(live)]
+pub(crate) fn first_failure(folder: &Path, shard: Option<Shard>) -> anyhow::Result<Option<String>> {
+    let Some((work, found)) = results::read_one(folder, shard)? else {
+        return Ok(None);
+    };
+    let mut results = Results::of(&work)?;
+    results.take(found)?;
+    Ok(results.first_failure()?.map(|it| harmless(&it)))
+}
+
+impl Merge {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let (census, results) = match read_all(&self.folder) {
+            Ok(all) => all,
+            Err(error) => {
+                output::error(&harmless(&format!("{error:#}")));
+                return Ok(Exit::Usage);
+            }
+        };
+        let (text, exit) = match results {
+            Results::Seeds(attack, tally) => {
+                let tally = tally.context("there are no seeds")?;
+                self.seeds(&census, &attack, &tally)
+            }
+            Results::Cases(subject, runs) => {
+                self.cases(&census, Report::of_kept(&subject, &runs)?)?
+            }
+        };
+        output::print(&harmless(&text))?;
+        Ok(exit)
+    }
+
+    fn seeds(&self, census: &Census, attack: &Attack, tally: &Tally) -> (String, Exit) {
+        let text = match self.format {
+            Format::Text => tally.text(attack, usize::MAX) + &shards_text(census),
+            Format::Json => {
+                let mut document = tally.json(attack);
+                document["version"] = FORMAT_VERSION.into();
+                document["shards"] = shards_json(census);
+                format!("{document:#}\n")
+            }
+        };
+        (text, at_least_inconclusive(census, tally.verdict()))
+    }
+
+    fn cases(&self, census: &Census, mut report: Report) -> anyhow::Result<(String, Exit)> {
+        let exit = at_least_inconclusive(census, self::exit(report.exit_code()));
+        if exit == Exit::Inconclusive {
+            report.verdict = Verdict::Inconclusive;
+        }
+        let text = match self.format {
+            Format::Text => format!("{report}\n{}", shards_text(census)),
+            Format::Json => {
+                let mut document = serde_json::to_value(report)?;
+                document["shards"] = shards_json(census);
+                format!("{document:#}\n")
+            }
+        };
+        Ok((text, exit))
+    }
+}
+
+fn read_all(folder: &Path) -> anyhow::Result<(Census, Results)> {
+    let mut all = None;
+    let census = results::read_all(folder, |work, found| {
+        let mut results = match all.take() {
+            Some(results) => results,
+            None => Results::of(work)?,
+        };
+        results.take(found)?;
+        all = Some(results);
+        Ok(())
+    })?;
+    Ok((census, all.context("there are no results")?))
+}
+
+/// A failure stays one; nothing else is known before every shard has done its part.
+fn at_least_inconclusive(census: &Census, exit: Exit) -> Exit {
+    match exit {
+        Exit::Good if !census.is_complete() => Exit::Inconclusive,
+        other => other,
+    }
+}
+
+fn shards_text(census: &Census) -> String {
+    let mut text = format!("{} of {} shards are done", census.done(), census.of);
+    for (what, shards) in [
+        ("not finished", census.unfinished()),
+        ("missing", census.missing()),
+    ] {
+        if !shards.is_empty() {
+            text += &format!("; {what}: {shards}");
+        }
+    }
+    text + "\n"
+}
+
+fn shards_json(census: &Census) -> Value {
+    json!({
+        "of": census.of,
+        "done": census.done(),
+        "unfinished": census.unfinished(),
+        "missing": census.missing(),
+    })
+}
+
+/// Text from files of others, without what a terminal would obey.
+fn harmless(text: &str) -> String {
+    let safe = |c: char| match c {
+        '\n' => c,
+        c if c.is_control() => '\u{fffd}',
+        c => c,
+    };
+    text.chars().map(safe).collect()
+}

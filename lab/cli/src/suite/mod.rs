@@ -1,0 +1,48 @@
+//! The commands of the feature `suite`, which work on any system: the conformance suite, real
+//! clusters, `explain`, `merge`, and the JavaScript engine of `run --svg`.
+//!
+//! `missing::suite` stands here where the feature is off.
+
+mod collect;
+pub(crate) mod conformance;
+mod explain;
+mod maintenance;
+pub(crate) mod merge;
+pub(crate) mod subject;
+pub(crate) mod svg;
+
+use clap::Subcommand;
+
+use crate::exit::Exit;
+
+pub(crate) use collect::collect;
+pub(crate) use remote::take_all_back as roll_back;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    Conformance(conformance::Conformance),
+    Merge(merge::Merge),
+    Explain(explain::Explain),
+    Inspect(maintenance::Inspect),
+    Doctor(maintenance::Doctor),
+    Gc(maintenance::Gc),
+}
+
+impl Command {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        crate::real::allow_many_files();
+        match self {
+            Self::Conformance(command) => command.run(),
+            Self::Merge(command) => command.run(),
+            Self::Explain(command) => command.run(),
+            Self::Inspect(command) => command.run(),
+            Self::Doctor(command) => command.run(),
+            Self::Gc(command) => command.run(),
+        }
+    }
+
+    /// Returns whether Ctrl-C cleans up and ends the process; other commands handle it themselves.
+    pub(crate) fn ends_on_interrupt(&self) -> bool {
+        matches!(self, Self::Conformance(command) if command.ends_on_interrupt())
+    }
+}

@@ -1,0 +1,296 @@
+//! Real clusters: what `conformance`, `inspect`, `doctor` and `gc` do with `--subject` or
+//! `--cluster`.
+
+mod coverage;
+
+use std::collections::BTreeMap;
+use std::io::{self, IsTerminal};
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context, anyhow};
+use conformance::Selection;
+use file::{May, RealCluster};
+use remote::{Finding, Forecast, Survey};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::cluster_name::ClusterName;
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::output;
+use coverage::Coverage;
+
+/// How long a case may take on a real cluster where nobody says how long.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(900);
+
+/// Whether a word after `--subject` means the file of a real cluster.
+pub(crate) fn is_file(subject: &str) -> bool {
+    let is_named_so = subject.ends_with(".yaml") || subject.ends_with(".yml");
+    !["sim", "local", "docker"].contains(&subject) && (is_named_so || Path::new(subject).exists())
+}
+
+/// Returns the cluster of a name; `None` if its subject file has mistakes, which are printed.
+pub(super) fn find(name: &ClusterName) -> anyhow::Result<Option<RealCluster>> {
+    locate(name)?.map_err(|it| anyhow!(it.complaint().unwrap_or_default()))
+}
+
+/// As [`find`]; the finding says why a cluster without a file was not found.
+fn locate(name: &ClusterName) -> anyhow::Result<Result<Option<RealCluster>, Finding>> {
+    let computer = match name {
+        ClusterName::ThisNode => remote::THIS_NODE,
+        ClusterName::Computer(name) => name,
+        ClusterName::File(path) => {
+            let because = || format!("cannot read {}", path.display());
+            let (checked, cluster) = file::real_cluster(path).with_context(because)?;
+            output::error_text(&file::render::render(&checked, output::colour_on_error()));
+            return Ok(Ok(cluster));
+        }
+    };
+    // A run asks before it uses this permission. Anything more needs a subject file.
+    let may = vec![May::OwnGroups];
+    Ok(remote::discover(computer).map(|it| Some(RealCluster { may, ..it })))
+}
+
+/// Does something with the cluster of a name, or says what is wrong with its file.
+pub(super) fn with(
+    name: &ClusterName,
+    act: impl FnOnce(&RealCluster) -> anyhow::Result<Exit>,
+) -> anyhow::Result<Exit> {
+    find(name)?.map_or(Ok(Exit::Usage), |it| act(&it))
+}
+
+/// Shows the summary of a dry run and asks for consent. Returns the exit code if there is none.
+pub(super) fn confirm(
+    cluster: &RealCluster,
+    selection: Selection,
+    timeout: Duration,
+) -> anyhow::Result<Option<Exit>> {
+    let (complaints, survey) = examine(cluster);
+    let Some(survey) = survey.filter(|_| complaints.is_empty()) else {
+        return Ok(Some(Exit::NotBuilt));
+    };
+    let cases = plan(&survey, selection, timeout);
+    let count = cases.iter().filter(|it| it.why.is_none()).count();
+    output::error_text(&format!(
+        "\n{}\n{count} of {} cases apply. {}\n\
+         They create, move, fail and delete roles named la-…, and files in the folder \
+         Cluster\\la-recorder of Windows.\n\
+         All is rolled back at the end or on Ctrl-C. --dry-run prints every command.\n",
+        head(&survey.document()),
+        cases.len(),
+        total(&cases),
+    ));
+    if !io::stdin().is_terminal() {
+        output::error("nothing was changed; agree at a console, or add --yes");
+        return Ok(Some(Exit::Usage));
+    }
+    output::error_text("Run them? [y/N] ");
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer)?;
+    if ["y", "yes"].contains(&answer.trim().to_lowercase().as_str()) {
+        return Ok(None);
+    }
+    output::error("nothing was changed");
+    Ok(Some(Exit::Inconclusive))
+}
+
+/// Reads the cluster, and prints and returns what it lacks.
+fn examine(cluster: &RealCluster) -> (Vec<String>, Option<Survey>) {
+    let (findings, survey) = remote::examine(cluster);
+    let complaints: Vec<String> = findings.iter().filter_map(Finding::complaint).collect();
+    complaints.iter().for_each(|it| output::error(it));
+    (complaints, survey)
+}
+
+fn total(cases: &[Planned]) -> Forecast {
+    let mut whole = Forecast::default();
+    cases.iter().for_each(|it| whole.add(&it.forecast));
+    whole
+}
+
+/// From now on, all requests to real clusters and their replies are kept in this folder.
+pub(super) fn keep_transcript(folder: &Path) -> anyhow::Result<()> {
+    let because = || format!("cannot write a transcript into {}", folder.display());
+    let path = remote::keep_transcript(folder).with_context(because)?;
+    output::error(&format!("requests and replies go to {}", path.display()));
+    Ok(())
+}
+
+/// What a run would do with a case.
+#[derive(Serialize)]
+struct Planned {
+    case: String,
+    /// Why it does not apply.
+    why: Option<String>,
+    commands: Vec<String>,
+    #[serde(skip)]
+    forecast: Forecast,
+}
+
+/// Shows the cluster and what would be tested of it; in a dry run with every command.
+pub(super) fn show(
+    cluster: &RealCluster,
+    dry_run: Option<(Selection, Duration)>,
+    format: Format,
+) -> anyhow::Result<Exit> {
+    let (complaints, survey) = examine(cluster);
+    let Some(survey) = survey else {
+        return Ok(Exit::NotBuilt);
+    };
+    output::error("rehearsing the cases in the simulator");
+    let is_dry_run = dry_run.is_some();
+    let (selection, timeout) = dry_run.unwrap_or((Selection::default(), TIMEOUT));
+    let (mut document, cases) = (survey.document(), plan(&survey, selection, timeout));
+    let whole = total(&cases);
+    document["forecast"] = json!({
+        "seconds": whole.duration.as_secs(),
+        "power_offs": whole.power_offs,
+        "partitions": whole.partitions,
+    });
+    let text = format!("{whole}\n\n")
+        + &head(&document)
+        + &applicable(&cases, is_dry_run)
+        + &left_out(&cases);
+    (document["cases"], document["missing"]) = (json!(cases), json!(complaints));
+    print(format, document, &text)?;
+    Ok(if is_dry_run && !complaints.is_empty() {
+        Exit::NotBuilt
+    } else {
+        Exit::Good
+    })
+}
+
+/// Takes back what a killed run has left.
+pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<Exit> {
+    let commands = remote::take_back(cluster, output::error)?;
+    let text = match commands.as_slice() {
+        [] => "nothing was left behind\n".to_owned(),
+        all => format!(
+            "rolled back, each where it was needed:\n    {}\n",
+            all.join("\n    ")
+        ),
+    };
+    print(format, json!({ "taken_back": commands }), &text)?;
+    Ok(Exit::Good)
+}
+
+/// Shows what testing the cluster needs, and what of it is missing.
+pub(super) fn doctor(name: &ClusterName, format: Format) -> anyhow::Result<Exit> {
+    let (mut findings, survey) = match locate(name)? {
+        Ok(Some(cluster)) => remote::diagnose(&cluster),
+        Ok(None) => return Ok(Exit::Usage),
+        Err(finding) => (vec![finding], None),
+    };
+    // Counting takes a rehearsal of every case, for which a diagnosis must not wait.
+    let survey = survey.filter(|_| findings.iter().all(|it| it.missing.is_none()));
+    if survey.is_some() {
+        output::error("the nodes lack nothing; counting the cases that apply");
+    }
+    let cases = survey.map(|it| plan(&it, Selection::default(), TIMEOUT));
+    let coverage = cases.as_deref().map(Coverage::of);
+    findings.extend(coverage.as_ref().and_then(Coverage::finding));
+    let line = |it: &Finding| match &it.missing {
+        None => format!("{:<36} ok\n", it.needs),
+        Some(why) => format!(
+            "{:<36} missing: {why}\n{:<36} to fix it: {}\n",
+            it.needs, "", it.remedy
+        ),
+    };
+    let need = |it: &Finding| {
+        let remedy = it.missing.as_ref().map(|_| it.remedy);
+        json!({ "needs": it.needs, "missing": it.missing, "mend": remedy })
+    };
+    let needs: Value = findings.iter().map(need).collect();
+    let mut text: String = findings.iter().map(line).collect();
+    text.extend(coverage.as_ref().map(Coverage::text));
+    print(format, json!({ "needs": needs, "cases": coverage }), &text)?;
+    let lacks = findings.iter().any(|it| it.missing.is_some());
+    Ok(if lacks { Exit::NotBuilt } else { Exit::Good })
+}
+
+fn print(format: Format, mut document: Value, text: &str) -> std::io::Result<()> {
+    document["version"] = json!(1);
+    match format {
+        Format::Json => output::print(&format!("{document:#}\n")),
+        Format::Text => output::print(text),
+    }
+}
+
+fn plan(survey: &Survey, mut selection: Selection, timeout: Duration) -> Vec<Planned> {
+    selection.generation.get_or_insert(survey.generation());
+    let planned = selection.runs().into_iter().map(|(case, generation)| {
+        let rehearsed = survey.rehearse(&case, generation, timeout);
+        let why = rehearsed.as_ref().err().map(ToString::to_string);
+        let mut forecast = rehearsed.unwrap_or_default();
+        Planned {
+            case: case.id.clone(),
+            why,
+            commands: std::mem::take(&mut forecast.commands),
+            forecast,
+        }
+    });
+    planned.collect()
+}
+
+fn head(document: &Value) -> String {
+    let keys = [
+        "cluster",
+        "subject",
+        "generation",
+        "nodes",
+        "networks",
+        "witness",
+        "settings",
+        "roles",
+        "may",
+    ];
+    keys.map(|key| format!("{key:<12}{}\n", words(&document[key])))
+        .concat()
+}
+
+fn words(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.clone(),
+        Value::Array(items) if items.is_empty() => "none".to_owned(),
+        Value::Array(items) => items.iter().map(words).collect::<Vec<_>>().join(", "),
+        Value::Object(settings) if !settings.contains_key("in_cases") => {
+            let settings = settings.iter().map(|(name, it)| format!("{name} {it}"));
+            settings.collect::<Vec<_>>().join(", ")
+        }
+        Value::Object(_) => format!("{} as {}", words(&value["name"]), words(&value["in_cases"])),
+        other => other.to_string(),
+    }
+}
+
+fn applicable(cases: &[Planned], with_commands: bool) -> String {
+    let applicable = cases.iter().filter(|it| it.why.is_none());
+    let mut text = format!(
+        "\nwould be tested: {} of {}\n",
+        applicable.clone().count(),
+        cases.len()
+    );
+    for Planned { case, commands, .. } in applicable {
+        text += &format!("  {case}\n");
+        text.extend(
+            commands
+                .iter()
+                .filter(|_| with_commands)
+                .map(|it| format!("    {it}\n")),
+        );
+    }
+    text
+}
+
+fn left_out(cases: &[Planned]) -> String {
+    let mut reasons: BTreeMap<&String, usize> = BTreeMap::new();
+    cases
+        .iter()
+        .flat_map(|it| &it.why)
+        .for_each(|it| *reasons.entry(it).or_default() += 1);
+    let title = (!reasons.is_empty()).then(|| "\nnot applicable:\n".to_owned());
+    let lines = reasons
+        .iter()
+        .map(|(why, count)| format!("{count:>5}  {why}\n"));
+    title.into_iter().chain(lines).collect()
+}

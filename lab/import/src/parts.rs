@@ -1,0 +1,107 @@
+//! The collector in parts, for sessions that cannot log on to other nodes.
+//!
+//! One node lists the cluster, and notes as an error each object that only its own node can
+//! describe: hosts, virtual machines and availability groups. Then every node lists those of its
+//! own, and [`merge`] replaces the errors by their rows. An object that no node has described keeps
+//! its error, so the audit knows what is missing.
+
+use serde_json::{Map, Value};
+
+use crate::COLLECTOR;
+
+/// A part of the collector.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Part {
+    /// What any member knows.
+    Cluster,
+    /// What only the node that runs it knows.
+    Node,
+}
+
+impl Part {
+    /// Returns the script that prints this part as JSON.
+    #[must_use]
+    pub fn script(self) -> String {
+        let name = match self {
+            Self::Cluster => "cluster",
+            Self::Node => "node",
+        };
+        let (script, _saving) = COLLECTOR.rsplit_once('|').unwrap_or_default();
+        format!("$LooksalivePart = '{name}'\n{script}")
+    }
+}
+
+/// Returns the collector's document, given its part about the cluster and those of the nodes.
+///
+/// # Errors
+/// A part is not a JSON object.
+pub fn merge(cluster: &str, nodes: &[String]) -> serde_json::Result<String> {
+    let mut whole: Map<String, Value> = serde_json::from_str(cluster)?;
+    let (mut done, mut rows) = (Vec::new(), Vec::new());
+    for node in nodes {
+        let mut part: Map<String, Value> = serde_json::from_str(node)?;
+        let own = part.remove("Done").map(items).unwrap_or_default();
+        // A subject file may name one node twice.
+        if !own.iter().any(|it| done.contains(it)) {
+            done.extend(own);
+            rows.extend(part.into_iter().filter(|(_, it)| it.is_array()));
+        }
+    }
+    if let Some(Value::Array(errors)) = whole.get_mut("Errors") {
+        errors.retain(|it| !done.contains(it));
+    }
+    for (section, more) in rows {
+        let mut all = whole.remove(&section).map(items).unwrap_or_default();
+        all.extend(items(more));
+        if let Some(count) = whole.get_mut("Counts").and_then(|it| it.get_mut(&section)) {
+            *count = all.len().into();
+        }
+        whole.insert(section, all.into());
+    }
+    serde_json::to_string_pretty(&whole)
+}
+
+/// Returns why the part about the cluster lists no nodes, as that of a stopped node does.
+#[must_use]
+pub fn why_no_cluster(cluster: &str) -> Option<String> {
+    let part: Value = serde_json::from_str(cluster).unwrap_or_default();
+    let errors = part["Errors"].as_array().into_iter().flatten();
+    let mut errors = errors.filter(|it| it["Section"] == "ClusterNode");
+    let why = errors.find_map(|it| it["Message"].as_str());
+    let why = why
+        .unwrap_or("it lists no nodes")
+        .replace(char::is_control, " ");
+    part["ClusterNode"].get(0).is_none().then_some(why)
+}
+
+fn items(list: Value) -> Vec<Value> {
+    match list {
+        Value::Array(items) => items,
+        _ => Vec::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_object_keeps_its_error_unless_its_node_has_described_it() {
+        let note = |node: &str| json!({ "Section": "VM", "Object": node, "Message": "silent" });
+        let denied = json!({ "Section": "VM", "Object": "n2", "Message": "Access is denied." });
+        let errors = [note("n1"), note("n2"), note("n3")];
+        let cluster = json!({ "Counts": { "VM": 0 }, "VM": [], "Errors": errors });
+        let n1 = json!({ "VM": [{ "Name": "web" }], "Errors": [], "Done": [note("n1")] });
+        let n2 = json!({ "VM": [], "Errors": [denied], "Done": [note("n2")] });
+        let nodes = [&n1, &n2, &n1].map(Value::to_string);
+        let whole = merge(&cluster.to_string(), &nodes).unwrap();
+        let wanted = json!({
+            "Counts": { "VM": 1 },
+            "VM": [{ "Name": "web" }],
+            "Errors": [note("n3"), denied],
+        });
+        assert_eq!(serde_json::from_str::<Value>(&whole).unwrap(), wanted);
+    }
+}

@@ -1,0 +1,47 @@
+//! The operating system below the portable crates: arguments, the console, folders and child
+//! processes.
+//!
+//! `unix.rs` and `windows.rs` have the same items. No other portable crate has code for one system;
+//! tidy enforces that.
+
+#[cfg(unix)]
+mod unix;
+#[cfg(windows)]
+mod windows;
+
+use std::path::PathBuf;
+
+#[cfg(unix)]
+use unix as system;
+#[cfg(windows)]
+use windows as system;
+
+pub use system::{
+    IS_WINDOWS, arguments, browser, create_private_folder, enable_colours, ignore_interrupt,
+    is_double_click, kill_this_process, shell, windows_powershell,
+};
+
+/// Returns the folder for state that must survive a restart of this machine.
+///
+/// That is `LOOKSALIVE_STATE`, or `looksalive` in the user's folder for such files. Returns `None`
+/// if the environment names neither.
+#[must_use]
+pub fn state_folder() -> Option<PathBuf> {
+    variable("LOOKSALIVE_STATE").or_else(|| Some(system::user_state()?.join("looksalive")))
+}
+
+/// Returns the path in an environment variable, unless that is empty.
+fn variable(name: &str) -> Option<PathBuf> {
+    let value = std::env::var_os(name).filter(|it| !it.is_empty());
+    value.map(PathBuf::from)
+}
+
+/// Returns the command that starts Windows PowerShell without profiles and prompts.
+fn powershell_at(program: PathBuf) -> std::process::Command {
+    let mut command = std::process::Command::new(program);
+    // PowerShell 7 puts its own modules first, and Windows PowerShell cannot load those.
+    command.env_remove("PSModulePath");
+    command.args(["-NoProfile", "-NonInteractive", "-InputFormat", "None"]);
+    command.arg("-Command");
+    command
+}
