@@ -1,5 +1,5 @@
 #!/bin/sh
-# The program without a checkout: the packages of `cargo xtask dist` in a bare Debian root, and
+# The program without a checkout: the packages of `cargo xtask dist` in a bare Debian 11, and
 # `cargo install` from a git URL. It needs root, a Debian mirror and a whole build.
 #
 # Usage: installed.sh packages DIST      DIST is the folder that `cargo xtask dist` has filled
@@ -20,8 +20,9 @@ first_steps() {
 packages() {
     needs debootstrap debootstrap
     [ "$(id -u)" = 0 ] || skip "only root can make a Debian root and enter it"
+    (cd "$1" && sha256sum --quiet --check SHA256SUMS)
     root=$folder/root
-    debootstrap --variant=minbase bookworm "$root" >/dev/null
+    debootstrap --variant=minbase bullseye "$root" >/dev/null
     cp "$1"/looksalive_*.deb "$root/looksalive.deb"
     chroot "$root" dpkg --install looksalive.deb
     first_steps chroot "$root" looksalive

@@ -1,100 +1,95 @@
 #!/bin/sh
-# A cluster behind a real OpenSSH server on loopback becomes a lab file, which is then played. What
-# answers there as PowerShell prints listings of a cluster that does not exist.
+# A lab behind a real OpenSSH server on loopback is audited, and becomes a lab file. Its sessions
+# cannot log on to other nodes, as those of Windows cannot after a login by key.
 #
 #   conformance/suites/real-clusters.sh [PROGRAM]
 #
-# Needs OpenSSH, see with-sshd.sh.
+# Needs what with-powershell.sh and with-sshd.sh say.
 # Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.
 set -eu
 
-program=${1:-target/release/looksalive}
+program=$(realpath "${1:-target/release/looksalive}")
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=conformance/suites/common.sh
 . "$here/common.sh"
+. "$here/with-powershell.sh"
 . "$here/with-sshd.sh"
+trap '"$program" down >/dev/null 2>&1 || true; cleanup' EXIT
 serve
 
+cat >"$folder/one-hop.ps1" <<'EOF'
+function Deny($name) { if ($name -and $name -ne $env:COMPUTERNAME) { throw 'Access is denied.' } }
+function Get-CimInstance($ClassName, $ComputerName) {
+    Deny $ComputerName; LabWindows\Get-CimInstance $ClassName
+}
+function Get-VM($ComputerName) { Deny $ComputerName; LabWindows\Get-VM }
+function Get-LabAvailabilityReplica($Path) {
+    Deny $Path.Split('\')[2]; LabWindows\Get-LabAvailabilityReplica $Path
+}
+EOF
 cat >"$folder/server/powershell" <<EOF
 #!/bin/sh
-echo "\$@" >$folder/arguments
-cat >$folder/commands
-cat $folder/listings
+export LOOKSALIVE_STATE="$LOOKSALIVE_STATE" XDG_CACHE_HOME="$XDG_CACHE_HOME" PATH="$PATH"
+export POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off
+for text; do :; done
+tee -a "$folder/commands" | "$program" pwsh --node "\$STANDS_FOR" -- -NoProfile -NonInteractive \\
+    -InputFormat None -Command ". '$folder/one-hop.ps1'; \$text"
 EOF
 chmod +x "$folder/server/powershell"
+for node in n1 n2; do
+    printf 'Host %s\nPort %s\nSetEnv STANDS_FOR=%s\n' "$node" "$port" "$node"
+done >>"$folder/ssh.conf"
 
-cat >"$folder/listings" <<'EOF'
-> Get-Cluster
-
-Name                   : CLU7
-ClusterFunctionalLevel : 10
-SameSubnetDelay        : 1000
-SameSubnetThreshold    : 20
-
-> Get-ClusterNode
-
-Name       : n1
-State      : Up
-NodeWeight : 1
-
-Name       : n2
-State      : Up
-NodeWeight : 1
-
-Name       : n3
-State      : Up
-NodeWeight : 1
-
-> Get-ClusterNetwork
-
-Name        : LAN
-Address     : 10.4.1.0
-AddressMask : 255.255.255.0
-Role        : ClusterAndClient
-
-> Get-ClusterGroup
-
-Name      : Cluster Group
-GroupType : Cluster
-OwnerNode : n1
-State     : Online
-
-Name      : web
-GroupType : GenericApplication
-OwnerNode : n2
-State     : Online
-
-> Get-ClusterResource
-
-Name         : Cluster Name
-OwnerGroup   : Cluster Group
-ResourceType : Network Name
-
-Name         : site
-OwnerGroup   : web
-ResourceType : Generic Application
+cat >"$folder/two.lab.yaml" <<'EOF'
+lab: 4
+name: two
+networks: { lan: { subnet: 10.82.1.0/24 } }
+nodes: { "n[1-2]": { networks: [lan], memory: 16GiB } }
+storage: { san: { kind: iscsi, luns: { vote: 512MiB, vms: 4GiB } } }
+cluster:
+  name: CLU7
+  address: 10.82.1.100
+  witness: { disk: san/vote }
+  roles:
+    vol: { resources: { csv: { type: cluster-shared-volume, lun: san/vms } } }
+    web:
+      resources: { vm: { type: virtual-machine, memory: 4GiB, volume: vol/csv } }
+    orders:
+      resources:
+        ip: { type: ip-address, address: 10.82.1.101 }
+        listener: { type: network-name, name: ORDERS, depends: ip }
+        ag: { type: SQL Server Availability Group, depends: listener }
 EOF
-cat >"$folder/cluster.yaml" <<EOF
-subject: windows
-cluster: clu7
-nodes: { gone: gone, n1: "ssh://$(id -un)@127.0.0.1:$port" }
-EOF
+"$program" up "$folder/two.lab.yaml" --backend local --wait >/dev/null
+for role in web orders; do
+    "$program" expect "{ role: $role, is: online, node: n2 }" >/dev/null 2>&1 ||
+        "$program" cluster move "$role" n2 --wait 60 >/dev/null
+done
+# Compiled once, and not by both nodes at the same time.
+"$program" pwsh -- -NoProfile -Command exit
 
+# subject NAME NODES
+subject() {
+    printf 'subject: windows\ncluster: %s\nnodes: { %s }\n' "$1" "$2" >"$folder/cluster.yaml"
+}
 import() {
-    timeout 60 "$program" import --subject "$folder/cluster.yaml" >"$folder/real.lab.yaml" \
-        2>"$folder/said"
+    timeout 120 "$program" import --subject "$folder/cluster.yaml" >"$folder/real.lab.yaml"
 }
+# The agent defines commands that change a cluster, so only requests count.
 only_reads() {
-    grep -q 'Get-ClusterNode' "$folder/commands" || return 1
-    ! sed 's/Get-Cluster//g' "$folder/commands" | grep -E '[A-Z][a-z]+-Cluster'
+    grep '^{"run"' "$folder/commands" >"$folder/requests"
+    grep -q Get-ClusterNode "$folder/requests" &&
+        ! sed 's/Get-Cluster//g' "$folder/requests" | grep -E '[A-Z][a-z]+-Cluster'
 }
-refuses_others() {
-    sed -i 's/clu7/other/' "$folder/cluster.yaml"
-    ! import && grep -q "belongs to the cluster CLU7" "$folder/said"
-}
+
+subject clu7 'gone: gone, n1: n1, n2: n2'
 check "the cluster becomes a lab" import
-check "it has what was listed" grep -q 'generation: 2019' "$folder/real.lab.yaml"
-check "nothing but reading was sent" only_reads
+check "it has what only the second node knows" grep -q 'memory: 4' "$folder/real.lab.yaml"
 check "the lab loses each node" timeout 120 "$program" run "$folder/real.lab.yaml"
-check "another cluster is left alone" refuses_others
+check "the audit passes" says 0 '^passed' audit
+subject clu7 'n1: n1, n2: gone'
+check "without the second node it does not" says 2 'n2: ssh failed' audit
+check "nothing but reading was sent" only_reads
+subject other 'n1: n1'
+check "another cluster is left alone" says 64 'belongs to the cluster CLU7' import
 exit "$failed"

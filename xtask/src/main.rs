@@ -8,12 +8,14 @@
 )]
 
 mod bench;
+mod book;
 mod built;
 mod ci;
 mod clauses;
 mod dist;
 mod flags;
 mod licences;
+mod links;
 mod lint;
 mod program;
 #[expect(
@@ -29,6 +31,7 @@ mod reference;
 )]
 #[path = "../../conformance/src/register.rs"]
 mod register;
+mod repository;
 mod sabotage;
 mod sim;
 mod site;
@@ -48,9 +51,10 @@ cargo xtask CHORE
   sim [--seeds N] [--first-seed K]  a sample of seeds, run twice, must leave equal traces
   sabotage                          every planted fault must be caught by its checkers
   site DIR [--rust FOLDER]          the static page: lessons, builder and audit in one file
+  book DIR                          the manual as a web site with search
   bench [ARGS]                      the benchmarks of the program, release build
-  dist [--tested|--rust FOLDER]     the packages and the static page, in target/dist; quickly,
-                                    with the program that the tests have built
+  dist [--tested|--rust FOLDER]     packages for Linux and Windows, the static page and the manual,
+                                    in target/dist; or only Linux's, of the tests' program
   lint                              parsers, linters and type checkers for all but Rust
   tests GROUP                       the tests of a group: virtual-time, wall-clock, slow, docker
   ci [ARGS]                         what scripts/test runs; its head describes the arguments
@@ -70,6 +74,7 @@ fn main() -> ExitCode {
         "lint" => lint::command(rest),
         "tests" => test_groups::command(rest),
         "sim" => sim::command(rest),
+        "book" => book::command(rest),
         "site" => site::command(rest),
         "sabotage" => sabotage::command(rest),
         "bench" => bench::command(rest),

@@ -10,6 +10,21 @@ fn command(program: &str, args: &[&str]) -> Command {
     command
 }
 
+/// Returns the program that `scripts/install-tools` has installed, or else its plain name.
+pub(crate) fn tool(name: &str) -> String {
+    let installed = tree::root().join("target/tools/bin").join(name);
+    match installed.is_file() {
+        true => installed.display().to_string(),
+        false => name.to_owned(),
+    }
+}
+
+/// Returns whether a Rust compiler has the standard library of a target.
+pub(crate) fn has_target(rustc: &str, target: &str) -> Result<bool> {
+    let libraries = output(rustc, &["--print", "target-libdir", "--target", target])?;
+    Ok(std::path::Path::new(libraries.trim()).is_dir())
+}
+
 /// Runs a program whose output goes to the user; a bad exit is an error.
 pub(crate) fn run(program: &str, args: &[&str], environment: &[(&str, &str)]) -> Result<()> {
     let line = shown(program, args);

@@ -59,8 +59,7 @@ fn build(rust: Option<&Path>, module: &Path) -> Result<()> {
         tool("rustc").display().to_string(),
         tool("cargo").display().to_string(),
     );
-    let libraries = program::output(&rustc, &["--print", "target-libdir", "--target", TARGET])?;
-    if !Path::new(libraries.trim()).is_dir() {
+    if !program::has_target(&rustc, TARGET)? {
         bail!(
             "this toolchain does not build for {TARGET}. Add it with `rustup target add \
              {TARGET}`, or install conda-forge's `rust` and `rust-std-{TARGET}` and name \

@@ -3,6 +3,7 @@
 # `plant FAULT` or `plant FAULT@NODE` makes it defective until `plant` is called without one:
 #
 #   silent-login, no-powershell, deaf, constrained, no-module, no-admin, blocked    sessions
+#   all-signed, constrained-session@NODE, winrm-ERRORID@NODE     remoting
 #   group-policy, profile-off, other-firewall                    firewall rules do not act
 #   idle-hook, manual-sshd, slow-boot, service-stays             power and services
 #   no-looks-alive, no-second-opinion, is-alive-ignored          health checks

@@ -10,6 +10,8 @@ pub(super) enum Scope {
     New,
     /// Those that are neither exempt nor tests.
     NewSource,
+    /// Those that the Rust source carries, to run them on Windows.
+    OnWindows,
 }
 
 /// One program's view of the files of one language.
@@ -54,7 +56,7 @@ pub(super) const SHELL_SYNTAX: Check = Check {
     finding: "unexpected",
 };
 
-pub(super) const CHECKS: [Check; 11] = [
+pub(super) const CHECKS: [Check; 12] = [
     SHELL_SYNTAX,
     Check {
         name: "python syntax",
@@ -86,6 +88,16 @@ for file in sys.argv[1:]: compile(open(file, "rb").read(), file, "exec")' "$@""#
         sound: "if ($true) { 1 }\n",
         planted: "if ($true) { 1\n",
         finding: "MissingEndCurlyBrace",
+    },
+    Check {
+        name: "windows powershell",
+        language: Language::PowerShell,
+        scope: Scope::OnWindows,
+        tool: "pwsh",
+        script: r#"pwsh -NoProfile -File "$ROOT/xtask/lint/windows-powershell.ps1" "$@""#,
+        sound: "ConvertTo-Json -Depth 3 $args\n",
+        planted: "ConvertFrom-Json -Depth 3 ($args ?? '1')\n",
+        finding: "5.1 lacks ??\nsample.ps1:1: Windows PowerShell 5.1 lacks -Depth",
     },
     Check {
         name: "shellcheck",

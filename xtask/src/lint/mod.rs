@@ -46,6 +46,7 @@ impl Check {
             Scope::All => true,
             Scope::New => !exempt.contains(path),
             Scope::NewSource => !exempt.contains(path) && !is_test(path),
+            Scope::OnWindows => path.contains("/src/"),
         };
         let files = tree.iter().filter(|(path, _)| is_in_scope(path));
         let files = files.filter(|(path, text)| Language::of(path, text) == Some(self.language));

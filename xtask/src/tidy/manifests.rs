@@ -9,16 +9,19 @@ use std::collections::{BTreeMap, BTreeSet};
 const MAP: &str = "ARCHITECTURE.md";
 
 #[derive(Deserialize)]
-struct Manifest {
-    package: Option<Package>,
+pub(super) struct Manifest {
+    pub package: Option<Package>,
+    /// Those that it has on every system.
     #[serde(default)]
-    dependencies: BTreeMap<String, toml::Value>,
+    pub dependencies: BTreeMap<String, toml::Value>,
+    #[serde(default)]
+    target: BTreeMap<String, Self>,
     lints: Option<toml::Value>,
 }
 
 #[derive(Deserialize)]
-struct Package {
-    name: String,
+pub(super) struct Package {
+    pub name: String,
 }
 
 pub(super) fn check(tree: &Tree, config: &Config) -> Vec<Problem> {
@@ -73,10 +76,9 @@ fn manifest_problems(
             "package `{name}` has no row under [arrows] in xtask/tidy.toml"
         )),
         Some(allowed) => {
-            let wrong = manifest
-                .dependencies
-                .keys()
-                .filter(|key| ours.contains(*key));
+            let tables = manifest.target.values().chain([manifest]);
+            let wrong = tables.flat_map(|it| it.dependencies.keys());
+            let wrong = wrong.filter(|key| ours.contains(*key));
             let wrong = wrong.filter(|key| !allowed.contains(key));
             texts.extend(wrong.map(|key| {
                 format!("`{name}` may not import `{key}`; a new arrow needs a decision record")

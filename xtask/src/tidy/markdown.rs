@@ -1,6 +1,9 @@
-//! Rule: relative links in Markdown lead to a file or folder of the workspace.
+//! Rule: relative links in Markdown lead to a file or folder of the workspace, and the manual's
+//! table of contents has every page.
 
 use super::Problem;
+use crate::book::CONTENTS;
+use crate::links::{links, resolve};
 use crate::tree::Tree;
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
@@ -17,39 +20,19 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
             }
         }
     }
+    found.extend(unlisted(tree));
     found
 }
 
-/// Targets of relative links with their line, outside code.
-fn links(text: &str) -> Vec<(usize, &str)> {
-    let mut fenced = false;
-    let mut found = Vec::new();
-    for (index, line) in text.lines().enumerate() {
-        if line.trim_start().starts_with("```") {
-            fenced = !fenced;
-        } else if !fenced {
-            let outside_code = line.split('`').step_by(2);
-            let targets = outside_code.flat_map(|part| part.split("](").skip(1));
-            let targets = targets.filter_map(|rest| rest.split([')', ' ', '#']).next());
-            let relative = targets.filter(|target| !target.contains("://") && !target.is_empty());
-            found.extend(relative.map(|target| (index + 1, target)));
-        }
-    }
-    found
-}
-
-/// The path from the workspace root, or nothing when the link climbs out of it.
-fn resolve(from: &str, target: &str) -> Option<String> {
-    let mut parts: Vec<&str> = from.split('/').collect();
-    parts.pop();
-    for part in target.split('/') {
-        match part {
-            "" | "." => {}
-            ".." => {
-                parts.pop()?;
-            }
-            name => parts.push(name),
-        }
-    }
-    Some(parts.join("/"))
+/// mdBook leaves out a page that its table of contents lacks.
+fn unlisted(tree: &Tree) -> Vec<Problem> {
+    let listed = links(tree.text(CONTENTS).unwrap_or_default()).into_iter();
+    let listed: Vec<String> = listed.filter_map(|(_, it)| resolve(CONTENTS, it)).collect();
+    let pages = tree.ending(".md").map(|(path, _)| path);
+    let pages = pages.filter(|it| tree.has(CONTENTS) && it.starts_with("docs/") && *it != CONTENTS);
+    let missing = pages.filter(|page| listed.iter().all(|it| it != page));
+    let text = format!("{CONTENTS} does not list this page");
+    missing
+        .map(|it| Problem::new(it, 1, "contents", &text))
+        .collect()
 }

@@ -8,6 +8,7 @@ mod dead;
 mod manifests;
 mod markdown;
 mod names;
+mod portable;
 mod purity;
 mod releases;
 mod resource_types;
@@ -93,6 +94,7 @@ fn rules(tree: &Tree, config: &Config) -> Vec<Problem> {
     found.extend(tiers::check(&sources, config));
     found.extend(wiring::check(tree, &sources, config));
     found.extend(manifests::check(tree, config));
+    found.extend(portable::check(tree));
     found.extend(markdown::check(tree));
     found
 }

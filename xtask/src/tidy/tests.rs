@@ -399,3 +399,10 @@ fn links_that_lead_nowhere_are_named() {
     let tree = Tree::from([("docs/a.md", text), ("docs/b.md", ""), ("d.md", "")]);
     assert_eq!(lines(&markdown::check(&tree)), [("links", 2), ("links", 3)]);
 }
+
+#[test]
+fn a_page_that_the_contents_lack_is_found() {
+    let contents = ("docs/SUMMARY.md", "- [A](a.md)\n");
+    let tree = Tree::from([contents, ("docs/a.md", "# A\n"), ("docs/b.md", "# B\n")]);
+    assert_eq!(lines(&markdown::check(&tree)), [("contents", 1)]);
+}

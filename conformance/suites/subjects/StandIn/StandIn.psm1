@@ -127,7 +127,7 @@ function Unregister-ScheduledTask([string]$TaskName, [switch]$Confirm) {
 # Services and power
 
 function Get-CimInstance([string]$ClassName, [string]$Filter) {
-    if ($Filter -notmatch 'ssh') { return LabWindows\Get-CimInstance @PSBoundParameters }
+    if ($Filter -notmatch 'ssh|WinRM') { return LabWindows\Get-CimInstance @PSBoundParameters }
     $mode = if (Test-Planted manual-sshd) { 'Manual' } else { 'Auto' }
     [pscustomobject]@{ Name = 'sshd'; Started = $true; StartMode = $mode }
 }
@@ -166,8 +166,10 @@ function Set-ClusterParameter {
     $InputObject | FailoverClusters\Set-ClusterParameter -Multiple $values -ErrorAction Stop
 }
 
+function Get-ExecutionPolicy { if (Test-Planted all-signed) { 'AllSigned' } else { 'RemoteSigned' } }
+
 function Get-Cluster($Name) {
-    if (Test-Planted no-module) { Get-ClusterOfAModuleThatIsNotInstalled }
+    if ((Test-Planted no-module) -or (Test-Planted all-signed)) { Get-ClusterOfAModuleThatIsNotInstalled }
     if (Test-Planted no-admin) { throw [ComponentModel.Win32Exception]::new(5, 'Access is denied.') }
     while (Test-Planted blocked) { Start-Sleep -Milliseconds 200 }
     $cluster = FailoverClusters\Get-Cluster -Name . -ErrorAction Stop

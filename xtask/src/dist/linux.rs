@@ -1,5 +1,4 @@
-//! Chore: what people install without a checkout: a tar archive, and a Debian package where
-//! `dpkg-deb` is.
+//! The packages for Linux: a tar archive, and a Debian package where `dpkg-deb` is.
 //!
 //! Manual pages, completions and the schema are asked from the program, so they cannot differ from
 //! what it does.
@@ -7,11 +6,10 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use super::{VERSION, copy_texts, shown};
 use crate::verdict::SKIP_MARK;
-use crate::{built, program, site, tree};
-use anyhow::{Context, Result, bail};
-
-const VERSION: &str = env!("CARGO_PKG_VERSION");
+use crate::{program, tree};
+use anyhow::{Context, Result};
 
 /// Where each shell looks for completions, below `usr/share`.
 const COMPLETIONS: [(&str, &str); 3] = [
@@ -19,51 +17,50 @@ const COMPLETIONS: [(&str, &str); 3] = [
     ("zsh", "zsh/vendor-completions/_looksalive"),
     ("fish", "fish/vendor_completions.d/looksalive.fish"),
 ];
-/// Texts of the repository that go along.
-const TEXTS: [&str; 3] = ["README.md", "LICENSE-MIT", "LICENSE-APACHE"];
 
-/// The switch by which the program that the tests run is packed, to try packages within seconds.
-const TESTED: &str = "--tested";
-
-/// The program, and the static page unless it is the program of the tests.
-fn build(args: &[String]) -> Result<(PathBuf, Option<PathBuf>)> {
-    let rust = match args {
-        [] => None,
-        [flag, rust] if flag == "--rust" => Some(Path::new(rust)),
-        [flag] if flag == TESTED => return Ok((built::binary("looksalive")?, None)),
-        _ => bail!("cargo xtask dist [{TESTED} | --rust FOLDER]"),
-    };
-    let site = site::make(&tree::root().join("target/site"), rust)?;
-    let module = [("LOOKSALIVE_MODULE", shown(&site.module))];
-    program::run("cargo", &["build", "--release", "--locked"], &module)?;
-    Ok((
-        tree::root().join("target/release/looksalive"),
-        Some(site.page),
-    ))
+/// Builds the program against the old glibc that `scripts/install-tools old-glibc` has, so that it
+/// runs on distributions that are older than this one.
+pub(super) fn build(module: &Path) -> Result<PathBuf> {
+    let host = program::output("rustc", &["--print", "host-tuple"])?;
+    let (host, machine) = (host.trim(), std::env::consts::ARCH);
+    let old = tree::root().join(format!(
+        "target/tools/old-glibc/{machine}-conda-linux-gnu/sysroot"
+    ));
+    let root = shown(&old);
+    let rust_flags = [
+        format!("-Clink-arg=--sysroot={root}"),
+        format!("-Clink-arg=-B{root}/usr/lib64"),
+        format!("-Lnative={root}/usr/lib64"),
+        // This machine's libgcc_s asks for a newer glibc; the program uses that of its user.
+        "-Clink-arg=-Wl,--allow-shlib-undefined".to_owned(),
+    ];
+    let (rust_flags, c_flags) = (rust_flags.join("\u{1f}"), format!("--sysroot={root}"));
+    let mut environment = vec![("LOOKSALIVE_MODULE", shown(module))];
+    if old.is_dir() {
+        environment.extend([
+            ("CARGO_ENCODED_RUSTFLAGS", &*rust_flags),
+            ("CFLAGS", &*c_flags),
+        ]);
+    } else {
+        println!(
+            "{SKIP_MARK}the program will need the glibc of this machine; `scripts/install-tools \
+             old-glibc` installs an older one"
+        );
+    }
+    Ok(super::build(host, "release", &environment)?.join("looksalive"))
 }
 
-/// Builds the program for release and packs it into `target/dist`.
-pub(crate) fn command(args: &[String]) -> Result<()> {
-    let (binary, page) = build(args)?;
-    let folder = tree::root().join("target/dist");
+/// Writes the packages of a program into a folder.
+pub(super) fn pack(binary: &Path, page: Option<&Path>, folder: &Path) -> Result<()> {
     let root = folder.join("root");
-    if root.exists() {
-        fs::remove_dir_all(&root).context("clear what was staged before")?;
-    }
-    stage(&binary, page.as_deref(), &root)?;
-    if let Some(page) = page {
-        // For those who have only Windows, and so no use for an archive.
-        let alone = folder.join(format!("looksalive-{VERSION}.html"));
-        fs::copy(page, &alone)?;
-        println!("{}", alone.display());
-    }
-    println!("{}", archive(&folder, &root)?.display());
-    if program::output("dpkg", &["--version"]).is_err() {
+    stage(binary, page, &root)?;
+    archive(folder, &root)?;
+    if program::output("dpkg", &["--version"]).is_ok() {
+        package(folder, &root, binary)?;
+    } else {
         println!("{SKIP_MARK}no Debian package, because dpkg is not installed");
-        return Ok(());
     }
-    println!("{}", package(&folder, &root, &binary)?.display());
-    Ok(())
+    Ok(fs::remove_dir_all(root)?)
 }
 
 /// Lays the files out as they lie below `/` once installed.
@@ -87,33 +84,22 @@ fn stage(binary: &Path, page: Option<&Path>, root: &Path) -> Result<()> {
     let pages = place("share/man/man1/looksalive.1")?;
     let pages = pages.parent().context("manual pages lie in a folder")?;
     program::run(binary, &["manual", shown(pages)], &[])?;
-    for text in TEXTS {
-        let to = place(&format!("share/doc/looksalive/{text}"))?;
-        fs::copy(tree::root().join(text), to)?;
-    }
-    for library in ["preact", "htm"] {
-        let from = tree::root().join(format!("lab/page/web/vendor/LICENSE-{library}"));
-        fs::copy(
-            from,
-            place(&format!("share/doc/looksalive/LICENSE-{library}"))?,
-        )?;
-    }
+    copy_texts(&root.join("usr/share/doc/looksalive"))?;
     let licences = "Copyright: the looksalive authors\nLicense: MIT or Apache-2.0, beside this \
                     file, as are those of Preact and htm, which the pages contain\n";
     fs::write(place("share/doc/looksalive/copyright")?, licences)?;
     Ok(())
 }
 
-fn archive(folder: &Path, root: &Path) -> Result<PathBuf> {
+fn archive(folder: &Path, root: &Path) -> Result<()> {
     let name = format!("looksalive-{VERSION}-{}.tar.gz", std::env::consts::ARCH);
     let path = folder.join(name);
     let owned = ["--owner=0", "--group=0", "--sort=name"];
     let what = ["-czf", shown(&path), "-C", shown(root), "usr"];
-    program::run("tar", &[&owned[..], &what[..]].concat(), &[])?;
-    Ok(path)
+    program::run("tar", &[&owned[..], &what[..]].concat(), &[])
 }
 
-fn package(folder: &Path, root: &Path, binary: &Path) -> Result<PathBuf> {
+fn package(folder: &Path, root: &Path, binary: &Path) -> Result<()> {
     let architecture = program::output("dpkg", &["--print-architecture"])?;
     let architecture = architecture.trim();
     let control = format!(
@@ -132,8 +118,7 @@ fn package(folder: &Path, root: &Path, binary: &Path) -> Result<PathBuf> {
     fs::write(root.join("DEBIAN/control"), control)?;
     let path = folder.join(format!("looksalive_{VERSION}_{architecture}.deb"));
     let build = ["--build", "--root-owner-group", shown(root), shown(&path)];
-    program::run("dpkg-deb", &build, &[])?;
-    Ok(path)
+    program::run("dpkg-deb", &build, &[])
 }
 
 /// The newest `GLIBC_` version that a program asks for, from its table of strings.
@@ -149,11 +134,6 @@ fn library_version(program: &[u8]) -> Option<String> {
             .ok()
     });
     minor.max().map(|minor| format!("2.{minor}"))
-}
-
-fn shown(path: &Path) -> &str {
-    path.to_str()
-        .expect("the checkout lies below a path in UTF-8")
 }
 
 #[cfg(test)]

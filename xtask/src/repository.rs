@@ -1,0 +1,18 @@
+//! The public address of the repository, which only the environment knows.
+
+/// How to name it, for messages.
+pub(crate) const HINT: &str = "set LOOKSALIVE_REPOSITORY to the repository's address on GitHub";
+
+/// Returns `LOOKSALIVE_REPOSITORY`, or the address that GitHub Actions gives a workflow.
+pub(crate) fn address() -> Option<String> {
+    let variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());
+    let of_workflow = || {
+        let (server, name) = (
+            variable("GITHUB_SERVER_URL")?,
+            variable("GITHUB_REPOSITORY")?,
+        );
+        Some(format!("{server}/{name}"))
+    };
+    let address = variable("LOOKSALIVE_REPOSITORY").or_else(of_workflow)?;
+    Some(address.trim_end_matches('/').to_owned())
+}
