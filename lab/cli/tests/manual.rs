@@ -1,0 +1,153 @@
+//! The examples in the README and the manual work; docs/testing.md describes their forms.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+/// A fenced block: its language and its text.
+type Block = (String, String);
+
+fn pages() -> Vec<(PathBuf, Vec<Block>)> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let docs = fs::read_dir(root.join("docs")).unwrap();
+    let paths = docs
+        .map(|it| it.unwrap().path())
+        .chain([root.join("README.md")]);
+    let pages = paths.filter(|it| it.extension().is_some_and(|it| it == "md"));
+    let read = |path: PathBuf| {
+        let blocks = blocks(&fs::read_to_string(&path).unwrap());
+        (path, blocks)
+    };
+    pages.map(read).collect()
+}
+
+fn blocks(page: &str) -> Vec<Block> {
+    let inside = page.split("\n```").skip(1).step_by(2);
+    let parts = inside.filter_map(|it| it.split_once('\n'));
+    parts
+        .map(|(language, text)| (language.into(), format!("{text}\n")))
+        .collect()
+}
+
+/// Returns the exit code and all output, as a terminal shows it. No word may need quotes.
+fn looksalive(words: &[&str], folder: &Path) -> (Option<i32>, String) {
+    let line = format!("\"$PROGRAM\" {}", words.join(" "));
+    let mut script = Command::new("script");
+    script.args(["--quiet", "--return", "--command", &line, "/dev/null"]);
+    script.env("PROGRAM", env!("CARGO_BIN_EXE_looksalive"));
+    script.env("NO_COLOR", "1").env_remove("GITHUB_ACTIONS");
+    let ended = script
+        .current_dir(folder)
+        .stdin(Stdio::null())
+        .output()
+        .unwrap();
+    (
+        ended.status.code(),
+        String::from_utf8(ended.stdout).unwrap(),
+    )
+}
+
+/// Returns the first line of `shown` that `printed` lacks at its place.
+fn first_missing<'a>(shown: &'a str, printed: &str) -> Option<&'a str> {
+    let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
+    let mut lines = printed.lines().map(words);
+    shown.lines().find(|wanted| {
+        let wanted = words(wanted);
+        let has = |line: &str| {
+            let mut parts = wanted.split('…').map(str::trim);
+            parts
+                .try_fold(line, |rest, it| Some(rest.split_once(it)?.1))
+                .is_some()
+        };
+        !lines.any(|line| has(&line))
+    })
+}
+
+#[test]
+fn a_line_that_is_not_printed_or_out_of_order_is_found() {
+    let printed = "one  two three\nfour\n";
+    assert_eq!(first_missing("one … three\nfour", printed), None);
+    assert_eq!(first_missing("four\none two", printed), Some("one two"));
+    assert_eq!(first_missing("three … one", printed), Some("three … one"));
+}
+
+#[test]
+fn whole_labs_pass_and_commands_print_what_is_shown() {
+    let (mut labs, mut commands) = (0, 0);
+    for (page, blocks) in pages() {
+        let folder = tempfile::tempdir().unwrap();
+        for (language, text) in blocks {
+            let name = text.lines().find_map(|it| it.strip_prefix("name: "));
+            if let Some(name) = name.filter(|_| language == "yaml" && text.starts_with("lab: ")) {
+                fs::write(folder.path().join(format!("{name}.lab.yaml")), &text).unwrap();
+                let (code, printed) = looksalive(&["run", name], folder.path());
+                assert_eq!(code, Some(0), "{}: {printed}", page.display());
+                labs += 1;
+            }
+            let examples = text
+                .split("> looksalive ")
+                .skip(1)
+                .filter(|_| language == "console");
+            for (line, shown) in examples.filter_map(|it| it.split_once('\n')) {
+                let (code, printed) = looksalive(&Vec::from_iter(line.split(' ')), folder.path());
+                let wanted = (Some(shown.contains("failed").into()), None);
+                assert_eq!(
+                    (code, first_missing(shown, &printed)),
+                    wanted,
+                    "{line}: {printed}"
+                );
+                commands += 1;
+            }
+        }
+    }
+    assert!(
+        labs >= 4 && commands >= 9,
+        "{labs} labs, {commands} commands"
+    );
+}
+
+#[test]
+fn every_command_and_flag_of_an_example_exists() {
+    let mut count = 0;
+    for (page, blocks) in pages() {
+        for (_, text) in blocks {
+            for line in text.replace("\\\n", " ").lines() {
+                let mut words = line
+                    .split_whitespace()
+                    .skip_while(|it| ["sudo", "wsl"].contains(it));
+                if !matches!(words.next(), Some("looksalive" | ".\\looksalive")) {
+                    continue;
+                }
+                let own = words.take_while(|it| !["--", "#", "|", ">", "&", "&&"].contains(it));
+                let own: Vec<&str> = own.collect();
+                let help = help_of(&own);
+                for flag in own.iter().filter(|it| it.starts_with("--")) {
+                    let flag = flag.split('=').next().unwrap();
+                    assert!(help.contains(flag), "{}: {line}: {flag}", page.display());
+                }
+                count += 1;
+            }
+        }
+    }
+    assert!(count > 80, "{count} examples");
+}
+
+/// Returns the help of the command, and of its subcommand if it has those.
+fn help_of(words: &[&str]) -> String {
+    let words = Vec::from_iter(words.iter().filter(|it| !it.starts_with('-')));
+    let mut all = String::new();
+    for depth in 1..=words.len().min(2) {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive"));
+        let ended = command
+            .args(&words[..depth])
+            .arg("--help")
+            .output()
+            .unwrap();
+        assert!(ended.status.success(), "{words:?}: {ended:?}");
+        all += &String::from_utf8(ended.stdout).unwrap();
+        if !all.contains("\nCommands:") {
+            break;
+        }
+    }
+    all
+}
