@@ -108,6 +108,7 @@
         OfType 'SQL Server Availability Group') { $_.OwnerNode }
     if ($LooksalivePart -eq 'node') {
         $document.Errors, $document.Done = @($failures), @($done)
+        'looksalive', 'Counts' | ForEach-Object { $document.Remove($_) }
         return $document | ConvertTo-Json -Depth 4 -Compress
     }
     Section Cluster { Get-Cluster }

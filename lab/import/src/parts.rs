@@ -5,6 +5,9 @@
 //! own, and [`merge`] replaces the errors by their rows. An object that no node has described keeps
 //! its error, so the audit knows what is missing.
 
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::COLLECTOR;
@@ -31,28 +34,38 @@ impl Part {
     }
 }
 
+/// What one node has listed.
+#[derive(Deserialize)]
+struct NodePart {
+    /// The errors of the cluster's part that it settles.
+    #[serde(rename = "Done")]
+    done: Vec<Value>,
+    #[serde(flatten)]
+    sections: BTreeMap<String, Vec<Value>>,
+}
+
 /// Returns the collector's document, given its part about the cluster and those of the nodes.
 ///
 /// # Errors
-/// A part is not a JSON object.
+/// A part does not have the form that the collector writes.
 pub fn merge(cluster: &str, nodes: &[String]) -> serde_json::Result<String> {
     let mut whole: Map<String, Value> = serde_json::from_str(cluster)?;
     let (mut done, mut rows) = (Vec::new(), Vec::new());
     for node in nodes {
-        let mut part: Map<String, Value> = serde_json::from_str(node)?;
-        let own = part.remove("Done").map(items).unwrap_or_default();
+        let part: NodePart = serde_json::from_str(node)?;
         // A subject file may name one node twice.
-        if !own.iter().any(|it| done.contains(it)) {
-            done.extend(own);
-            rows.extend(part.into_iter().filter(|(_, it)| it.is_array()));
+        if !part.done.iter().any(|it| done.contains(it)) {
+            done.extend(part.done);
+            rows.extend(part.sections);
         }
     }
     if let Some(Value::Array(errors)) = whole.get_mut("Errors") {
         errors.retain(|it| !done.contains(it));
     }
     for (section, more) in rows {
-        let mut all = whole.remove(&section).map(items).unwrap_or_default();
-        all.extend(items(more));
+        let all = whole.remove(&section).map(serde_json::from_value);
+        let mut all: Vec<Value> = all.transpose()?.unwrap_or_default();
+        all.extend(more);
         if let Some(count) = whole.get_mut("Counts").and_then(|it| it.get_mut(&section)) {
             *count = all.len().into();
         }
@@ -72,13 +85,6 @@ pub fn why_no_cluster(cluster: &str) -> Option<String> {
         .unwrap_or("it lists no nodes")
         .replace(char::is_control, " ");
     part["ClusterNode"].get(0).is_none().then_some(why)
-}
-
-fn items(list: Value) -> Vec<Value> {
-    match list {
-        Value::Array(items) => items,
-        _ => Vec::new(),
-    }
 }
 
 #[cfg(test)]
@@ -103,5 +109,7 @@ mod tests {
             "Errors": [note("n3"), denied],
         });
         assert_eq!(serde_json::from_str::<Value>(&whole).unwrap(), wanted);
+        let wrapped = json!({ "VM": { "value": [] }, "Done": [note("n1")] });
+        assert!(merge(&cluster.to_string(), &[wrapped.to_string()]).is_err());
     }
 }
