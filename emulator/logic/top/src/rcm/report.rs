@@ -66,6 +66,8 @@ impl Item {
 pub(crate) struct Report {
     queue: VecDeque<Item>,
     outstanding: Option<(Ticket, Vec<Item>)>,
+    /// The commands of the last proposal, if its outcome is unknown until the next view opens.
+    undecided: Vec<(Vec<Change>, AdminCommand)>,
     tickets: u64,
     /// What the object table shows, or will once the outstanding proposal is applied.
     reported: BTreeMap<ResourceId, ResourceState>,
@@ -344,6 +346,9 @@ impl Rcm {
             if let Then::Confirm { origin } = item.then {
                 self.answer_done(turn, origin);
             }
+            if let (Then::Act { command, .. }, false) = (&item.then, definite) {
+                self.report.undecided.push((item.changes, command.clone()));
+            }
             if let Then::Act { origin, command } | Then::Validate { origin, command } = item.then {
                 let has_begun = is_half_evicted(turn, &command);
                 self.answer_no_quorum(turn, origin, definite && !has_begun);
@@ -365,6 +370,14 @@ impl Rcm {
         if let Some((_, items)) = self.report.outstanding.take() {
             self.end_items(turn, items, false);
         }
+        // The regroup may have completed an update. The database must not then say that a role is
+        // online, or a node drained, while nothing makes it so.
+        for (changes, command) in std::mem::take(&mut self.report.undecided) {
+            let is_ours = self.handler(turn, &command).is_ok_and(|it| it == turn.me());
+            if is_ours && is_committed(turn, &changes) {
+                self.act(turn, &command);
+            }
+        }
         self.report.not_before = Timestamp::ZERO;
         self.deadlines.set(NodeTimer::Proposal, None);
     }
@@ -373,6 +386,27 @@ impl Rcm {
         self.report.read(&turn.middle().objects);
         self.report.touched.extend(self.resources.keys().copied());
     }
+}
+
+/// Returns whether a proposal writes to the database, and the database shows all of it.
+fn is_committed(turn: &Turn<'_, '_>, changes: &[Change]) -> bool {
+    let facts = turn.middle();
+    let (mut hive, mut writes) = ((*facts.hive).clone(), false);
+    for change in changes {
+        match change {
+            Change::Hive(change) => {
+                hive.apply(change);
+                writes = true;
+            }
+            Change::State(StateChange::NodePaused { node, paused })
+                if facts.objects.paused.contains(*node) != *paused =>
+            {
+                return false;
+            }
+            _ => {}
+        }
+    }
+    writes && facts.hive.changes_to(&hive).next().is_none()
 }
 
 fn is_half_evicted(turn: &Turn<'_, '_>, command: &AdminCommand) -> bool {

@@ -157,21 +157,49 @@ fn every_two_kinds_of_operation_end_as_one_of_their_serial_orders() {
     assert!(failures.is_empty(), "{failures}");
 }
 
-#[test]
-fn two_networks_are_not_both_taken_away() {
+/// Races two operations, each sent to the node before it, after the usual preparation.
+fn assert_serializable(first: (&str, &str), second: (&str, &str)) -> RaceOutcome {
     let lab = outline::with_everything();
-    let unused = |name| {
-        let target = format!("target: {{ kind: network, name: {name} }}");
-        act(
-            &lab,
-            &format!("action: set-property, {target}, name: Role, value: 0"),
-        )
-    };
+    let context = Context::of(&lab.text).unwrap();
+    let act = |(via, keys): (&str, &str)| Act::operation(&context, keys, Some(via)).unwrap();
+    let mut acts = Drawer::new(&lab, Rng::new(1, 0))
+        .unwrap()
+        .preparation(|_| true);
+    acts.push((TRIGGER_AT, act(first)));
     let race = Race {
-        plan: plan(1, lab.clone(), vec![(TRIGGER_AT, unused("net0"))]),
-        rivals: Rivals::Operations(vec![unused("net1")]),
+        plan: plan(1, lab.clone(), acts),
+        rivals: Rivals::Operations(vec![act(second)]),
     };
     let outcome = race.run().unwrap();
-    assert_eq!(outcome.failure.map(|it| it.1), None);
-    assert!(outcome.steps > 1);
+    assert_eq!(outcome.failure.as_ref().map(|it| &it.1), None);
+    outcome
+}
+
+#[test]
+fn two_networks_are_not_both_taken_away() {
+    let unused = |name| {
+        format!(
+            "action: set-property, target: {{ kind: network, name: {name} }}, name: Role, value: 0"
+        )
+    };
+    assert!(assert_serializable(("n1", &unused("net0")), ("n1", &unused("net1"))).steps > 1);
+}
+
+#[test]
+fn a_new_witness_that_is_taken_offline_at_once_loses_its_vote() {
+    let offline = "action: offline-group, group: Cluster Group";
+    assert_serializable(("n1", TO_OTHER_SHARE), ("n2", offline));
+}
+
+#[test]
+fn a_move_and_the_drain_of_its_source_or_its_destination_are_serializable() {
+    let moves = "action: move-group, group: Available Storage, to: n2";
+    assert_serializable(("n1", moves), ("n1", "action: drain-node, node: n1"));
+    assert_serializable(("n1", moves), ("n2", "action: drain-node, node: n2"));
+}
+
+#[test]
+fn a_request_at_a_node_that_is_being_evicted_is_done_whole_or_not_at_all() {
+    let online = "action: online-group, group: scratch";
+    assert_serializable(("n1", "action: evict-nodes, nodes: [n3]"), ("n3", online));
 }

@@ -77,11 +77,7 @@ impl Rcm {
             }));
         }
         let owned = self.groups.iter().filter(|(_, it)| drain && !it.foreign);
-        changes.extend(owned.map(|(group, _)| {
-            let (key, name) = (GroupSettings::key(*group), drained_from(node));
-            let value = Value::Dword(1);
-            Change::Hive(HiveChange::Set { key, name, value })
-        }));
+        changes.extend(owned.map(|(group, _)| mark(*group, node)));
         Ok(changes)
     }
 
@@ -127,11 +123,13 @@ impl Rcm {
         is_away && is_due && !possible.is_empty() && self.refuse_locked(group).is_ok()
     }
 
-    /// Sends every group of this node away: to `target`, or to the best node for each.
+    /// Sends every group of this node away: to `target`, or to the best node for each. A group
+    /// that is already on its way keeps its destination.
     pub(crate) fn drain(&mut self, turn: &mut Turn<'_, '_>, target: Option<NodeId>) {
         self.drain = DrainStatus::InProgress { failed: false };
-        let groups: Vec<GroupId> = self.groups.keys().copied().collect();
-        for group in groups {
+        let all = self.groups.iter();
+        let staying = all.filter(|(_, it)| it.leaving.is_none_or(|it| it.to.is_none()));
+        for group in staying.map(|(id, _)| *id).collect::<Vec<_>>() {
             match target {
                 Some(_) if self.validate_target(turn, group, target).is_err() => {
                     self.drain_failed(turn, group);
@@ -155,6 +153,13 @@ impl Rcm {
         if let DrainStatus::InProgress { .. } = self.drain {
             self.send_away(turn, group);
         }
+    }
+
+    /// Returns the mark for a group that a drain moves on, if it arrived after the pause.
+    pub(crate) fn mark_late_arrival(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<Change> {
+        let (key, name) = (GroupSettings::key(group), drained_from(turn.me()));
+        let drains = matches!(self.drain, DrainStatus::InProgress { .. });
+        (drains && turn.middle().hive.dword(&key, &name).is_none()).then(|| mark(group, turn.me()))
     }
 
     /// A drain lasts as long as the pause. The table says so, not the command: a regroup may
@@ -205,6 +210,12 @@ fn refuse_degraded(turn: &Turn<'_, '_>) -> Result<(), Refusal> {
     }
     let reason = "a virtual disk is degraded; pause the node when its repair has ended".to_owned();
     Err(Refusal(code::SPACE_DEGRADED, reason))
+}
+
+fn mark(group: GroupId, node: NodeId) -> Change {
+    let (key, name) = (GroupSettings::key(group), drained_from(node));
+    let value = Value::Dword(1);
+    Change::Hive(HiveChange::Set { key, name, value })
 }
 
 fn unmark(group: GroupId, node: NodeId) -> Change {

@@ -384,6 +384,7 @@ impl Rcm {
         changes.extend(self.count_failover(turn, group, cause));
         changes.extend(self.default_owner(turn, group, owner));
         changes.extend(self.unqueue(turn, group, owner));
+        changes.extend(self.mark_late_arrival(turn, group));
         self.report.push(changes, Then::Nothing);
     }
 

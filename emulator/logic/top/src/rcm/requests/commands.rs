@@ -93,7 +93,11 @@ impl Rcm {
     }
 
     /// The node that a command is for.
-    fn handler(&self, turn: &Turn<'_, '_>, command: &AdminCommand) -> Result<NodeId, Refusal> {
+    pub(crate) fn handler(
+        &self,
+        turn: &Turn<'_, '_>,
+        command: &AdminCommand,
+    ) -> Result<NodeId, Refusal> {
         if !self.open {
             return Err(no_quorum());
         }

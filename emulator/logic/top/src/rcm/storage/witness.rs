@@ -39,7 +39,8 @@ impl Rcm {
     pub(crate) fn tell_witness(&mut self, turn: &mut Turn<'_, '_>) {
         let resource = self.witness_resource(turn);
         let rows = &turn.middle().objects.resources;
-        let state = resource.and_then(|id| rows.get(&id)).map(|row| row.state);
+        // A new resource that went offline before its first report never gets a row.
+        let state = resource.map(|id| rows.get(&id).map_or(ResourceState::Offline, |it| it.state));
         let before = self
             .witness
             .out_of_service
