@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+import signal
 import socket
 import socketserver
 import subprocess
@@ -27,6 +28,9 @@ class Server(socketserver.ThreadingTCPServer):
     allow_reuse_address = daemon_threads = True
 
 
+# A PowerShell that waits for a lost node does not notice that its client has gone.
+os.setpgrp()
+signal.signal(signal.SIGTERM, lambda *_: os.killpg(0, signal.SIGKILL))
 with Server(("127.0.0.1", int(os.environ["BRIDGE_PORT"])), Session) as server:
     pathlib.Path(os.environ["STAND_IN"], "bridge-listens").touch()
     server.serve_forever()
