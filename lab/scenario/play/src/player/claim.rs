@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 
 use base::{
-    Generation, GroupId, GroupState, NodeId, NodeSet, NodeState, ResourceId, ResourceState,
+    Generation, GroupId, GroupState, NodeId, NodeSet, NodeStanding, NodeState, ResourceId,
+    ResourceState,
 };
 use file::model::{
     Bounds, Claim, ClusterState, GroupClaim, LunRef, NodeChange, ResourceClaim, Selector,
@@ -196,6 +197,16 @@ impl Evaluator<'_> {
             }
         }
         let owner = seen.owner();
+        let names_owner = claim.node.is_some() || claim.site.is_some();
+        if let Some(owner) = owner.filter(|_| names_owner && claim.is.is_none())
+            && seen.owners.is_empty()
+            && self.has_lost_its_role(owner, group)
+        {
+            let owner = self.session.world().plan.names.of_node(owner);
+            return Err(format!(
+                "{name} runs nowhere: its last owner {owner} is down"
+            ));
+        }
         if let Some(change) = &claim.node {
             self.change(group, &name, owner, change)?;
         }
@@ -208,6 +219,16 @@ impl Evaluator<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Returns whether the owner in the cluster's table is down, and the cluster does not wait for
+    /// it as for the isolated host of a virtual machine.
+    fn has_lost_its_role(&self, owner: NodeId, group: GroupId) -> bool {
+        let seen = self.session.observer().node(owner);
+        let mut resources = self.session.world().plan.model.of_group(group);
+        let is_awaited = seen.standing == NodeStanding::Isolated
+            && resources.any(|(_, it)| it.kind().is_machine());
+        seen.state == NodeState::Down && !is_awaited
     }
 
     /// The nodes that go on running a resource of the group while their cluster service hangs.

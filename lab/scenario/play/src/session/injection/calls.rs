@@ -1,6 +1,7 @@
 //! Whether a fault of some calls of a resource has hit: only a call to which it applies does that.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use base::{EntryName, EntryResult, NodeId, Notice, ResourceId, ResourceState, Timestamp};
 use surroundings::script::{Behaviour, Scope};
@@ -10,6 +11,9 @@ use super::{Finding, Named};
 use crate::backend::Backend;
 use crate::log::{Entry, What, WorldEvent};
 use crate::words::fault_text;
+
+/// How long after the end of its interval a health check has surely been called and answered.
+const CALL_DELAY_MAX: Duration = Duration::from_secs(1);
 
 /// Follows the log for a call that a fault applies to.
 #[derive(Clone, Debug)]
@@ -157,9 +161,7 @@ impl Probe {
             Some(EntryName::IsAlive) => intervals.map(|it| it.is_alive_interval),
             _ => None,
         };
-        // A check that fails is logged, a moment after its interval has ended.
-        let fails = matches!(self.behaviour, Behaviour::Answers { .. });
-        let interval = interval.map(|it| it + std::time::Duration::from_secs(fails.into()));
+        let interval = interval.map(|it| it + CALL_DELAY_MAX);
         let is_due = |since: &Timestamp| interval.is_some_and(|it| now.since(*since) >= it);
         if !self.is_called && self.online.values().any(is_due) {
             self.is_called =
