@@ -67,7 +67,7 @@ pub(crate) struct Report {
     queue: VecDeque<Item>,
     outstanding: Option<(Ticket, Vec<Item>)>,
     /// The commands of the last proposal, if its outcome is unknown until the next view opens.
-    undecided: Vec<(Vec<Change>, AdminCommand)>,
+    undecided: Vec<(Origin, AdminCommand)>,
     tickets: u64,
     /// What the object table shows, or will once the outstanding proposal is applied.
     reported: BTreeMap<ResourceId, ResourceState>,
@@ -210,7 +210,7 @@ impl Rcm {
             }
             (Ok(mut changes), _) => {
                 if (1..CHANGES_MAX).contains(&changes.len()) {
-                    changes.extend(tasks::record(origin, &command));
+                    changes.extend(tasks::record(origin));
                 }
                 items.push(Item {
                     changes: changes.clone(),
@@ -346,8 +346,8 @@ impl Rcm {
             if let Then::Confirm { origin } = item.then {
                 self.answer_done(turn, origin);
             }
-            if let (Then::Act { command, .. }, false) = (&item.then, definite) {
-                self.report.undecided.push((item.changes, command.clone()));
+            if let (Then::Act { origin, command }, false) = (&item.then, definite) {
+                self.report.undecided.push((*origin, command.clone()));
             }
             if let Then::Act { origin, command } | Then::Validate { origin, command } = item.then {
                 let has_begun = is_half_evicted(turn, &command);
@@ -372,9 +372,9 @@ impl Rcm {
         }
         // The regroup may have completed an update. The database must not then say that a role is
         // online, or a node drained, while nothing makes it so.
-        for (changes, command) in std::mem::take(&mut self.report.undecided) {
+        for (origin, command) in std::mem::take(&mut self.report.undecided) {
             let is_ours = self.handler(turn, &command).is_ok_and(|it| it == turn.me());
-            if is_ours && is_committed(turn, &changes) {
+            if is_ours && tasks::is_committed(turn, origin) {
                 self.act(turn, &command);
             }
         }
@@ -386,27 +386,6 @@ impl Rcm {
         self.report.read(&turn.middle().objects);
         self.report.touched.extend(self.resources.keys().copied());
     }
-}
-
-/// Returns whether a proposal writes to the database, and the database shows all of it.
-fn is_committed(turn: &Turn<'_, '_>, changes: &[Change]) -> bool {
-    let facts = turn.middle();
-    let (mut hive, mut writes) = ((*facts.hive).clone(), false);
-    for change in changes {
-        match change {
-            Change::Hive(change) => {
-                hive.apply(change);
-                writes = true;
-            }
-            Change::State(StateChange::NodePaused { node, paused })
-                if facts.objects.paused.contains(*node) != *paused =>
-            {
-                return false;
-            }
-            _ => {}
-        }
-    }
-    writes && facts.hive.changes_to(&hive).next().is_none()
 }
 
 fn is_half_evicted(turn: &Turn<'_, '_>, command: &AdminCommand) -> bool {

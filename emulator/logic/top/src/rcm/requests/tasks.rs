@@ -109,27 +109,29 @@ pub(crate) fn answer_accepted(turn: &mut Turn<'_, '_>, origin: Origin, work: Vec
     answer(turn, origin, reply);
 }
 
-/// The change that records a request in its own update, if a second try would be refused because
-/// the first one has done the work.
-pub(crate) fn record(origin: Origin, command: &AdminCommand) -> Option<Change> {
-    let Origin::Client { request, .. } = origin else {
-        return None;
-    };
-    let is_recorded =
-        command.changes_objects() || matches!(command, AdminCommand::EvictNode { .. });
-    is_recorded.then_some(Change::State(StateChange::RequestCommitted { request }))
+/// Returns the change that records a client's request in the update that commits it.
+pub(crate) fn record(origin: Origin) -> Option<Change> {
+    match origin {
+        Origin::Client { request, .. } => {
+            Some(Change::State(StateChange::RequestCommitted { request }))
+        }
+        Origin::Internal => None,
+    }
 }
 
-/// Whether an earlier try of this request was committed, whose answer the client has not received.
+/// Returns whether an update of this request was committed.
+pub(crate) fn is_committed(turn: &Turn<'_, '_>, origin: Origin) -> bool {
+    let requests = &turn.middle().objects.requests;
+    matches!(origin, Origin::Client { request, .. } if requests.contains(&request))
+}
+
+/// Returns whether an earlier try of this request has done the work, so that a second try would be
+/// refused. Other commands are simply carried out again.
 pub(crate) fn is_repeated(turn: &Turn<'_, '_>, origin: Origin, command: &AdminCommand) -> bool {
-    let Origin::Client { request, .. } = origin else {
-        return false;
-    };
-    let facts = turn.middle();
-    let is_complete = match command {
+    let is_done = match command {
         // It may take two updates.
-        AdminCommand::EvictNode { node } => !facts.settings.nodes.contains_key(node),
-        _ => true,
+        AdminCommand::EvictNode { node } => !turn.middle().settings.nodes.contains_key(node),
+        _ => command.changes_objects(),
     };
-    is_complete && facts.objects.requests.contains(&request)
+    is_done && is_committed(turn, origin)
 }
