@@ -1,17 +1,15 @@
-//! The sessions with all nodes of a cluster: who is asked, and how long answers are waited for.
+//! Polls and commands of a real cluster: which node is asked, and how long its answer may take.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use file::RealCluster;
+use sessions::{Answer, Link, Session, Sessions};
 
+use crate::dialect;
 use crate::hook::Hook;
-use crate::link::{Answer, Link};
 use crate::look::{Look, Program, Records, Setup};
 use crate::operation::{Member, RemoteOperation, Turn, Verify};
-use crate::secrets::Secrets;
-use crate::transport::Launch;
-use crate::{dialect, transcript};
 
 /// How long a command may take: stopping a service waits for its groups.
 const ANSWER_MAX: Duration = Duration::from_secs(300);
@@ -28,13 +26,6 @@ pub(crate) type Looks = BTreeMap<String, Result<Look, String>>;
 /// A node's state, and how it is set up.
 type Description = Result<(Look, Result<Setup, String>), String>;
 
-/// A node has a second session while a command blocks its first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Session {
-    Main,
-    Watch,
-}
-
 /// An operation that was begun.
 enum Begun {
     Hook(Hook),
@@ -44,8 +35,7 @@ enum Begun {
 #[derive(Debug)]
 pub(crate) struct Cluster {
     pub(crate) file: RealCluster,
-    secrets: Secrets,
-    links: BTreeMap<(String, Session), Link>,
+    sessions: Sessions,
     /// When the unfinished poll began, and who has answered it.
     round: Option<(Instant, Looks)>,
     /// When all waiting ends.
@@ -60,14 +50,9 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     pub(crate) fn new(file: RealCluster) -> Self {
-        let may: Vec<_> = file.may.iter().map(|it| it.label()).collect();
-        let (kind, nodes) = (dialect::of(&file).name(), file.nodes.len());
-        let subject = format!("{kind}, {nodes} nodes, may: [{}]", may.join(", "));
-        transcript::write("", "subject", &subject);
         Self {
-            secrets: Secrets::of(&file),
+            sessions: Sessions::new(file.clone(), dialect::of(&file).agent()),
             file,
-            links: BTreeMap::new(),
             round: None,
             deadline: None,
             away: BTreeSet::new(),
@@ -100,10 +85,14 @@ impl Cluster {
             }
             let answer = match self.away.contains(&alias) {
                 true => self
+                    .sessions
                     .receive(&alias, Session::Main, began + AWAY_MAX)
                     .transpose(),
-                false if pause < end => self.receive(&alias, Session::Main, pause).transpose(),
-                false => Some(self.answer(&alias, end)),
+                false if pause < end => self
+                    .sessions
+                    .receive(&alias, Session::Main, pause)
+                    .transpose(),
+                false => Some(self.sessions.answer(&alias, end)),
             };
             let silent = self
                 .away
@@ -142,7 +131,12 @@ impl Cluster {
         }
         let end = Instant::now() + QUICK_MAX;
         let read = |(alias, session): (String, Session)| {
-            let answer = self.receive(&alias, session, end).ok()??.done().ok()?;
+            let answer = self
+                .sessions
+                .receive(&alias, session, end)
+                .ok()??
+                .done()
+                .ok()?;
             Some((alias, dialect.look(&answer).ok()?.programs))
         };
         sessions.into_iter().map(read).collect()
@@ -170,7 +164,7 @@ impl Cluster {
         let end = self.limit(Instant::now());
         let describe = |(alias, look): (String, Result<Look, String>)| {
             let setup = match asked.contains(&alias) {
-                true => self.answer(&alias, end).and_then(Answer::done),
+                true => self.sessions.answer(&alias, end).and_then(Answer::done),
                 false => Err("it is not a member".to_owned()),
             };
             (
@@ -207,31 +201,17 @@ impl Cluster {
         answers.into_iter().next().unwrap_or_else(none)
     }
 
-    /// Sends each node its command at once, and returns what they print or why they do not.
-    pub(crate) fn ask_each(
-        &mut self,
-        commands: BTreeMap<String, String>,
-        timeout: Duration,
-    ) -> BTreeMap<String, Result<String, String>> {
-        let end = Instant::now() + timeout;
-        let send = |(alias, command): (String, String)| {
-            let sent = self.link(&alias, Session::Main).map(|it| it.send(&command));
-            (alias, sent)
-        };
-        let sent: Vec<_> = commands.into_iter().map(send).collect();
-        let receive = |(alias, sent): (String, Result<(), String>)| {
-            let printed = sent.and_then(|()| self.answer(&alias, end)?.done());
-            (alias, printed)
-        };
-        sent.into_iter().map(receive).collect()
-    }
-
     /// Those of the nodes that answer within a second.
     pub(crate) fn answering(&mut self, mut nodes: Vec<Member>) -> Vec<Member> {
         let ask = |it: &Member| RemoteOperation::Verify(it.clone(), Verify::Power);
         nodes.retain(|it| self.begin(&ask(it), None).is_ok());
         let end = Instant::now() + QUICK_MAX;
-        nodes.retain(|it| matches!(self.receive(&it.alias, Session::Main, end), Ok(Some(_))));
+        nodes.retain(|it| {
+            matches!(
+                self.sessions.receive(&it.alias, Session::Main, end),
+                Ok(Some(_))
+            )
+        });
         nodes
     }
 
@@ -269,6 +249,7 @@ impl Cluster {
         let answer = match begun {
             Begun::Hook(hook) => Ok(hook.finish(end)),
             Begun::Sent => self
+                .sessions
                 .answer(&alias, end)
                 .map_err(|why| format!("{alias}: {why}")),
         };
@@ -276,7 +257,8 @@ impl Cluster {
             operation,
             RemoteOperation::Node(_, Turn::PowerOff | Turn::Reboot)
         ) {
-            self.links.remove(&(alias.clone(), Session::Watch));
+            self.sessions
+                .close(|node, it| node == alias && it == Session::Watch);
             self.away.insert(alias);
         }
         answer
@@ -285,7 +267,7 @@ impl Cluster {
     /// Sessions that are blocked in an unfinished poll would take no other request.
     fn abandon_poll(&mut self) {
         if let Some((_, heard)) = self.round.take() {
-            self.links.retain(|(alias, _), _| heard.contains_key(alias));
+            self.sessions.close(|alias, _| !heard.contains_key(alias));
         }
     }
 
@@ -305,7 +287,7 @@ impl Cluster {
 
     fn read_look(&mut self, alias: &str, answer: Answer) -> Result<Look, String> {
         let mut look = dialect::of(&self.file).look(&answer.done()?)?;
-        look.why = self.secrets.hide(&look.why);
+        look.why = self.sessions.hide_secrets(&look.why);
         let is_other = |name: &&String| look.quorate && !name.eq_ignore_ascii_case(&look.cluster);
         if let Some(wanted) = self.file.name.as_ref().filter(is_other) {
             let name = look.cluster;
@@ -328,48 +310,10 @@ impl Cluster {
     }
 
     fn link(&mut self, alias: &str, session: Session) -> Result<&mut Link, String> {
-        let key = (alias.to_owned(), session);
-        let is_lost = |it: &Link| self.away.contains(alias) && it.is_silent_for(LOST_AFTER);
-        let link = match self.links.remove(&key).filter(|it| !is_lost(it)) {
-            Some(link) => link,
-            None => {
-                let known = self.file.nodes.iter().find(|(name, _)| name == alias);
-                let (_, destination) = known.ok_or("the file has no such node")?;
-                let name = match session {
-                    Session::Main => alias.to_owned(),
-                    Session::Watch => format!("{alias} (second session)"),
-                };
-                let launch = Launch::of(&self.file, destination);
-                Link::open(&name, launch, dialect::of(&self.file), &self.secrets)?
-            }
-        };
-        Ok(self.links.entry(key).or_insert(link))
-    }
-
-    /// A session that has ended is dropped, and the next request opens another.
-    fn receive(
-        &mut self,
-        alias: &str,
-        session: Session,
-        end: Instant,
-    ) -> Result<Option<Answer>, String> {
-        let key = (alias.to_owned(), session);
-        let answer = self
-            .links
-            .get_mut(&key)
-            .ok_or("it was not asked")?
-            .receive(end);
-        answer.inspect_err(|_| drop(self.links.remove(&key)))
-    }
-
-    /// As [`Self::receive`], and a session that hangs is dropped too.
-    fn answer(&mut self, alias: &str, end: Instant) -> Result<Answer, String> {
-        self.receive(alias, Session::Main, end)?.ok_or_else(|| {
-            let hung = self.links.remove(&(alias.to_owned(), Session::Main));
-            let why = hung.map(|it| it.silence()).unwrap_or_default();
-            transcript::write(alias, "error", &why);
-            why
-        })
+        if self.away.contains(alias) {
+            self.sessions.close_if_silent(alias, session, LOST_AFTER);
+        }
+        self.sessions.link(alias, session)
     }
 }
 

@@ -1,7 +1,8 @@
-//! How one kind of cluster is spoken to.
+//! Translates requests into the commands of one cluster product, such as Windows or Pacemaker.
 
 use conformance::Refusal;
 use file::{ClusterKind, RealCluster};
+use sessions::Agent;
 
 use crate::look::{Look, Records, Setup};
 use crate::operation::{RemoteOperation, Turn};
@@ -10,12 +11,8 @@ use crate::unfit;
 use crate::windows::Windows;
 
 pub(crate) trait Dialect: Sync {
-    /// The word after `subject:`.
-    fn name(&self) -> &'static str;
-    /// What SSH starts on a node, and the first input, which makes an agent of it.
-    fn agent(&self) -> (String, String);
-    /// The line that has the agent run a command.
-    fn request(&self, command: &str) -> String;
+    /// Returns the script that runs the commands on a node.
+    fn agent(&self) -> Agent;
     /// The command that asks how the cluster is set up.
     fn ask_setup(&self) -> &'static str;
     fn setup(&self, answer: &str) -> Result<Setup, String>;

@@ -8,14 +8,15 @@ use base::Generation;
 use conformance::{Case, Factory, Refusal, Selection, Shaped, Subject, Timed, simulated_times};
 use file::RealCluster;
 use parking_lot::Mutex;
+use sessions::transcript;
 
+use crate::broken;
 use crate::cluster::Cluster;
 use crate::journal::Journal;
 use crate::rehearsal::Forecast;
 use crate::subject::{QUARANTINED, Real};
 use crate::survey::{self, Survey};
 use crate::undo::Guarded;
-use crate::{broken, dialect, transcript};
 
 /// Whoever holds it speaks to the cluster alone: a case, or the handler of a signal.
 pub(crate) type Shared = Arc<Mutex<Guarded>>;
@@ -81,7 +82,7 @@ impl Remote {
 
 impl Factory for Remote {
     fn name(&self) -> &'static str {
-        dialect::of(&self.survey.file).name()
+        self.survey.file.kind.label()
     }
 
     fn admits(&self, case: &Case, generation: Generation) -> Result<(), Refusal> {

@@ -8,8 +8,7 @@ use std::process::{Child, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use crate::link::Answer;
-use crate::transcript;
+use sessions::{Answer, transcript};
 
 /// A hook that was started.
 #[derive(Debug)]

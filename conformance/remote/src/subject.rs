@@ -6,10 +6,10 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use conformance::{Health, Observation, Of, Refusal, Shape, Subject, Told, WitnessState};
+use sessions::{Answer, transcript};
 
 use crate::cluster::{Cluster, Looks};
 use crate::factory::Shared;
-use crate::link::Answer;
 use crate::look::{Look, Program};
 use crate::observer::Observer;
 use crate::operation::{RemoteOperation, batches};
@@ -17,7 +17,7 @@ use crate::recorder::Recordings;
 use crate::script::{FORMS_NONE, Script};
 use crate::survey::{self, Survey, WITNESS_REMEDY};
 use crate::verify::Faults;
-use crate::{broken, transcript, unfit};
+use crate::{broken, unfit};
 
 /// The least time between two looks.
 const REST: Duration = Duration::from_millis(100);

@@ -6,49 +6,16 @@ use std::time::Instant;
 use base::Generation;
 use file::{ClusterKind, May, RealCluster, Transport};
 use serde_json::{Value, json};
+use sessions::{DIAGNOSIS_MAX, Finding, advice, transcript};
 
 use crate::cluster::Cluster;
-use crate::diagnosis::DIAGNOSIS_MAX;
 use crate::journal::Journal;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Member, Own};
-use crate::{diagnosis, transcript};
 
 /// What to do about a witness that is not online.
 pub(crate) const WITNESS_REMEDY: &str =
     "repair it and bring it online; without its vote the loss of a node may stop the cluster";
-
-/// One thing that testing a cluster needs.
-#[derive(Debug, Clone)]
-pub struct Finding {
-    /// What is needed.
-    pub needs: String,
-    /// Why it is not there.
-    pub missing: Option<String>,
-    /// What to do then.
-    pub remedy: &'static str,
-}
-
-impl Finding {
-    pub(crate) fn new(
-        needs: impl Into<String>,
-        missing: Option<String>,
-        remedy: &'static str,
-    ) -> Self {
-        Self {
-            needs: needs.into(),
-            missing,
-            remedy,
-        }
-    }
-
-    /// What is missing and what to do, in one line.
-    #[must_use]
-    pub fn complaint(&self) -> Option<String> {
-        let why = self.missing.as_ref()?;
-        Some(format!("needs {}: {why}; {}", self.needs, self.remedy))
-    }
-}
 
 /// A real cluster as it was found.
 #[derive(Debug, Clone)]
@@ -116,7 +83,8 @@ fn take(cluster: &mut Cluster) -> (Vec<Finding>, Option<Survey>) {
         let needs = format!("{alias} as a member that answers");
         let node = answers.and_then(|(look, setup)| Told::of(alias, look, setup));
         let missing = node.map(|it| told.push(it)).err();
-        let remedy = diagnosis::advice(&cluster.file, missing.as_deref().unwrap_or_default());
+        let why = missing.as_deref().unwrap_or_default();
+        let remedy = advice(cluster.file.kind, cluster.file.transport, why);
         findings.push(Finding::new(needs, missing, remedy));
     }
     let survey = Survey::of(&cluster.file, told);
@@ -203,7 +171,7 @@ impl Survey {
             .chain(&self.file.may)
             .map(|it| it.label());
         json!({
-            "subject": crate::dialect::of(&self.file).name(),
+            "subject": self.file.kind.label(),
             "cluster": self.look.cluster,
             "generation": self.generation.label(),
             "nodes": self.named().map(node).collect::<Vec<_>>(),

@@ -1,7 +1,6 @@
 //! What can be shown without a cluster; `conformance/suites/subject-*.sh` show the rest.
 
 mod faults;
-mod sessions;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,6 +9,7 @@ use std::time::Duration;
 use base::Generation::V2022;
 use conformance::{Case, Lab, Observation, Stop, Trial, all_cases};
 use file::{ClusterKind, Hooks, May, RealCluster};
+use sessions::Finding;
 
 use crate::dialect::Dialect;
 use crate::journal::Journal;
@@ -19,7 +19,7 @@ use crate::operation::{Member, Object, Own, Property, RemoteOperation, Turn};
 use crate::pacemaker::Pacemaker;
 use crate::script::Script;
 use crate::subject::weakness;
-use crate::survey::{Finding, Survey};
+use crate::survey::Survey;
 use crate::undo::in_order;
 
 mod shapes;

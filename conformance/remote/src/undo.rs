@@ -6,13 +6,13 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use file::May;
+use sessions::{Answer, transcript};
 
 use crate::cluster::{Cluster, Looks};
 use crate::journal::Journal;
-use crate::link::Answer;
 use crate::look::Look;
 use crate::operation::{Files, Member, RemoteOperation, Turn};
-use crate::{dialect, guard, transcript};
+use crate::{dialect, guard};
 
 /// How long a rollback is tried, besides the time that nodes may take to boot.
 const UNDO_MAX: Duration = Duration::from_secs(600);

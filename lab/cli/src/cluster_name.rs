@@ -2,7 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, anyhow};
 use clap::Args;
+use file::{May, RealCluster};
+use sessions::Finding;
+
+use crate::output;
 
 /// A real cluster as the user has named it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,6 +32,29 @@ impl ClusterName {
     /// Returns the cluster of a command that names none: on Windows, that of this node.
     pub(crate) fn by_default() -> Option<Self> {
         platform::IS_WINDOWS.then_some(Self::ThisNode)
+    }
+
+    /// Returns the cluster; `None` if its subject file has mistakes, which are printed.
+    pub(crate) fn find(&self) -> anyhow::Result<Option<RealCluster>> {
+        let found = self.locate()?;
+        found.map_err(|it| anyhow!(it.complaint().unwrap_or_default()))
+    }
+
+    /// As [`Self::find`]; the finding says why a cluster without a file was not found.
+    pub(crate) fn locate(&self) -> anyhow::Result<Result<Option<RealCluster>, Finding>> {
+        let computer = match self {
+            Self::ThisNode => sessions::THIS_NODE,
+            Self::Computer(name) => name,
+            Self::File(path) => {
+                let because = || format!("cannot read {}", path.display());
+                let (checked, cluster) = file::real_cluster(path).with_context(because)?;
+                output::error_text(&file::render::render(&checked, output::colour_on_error()));
+                return Ok(Ok(cluster));
+            }
+        };
+        // A run asks before it uses this permission. Anything more needs a subject file.
+        let may = vec![May::OwnGroups];
+        Ok(sessions::discover(computer).map(|it| Some(RealCluster { may, ..it })))
     }
 }
 

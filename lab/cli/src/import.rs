@@ -1,5 +1,6 @@
 //! `looksalive import`: the lab file of a real cluster, from what PowerShell lists of it.
 
+mod collect;
 mod sources;
 
 use base::Generation;

@@ -77,8 +77,13 @@ fn whole_labs_pass_and_commands_print_what_is_shown() {
     for (page, blocks) in pages() {
         let folder = tempfile::tempdir().unwrap();
         for (language, text) in blocks {
+            let is_lab = language == "yaml" && text.starts_with("lab: ");
+            if is_lab {
+                let checked = file::check(&page.display().to_string(), text.as_bytes());
+                assert_eq!(file::render::render(&checked, false), "");
+            }
             let name = text.lines().find_map(|it| it.strip_prefix("name: "));
-            if let Some(name) = name.filter(|_| language == "yaml" && text.starts_with("lab: ")) {
+            if let Some(name) = name.filter(|_| is_lab) {
                 fs::write(folder.path().join(format!("{name}.lab.yaml")), &text).unwrap();
                 let (code, printed) = looksalive(&["run", name], folder.path());
                 assert_eq!(code, Some(0), "{}: {printed}", page.display());

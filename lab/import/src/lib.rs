@@ -25,7 +25,7 @@ use admin::Snapshot;
 
 pub use model::{Location, Model, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
-pub use parts::{Part, merge, why_no_cluster};
+pub use parts::{Part, merge, needs_nodes, why_no_cluster};
 pub use read::{INPUT_BYTES_MAX, Input, is_listing};
 pub use record::{Place, Problem};
 pub use snapshot::RULE;

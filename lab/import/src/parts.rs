@@ -74,6 +74,13 @@ pub fn merge(cluster: &str, nodes: &[String]) -> serde_json::Result<String> {
     serde_json::to_string_pretty(&whole)
 }
 
+/// Returns whether the part about the cluster has errors, which the parts of the nodes may settle.
+#[must_use]
+pub fn needs_nodes(cluster: &str) -> bool {
+    let part: Value = serde_json::from_str(cluster).unwrap_or_default();
+    !part["Errors"].as_array().is_some_and(Vec::is_empty)
+}
+
 /// Returns why the part about the cluster lists no nodes, as that of a stopped node does.
 #[must_use]
 pub fn why_no_cluster(cluster: &str) -> Option<String> {

@@ -3,6 +3,7 @@
 mod status;
 
 use file::RealCluster;
+use sessions::Agent;
 
 use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
@@ -18,16 +19,11 @@ const AGENT: &str = concat!(
 pub(crate) struct Pacemaker;
 
 impl Dialect for Pacemaker {
-    fn name(&self) -> &'static str {
-        "pacemaker"
-    }
-
-    fn agent(&self) -> (String, String) {
-        ("sh".to_owned(), AGENT.to_owned())
-    }
-
-    fn request(&self, command: &str) -> String {
-        format!("answer {}", word(command))
+    fn agent(&self) -> Agent {
+        Agent::Shell {
+            script: AGENT,
+            request: |command| format!("answer {}", word(command)),
+        }
     }
 
     fn ask_setup(&self) -> &'static str {
@@ -161,4 +157,22 @@ fn turn(node: &str, turn: Turn) -> Option<String> {
 
 fn word(value: impl ToString) -> String {
     format!("'{}'", value.to_string().replace('\'', r"'\''"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    #[test]
+    fn quotes_and_backslashes_pass_through_the_agent() {
+        let command = word(r#"printf %s 'a "b" \ $c'; false"#);
+        let script = format!("{AGENT}\nanswer {command}");
+        let printed = Command::new("sh").args(["-c", &script]).output().unwrap();
+        let printed = String::from_utf8(printed.stdout).unwrap();
+        let answer = printed.rsplit("#la ").next().unwrap();
+        let answer: sessions::Answer = serde_json::from_str(answer).unwrap();
+        assert_eq!(answer.done(), Err(r#"a "b" \ $c"#.to_owned()));
+    }
 }

@@ -3,8 +3,6 @@
 $Provider = 'Microsoft-Windows-FailoverClustering'
 $Logs = 'System', "$Provider/Operational"
 $SystemGroups = 'Cluster', 'AvailableStorage', 'CoreSddc', 'UserManager', 'KeyValueStoreManager'
-# This node's own service is asked, and no other answers for it.
-$PSDefaultParameterValues['Get-Cluster:Name'] = '.'
 
 # The last events that this node itself has logged, newest first.
 function Get-Logged([int]$Log) {
@@ -182,11 +180,3 @@ function Invoke-Program([string]$Program) {
     $said = & $Program @args
     if ($LASTEXITCODE) { throw "$Program ended with ${LASTEXITCODE}: $said" }
 }
-
-# Keeps JSON that may be too long for one answer, and returns its length.
-function Save-Output([string]$Json) {
-    $global:SavedOutput = ConvertTo-Ascii $Json
-    $global:SavedOutput.Length
-}
-
-function Read-Output([int]$Start, [int]$Length) { $global:SavedOutput.Substring($Start, $Length) }

@@ -1,37 +1,13 @@
 //! Windows: the cmdlets of the module FailoverClusters, run by `agent.ps1`.
 
-pub(crate) mod remoting;
-
 use file::RealCluster;
-use serde_json::json;
+use sessions::Agent;
+use sessions::powershell::text;
 
 use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Files, Member, Object, Own, Property, RemoteOperation, Turn, Verify};
 
-/// Begins a loader: the command that reads the agent from its input. The agent is too long for a
-/// command line.
-///
-/// A loader is plain text, since endpoint protection distrusts encoded commands. Without `$`, `%`,
-/// `!`, backticks and double quotes it reads the same in cmd, PowerShell and sh.
-const OPEN_INPUT: &str = "\
-    '#la-started ' + (Get-Variable ExecutionContext).Value.SessionState.LanguageMode; \
-    Set-Variable Pipe ([Console]::OpenStandardInput()); ";
-/// OpenSSH for Windows hands over a pipe that is opened for overlapped IO, on which the console
-/// reader of Windows PowerShell is reported to hang; so the handle gets an asynchronous stream
-/// where it can have one.
-const REOPEN_INPUT: &str = "\
-    try { Set-Variable Pipe (New-Object IO.FileStream (\
-    (Get-Variable Pipe).Value.GetType().GetField('_handle', 'NonPublic, Instance')\
-    .GetValue((Get-Variable Pipe).Value), 'Read', 4096, (1 -eq 1))) } catch { }; ";
-/// Ends a loader.
-const RUN_FIRST_LINE: &str = "\
-    Set-Variable Requests (New-Object IO.StreamReader (Get-Variable Pipe).Value); \
-    . ([scriptblock]::Create((Get-Variable Requests).Value.ReadLine()))";
-/// Defines `Invoke-Request`, which runs a request and returns its answer.
-const REQUEST: &str = include_str!("request.ps1");
-/// Passes each line of the input to `Invoke-Request`, and prints the answer.
-const SERVE: &str = include_str!("serve.ps1");
 /// Defines the commands of requests.
 const AGENT: &str = concat!(
     "$RecorderScript = @'\n",
@@ -47,28 +23,8 @@ const PROGRAM: &str = "powershell.exe -NoProfile -Command \"Start-Sleep 86400 # 
 pub(crate) struct Windows;
 
 impl Dialect for Windows {
-    fn name(&self) -> &'static str {
-        "windows"
-    }
-
-    fn agent(&self) -> (String, String) {
-        let shell = "powershell -NoProfile -NonInteractive -InputFormat None -Command";
-        let loader = format!("{shell} \"{OPEN_INPUT}{REOPEN_INPUT}{RUN_FIRST_LINE}\"");
-        let script = format!("$Transport = 'ssh'\n{REQUEST}{AGENT}{SERVE}");
-        (loader, one_line(&script))
-    }
-
-    /// In ASCII, since nobody knows the code page of the console.
-    fn request(&self, command: &str) -> String {
-        let escaped = |unit: u16| match u8::try_from(unit) {
-            Ok(byte) if byte.is_ascii() => char::from(byte).to_string(),
-            _ => format!("\\u{unit:04x}"),
-        };
-        json!({ "run": command })
-            .to_string()
-            .encode_utf16()
-            .map(escaped)
-            .collect()
+    fn agent(&self) -> Agent {
+        Agent::PowerShell(AGENT)
     }
 
     fn ask_setup(&self) -> &'static str {
@@ -189,12 +145,6 @@ impl Dialect for Windows {
             ),
         })
     }
-}
-
-/// Returns one line of ASCII that runs a script in the scope of its caller.
-fn one_line(script: &str) -> String {
-    let json = text(Windows.request(script));
-    format!(". ([scriptblock]::Create((ConvertFrom-Json {json}).run))")
 }
 
 /// Heartbeats use UDP port 3343, and joins TCP port 3343 (reference section 6.1).
@@ -322,32 +272,4 @@ fn object(of: &Object) -> String {
 
 fn list(items: impl IntoIterator<Item = impl ToString>) -> String {
     items.into_iter().map(text).collect::<Vec<_>>().join(", ")
-}
-
-/// A literal. PowerShell ends one at typographic quotes too.
-fn text(value: impl ToString) -> String {
-    let times = |it| 1 + usize::from(matches!(it, '\'' | '\u{2018}'..='\u{201b}'));
-    let value = value.to_string();
-    let doubled = value
-        .chars()
-        .flat_map(|it| std::iter::repeat_n(it, times(it)));
-    format!("'{}'", doubled.collect::<String>())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_command_line_is_plain_text_that_no_shell_changes() {
-        let loader = [OPEN_INPUT, REOPEN_INPUT, RUN_FIRST_LINE].concat();
-        assert!(!loader.contains(['$', '%', '!', '`', '"', '\\', '\n']));
-        assert!(AGENT.is_ascii() && Windows.agent().0.len() < 8191);
-    }
-
-    #[test]
-    fn names_stay_text_and_travel_in_ascii() {
-        assert_eq!(text("a'; b’ $c"), "'a''; b’’ $c'");
-        assert_eq!(Windows.request("é\n"), r#"{"run":"\u00e9\n"}"#);
-    }
 }

@@ -8,8 +8,9 @@ use anyhow::Context;
 use clap::Args;
 use import::{INPUT_BYTES_MAX, Input, Listed, Problem};
 
+use super::collect::collect;
 use crate::cluster_name::{ClusterFlags, ClusterName};
-use crate::{output, suite};
+use crate::output;
 
 /// The endings of the files of a folder that are read.
 const ENDINGS: [&str; 4] = ["xml", "json", "csv", "txt"];
@@ -35,7 +36,6 @@ impl Refusal {
     }
 
     /// The mistakes of a subject file, which were printed with their places.
-    #[cfg(feature = "suite")]
     pub(crate) const BAD_SUBJECT_FILE: Self = Self(None);
 
     pub(crate) fn why(&self) -> &str {
@@ -86,7 +86,7 @@ impl Sources {
         let this_node = ClusterName::by_default().filter(|_| self.files.is_empty());
         let at_console = this_node.clone().filter(|_| stdin().is_terminal());
         if let Some(name) = self.cluster.name().or(at_console) {
-            return suite::collect(&name);
+            return collect(&name);
         }
         let standard = [PathBuf::from("-")];
         let mut files = Vec::new();
@@ -101,7 +101,7 @@ impl Sources {
         }
         // A scheduled task has no console, and no input either.
         if let Some(name) = this_node.filter(|_| files.iter().all(|it| it.bytes.is_empty())) {
-            return suite::collect(&name);
+            return collect(&name);
         }
         Ok(Ok(Inputs {
             files,

@@ -181,6 +181,11 @@ impl Suite {
         self.subjects.iter().map(chosen).collect()
     }
 
+    /// Returns whether one of the subjects is of this kind.
+    pub(crate) fn names(&self, kind: subject::Kind) -> bool {
+        self.subjects.iter().any(|it| subject::Kind::of(it) == kind)
+    }
+
     fn has_real_cluster(&self) -> bool {
         self.chosen().iter().any(|it| matches!(it, Chosen::Real(_)))
     }
@@ -193,7 +198,7 @@ impl Suite {
                 Chosen::Labs(Backend::Sim) => Arc::new(Simulator),
                 Chosen::Labs(backend) => linux::labs(backend, self.timeout(false), self.speed)?,
                 Chosen::Real(name) => {
-                    let Some(cluster) = subject::find(&name)? else {
+                    let Some(cluster) = name.find()? else {
                         return Ok(Err(Exit::Usage));
                     };
                     let (selection, timeout) = (self.choice.selection(), self.timeout(true));

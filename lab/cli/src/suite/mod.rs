@@ -3,7 +3,6 @@
 //!
 //! `missing::suite` stands here where the feature is off.
 
-mod collect;
 pub(crate) mod conformance;
 mod explain;
 mod maintenance;
@@ -15,7 +14,6 @@ use clap::Subcommand;
 
 use crate::exit::Exit;
 
-pub(crate) use collect::collect;
 pub(crate) use remote::take_all_back as roll_back;
 
 #[derive(Debug, Subcommand)]

@@ -8,13 +8,16 @@ use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context, anyhow};
+use anyhow::Context;
+use clap::ValueEnum;
 use conformance::Selection;
-use file::{May, RealCluster};
-use remote::{Finding, Forecast, Survey};
+use file::RealCluster;
+use remote::{Forecast, Survey};
 use serde::Serialize;
 use serde_json::{Value, json};
+use sessions::{Finding, transcript};
 
+use crate::backend::Backend;
 use crate::cluster_name::ClusterName;
 use crate::exit::Exit;
 use crate::format::Format;
@@ -24,32 +27,28 @@ use coverage::Coverage;
 /// How long a case may take on a real cluster where nobody says how long.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(900);
 
-/// Whether a word after `--subject` means the file of a real cluster.
-pub(crate) fn is_file(subject: &str) -> bool {
-    let is_named_so = subject.ends_with(".yaml") || subject.ends_with(".yml");
-    !["sim", "local", "docker"].contains(&subject) && (is_named_so || Path::new(subject).exists())
+/// What a word after `--subject` names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// A backend, or the subject file of a real cluster.
+    Cluster,
+    Dll,
+    /// A LUN or a device; also a word that names nothing, so that its message explains addresses.
+    Storage,
 }
 
-/// Returns the cluster of a name; `None` if its subject file has mistakes, which are printed.
-pub(super) fn find(name: &ClusterName) -> anyhow::Result<Option<RealCluster>> {
-    locate(name)?.map_err(|it| anyhow!(it.complaint().unwrap_or_default()))
-}
-
-/// As [`find`]; the finding says why a cluster without a file was not found.
-fn locate(name: &ClusterName) -> anyhow::Result<Result<Option<RealCluster>, Finding>> {
-    let computer = match name {
-        ClusterName::ThisNode => remote::THIS_NODE,
-        ClusterName::Computer(name) => name,
-        ClusterName::File(path) => {
-            let because = || format!("cannot read {}", path.display());
-            let (checked, cluster) = file::real_cluster(path).with_context(because)?;
-            output::error_text(&file::render::render(&checked, output::colour_on_error()));
-            return Ok(Ok(cluster));
+impl Kind {
+    pub(crate) fn of(subject: &str) -> Self {
+        let is_device = subject.trim_start().starts_with("/dev/");
+        let is_file =
+            [".yaml", ".yml"].iter().any(|it| subject.ends_with(it)) || Path::new(subject).exists();
+        match subject {
+            _ if subject.to_ascii_lowercase().ends_with(".dll") => Self::Dll,
+            _ if Backend::from_str(subject, false).is_ok() => Self::Cluster,
+            _ if is_file && !is_device => Self::Cluster,
+            _ => Self::Storage,
         }
-    };
-    // A run asks before it uses this permission. Anything more needs a subject file.
-    let may = vec![May::OwnGroups];
-    Ok(remote::discover(computer).map(|it| Some(RealCluster { may, ..it })))
+    }
 }
 
 /// Does something with the cluster of a name, or says what is wrong with its file.
@@ -57,10 +56,12 @@ pub(super) fn with(
     name: &ClusterName,
     act: impl FnOnce(&RealCluster) -> anyhow::Result<Exit>,
 ) -> anyhow::Result<Exit> {
-    find(name)?.map_or(Ok(Exit::Usage), |it| act(&it))
+    name.find()?.map_or(Ok(Exit::Usage), |it| act(&it))
 }
 
 /// Shows the summary of a dry run and asks for consent. Returns the exit code if there is none.
+///
+/// The user may take any time to answer, so the run reads the cluster again afterwards.
 pub(super) fn confirm(
     cluster: &RealCluster,
     selection: Selection,
@@ -112,7 +113,7 @@ fn total(cases: &[Planned]) -> Forecast {
 /// From now on, all requests to real clusters and their replies are kept in this folder.
 pub(super) fn keep_transcript(folder: &Path) -> anyhow::Result<()> {
     let because = || format!("cannot write a transcript into {}", folder.display());
-    let path = remote::keep_transcript(folder).with_context(because)?;
+    let path = transcript::keep_in(folder).with_context(because)?;
     output::error(&format!("requests and replies go to {}", path.display()));
     Ok(())
 }
@@ -177,7 +178,7 @@ pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<E
 
 /// Shows what testing the cluster needs, and what of it is missing.
 pub(super) fn doctor(name: &ClusterName, format: Format) -> anyhow::Result<Exit> {
-    let (mut findings, survey) = match locate(name)? {
+    let (mut findings, survey) = match name.locate()? {
         Ok(Some(cluster)) => remote::diagnose(&cluster),
         Ok(None) => return Ok(Exit::Usage),
         Err(finding) => (vec![finding], None),

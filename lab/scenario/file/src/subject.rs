@@ -18,6 +18,17 @@ pub enum ClusterKind {
     Pacemaker,
 }
 
+impl ClusterKind {
+    /// Returns the word after `subject:`.
+    #[must_use]
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Windows => "windows",
+            Self::Pacemaker => "pacemaker",
+        }
+    }
+}
+
 /// How the nodes of a real cluster are reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Transport {

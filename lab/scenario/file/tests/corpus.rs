@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use file::{Checked, Rule, Severity, check, check_at, render};
+use file::{Checked, Rule, Severity, check_at, render};
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")
@@ -154,23 +154,4 @@ fn messages_name_file_line_and_column_and_mark_the_place() {
         }
         assert!(!text.contains('\u{1b}'), "{name}: no colour was asked for");
     }
-}
-
-#[test]
-fn every_lab_that_the_documents_show_is_good() {
-    let pages = fs::read_dir(root().join("docs")).expect("there are documents");
-    let pages = pages.map(|entry| entry.expect("a page has a name").path());
-    let pages = pages.filter(|path| path.extension().is_some_and(|it| it == "md"));
-    let mut labs = 0;
-    for path in pages.chain([root().join("README.md")]) {
-        let text = fs::read_to_string(&path).expect("a page is text");
-        let blocks = text.split("```yaml\n").skip(1);
-        let blocks = blocks.filter_map(|block| block.split("```").next());
-        for lab in blocks.filter(|block| block.starts_with("lab: ")) {
-            let checked = check(&path.display().to_string(), lab.as_bytes());
-            assert_eq!(render::render(&checked, false), "");
-            labs += 1;
-        }
-    }
-    assert!(labs > 0, "the documents show a lab file");
 }

@@ -29,23 +29,19 @@ pub(crate) mod conformance {
     use std::sync::Arc;
     use std::time::Duration;
 
-    use clap::{Args, ValueEnum};
+    use clap::Args;
     use conformance::{Factory, Listed};
 
     use super::{Backend, Exit, lacks, refuse};
     use crate::suite::conformance::Run;
-    use crate::suite::subject;
+    use crate::suite::subject::Kind;
 
     #[derive(Debug, Args)]
     pub(crate) struct Flags {}
 
     /// Returns whether a run names something that is no cluster.
     pub(crate) fn applies(run: &Run) -> bool {
-        let is_other = |it: &String| {
-            let is_cluster = Backend::from_str(it, false).is_ok() || subject::is_file(it);
-            !is_cluster || it.to_lowercase().ends_with(".dll")
-        };
-        run.suite.subjects.iter().any(is_other)
+        run.suite.names(Kind::Dll) || run.suite.names(Kind::Storage)
     }
 
     pub(crate) fn run(_: &Run) -> anyhow::Result<Exit> {

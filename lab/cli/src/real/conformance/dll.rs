@@ -13,6 +13,7 @@ use crate::output;
 use crate::real::dlls;
 use crate::suite::conformance::printing::{Style, print};
 use crate::suite::conformance::{Run, nothing};
+use crate::suite::subject::Kind;
 
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
@@ -32,7 +33,7 @@ pub(super) struct DllFlags {
 
 impl Run {
     pub(super) fn is_on_dll(&self) -> bool {
-        self.suite.subjects.iter().any(|it| is_dll(it)) || self.linux.dll != DllFlags::default()
+        self.suite.names(Kind::Dll) || self.linux.dll != DllFlags::default()
     }
 
     pub(super) fn on_dll(&self) -> anyhow::Result<Exit> {
@@ -72,7 +73,7 @@ impl Run {
     fn checked_dll(&self) -> Result<(&Path, Width), String> {
         let (suite, choice) = (&self.suite, &self.suite.choice);
         let path = match suite.subjects.as_slice() {
-            [one] if is_dll(one) => Path::new(one),
+            [one] if Kind::of(one) == Kind::Dll => Path::new(one),
             _ => return Err("name one resource DLL, and nothing else, with --subject".to_owned()),
         };
         let refused = [
@@ -96,10 +97,6 @@ impl Run {
         }
         Ok((path, resdll::inspect(path)?))
     }
-}
-
-fn is_dll(subject: &str) -> bool {
-    subject.to_ascii_lowercase().ends_with(".dll")
 }
 
 fn property(text: &str) -> Result<(String, String), &'static str> {

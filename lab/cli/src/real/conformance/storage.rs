@@ -15,15 +15,9 @@ use crate::exit::Exit;
 use crate::output;
 use crate::suite::conformance::printing::Style;
 use crate::suite::conformance::{Run, exit, nothing};
-use crate::suite::subject;
+use crate::suite::subject::Kind;
 pub(super) use flags::Flags;
 use printing::Printer;
-
-/// Whether a subject names storage, or is meant to: it is no backend and no subject file.
-fn is_storage(text: &str) -> bool {
-    let is_backend = ["sim", "local", "docker"].contains(&text);
-    Device::parse(text).is_some() || !is_backend && !subject::is_file(text)
-}
 
 /// The subjects of the command line; neither list is empty.
 enum Subjects {
@@ -50,7 +44,7 @@ impl Subjects {
 
 impl Run {
     pub(super) fn is_on_storage(&self) -> bool {
-        self.suite.subjects.iter().any(|it| is_storage(it))
+        self.suite.names(Kind::Storage)
     }
 
     pub(super) fn on_storage(&self) -> anyhow::Result<Exit> {
@@ -115,7 +109,7 @@ impl Run {
 }
 
 fn parse(texts: &[String], flags: &Flags) -> Result<Subjects, String> {
-    if !texts.iter().all(|text| is_storage(text)) {
+    if !texts.iter().all(|text| Kind::of(text) == Kind::Storage) {
         return Err("a disk array is tested alone; name storage only, or clusters only".into());
     }
     let devices: Vec<Device> = texts.iter().filter_map(|it| Device::parse(it)).collect();

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use remote::Finding;
 use serde::Serialize;
+use sessions::Finding;
 
 use super::Planned;
 

@@ -3,16 +3,15 @@
 use anyhow::{Context, bail};
 use file::ClusterKind;
 use import::{INPUT_BYTES_MAX, Input, Part};
-use remote::Reader;
+use sessions::Reader;
 
-use super::subject;
 use crate::cluster_name::ClusterName;
 use crate::import::{Inputs, Refusal};
 use crate::output;
 
 /// Returns the listings of a cluster. Only commands that read are sent.
-pub(crate) fn collect(name: &ClusterName) -> anyhow::Result<Result<Inputs, Refusal>> {
-    let Some(cluster) = subject::find(name)? else {
+pub(super) fn collect(name: &ClusterName) -> anyhow::Result<Result<Inputs, Refusal>> {
+    let Some(cluster) = name.find()? else {
         return Ok(Err(Refusal::BAD_SUBJECT_FILE));
     };
     if cluster.kind != ClusterKind::Windows {
@@ -32,7 +31,7 @@ pub(crate) fn collect(name: &ClusterName) -> anyhow::Result<Result<Inputs, Refus
 fn listings(reader: &mut Reader) -> anyhow::Result<Input> {
     let silent = reader.silent.iter();
     let mut problems: Vec<String> = silent.map(|(node, why)| format!("{node}: {why}")).collect();
-    let nodes = reader.nodes();
+    let nodes = reader.nodes.clone();
     let mut run = |nodes: &[String], part: Part| {
         let outputs = reader.run(nodes, &part.script(), INPUT_BYTES_MAX);
         let outputs = outputs.into_iter();
@@ -48,8 +47,13 @@ fn listings(reader: &mut Reader) -> anyhow::Result<Input> {
         let Ok(cluster) = cluster.map_err(|why| problems.push(why)) else {
             continue;
         };
+        let asked = if import::needs_nodes(&cluster) {
+            nodes.as_slice()
+        } else {
+            &[]
+        };
         let parts =
-            run(&nodes, Part::Node).filter_map(|it| it.map_err(|why| problems.push(why)).ok());
+            run(asked, Part::Node).filter_map(|it| it.map_err(|why| problems.push(why)).ok());
         let whole = import::merge(&cluster, &parts.collect::<Vec<_>>());
         let whole = whole.context("the collector's output cannot be read")?;
         problems.iter().for_each(|it| output::error(it));

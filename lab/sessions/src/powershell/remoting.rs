@@ -1,6 +1,6 @@
 //! The scripts that the Windows PowerShell of this machine runs to reach a cluster by remoting.
 
-use super::{AGENT, OPEN_INPUT, REQUEST, RUN_FIRST_LINE, SERVE, one_line, text};
+use super::{OPEN_INPUT, REQUEST, RUN_FIRST_LINE, SEND, SERVE, one_line, text};
 
 /// Defines `Connect-Node`.
 const CONNECT: &str = include_str!("connect.ps1");
@@ -11,17 +11,17 @@ pub(crate) fn loader() -> String {
 }
 
 /// Returns the line that starts the agent on a computer, and relays requests to it.
-pub(crate) fn agent(computer: &str) -> String {
-    let (computer, agent) = (text(computer), text(format!("{REQUEST}{AGENT}")));
+pub(crate) fn agent(computer: &str, commands: &str) -> String {
+    let (computer, agent) = (text(computer), text(format!("{REQUEST}{commands}")));
     let relay = include_str!("relay.ps1");
     one_line(&format!(
-        "$Computer = {computer}\n$Agent = {agent}\n{CONNECT}{relay}{SERVE}"
+        "$Computer = {computer}\n$Agent = {agent}\n{SEND}{CONNECT}{relay}{SERVE}"
     ))
 }
 
 /// Returns the line that starts an agent on this machine, and the request that finds a cluster.
 pub(crate) fn discovery(name: &str) -> (String, String) {
     let discover = include_str!("discover.ps1");
-    let agent = one_line(&format!("{REQUEST}{CONNECT}{discover}{SERVE}"));
+    let agent = one_line(&format!("{SEND}{REQUEST}{CONNECT}{discover}{SERVE}"));
     (agent, format!("Find-Cluster {}", text(name)))
 }

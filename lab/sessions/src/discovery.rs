@@ -2,15 +2,15 @@
 
 use std::time::Instant;
 
-use file::{RealCluster, Transport};
+use file::{ClusterKind, RealCluster, Transport};
 use serde::Deserialize;
 
-use crate::diagnosis::{self, DIAGNOSIS_MAX};
+use crate::agent::Agent;
+use crate::diagnosis::{DIAGNOSIS_MAX, Finding, advice};
 use crate::link::Link;
+use crate::powershell::remoting;
 use crate::secrets::Secrets;
-use crate::survey::Finding;
 use crate::transport::Launch;
-use crate::windows::{Windows, remoting};
 
 /// The name that stands for the cluster of this machine, as in `Get-Cluster -Name .`.
 pub const THIS_NODE: &str = ".";
@@ -35,7 +35,7 @@ pub fn discover(name: &str) -> Result<RealCluster, Finding> {
             THIS_NODE => "a cluster on this machine".to_owned(),
             name => format!("an answer from {name}"),
         };
-        let remedy = diagnosis::advice_for(Transport::Remoting, &why);
+        let remedy = advice(ClusterKind::Windows, Transport::Remoting, &why);
         Finding::new(needs, Some(why), remedy)
     })
 }
@@ -43,7 +43,7 @@ pub fn discover(name: &str) -> Result<RealCluster, Finding> {
 fn ask(name: &str) -> Result<RealCluster, String> {
     let (agent, request) = remoting::discovery(name);
     let launch = Launch::in_powershell(agent);
-    let mut link = Link::open(name, launch, &Windows, &Secrets::default())?;
+    let mut link = Link::open(name, launch, Agent::PowerShell(""), &Secrets::default())?;
     link.send(&request);
     let answer = link.receive(Instant::now() + DIAGNOSIS_MAX)?;
     let printed = answer.ok_or_else(|| link.silence())?.done()?;

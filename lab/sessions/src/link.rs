@@ -12,10 +12,10 @@ use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 
+use crate::agent::Agent;
 use crate::diagnosis::{
     NO_AGENT, NO_INPUT, NO_REPLY, NO_SHELL, REMOTING_FAILED, RESTRICTED, SSH_FAILED,
 };
-use crate::dialect::Dialect;
 use crate::secrets::Secrets;
 use crate::transcript;
 use crate::transport::Launch;
@@ -34,17 +34,22 @@ const SSH_ERROR: i32 = 255;
 
 /// How a command ended.
 #[derive(Debug, Clone, Default, Deserialize)]
-pub(crate) struct Answer {
-    pub(crate) ok: bool,
+pub struct Answer {
+    /// Whether it succeeded.
+    pub ok: bool,
     /// What it printed, or why it failed.
-    pub(crate) text: String,
+    pub text: String,
     /// The Win32 error number, or 0.
     #[serde(default)]
-    pub(crate) code: u32,
+    pub code: u32,
 }
 
 impl Answer {
-    pub(crate) fn done(self) -> Result<String, String> {
+    /// Returns what the command printed.
+    ///
+    /// # Errors
+    /// The command has failed, for this reason.
+    pub fn done(self) -> Result<String, String> {
         match self.ok {
             true => Ok(self.text),
             false => Err(self.text),
@@ -60,9 +65,10 @@ enum Stage {
     Ready,
 }
 
-pub(crate) struct Link {
+/// One session with a node. Dropping it ends the session.
+pub struct Link {
     node: String,
-    dialect: &'static dyn Dialect,
+    agent: Agent,
     secrets: Secrets,
     process: Child,
     /// Lines for its standard input, until that is closed.
@@ -91,24 +97,26 @@ impl Link {
     pub(crate) fn open(
         node: &str,
         launch: Launch,
-        dialect: &'static dyn Dialect,
+        agent: Agent,
         secrets: &Secrets,
     ) -> Result<Self, String> {
         transcript::write(node, "connect", &launch.loader);
         let program = launch.program;
-        let link = Self::spawn(node, launch, dialect, secrets);
+        let link = Self::spawn(node, launch, agent, secrets);
         link.map_err(|why| format!("cannot start {program}: {why}"))
     }
 
     fn spawn(
         node: &str,
         Launch {
-            mut command, agent, ..
+            mut command,
+            agent: first_line,
+            ..
         }: Launch,
-        dialect: &'static dyn Dialect,
+        agent: Agent,
         secrets: &Secrets,
     ) -> std::io::Result<Self> {
-        let (part_output, writer) = std::io::pipe()?;
+        let (output, writer) = std::io::pipe()?;
         command
             .stdin(Stdio::piped())
             .stdout(writer.try_clone()?)
@@ -123,10 +131,10 @@ impl Link {
         }
         let (sender, lines) = mpsc::sync_channel(LINES_MAX);
         let (name, hidden) = (node.to_owned(), secrets.clone());
-        thread::spawn(move || listen(BufReader::new(part_output), &sender, &name, &hidden));
+        thread::spawn(move || listen(BufReader::new(output), &sender, &name, &hidden));
         let mut link = Self {
             node: node.to_owned(),
-            dialect,
+            agent,
             secrets: secrets.clone(),
             process,
             input: Some(input),
@@ -138,22 +146,24 @@ impl Link {
             asked: String::new(),
             silent_since: Instant::now(),
         };
-        link.write(&agent);
+        link.write(&first_line);
         Ok(link)
     }
 
-    pub(crate) fn send(&mut self, command: &str) {
+    /// Sends a command without waiting for its answer.
+    pub fn send(&mut self, command: &str) {
         transcript::write(&self.node, "request", &self.secrets.hide(command));
         if self.open == 0 {
             self.silent_since = Instant::now();
         }
         self.open += 1;
         command.clone_into(&mut self.asked);
-        self.write(&self.dialect.request(command));
+        self.write(&self.agent.request(command));
     }
 
-    /// Whether this was the last request, and has no answer yet.
-    pub(crate) fn awaits(&self, command: &str) -> bool {
+    /// Returns whether this command was the last request, and has no answer yet.
+    #[must_use]
+    pub fn awaits(&self, command: &str) -> bool {
         self.open > 0 && self.asked == command
     }
 
@@ -278,14 +288,9 @@ impl Drop for Link {
 const ANSWER: &str = "#la ";
 
 /// Records lines as they arrive, and passes them on.
-fn listen(
-    mut part_output: impl BufRead,
-    lines: &SyncSender<String>,
-    node: &str,
-    secrets: &Secrets,
-) {
+fn listen(mut output: impl BufRead, lines: &SyncSender<String>, node: &str, secrets: &Secrets) {
     let (mut others, mut last_long) = (0, String::new());
-    while let Some(line) = next_line(&mut part_output) {
+    while let Some(line) = next_line(&mut output) {
         match line.split_once(ANSWER) {
             // Polls mostly have the same long answer.
             Some((_, it)) if it == last_long => transcript::write(node, "same-reply", ""),
@@ -309,9 +314,9 @@ fn listen(
     }
 }
 
-fn next_line(part_output: &mut impl BufRead) -> Option<String> {
+fn next_line(output: &mut impl BufRead) -> Option<String> {
     let mut line = Vec::new();
-    let read = part_output
+    let read = output
         .take(LINE_BYTES_MAX)
         .read_until(b'\n', &mut line)
         .ok()?;

@@ -1,12 +1,16 @@
 //! Runs scripts that only read on the nodes of a Windows cluster, and fetches their output.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use file::RealCluster;
 
-use crate::cluster::Cluster;
-use crate::diagnosis::{self, DIAGNOSIS_MAX};
+use crate::agent::Agent;
+use crate::diagnosis::{DIAGNOSIS_MAX, advice};
+use crate::pool::{Session, Sessions};
+
+/// Has no command that changes a cluster.
+const AGENT: Agent = Agent::PowerShell(include_str!("powershell/output.ps1"));
 
 /// How long a script may run. Listing thousands of resources takes minutes.
 const SCRIPT_MAX: Duration = Duration::from_secs(900);
@@ -17,7 +21,9 @@ const CHUNK: usize = 256 << 10;
 /// Sessions with those nodes of a cluster that answer.
 #[derive(Debug)]
 pub struct Reader {
-    cluster: Cluster,
+    sessions: Sessions,
+    /// The nodes that answer, in the order of the subject file.
+    pub nodes: Vec<String>,
     /// The other nodes, each with the cause and what to do about it.
     pub silent: BTreeMap<String, String>,
 }
@@ -26,22 +32,18 @@ impl Reader {
     /// Connects to all nodes at once; returns within 30 seconds however many hang.
     #[must_use]
     pub fn connect(file: &RealCluster) -> Self {
-        let mut cluster = Cluster::new(file.clone());
-        let ping = cluster.aliases().into_iter().map(|it| (it, "'on'".into()));
-        let answers = cluster.ask_each(ping.collect(), DIAGNOSIS_MAX).into_iter();
-        let explain = |why: String| format!("{why}; {}", diagnosis::advice(file, &why));
+        let mut sessions = Sessions::new(file.clone(), AGENT);
+        let mut nodes: Vec<String> = file.nodes.iter().map(|(node, _)| node.clone()).collect();
+        let answers = ask_each(&mut sessions, &nodes, "$null", DIAGNOSIS_MAX).into_iter();
+        let explain = |why: String| format!("{why}; {}", advice(file.kind, file.transport, &why));
         let silent = answers.filter_map(|(node, it)| Some((node, explain(it.err()?))));
+        let silent: BTreeMap<String, String> = silent.collect();
+        nodes.retain(|it| !silent.contains_key(it));
         Self {
-            silent: silent.collect(),
-            cluster,
+            sessions,
+            nodes,
+            silent,
         }
-    }
-
-    /// Returns the nodes that answer, in the order of the subject file.
-    #[must_use]
-    pub fn nodes(&self) -> Vec<String> {
-        let all = self.cluster.file.nodes.iter().map(|(node, _)| node.clone());
-        all.filter(|it| !self.silent.contains_key(it)).collect()
     }
 
     /// Runs a script that prints JSON on these nodes at once, and returns the output of each.
@@ -55,8 +57,7 @@ impl Reader {
         bytes_max: usize,
     ) -> BTreeMap<String, Result<String, String>> {
         let keep = format!("Save-Output (& {{ {script}\n}})");
-        let commands = nodes.iter().map(|it| (it.clone(), keep.clone()));
-        let lengths = self.cluster.ask_each(commands.collect(), SCRIPT_MAX);
+        let lengths = ask_each(&mut self.sessions, nodes, &keep, SCRIPT_MAX);
         let fetch = |(node, length): (String, Result<String, String>)| {
             let output = length.and_then(|it| self.fetch(&node, &it, bytes_max));
             (node, output)
@@ -70,11 +71,31 @@ impl Reader {
         let mut output = String::new();
         for start in (0..length).step_by(CHUNK) {
             let command = format!("Read-Output {start} {}", CHUNK.min(length - start));
-            let commands = [(node.to_owned(), command)].into();
-            for chunk in self.cluster.ask_each(commands, DIAGNOSIS_MAX).into_values() {
-                output += &chunk?;
-            }
+            self.sessions.link(node, Session::Main)?.send(&command);
+            let chunk = self.sessions.answer(node, Instant::now() + DIAGNOSIS_MAX)?;
+            output += &chunk.done()?;
         }
         Ok(output)
     }
+}
+
+/// Sends a command to all nodes at once, and returns what each prints or why it does not.
+fn ask_each(
+    sessions: &mut Sessions,
+    nodes: &[String],
+    command: &str,
+    timeout: Duration,
+) -> BTreeMap<String, Result<String, String>> {
+    let end = Instant::now() + timeout;
+    let send = |node: &String| {
+        sessions
+            .link(node, Session::Main)
+            .map(|it| it.send(command))
+    };
+    let sent: Vec<Result<(), String>> = nodes.iter().map(send).collect();
+    let receive = |(node, sent): (&String, Result<(), String>)| {
+        let printed = sent.and_then(|()| sessions.answer(node, end)?.done());
+        (node.clone(), printed)
+    };
+    nodes.iter().zip(sent).map(receive).collect()
 }

@@ -4,8 +4,7 @@ $ProgressPreference = $WarningPreference = 'SilentlyContinue'
 
 # A lost node must end the session: an answer would pass for the outcome of the request.
 function Stop-Relay($Failure) {
-    [Console]::Out.WriteLine("#la-failed $(Format-Failure $Failure)")
-    [Console]::Out.Flush()
+    Send-Line "#la-failed $(Format-Failure $Failure)"
     exit 1
 }
 
@@ -16,7 +15,7 @@ if (Test-ThisComputer $Computer) {
     try {
         $Session = Connect-Node $Computer
         $mode = Invoke-Command -Session $Session { "$($ExecutionContext.SessionState.LanguageMode)" }
-        [Console]::Out.WriteLine("#la-started $mode")
+        Send-Line "#la-started $mode"
         # Functions and variables stay in the session for later commands.
         Invoke-Command -Session $Session ([scriptblock]::Create("`$Transport = 'remoting'`n$Agent"))
     } catch { Stop-Relay $_ }

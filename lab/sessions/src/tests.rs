@@ -3,15 +3,22 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use file::Transport;
+use file::{ClusterKind, RealCluster, Transport};
 
-use super::{HOUR, two_nodes};
-use crate::diagnosis::advice_for;
-use crate::dialect::Dialect;
+use crate::agent::Agent;
+use crate::diagnosis::advice;
 use crate::link::Link;
-use crate::pacemaker::Pacemaker;
 use crate::secrets::Secrets;
 use crate::transport::Launch;
+
+const HOUR: Duration = Duration::from_secs(3600);
+/// Answers with the output of a command, which must need no escaping.
+const AGENT: Agent = Agent::Shell {
+    script: r##"echo '#la-started'; echo '#la-ready'
+        answer() { text=$(eval "$1") && ok=true || ok=false
+            echo "#la {\"ok\": $ok, \"text\": \"$text\"}"; }"##,
+    request: |command| format!("answer '{command}'"),
+};
 
 fn session(script: &str) -> Link {
     let mut shell = Command::new("sh");
@@ -20,18 +27,18 @@ fn session(script: &str) -> Link {
         command: shell,
         program: "sh",
         loader: String::new(),
-        agent: Pacemaker.agent().1,
+        agent: AGENT.over_ssh().1,
     };
-    Link::open("n1", launch, &Pacemaker, &Secrets::default()).unwrap()
+    Link::open("n1", launch, AGENT, &Secrets::default()).unwrap()
 }
 
 #[test]
 fn an_agent_answers_past_banners_and_a_session_says_why_it_ended() {
     let (mut link, end) = (session("echo welcome; exec sh"), Instant::now() + HOUR);
     link.send("echo late");
-    link.send(r#"printf %s 'a "b" \ $c'; false"#);
+    link.send("echo no; false");
     let answer = link.receive(end).unwrap().unwrap();
-    assert_eq!(answer.done(), Err(r#"a "b" \ $c"#.to_owned()));
+    assert_eq!(answer.done(), Err("no".to_owned()));
     link.send("echo no route >/proc/$$/fd/2; kill $$");
     assert_eq!(
         link.receive(end).unwrap_err(),
@@ -65,7 +72,7 @@ fn each_way_to_fail_has_its_own_advice() {
         ),
     ] {
         let why = session(script).receive(Instant::now() + HOUR).unwrap_err();
-        let advice = advice_for(Transport::Ssh, &why);
+        let advice = advice(ClusterKind::Windows, Transport::Ssh, &why);
         assert!(advice.contains(wanted), "{why}: {advice}");
     }
 }
@@ -84,7 +91,7 @@ fn each_failure_of_remoting_has_its_own_advice() {
     ] {
         let script = format!("echo '#la-failed {id},PSSessionOpenFailed Zugriff'; exec sleep 600");
         let why = session(&script).receive(Instant::now() + HOUR).unwrap_err();
-        let advice = advice_for(Transport::Remoting, &why);
+        let advice = advice(ClusterKind::Windows, Transport::Remoting, &why);
         assert!(advice.contains(wanted), "{why}: {advice}");
     }
 }
@@ -110,8 +117,8 @@ fn a_shell_that_never_reads_is_told_from_one_that_never_starts() {
 
 #[test]
 fn secrets_are_hidden_and_the_rest_stays() {
-    let mut file = two_nodes(&[]).file;
-    file.nodes = vec![("n1".into(), "ssh://boss:s3c@ret@srv1:22".into())];
+    let nodes = vec![("n1".into(), "ssh://boss:s3c@ret@srv1:22".into())];
+    let mut file = RealCluster::by_remoting(None, nodes);
     file.program = Some("run.exe /login 'hunter2' {resource}".into());
     let key = "Ab1+/".repeat(17);
     let secrets = Secrets::of(&file);

@@ -2,10 +2,5 @@
 # server forces a command of its own, such as `powershell -Command -`.
 if (-not $Requests) { $Requests = [Console]::In }
 
-function Send-Line([string]$Line) {
-    [Console]::Out.WriteLine($Line)
-    [Console]::Out.Flush()
-}
-
 Send-Line '#la-ready'
 while ($null -ne ($line = $Requests.ReadLine())) { Send-Line "#la $(Invoke-Request $line)" }

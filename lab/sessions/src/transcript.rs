@@ -28,7 +28,7 @@ struct Line<'a> {
 ///
 /// # Errors
 /// When the folder or the file cannot be made.
-pub fn keep_transcript(folder: &Path) -> io::Result<PathBuf> {
+pub fn keep_in(folder: &Path) -> io::Result<PathBuf> {
     fs::create_dir_all(folder)?;
     let path = folder.join("transcript.ndjson");
     *TRANSCRIPT.lock() = Some(File::options().create(true).append(true).open(&path)?);
@@ -41,7 +41,7 @@ pub fn keep_transcript(folder: &Path) -> io::Result<PathBuf> {
 }
 
 /// Adds a line about a node, or with an empty name about the run.
-pub(crate) fn write(node: &str, kind: &str, text: &str) {
+pub fn write(node: &str, kind: &str, text: &str) {
     let mut transcript = TRANSCRIPT.lock();
     let Some(file) = transcript.as_mut() else {
         return;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use file::{ClusterKind, RealCluster, Transport};
+use file::{ClusterKind, Transport};
 
 /// How long a diagnosis waits for all nodes together.
-pub(crate) const DIAGNOSIS_MAX: Duration = Duration::from_secs(25);
+pub const DIAGNOSIS_MAX: Duration = Duration::from_secs(25);
 
 pub(crate) const SSH_FAILED: &str = "ssh failed";
 pub(crate) const REMOTING_FAILED: &str = "remoting failed";
@@ -14,6 +14,35 @@ pub(crate) const NO_INPUT: &str = "the shell started, but hangs reading its stan
 pub(crate) const NO_AGENT: &str = "the shell started, but ended before the agent was loaded";
 pub(crate) const RESTRICTED: &str = "PowerShell does not run in full language mode";
 pub(crate) const NO_REPLY: &str = "the agent runs, but has not answered";
+
+/// One thing that testing a cluster needs.
+#[derive(Debug, Clone)]
+pub struct Finding {
+    /// What is needed.
+    pub needs: String,
+    /// Why it is not there.
+    pub missing: Option<String>,
+    /// What to do then.
+    pub remedy: &'static str,
+}
+
+impl Finding {
+    /// Returns a requirement, which is met unless `missing` gives a cause.
+    pub fn new(needs: impl Into<String>, missing: Option<String>, remedy: &'static str) -> Self {
+        Self {
+            needs: needs.into(),
+            missing,
+            remedy,
+        }
+    }
+
+    /// What is missing and what to do, in one line.
+    #[must_use]
+    pub fn complaint(&self) -> Option<String> {
+        let why = self.missing.as_ref()?;
+        Some(format!("needs {}: {why}; {}", self.needs, self.remedy))
+    }
+}
 
 /// Part of a cause, with the advice for Windows and, where it differs, for Pacemaker. OpenSSH does
 /// not translate its messages.
@@ -181,20 +210,16 @@ const REMOTING: &[(&[&str], &str)] = &[
     ),
 ];
 
-/// Returns what to do about a node of this cluster that cannot be used for this reason.
-pub(crate) fn advice(file: &RealCluster, why: &str) -> &'static str {
-    let known = ADVICE.iter().find(|(cause, ..)| why.contains(cause));
-    match known.and_then(|(.., pacemaker)| *pacemaker) {
-        Some(advice) if file.kind == ClusterKind::Pacemaker => advice,
-        _ => advice_for(file.transport, why),
-    }
-}
-
-/// As [`advice`], for a node of Windows.
-pub(crate) fn advice_for(transport: Transport, why: &str) -> &'static str {
+/// Returns what to do about a node that cannot be used for the reason `why`.
+#[must_use]
+pub fn advice(kind: ClusterKind, transport: Transport, why: &str) -> &'static str {
     let mut remoting = REMOTING.iter().filter(|_| transport == Transport::Remoting);
     let remoting = remoting.find(|(causes, _)| causes.iter().any(|it| why.contains(it)));
     let common = ADVICE.iter().find(|(cause, ..)| why.contains(cause));
-    let advice = remoting.map(|it| it.1).or(common.map(|it| it.1));
+    let common = common.map(|&(_, windows, pacemaker)| match kind {
+        ClusterKind::Windows => windows,
+        ClusterKind::Pacemaker => pacemaker.unwrap_or(windows),
+    });
+    let advice = remoting.map(|it| it.1).or(common);
     advice.unwrap_or("correct that, or report it with the transcript of `doctor --report DIR`")
 }

@@ -5,9 +5,10 @@
 
 use std::process::Command;
 
-use file::{RealCluster, Transport};
+use file::Transport;
 
-use crate::{dialect, windows};
+use crate::agent::Agent;
+use crate::powershell::remoting;
 
 /// Whoever has to type a password uses an SSH agent; a dead link ends within half a minute.
 const SSH_OPTIONS: [&str; 4] = [
@@ -30,11 +31,11 @@ pub(crate) struct Launch {
 
 impl Launch {
     /// Returns what starts the agent on the node at `destination`.
-    pub(crate) fn of(file: &RealCluster, destination: &str) -> Self {
-        if file.transport == Transport::Remoting {
-            return Self::in_powershell(windows::remoting::agent(destination));
+    pub(crate) fn of(transport: Transport, agent: Agent, destination: &str) -> Self {
+        if let (Transport::Remoting, Agent::PowerShell(commands)) = (transport, agent) {
+            return Self::in_powershell(remoting::agent(destination, commands));
         }
-        let (loader, agent) = dialect::of(file).agent();
+        let (loader, agent) = agent.over_ssh();
         let mut command = Command::new("ssh");
         command.args(SSH_OPTIONS.map(|it| format!("-o{it}")));
         command.args(["-T", "--", destination, &loader]);
@@ -48,7 +49,7 @@ impl Launch {
 
     /// Returns what runs `agent` in the Windows PowerShell of this machine.
     pub(crate) fn in_powershell(agent: String) -> Self {
-        let (mut command, loader) = (platform::windows_powershell(), windows::remoting::loader());
+        let (mut command, loader) = (platform::windows_powershell(), remoting::loader());
         command.arg(&loader);
         Self {
             command,

@@ -2,6 +2,8 @@
 $ErrorActionPreference = 'Stop'
 $ConfirmPreference = 'None'
 $ProgressPreference = $WarningPreference = 'SilentlyContinue'
+# This node's own service is asked, and no other answers for it.
+$PSDefaultParameterValues['Get-Cluster:Name'] = '.'
 
 # The Win32 error of an exception, or 0. An HRESULT counts only if it is from the cluster or from
 # COM: .NET gives its own ArgumentException that of error 87.

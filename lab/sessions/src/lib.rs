@@ -1,0 +1,26 @@
+//! Sessions with the nodes of a real cluster, over SSH or by PowerShell remoting.
+//!
+//! Each session has an [`Agent`] on its node, which runs one command for each line of input.
+//! [`Sessions`] opens them on demand; start reading there. The audit fetches listings through a
+//! [`Reader`], and the crate `remote` sends the commands of conformance cases.
+
+mod agent;
+mod diagnosis;
+mod discovery;
+mod link;
+mod pool;
+pub mod powershell;
+mod reader;
+mod secrets;
+pub mod transcript;
+mod transport;
+
+#[cfg(test)]
+mod tests;
+
+pub use agent::Agent;
+pub use diagnosis::{DIAGNOSIS_MAX, Finding, advice};
+pub use discovery::{THIS_NODE, discover};
+pub use link::{Answer, Link};
+pub use pool::{Session, Sessions};
+pub use reader::Reader;

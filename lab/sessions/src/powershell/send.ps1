@@ -1,0 +1,4 @@
+function Send-Line([string]$Line) {
+    [Console]::Out.WriteLine($Line)
+    [Console]::Out.Flush()
+}
