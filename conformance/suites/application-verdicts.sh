@@ -19,10 +19,7 @@ needs /usr/bin/python3 python3
 ends() {
     wanted=$1 pattern=$2 command=$3 lab=$here/applications/verdicts/$4.lab.yaml defects=$5
     shift 5
-    code=0
-    "$program" "$command" "$lab" --var "defects=$defects" "$@" >"$folder/run.log" 2>&1 || code=$?
-    cat "$folder/run.log"
-    [ "$code" = "$wanted" ] && grep -Eq "$pattern" "$folder/run.log"
+    exits "$wanted" "$pattern" "$command" "$lab" --var "defects=$defects" "$@"
 }
 
 # A new folder for the lab `bind`.

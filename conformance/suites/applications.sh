@@ -1,6 +1,6 @@
 #!/bin/sh
-# The shipped PostgreSQL and Redis labs lose no acknowledged write in ROUNDS (default 5) rounds of
-# four failovers, and their negative controls fail and name the lost writes.
+# The shipped PostgreSQL, Redis and SQLite labs lose no acknowledged write in ROUNDS (default 1)
+# drills, and their negative controls fail and name the lost writes.
 #
 # Usage: applications.sh LOOKSALIVE BACKEND
 set -eu
@@ -13,6 +13,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/with-mounts.sh"
 needs redis-server redis-server
 needs pg_isready postgresql
+needs curl curl
+needs /usr/bin/python3 python3
 [ -e /dev/net/tun ] || skip "/dev/net/tun is not there (modprobe tun)"
 
 image=looksalive-test-applications-$$
@@ -23,11 +25,13 @@ if [ "$backend" = docker ]; then
     trap 'docker rmi "$image" >/dev/null; remove_labs' EXIT
 fi
 
-# The line with the numbers of acknowledged and lost writes.
-summary() { grep '^workload .* acknowledged, ' "$folder/run.log" || true; }
+# The lines with the numbers of writes, and with the times of the crash states and of the run.
+summary() {
+    grep -E '^workload .* acknowledged, |crash states after|^verdict' "$folder/run.log" || true
+}
 
-for lab in postgres redis; do
-    check "$lab loses nothing" play 0 "$lab" "image=$image" "rounds=${ROUNDS:-5}"
+for lab in postgres redis sqlite-disk; do
+    check "$lab loses nothing" play 0 "$lab" "image=$image" "rounds=${ROUNDS:-1}"
     summary
 done
 
@@ -40,5 +44,6 @@ control() {
 control postgres 'options=--synchronous_commit=off --wal_writer_delay=10s'
 control redis appendfsync=no
 control redis data=/tmp
+control sqlite-disk synchronous=full
 nothing_is_left
 finish "$failed"

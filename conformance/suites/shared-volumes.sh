@@ -7,6 +7,7 @@
 #   timeout    I/O fails when no coordinator comes
 #   sqlite     the shipped lab in ROUNDS (default 5) rounds of four failovers, and its control
 #   benchmark  sequential writes of another node against those of the coordinator
+#   small      small files with syncs against the same on a plain mounted disk
 # shellcheck disable=SC2317,SC2016 # Parts are called by name; nodes expand their own commands.
 set -eu
 program=$1
@@ -98,6 +99,20 @@ part_benchmark() {
     done | awk '{ s[$1] += $2 } END {
         printf "coordinator %.0f MiB/s, other node %.0f MiB/s, ratio %.2f\n",
             768 / s["n1"], 768 / s["n2"], s["n1"] / s["n2"] }'
+    "$program" down
+}
+
+part_small() {
+    needs /usr/bin/python3 python3
+    start
+    "$program" expect '{ group: plain, is: online, node: n2, within: 1m }'
+    cp "$here/applications/small-files.py" "$LOOKSALIVE_STATE"/*/mounts/n2/ClusterStorage/Volume1
+    for _ in 1 2 3; do
+        echo "$(on n2 './small-files.py /srv/plain') $(on n2 './small-files.py .')"
+    done | awk '{ plain += $1 / 3; shared += $2 / 3 } END {
+        printf "plain disk %.0f files/s, shared volume %.0f, ratio %.2f; the limit is 0.2\n",
+            plain, shared, shared / plain
+        exit shared / plain < 0.2 }' || failed=1
     "$program" down
 }
 

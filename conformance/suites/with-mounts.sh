@@ -40,11 +40,17 @@ nothing_is_left() {
     check "no folder is left" test ! -e "$LOOKSALIVE_STATE"
 }
 
+# exits CODE PATTERN ARGUMENT...: the program has to exit with that code, and print the pattern.
+exits() {
+    wanted=$1 pattern=$2 ended=0
+    shift 2
+    "$program" "$@" >"$folder/run.log" 2>&1 || ended=$?
+    cat "$folder/run.log"
+    [ "$ended" = "$wanted" ] && grep -Eq "$pattern" "$folder/run.log"
+}
+
 # play CODE LAB VARIABLE VARIABLE: a lab of topologies/applications has to end with that code.
 play() {
-    code=0
-    "$program" run --backend "${backend:?}" --var "$3" --var "$4" \
-        "${checkout:?}/topologies/applications/$2.lab.yaml" >"$folder/run.log" 2>&1 || code=$?
-    cat "$folder/run.log"
-    [ "$code" = "$1" ]
+    exits "$1" '^verdict' run --backend "${backend:?}" --var "$3" --var "$4" \
+        "${checkout:?}/topologies/applications/$2.lab.yaml"
 }

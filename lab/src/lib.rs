@@ -33,6 +33,7 @@ mod programs;
 mod regroup;
 mod remove;
 pub mod requirements;
+mod shared_memory;
 mod start;
 mod uid;
 mod wanted;

@@ -15,13 +15,14 @@ use rhs::launch::mounts::View;
 use rhs::launch::overlay::Overlays;
 use rustix::process::Signal;
 
+use crate::binds::Bind;
 use crate::holder::Holder;
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::machine::{Activity, Machine, Machines, Part, Reach};
 use crate::ports::Published;
 use crate::programs::Programs;
 use crate::wanted::Wanted;
-use crate::{LabError, LabFolder, cgroup};
+use crate::{LabError, LabFolder, cgroup, mounts, shared_memory};
 
 /// Machines that are processes.
 #[derive(Debug)]
@@ -32,8 +33,8 @@ pub(crate) struct Local {
     pub(crate) has_adapters: bool,
     /// Machines have directories of their own (`lab: 2`).
     pub(crate) has_own_directories: bool,
-    /// What machines write elsewhere is their own too.
-    pub(crate) has_overlays: bool,
+    /// The lab is about an application's data, so what machines write elsewhere is their own too.
+    pub(crate) has_data: bool,
 }
 
 impl Local {
@@ -68,6 +69,29 @@ impl Local {
         }))
     }
 
+    fn binds(&self, lab: &LabFolder, wanted: &Wanted) -> Result<Vec<Bind>, LabError> {
+        let targets = wanted.binds.iter().map(|it| &it.target);
+        let needed = wanted
+            .launch
+            .reachable
+            .iter()
+            .chain(targets)
+            .map(PathBuf::as_path);
+        let needed: Vec<&Path> = needed.collect();
+        let memory = self
+            .has_data
+            .then(|| shared_memory::create(lab, &wanted.name, &needed));
+        let memory = memory
+            .transpose()
+            .map_err(LabError::path("create a folder in", lab.path()))?;
+        Ok(wanted
+            .binds
+            .iter()
+            .cloned()
+            .chain(memory.flatten())
+            .collect())
+    }
+
     /// A machine without binds or NICs has no namespaces, so that it needs no privileges.
     fn holder(&self, lab: &LabFolder, wanted: &Wanted) -> Result<Option<Holder>, LabError> {
         if wanted.station().is_none() || (wanted.binds.is_empty() && !self.has_adapters) {
@@ -75,10 +99,11 @@ impl Local {
         }
         let changes = lab.path().join("changes");
         let view = View {
-            binds: wanted.binds.clone(),
+            binds: self.binds(lab, wanted)?,
             host_name: self.has_adapters.then(|| wanted.name.clone()),
             has_own_run: self.has_own_directories,
-            overlays: self.has_overlays.then(|| Overlays {
+            // A user namespace may not overlay a directory that has mounts below it.
+            overlays: (self.has_data && mounts::is_root()).then(|| Overlays {
                 changes: changes.clone(),
                 kept: lab.path().to_owned(),
             }),
@@ -129,11 +154,9 @@ impl Machines for Local {
     }
 }
 
-/// Whether machines get overlays: where the lab is about an application's data, and as root. A user
-/// namespace may not overlay a directory that has mounts below it.
-pub(crate) fn has_overlays(plan: &plan::Plan) -> bool {
-    let has_data = plan.programs.have_workload || crate::mounts::disks(plan).next().is_some();
-    has_data && rustix::process::geteuid().is_root()
+/// Returns whether a lab is about an application's data.
+pub(crate) fn has_data(plan: &plan::Plan) -> bool {
+    plan.programs.have_workload || mounts::disks(plan).next().is_some()
 }
 
 /// A command of our own program that is killed when the calling thread ends. It leads a process

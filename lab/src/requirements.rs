@@ -2,10 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::process::Command;
 
+use plan::command_line::is_relative_path;
 use plan::{Machine, Plan};
 use rhs::launch::User;
 use rhs::launch::mounts::View;
+use rustix::fs::{Access, access};
 
 use crate::holder::Holder;
 use crate::{Backend, binds, cgroup, docker, every_machine, external, mounts, ports};
@@ -17,6 +20,7 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path) -> Vec<String> {
     for machine in every_machine(plan) {
         missing.extend(of_binds(plan, machine, backend));
         missing.extend(users(plan, machine).filter_map(|it| of_user(it, machine, backend).err()));
+        missing.extend(of_clients(plan, machine, backend));
         let ports = machine.software.ports.iter();
         missing.extend(ports.filter_map(|it| ports::listen(*it).err()));
     }
@@ -144,6 +148,32 @@ fn of_binds(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator<I
                  computer's and read-only; choose another target, such as one below /opt"
             )
         })
+    })
+}
+
+/// Returns the clients of a machine's workloads that it lacks. An image, a bind or a `PATH` of its
+/// own may have anything.
+fn of_clients(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator<Item = String> {
+    let (software, name) = (&machine.software, &machine.name);
+    let has_image = backend == Backend::Docker && software.image.is_some();
+    let is_known =
+        !has_image && software.binds.is_empty() && !software.environment.contains_key("PATH");
+    let clients = plan.programs.clients.iter().filter(move |it| it.0 == *name);
+    clients.filter_map(move |(_, program)| {
+        if is_relative_path(program) {
+            let path = plan.programs.file_directory.as_ref()?.join(program);
+            let why = access(&path, Access::EXEC_OK).err()?;
+            return Some(format!(
+                "a workload on {name} cannot run {}: {why}; put the script beside the lab file, \
+                 and make it executable",
+                path.display()
+            ));
+        }
+        // The shell knows its keywords and built-in commands too.
+        let mut shell = Command::new("sh");
+        shell.args(["-c", "command -v \"$0\"", program]);
+        let lacks = is_known && shell.output().is_ok_and(|it| !it.status.success());
+        lacks.then(|| format!("a workload on {name} runs `{program}`, which is not installed here"))
     })
 }
 

@@ -1,5 +1,5 @@
 # What the application labs share: three nodes, a client, a domain controller, a role `db` with a
-# name and a mounted disk, and rounds of four kinds of failover.
+# name and a mounted disk, and a drill, which `--var rounds=N` repeats.
 vars:
   rounds: { type: int, default: 1, min: 1, max: 100 }
   # Where the application keeps its data. Anywhere but on the mounted disk, it is lost.
@@ -27,42 +27,19 @@ cluster:
   name: CLU1
   address: 10.10.1.100
   members: ["n[1-3]"]
-  # Shorter than the defaults of Windows Server, so that a round takes about 35 seconds.
+  # Shorter than the defaults of Windows Server, so that a drill takes two to three minutes.
   heartbeat: { same-subnet: { every: 250ms, missed: 8 } }
   regroup: { tick: 100ms, opening: 1s, halt: 500ms }
   disk-arbitration: { every: 1s }
-  service-restart: 2s
-  resiliency: { quarantine: { after: 1000 } }
   roles:
     db:
-      failover: { limit: 1000 }
       resources:
         ip: { type: ip-address, address: 10.10.1.101 }
         name: { type: network-name, name: DB, depends: ip }
         disk: { type: physical-disk, lun: san/data, mount: /srv/data }
 
 scenario:
-  - { expect: { role: db, is: online, within: 2m }, then: { run: 3s } }
   - repeat:
       times: "${var.rounds}"
       steps:
-        - name: power-off
-          fault: { node: owner-of(db), do: power-off }
-          expect: { role: db, is: online, node: changed, within: 2m }
-          then: &recover
-            - { run: 2s }
-            - { do: heal, run: 3s, expect: { node: "n*", is: up, within: 2m } }
-        # Clients still reach the old owner.
-        - name: partition
-          fault: { partition: { between: [owner-of(db), any 2] } }
-          expect: { role: db, is: online, node: changed, within: 2m }
-          then: *recover
-        - name: freeze
-          fault: { node: owner-of(db), do: freeze }
-          expect: { role: db, is: online, node: changed, within: 2m }
-          then: *recover
-        - name: move
-          do: move
-          role: db
-          expect: { role: db, is: online, node: changed, within: 2m }
-          then: { run: 3s }
+        - drill: { role: db }

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
 #
-# PostgreSQL keeps every committed row through power-off, partition, freeze and move. With
+# PostgreSQL keeps every committed row through a drill. With
 # `--var options=--synchronous_commit=off` it does not, and the lab names the rows that were lost.
 lab: 4
 name: postgres

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
 #
-# Redis keeps every acknowledged write through power-off, partition, freeze and move if it syncs
-# each one. With `--var appendfsync=no` it does not, and the lab names the writes that were lost.
+# Redis keeps every acknowledged write through a drill if it syncs each one.
+# With `--var appendfsync=no` it does not, and the lab names the writes that were lost.
 lab: 4
 name: redis
 about: Redis on a clustered disk loses no acknowledged write when it fails over

@@ -35,8 +35,9 @@ scenario:
   - name: a-power-off-keeps-only-what-was-synced
     do: exec
     node: n2
-    command: cd /srv/data && echo synced >kept && sync kept . && echo cached >lost
+    command: cd /srv/data && echo synced >kept && sync kept . && echo cached >lost && touch /dev/shm/lost
     then:
+      - { do: exec, node: n1, command: test ! -e /dev/shm/lost }
       - fault: { node: n2, do: power-off }
         expect: { group: db, is: online, node: changed, within: 1m }
       - { do: exec, node: owner-of(db), command: grep synced /srv/data/kept }
@@ -50,3 +51,6 @@ scenario:
       do: exec
       node: owner-of(db)
       command: "! dd if=/dev/zero of=/srv/data/fenced bs=4k count=1 conv=fsync"
+  - name: a-power-off-empties-shared-memory
+    do: heal
+    expect: { exec: test ! -e /dev/shm/lost, node: n2, within: 1m }

@@ -1,4 +1,4 @@
-# A cluster shared volume on three nodes, for shared-volumes.sh.
+# A cluster shared volume on three nodes, and a plain disk to compare it with, for shared-volumes.sh.
 lab: 3
 name: shared-volume
 networks:
@@ -6,7 +6,7 @@ networks:
 nodes:
   n[1-3]: { networks: [lan] }
 storage:
-  san: { kind: iscsi, luns: { data: 1GiB } }
+  san: { kind: iscsi, luns: { data: 1GiB, plain: 1GiB } }
 cluster:
   name: CLU1
   address: 10.10.1.100
@@ -18,3 +18,7 @@ cluster:
       owners: { preferred: [n1] }
       resources:
         Volume1: { type: cluster-shared-volume, lun: san/data, mount: /srv/shared }
+    plain:
+      owners: { preferred: [n2] }
+      resources:
+        disk: { type: physical-disk, lun: san/plain, mount: /srv/plain }

@@ -6,6 +6,7 @@
 //! more. On real processes the same faults are injected again, and the run is reported as by `run`.
 
 mod again;
+mod crash_state;
 mod stepper;
 mod tape;
 
@@ -61,6 +62,10 @@ pub(crate) struct Replay {
     /// Write a simulated seed of `swarm` as a lab file, instead of replaying it
     #[arg(long, value_name = "FILE", conflicts_with_all = ["step", "diff", "breaks"])]
     save: Option<PathBuf>,
+    /// Start the lab's server on the crash state that a failed drill has saved in its report
+    #[arg(long, value_name = "DIR", requires = "file")]
+    #[arg(conflicts_with_all = ["length", "only", "step", "diff", "breaks", "save"])]
+    crash_state: Option<PathBuf>,
     /// Where the lab runs; overrides the lab file. --break, --step and --diff need `sim`
     #[arg(long, value_enum)]
     backend: Option<Backend>,
@@ -91,6 +96,7 @@ impl Replay {
                 "--save needs a seed of `swarm` on backend `sim`; give it `--for TIME`"
             }
             (Some(lab), Some(backend)) if !stops => return self.on_processes(lab, backend),
+            _ if self.crash_state.is_some() => "--crash-state needs backend `local` or `docker`",
             (_, Some(_)) if self.backend.is_some() => {
                 "--break, --step and --diff need backend `sim`"
             }
@@ -118,8 +124,16 @@ impl Replay {
         );
         let only = self.only.as_ref().map(|it| it.0.as_slice());
         let mut lab = lab.clone();
-        // Without a length of its own, a lab's scenario is the seed's schedule.
-        if length == self.length || only.is_some() {
+        if let Some(folder) = &self.crash_state {
+            match crash_state::lab_for(&lab, folder) {
+                Ok(with_state) => lab = with_state,
+                Err(why) => {
+                    output::error(&why.to_string());
+                    return Ok(Exit::Usage);
+                }
+            }
+        } else if length == self.length || only.is_some() {
+            // Without a length of its own, a lab's scenario is the seed's schedule.
             let schedule = Schedule::draw(&lab, (seed, length), only)?;
             let mut numbers = only.into_iter().flatten();
             if let Some(unknown) = numbers.find(|it| !schedule.numbers().contains(it)) {

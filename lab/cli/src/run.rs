@@ -29,7 +29,7 @@ use crate::backend::{Backend, Expose};
 use crate::exit::Exit;
 use crate::format::{Format, VerdictFormat};
 use crate::variables::{self, Variables};
-use crate::{check, output, real, units};
+use crate::{check, output, real, shrink, units};
 
 /// Seed of a run where neither the command line nor the lab file names one.
 const DEFAULT_SEED: u64 = 1;
@@ -169,7 +169,29 @@ impl Run {
             let written = folder::write(folder, &report, &wanted);
             written.with_context(|| because(folder))?;
         }
+        if report
+            .crash_state
+            .as_ref()
+            .is_some_and(|it| it.images.is_some())
+        {
+            output::error(&self.how_to_replay(file, backend, seed));
+        }
         Ok(exit(report.verdict))
+    }
+
+    /// Returns how the crash state that has failed is tested again.
+    fn how_to_replay(&self, file: &Path, backend: Backend, seed: u64) -> String {
+        let Some(folder) = &self.report else {
+            return "--report DIR keeps a failing crash state, for `replay --crash-state`"
+                .to_owned();
+        };
+        let state = folder.join(folder::CRASH_STATE).display().to_string();
+        let options = [
+            format!("--backend {}", backend.label()),
+            format!("--crash-state {}", shrink::quoted(state)),
+        ];
+        let command = shrink::command(Some(&file.to_owned()), &self.variables, seed, &options);
+        format!("to test that crash state again: {command}")
     }
 
     fn print(&self, format: Format, report: &RunReport) -> anyhow::Result<()> {

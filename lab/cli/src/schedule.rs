@@ -51,7 +51,7 @@ impl Schedule {
                 .iter_mut()
                 .for_each(|it| drawer.expand(it, length));
         } else {
-            rounds::replace_scenario(&mut lab, &mut drawer, seed, length.unwrap_or(LENGTH))?;
+            rounds::replace_scenario(&mut lab, &mut drawer, seed, length.unwrap_or(LENGTH));
         }
         lab.included.push(FILE.to_owned());
         let faults = drawer.faults;
@@ -114,17 +114,20 @@ impl Drawer<'_> {
         is_kept
     }
 
-    /// A step that belongs to the latest fault.
-    fn step(&self, text: &str, mut kind: StepKind) -> Step {
-        let position = Position {
+    /// Returns the position of the steps that belong to the latest fault.
+    fn position(&self) -> Position {
+        Position {
             file: self.file,
             line: u32::try_from(self.drawn).unwrap_or(u32::MAX),
             column: 1,
-        };
-        match &mut kind {
-            StepKind::Fault(fault) => fault.position = position,
-            StepKind::Expect(all) => all.iter_mut().for_each(|it| it.position = position),
-            _ => {}
+        }
+    }
+
+    /// A step that belongs to the latest fault.
+    fn step(&self, text: &str, mut kind: StepKind) -> Step {
+        let position = self.position();
+        if let StepKind::Fault(fault) = &mut kind {
+            fault.position = position;
         }
         Step {
             name: None,

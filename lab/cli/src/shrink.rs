@@ -230,6 +230,13 @@ pub(crate) fn options(backend: Option<Backend>, length: Option<Duration>) -> Vec
     length.into_iter().chain(backend).flatten().collect()
 }
 
+/// Returns a word as a shell reads it.
+pub(crate) fn quoted(word: String) -> String {
+    // Only a zero byte cannot be quoted, and no argument has one.
+    let quoted = shlex::try_quote(&word).map(Cow::into_owned);
+    quoted.unwrap_or(word)
+}
+
 /// The command that plays a seed of the swarm again.
 pub(crate) fn command(
     file: Option<&PathBuf>,
@@ -237,16 +244,11 @@ pub(crate) fn command(
     seed: u64,
     options: &[String],
 ) -> String {
-    let quoted = |word: String| {
-        // Only a zero byte cannot be quoted, and no argument has one.
-        let quoted = shlex::try_quote(&word).map(Cow::into_owned);
-        quoted.unwrap_or(word) + " "
-    };
     let name = file.map(|it| it.display().to_string());
     let file: String = name
         .into_iter()
         .chain(variables.arguments())
-        .map(quoted)
+        .map(|it| quoted(it) + " ")
         .collect();
     format!(
         "looksalive replay {file}--seed {seed} {}",

@@ -50,6 +50,8 @@ fn shortest(step: &Step) -> Duration {
         StepKind::Repeat { times, .. } => in_turn(inner).saturating_mul(*times),
         StepKind::Serial(_) | StepKind::Ask { .. } => in_turn(inner),
         // The steps of a condition may be left out.
-        StepKind::When { .. } | StepKind::Fault(_) | StepKind::Do(..) => Duration::ZERO,
+        StepKind::When { .. } | StepKind::Fault(_) | StepKind::Do(..) | StepKind::Drill(_) => {
+            Duration::ZERO
+        }
     }
 }

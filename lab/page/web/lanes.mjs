@@ -5,7 +5,7 @@
 /** @import { Frame, Health, Period, Run, Snapshot, View } from "./types.js" */
 import { axis } from "./axis.mjs";
 import { nodeSummary, roleStatus } from "./health.mjs";
-import { histories } from "./recording.mjs";
+import { histories, lostWrites } from "./recording.mjs";
 import { background, icon, ink, label, path, rectangle, round, textWidth } from "./shapes.mjs";
 import { brief, clock, duration, grouped, listed } from "./text.mjs";
 import { html } from "./ui.mjs";
@@ -115,6 +115,23 @@ function faultMarks(frames, x, bottom, width) {
   });
 }
 
+/**
+ * Marks the times in which the lost writes were acknowledged, across all lanes.
+ * @type {(run: Run, x: Axis["x"], top: number, bottom: number) => View[]}
+ */
+function lossMarks(run, x, top, bottom) {
+  let free = -Infinity;
+  return lostWrites(run.report).map(({ client, lost }) => {
+    const [left, text] = [x(lost.acknowledged_from), `✕ ${lost.count} lost`];
+    const box = { x: left, y: top, width: Math.max(3, x(lost.acknowledged_until) - left), height: bottom - top };
+    const fits = left >= free;
+    if (fits) free = left + textWidth(text, 12) + 8;
+    return html`<g class="loss"><title>${client}: ${text}, from ${lost.first} to ${lost.last}</title>
+      ${rectangle(box, { fill: ink("bad"), opacity: 0.45 })}
+      ${fits && label(text, left, bottom + 28, { size: 12, fill: ink("bad") })}</g>`;
+  });
+}
+
 /** @type {(times: Axis, top: number, bottom: number, width: number) => View} */
 function scale({ x, ticks, breaks, end }, top, bottom, width) {
   /**
@@ -189,7 +206,8 @@ export function lanes(run, width, { previous, hidden = Infinity } = {}) {
     axis(previous ? [run, previous] : [run], left, width - 10),
   ];
   const { x } = times;
-  const height = bottom + (times.breaks.length || all.length > ROWS_MAX ? 36 : 22);
+  const losses = hidden < Infinity ? [] : lossMarks(run, x, top - 2, bottom);
+  const height = bottom + (times.breaks.length || all.length > ROWS_MAX || losses.length ? 36 : 22);
   const bars = (
     /** @type {Run} */ of,
     /** @type {Row} */ row,
@@ -206,7 +224,7 @@ export function lanes(run, width, { previous, hidden = Infinity } = {}) {
       ${bars(run, row, y, size)}${previous && bars(previous, row, y + size + 2, 3)}</g>`;
   };
   const veil = { x: x(hidden), y: top - 2, width: width - x(hidden), height: bottom - top };
-  const drawing = html`<g>${rows.map(lane)}${scale(times, top - 2, bottom, width)}
+  const drawing = html`<g>${rows.map(lane)}${scale(times, top - 2, bottom, width)}${losses}
     ${faultMarks(
       run.frames.filter((it) => it.at < hidden),
       x,

@@ -218,5 +218,12 @@ export function firstFailure({ report }) {
     ({ at: it.until, text: `${it.file ?? ""} line ${it.line}, ${it.step} ${it.text}: ${it.detail ?? "failed"}` }));
   const broken = (report?.violations ?? []).map((it) =>
     ({ at: it.at_us / 1000, text: `invariant ${it.invariant}: ${it.what}` }));
-  return [...steps, ...broken].sort((a, b) => a.at - b.at)[0];
+  const first = [...steps, ...broken].sort((a, b) => a.at - b.at)[0];
+  // A loss is noticed after the failover, when the picture is green again.
+  const causes = lostWrites(report).flatMap((it) => (it.lost.failover ? [it.lost.failover.at] : []));
+  return first && { ...first, at: Math.min(first.at, ...causes) };
 }
+
+/** @param {Run["report"]} report */
+export const lostWrites = (report) => (report?.workloads ?? []).flatMap(({ name, writes }) =>
+  (writes?.lost_writes ?? []).map((lost) => ({ client: name, lost })));

@@ -4,10 +4,13 @@
 import { useMemo } from "preact/hooks";
 import { LatencyPlot } from "./latency.mjs";
 import { goToTime } from "./player.mjs";
-import { firstFailure } from "./recording.mjs";
+import { firstFailure, lostWrites } from "./recording.mjs";
 import { seconds } from "./text.mjs";
 import { Table, Verdict, find, html, linked } from "./ui.mjs";
 
+const LOST_HEAD = ["Client", "Numbers", "#Acknowledged from, s", "#Until, s", "Lost by"];
+/** Ranges of lost writes at the top of the page; the report has all. */
+const LOST_AT_TOP = 3;
 const PHASES = ["detection", "regroup", "quorum", "placement", "arbitration", "emulator-wait", "online"];
 
 /** @param {number} [millis] */
@@ -56,7 +59,8 @@ function failovers(all) {
 }
 
 /** @param {LostWrites} lost */
-function lostBy({ failover, next_fault: cause }) {
+function lostBy({ failover, next_fault: cause, last_seen: seen, first_missed: missed }) {
+  if (!failover && missed) return `no failover or restart between ${seconds(seen ?? 0, 3)} and ${seconds(missed, 3)}`;
   if (!failover) return "no failover or restart followed";
   const { group, from, to, at } = failover;
   return html`${from === to ? `restart of ${group} on ${to}` : `failover of ${group}, ${from} → ${to},`} at ${seconds(at, 3)}
@@ -68,20 +72,25 @@ const programRow = ({ resource, node, at, count, what, output }) => [`${resource
   html`${what}${output.length > 0 && html`<pre class="output">${output.join("\n")}</pre>`}`, number(at), count];
 
 /** @param {Report} report */
+const lostRows = (report) => lostWrites(report).map(({ client, lost: it }) => [client,
+  it.count > 1 ? `${it.first}–${it.last}` : it.first, number(it.acknowledged_from), number(it.acknowledged_until),
+  lostBy(it)]);
+
+/** @param {Report} report */
 function clients(report) {
   const all = report.workloads ?? [];
   const outages = all.map((it) => [it.name, `${it.from} → ${it.target} (${it.kind})`, it.outages.length,
     it.answered ? it.longest_outage_s.toFixed(3) : "never answered"]);
   const writes = all.flatMap(({ name, writes: it }) => (it ? [[html`${name}<p>${it.inconclusive}</p>`,
     ...[it.acknowledged, it.lost, it.indeterminate].map((count) => count ?? "unknown")]] : []));
-  const lost = all.flatMap(({ name, writes: own }) => (own?.lost_writes ?? []).map((it) => [name,
-    it.count > 1 ? `${it.first}–${it.last}` : it.first, number(it.acknowledged_from), number(it.acknowledged_until),
-    lostBy(it)]));
+  const anomalies = all.flatMap(({ name, writes: own }) => (own?.anomalies ?? []).map((it) =>
+    [name, it.fails ? it.rule : "allowed", it.what, number(it.at)]));
   return [
     part("Clients", ["Client", "Target", "#Outages", "#Longest, s"], outages),
     part("Writes", ["Client", "#Acknowledged", "#Lost", "#Indeterminate"], writes),
     all.map((client) => html`<${LatencyPlot} client=${client} report=${report} />`),
-    part("Lost writes", ["Client", "Numbers", "#Acknowledged from, s", "#Until, s", "Lost by"], lost),
+    part("Lost writes", LOST_HEAD, lostRows(report)),
+    part("Wrong reads", ["Client", "Rule", "What", "#First, s"], anomalies),
   ];
 }
 
@@ -119,11 +128,13 @@ export const RunReport = ({ report, chapters = [] }) => useMemo(() => html`
 export function VerdictBanner({ run }) {
   const [{ report }, failure] = [run, firstFailure(run)];
   const program = report?.program_failures?.findLast((it) => it.at <= (failure?.at ?? Infinity));
+  const lost = report ? lostRows(report).slice(0, LOST_AT_TOP) : [];
   return report && report.verdict !== "passed" && html`<section id="verdict" class=${report.verdict} aria-label="Verdict">
     <p><${Verdict} is=${report.verdict} />${skipped(report)} ${failure?.text ?? report.why}
       ${program && html`<samp>${program.resource} on ${program.node} ${program.what}${
         program.output.length > 0 && `: ${program.output.at(-1)}`}</samp>`}</p>
     ${failure && html`<button onClick=${() => goToTime(failure.at)}>Show that moment</button>`}
     <button onClick=${() => find("#report")?.focus()}>To the report</button>
+    ${lost.length > 0 && html`<${Table} label="First lost writes" head=${LOST_HEAD} rows=${lost} />`}
   </section>`;
 }

@@ -204,6 +204,8 @@ export interface LostWrites {
   count: number;
   acknowledged_from: number;
   acknowledged_until: number;
+  last_seen?: number;
+  first_missed?: number;
   next_fault?: { text: string; place: string };
   failover?: { group: string; from: string; to: string; at: number };
 }
@@ -237,6 +239,7 @@ export interface Workload {
     indeterminate?: number;
     inconclusive?: string;
     lost_writes: LostWrites[];
+    anomalies?: { rule: string; at: number; what: string; fails: boolean }[];
     timeline?: Interval[];
   };
 }

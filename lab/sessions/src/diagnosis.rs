@@ -216,9 +216,9 @@ pub fn advice(kind: ClusterKind, transport: Transport, why: &str) -> &'static st
     let mut remoting = REMOTING.iter().filter(|_| transport == Transport::Remoting);
     let remoting = remoting.find(|(causes, _)| causes.iter().any(|it| why.contains(it)));
     let common = ADVICE.iter().find(|(cause, ..)| why.contains(cause));
-    let common = common.map(|&(_, windows, pacemaker)| match kind {
-        ClusterKind::Windows => windows,
-        ClusterKind::Pacemaker => pacemaker.unwrap_or(windows),
+    let common = common.map(|&(_, usual, pacemaker)| match kind {
+        ClusterKind::Windows => usual,
+        ClusterKind::Pacemaker => pacemaker.unwrap_or(usual),
     });
     let advice = remoting.map(|it| it.1).or(common);
     advice.unwrap_or("correct that, or report it with the transcript of `doctor --report DIR`")

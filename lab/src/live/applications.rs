@@ -87,4 +87,10 @@ impl Applications for Live {
         let age = |it| wall.duration_since(it).unwrap_or_default() * self.clock.speed();
         changes.into_iter().map(|it| now - age(it)).collect()
     }
+
+    fn has_dropped_cache(&self, disk: DiskId) -> bool {
+        self.mounts
+            .as_ref()
+            .is_some_and(|it| it.has_dropped_cache(disk))
+    }
 }

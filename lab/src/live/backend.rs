@@ -8,6 +8,7 @@ use std::os::unix::fs::FileExt;
 use base::{DiskId, NodeId, RequestId, ResourceId, Timestamp};
 use play::backend::{FaultCommand, MachineCommand};
 use play::checkers::Change;
+use play::crash::CrashDisks;
 use play::log::WorldEvent;
 use play::shell::Shell;
 use play::workload::{Client, Look};
@@ -168,7 +169,7 @@ impl Backend for Live {
         let told = |disk| {
             self.applied_lun_faults
                 .get(&disk)
-                .copied()
+                .cloned()
                 .unwrap_or_default()
         };
         let mut disks = self.state.plan.disks.iter();
@@ -179,6 +180,10 @@ impl Backend for Live {
 
     fn shell(&mut self) -> Option<&mut dyn Shell> {
         Some(self)
+    }
+
+    fn crash_disks(&mut self) -> Option<&mut dyn CrashDisks> {
+        Some(&mut self.mounts.as_mut()?.states)
     }
 
     fn applications(&self) -> Option<&dyn play::Applications> {

@@ -11,7 +11,8 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 use std::time::Duration;
 
-use base::Timestamp;
+use base::{LAB_DIRECTORY, Timestamp};
+use plan::command_line::{is_relative_path, programs_in};
 use play::shell::{Command, CommandId, End, Finished, MESSAGE_BYTES, Shell};
 use rhs::output::Tail;
 use runtime::Clock;
@@ -76,6 +77,24 @@ impl Live {
         }
     }
 
+    /// Returns a line in which the scripts beside the lab file are named by their paths. As for a
+    /// resource, a file in the machine's own directory comes first.
+    fn with_scripts(&self, machine: &str, line: &str) -> String {
+        let (own, beside) = (
+            self.folder.node(machine),
+            &self.state.plan.programs.lab_directory,
+        );
+        let mut changed = line.to_owned();
+        for word in programs_in(line).into_iter().rev() {
+            let program = &line[word.clone()];
+            let is_beside = || beside.as_ref().is_some_and(|it| it.join(program).is_file());
+            if is_relative_path(program) && !own.join(program).exists() && is_beside() {
+                changed.insert_str(word.start, &format!("\"${LAB_DIRECTORY}\"/"));
+            }
+        }
+        changed
+    }
+
     fn spawn(&self, machine: Station, line: &str) -> Result<Child, String> {
         let place = usize::from(machine.0);
         match self.state.machines.get(place) {
@@ -90,7 +109,11 @@ impl Live {
         if !self.folder.launch_file(name).exists() {
             return Err("the machine has no container; use `--expose tun`".to_owned());
         }
-        let argv = ["sh", "-c", line].map(str::to_owned).to_vec();
+        let argv = vec![
+            "sh".to_owned(),
+            "-c".to_owned(),
+            self.with_scripts(name, line),
+        ];
         let launch = self.folder.launch(name, argv);
         let launch = launch.map_err(|why| why.to_string())?;
         let mut process = launch.command(&self.options.program);

@@ -1,6 +1,7 @@
 //! What a live lab does to networks, disks and resources; [`play::faults`] has the rules.
 
 use std::fs::OpenOptions;
+use std::ops::RangeInclusive;
 use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -170,7 +171,7 @@ impl Live {
             let known = self
                 .applied_lun_faults
                 .get(&disk)
-                .copied()
+                .cloned()
                 .unwrap_or_default();
             let target = self.targets.iter().find_map(|it| Some((it, it.lun(disk)?)));
             let Some((target, lun)) = target.filter(|_| wanted != known) else {
@@ -194,22 +195,27 @@ impl Live {
         LunFaults {
             latency: self.clock.real(self.state.disk_paths.latency(disk)),
             full: self.state.disk_paths.has(Rule::Full(disk)),
+            bad_blocks: self.state.disk_paths.bad_blocks(disk).collect(),
+            tears: self.state.disk_paths.has(Rule::Tearing(disk)),
         }
     }
 }
 
 /// What ails a unit that its target has to know of.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct LunFaults {
     /// Every command takes so much longer.
     latency: Duration,
     /// It has no room for what was never written.
     full: bool,
+    bad_blocks: Vec<RangeInclusive<u64>>,
+    /// A power loss drops or tears the writes that were not flushed.
+    tears: bool,
 }
 
 impl LunFaults {
     /// Tells a target that a unit is like this, whatever it was before.
-    fn tell(self, target: &Target, lun: Lun) -> std::io::Result<()> {
+    fn tell(&self, target: &Target, lun: Lun) -> std::io::Result<()> {
         let say = |what: &str, more: Option<(&'static str, String)>| {
             let mut words = vec![("lun", lun.0.to_string()), ("do", what.to_owned())];
             words.extend(more);
@@ -218,6 +224,17 @@ impl LunFaults {
         say("heal", None)?;
         if self.full {
             say("full", None)?;
+        }
+        if self.tears {
+            say("torn-writes", None)?;
+        }
+        for blocks in &self.bad_blocks {
+            let mut words = vec![
+                ("lun", lun.0.to_string()),
+                ("do", "medium-error".to_owned()),
+            ];
+            words.extend([blocks.start(), blocks.end()].map(|it| ("blocks", it.to_string())));
+            target.fault(&words)?;
         }
         if !self.latency.is_zero() {
             let latency = format!("{}ms", self.latency.as_millis());

@@ -27,14 +27,7 @@ impl Live {
         };
         let folder = self.folder.node(&server.name);
         match command {
-            MachineCommand::PowerOff => {
-                server.power_off();
-                self.state.snapshots[node.index()] = None;
-                self.power_nic_off(node.index());
-                self.forget_hosts(node);
-                self.stop_guests(node);
-                self.state.shares.abandon(self.clock.mono(), node);
-            }
+            MachineCommand::PowerOff => self.take_power(node),
             MachineCommand::PowerOn => {
                 server.power_on();
                 self.power_nic_on(node.index());
@@ -85,6 +78,18 @@ impl Live {
             }
         }
         Ok(())
+    }
+
+    fn take_power(&mut self, node: NodeId) {
+        let server = &mut self.servers[node.index()];
+        server.power_off();
+        crate::shared_memory::clear(&self.folder, &server.name);
+        self.mounts.iter().for_each(|it| it.note_power_loss(node));
+        self.state.snapshots[node.index()] = None;
+        self.power_nic_off(node.index());
+        self.forget_hosts(node);
+        self.stop_guests(node);
+        self.state.shares.abandon(self.clock.mono(), node);
     }
 
     fn set_paused(&mut self, node: NodeId, paused: bool, service_only: bool) -> Result<(), Unable> {

@@ -71,7 +71,7 @@ use crate::part_logs::Cutter;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, external, requirements};
 
-pub(crate) use targets::iqn;
+pub(crate) use targets::{disk_file, iqn};
 use time::Later;
 use watchers::Watcher;
 
@@ -219,7 +219,7 @@ impl Live {
         let clock = Clock::start().at_speed(options.speed);
         let checks = Checks::new(plan.members.len());
         let (networks, fabric) = connect(&plan, &folder, &options, clock, &sender)?;
-        let mounts = crate::mounts::start(&plan, &folder, &mut ledger, mount_log(&sender))?;
+        let mounts = crate::mounts::start(&plan, &folder, &mut ledger, clock, mount_log(&sender))?;
         let mut machines = machines(&options, &plan, &sender)?;
         let wanted = Wanted::all(&plan, &folder, &options);
         let mut made = machines.make(&folder, &wanted, &mut ledger)?;
@@ -432,7 +432,7 @@ fn machines(
             program,
             has_adapters: options.expose_tun,
             has_own_directories: plan.programs.start_at_node,
-            has_overlays: crate::local::has_overlays(plan),
+            has_data: crate::local::has_data(plan),
         }));
     }
     let inbox = inbox.clone();

@@ -1,6 +1,7 @@
 //! The lab's shared disks: one target process for each array, and who holds what on it.
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Read, Write};
@@ -331,15 +332,19 @@ impl Live {
     }
 }
 
-/// Sends one request to a target's control socket; returns the line that it answers.
+/// Sends one request to a target's control socket, and returns its answer. A repeated key is a
+/// list.
 pub(super) fn request(
     mut stream: UnixStream,
     words: &[(&str, String)],
     timeout: Duration,
 ) -> std::io::Result<String> {
-    let words = words.iter().map(|(key, word)| (*key, json!([word])));
+    let mut lists: BTreeMap<&str, Vec<&String>> = BTreeMap::new();
+    for (key, word) in words {
+        lists.entry(key).or_default().push(word);
+    }
     stream.set_read_timeout(Some(timeout))?;
-    writeln!(stream, "{}", words.collect::<Value>())?;
+    writeln!(stream, "{}", json!(lists))?;
     let mut answer = String::new();
     BufReader::new(stream).read_line(&mut answer)?;
     Ok(answer)
@@ -359,7 +364,7 @@ fn unit(disk: &plan::Disk, reservations: bool) -> String {
 }
 
 /// Where a target keeps the blocks of a unit, below its state folder.
-pub(super) fn disk_file(folder: &Path, lun: u16) -> PathBuf {
+pub(crate) fn disk_file(folder: &Path, lun: u16) -> PathBuf {
     folder.join(format!("lun-{lun}.disk"))
 }
 

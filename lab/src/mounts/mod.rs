@@ -6,7 +6,11 @@
 //! system is mounted beside it, where no machine sees it.
 
 mod changes;
+mod disk;
+mod image;
+mod recorder;
 mod service;
+mod states;
 mod system;
 
 use std::fs::{self, File};
@@ -14,6 +18,7 @@ use std::io;
 use std::path::PathBuf;
 
 use plan::Plan;
+use runtime::Clock;
 
 use crate::binds::Bind;
 use crate::ledger::{self, Ledger, LedgerEntry};
@@ -116,6 +121,7 @@ pub(crate) fn start(
     plan: &Plan,
     folder: &LabFolder,
     ledger: &mut Ledger,
+    clock: Clock,
     log: impl Fn(String) + Send + Sync + 'static,
 ) -> Result<Option<Mounts>, LabError> {
     if disks(plan).next().is_none() {
@@ -133,7 +139,7 @@ pub(crate) fn start(
         }
     }
     let socket = folder.part_socket(SOCKET)?;
-    let mounts = service::listen(&socket, plan, folder, log);
+    let mounts = service::listen(&socket, plan, folder, clock, log);
     mounts
         .map(Some)
         .map_err(LabError::path("listen at", &socket))

@@ -5,67 +5,86 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::SystemTime;
 use std::{fmt, fs, io, thread};
 
-use base::{DiskId, NodeId};
+use base::{DiskId, NodeId, NodeSet};
 use parking_lot::Mutex;
 use plan::Plan;
 use rhs::frames;
+use runtime::Clock;
 use runtime::mounts::protocol::Request;
-use runtime::volumes::Coordinator;
+use runtime::volumes::{Call, Coordinator, Reply};
 
+use super::disk::Disk;
+use super::recorder::Recorder;
+use super::states::States;
 use super::system::{self, Mounted};
 use super::{MountPoint, changes, disks, volume_name};
 use crate::LabFolder;
 
 /// The mount service of a lab, which runs on threads of its own.
-pub(crate) struct Mounts(Arc<Service>);
+pub(crate) struct Mounts {
+    service: Arc<Service>,
+    pub(crate) states: States,
+}
 
 impl Mounts {
     /// When the files on a disk were last changed: as they are now, and were at each unmount.
     pub(crate) fn file_changes(&self, disk: DiskId) -> BTreeSet<SystemTime> {
         let mut all = BTreeSet::new();
-        for (_, slot) in self.0.slots.iter().filter(|((_, of), _)| *of == disk) {
+        for (_, slot) in self.service.slots.iter().filter(|((_, of), _)| *of == disk) {
             all.extend(slot.changes.lock().iter());
             // A node that has lost the disk may be frozen with it mounted.
-            if *slot.mounted_by.lock() == slot.node {
+            if slot.disk.mount.lock().is_some_and(|it| it.0 == slot.id) {
                 all.extend(changes::scan_in_time(slot.directory.clone()));
             }
         }
         all
     }
+
+    /// Returns whether a node has lost what it had not synced of a disk.
+    pub(crate) fn has_dropped_cache(&self, disk: DiskId) -> bool {
+        let disk = self.service.disk(disk);
+        disk.is_ok_and(|it| it.has_dropped_cache.load(Ordering::Relaxed))
+    }
+
+    /// Makes a node lose its unsynced writes to shared volumes.
+    pub(crate) fn note_power_loss(&self, node: NodeId) {
+        for disk in self.service.disks.values() {
+            disk.powered_off.lock().insert(node);
+        }
+    }
 }
 
 impl fmt::Debug for Mounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Mounts").field(&self.0.lab).finish()
+        f.debug_tuple("Mounts").field(&self.service.lab).finish()
     }
 }
 
-struct Service {
+pub(super) struct Service {
+    disks: BTreeMap<DiskId, Arc<Disk>>,
     slots: BTreeMap<(NodeId, DiskId), Slot>,
     /// The value of [`rhs::family::LAB`] for the programs that it starts.
-    lab: String,
+    pub(super) lab: String,
     log: Box<dyn Fn(String) + Send + Sync>,
     /// A workload will ask whether the disks were written to.
     records_changes: bool,
+    /// File systems hide no missing sync.
+    is_strict: bool,
 }
 
 /// One disk on one node.
 struct Slot {
+    id: NodeId,
     node: String,
-    /// Such as `san/data at /srv/data`.
-    disk: String,
+    disk: Arc<Disk>,
     /// Locked by the connection that uses it, so a new mount waits for the end of the last one.
     point: Mutex<MountPoint>,
     /// Of a shared volume: the directory that the node serves. It is locked like `point`.
     folder: Option<Mutex<PathBuf>>,
-    /// Shared by all nodes. A disk is formatted once: a damaged file system must not be replaced.
-    is_formatted: Arc<AtomicBool>,
-    /// Shared by all nodes: the one that has mounted the disk last.
-    mounted_by: Arc<Mutex<String>>,
     /// That of `point`, for those who cannot wait for the end of the mount.
     directory: PathBuf,
     /// The times of the files at each unmount on this node.
@@ -76,16 +95,24 @@ pub(super) fn listen(
     socket: &Path,
     plan: &Plan,
     folder: &LabFolder,
+    clock: Clock,
     log: impl Fn(String) + Send + Sync + 'static,
 ) -> io::Result<Mounts> {
     let listener = UnixListener::bind(socket)?;
+    let disk = |it: &plan::Disk| (it.id, Arc::new(Disk::of(it, plan, folder, clock)));
+    let disks = disks(plan).map(disk).collect();
     let service = Arc::new(Service {
-        slots: slots(plan, folder),
+        slots: slots(plan, folder, &disks),
+        disks,
+        is_strict: plan.programs.exposes_missing_syncs,
         lab: folder.uid().to_string(),
         log: Box::new(log),
         records_changes: plan.programs.have_workload,
     });
-    let mounts = Mounts(Arc::clone(&service));
+    let mounts = Mounts {
+        service: Arc::clone(&service),
+        states: States::new(Arc::clone(&service)),
+    };
     thread::Builder::new()
         .name("mounts".to_owned())
         .spawn(move || {
@@ -98,14 +125,13 @@ pub(super) fn listen(
     Ok(mounts)
 }
 
-fn slots(plan: &Plan, folder: &LabFolder) -> BTreeMap<(NodeId, DiskId), Slot> {
+fn slots(
+    plan: &Plan,
+    folder: &LabFolder,
+    known: &BTreeMap<DiskId, Arc<Disk>>,
+) -> BTreeMap<(NodeId, DiskId), Slot> {
     let mut slots = BTreeMap::new();
-    for disk in disks(plan) {
-        let (is_formatted, mounted_by) = (Arc::default(), Arc::default());
-        let lun = plan.names.disks.get(usize::from(disk.id.0));
-        let name = lun
-            .zip(disk.mount.as_ref())
-            .map(|(lun, it)| format!("{lun} at {}", it.path));
+    for (disk, known) in disks(plan).filter_map(|it| Some((it, known.get(&it.id)?))) {
         for member in &plan.members {
             let node = &member.machine.name;
             let point = MountPoint::of(folder, node, disk);
@@ -117,12 +143,11 @@ fn slots(plan: &Plan, folder: &LabFolder) -> BTreeMap<(NodeId, DiskId), Slot> {
             let slot = Slot {
                 folder,
                 node: node.clone(),
-                disk: name.clone().unwrap_or_default(),
+                id: member.id,
+                disk: Arc::clone(known),
                 directory: point.directory.clone(),
                 point: Mutex::new(point),
-                mounted_by: Arc::clone(&mounted_by),
                 changes: Mutex::default(),
-                is_formatted: Arc::clone(&is_formatted),
             };
             slots.insert((member.id, disk.id), slot);
         }
@@ -131,12 +156,35 @@ fn slots(plan: &Plan, folder: &LabFolder) -> BTreeMap<(NodeId, DiskId), Slot> {
 }
 
 impl Service {
+    pub(super) fn disk(&self, disk: DiskId) -> io::Result<&Disk> {
+        let found = self.disks.get(&disk).map(Arc::as_ref);
+        found.ok_or_else(|| io::Error::other("it has no `mount`"))
+    }
+
+    pub(super) fn recorder(&self, disk: DiskId) -> io::Result<&Recorder> {
+        let recorder = self.disk(disk)?.recorder.as_ref();
+        recorder.ok_or_else(|| io::Error::other("it is not recorded"))
+    }
+
+    /// Returns where a node has a disk mounted.
+    pub(super) fn directory(&self, node: NodeId, disk: DiskId) -> io::Result<&Path> {
+        let found = self
+            .slots
+            .get(&(node, disk))
+            .map(|it| it.directory.as_path());
+        found.ok_or_else(|| io::Error::other("its owner is no member"))
+    }
+
     fn serve(&self, mut stream: &UnixStream) -> Option<()> {
         match frames::read(&mut stream).ok()?? {
             Request::Attach { node, disk } => {
                 let slot = self.slots.get(&(node, disk))?;
                 let point = slot.point.lock();
-                if self.hand_over(stream, slot, system::attach(&point.loop_file)) {
+                if self.hand_over(stream, slot, system::attach(&point.loop_file))
+                    && Self::offer_log(stream, slot)
+                        .inspect_err(|it| self.report(slot, "record", it))
+                        .is_ok()
+                {
                     self.answer_all(stream, slot, &point);
                 }
                 system::detach_all(&point.loop_file).ok()
@@ -161,13 +209,25 @@ impl Service {
             .is_ok()
     }
 
+    /// Tells a node whether its mount is recorded, and gives it the log for that.
+    fn offer_log(mut stream: &UnixStream, slot: &Slot) -> io::Result<()> {
+        let log = slot
+            .disk
+            .recorder
+            .as_ref()
+            .map(Recorder::begin)
+            .transpose()?;
+        frames::write(&mut stream, &log.is_some())?;
+        log.map_or(Ok(()), |it| rhs::descriptors::send(stream, &[it.as_fd()]))
+    }
+
     fn answer_all(&self, mut stream: &UnixStream, slot: &Slot, point: &MountPoint) {
         let (mut mounted, mut coordinator) = (None, None::<Coordinator>);
         while let Ok(Some(request)) = frames::read(&mut stream) {
             let (verb, done) = match (request, &mounted) {
                 (Request::Serve(members, call), _) => {
                     let coordinator = coordinator.as_mut().filter(|_| mounted.is_some());
-                    let reply = coordinator.and_then(|it| it.serve(members, &call));
+                    let reply = coordinator.and_then(|it| slot.redirect(it, members, &call));
                     let _next_read_ends = frames::write(&mut stream, &reply);
                     continue;
                 }
@@ -206,17 +266,20 @@ impl Service {
         point: &MountPoint,
         owner: Option<(u32, u32)>,
     ) -> io::Result<Mounted> {
-        let is_new = !slot.is_formatted.load(Ordering::Acquire);
+        let is_new = !slot.disk.is_formatted.load(Ordering::Acquire);
         if is_new {
             system::format(&point.loop_file, owner, &self.lab)?;
         }
-        let mounted = Mounted::new(point, &self.lab)?;
+        let mounted = Mounted::new(point, self.is_strict, &self.lab)?;
         if is_new {
             mounted.initialize(owner.is_some())?;
-            slot.is_formatted.store(true, Ordering::Release);
+            slot.disk.is_formatted.store(true, Ordering::Release);
         }
-        slot.mounted_by.lock().clone_from(&slot.node);
-        (self.log)(format!("{} mounts {}", slot.node, slot.disk));
+        // The writers of a shared volume send their unsynced writes again, unless they are lost
+        // too.
+        slot.disk.note_mount(slot.id, slot.folder.is_none());
+        slot.disk.recorder.iter().for_each(Recorder::note_mounted);
+        (self.log)(format!("{} mounts {}", slot.node, slot.disk.name));
         Ok(mounted)
     }
 
@@ -227,7 +290,8 @@ impl Service {
                 slot.changes.lock().extend(found);
             }
             mounted.unmount()?;
-            (self.log)(format!("{} unmounts {}", slot.node, slot.disk));
+            slot.disk.note_writes(slot.id, false);
+            (self.log)(format!("{} unmounts {}", slot.node, slot.disk.name));
         }
         Ok(())
     }
@@ -235,8 +299,26 @@ impl Service {
     fn report(&self, slot: &Slot, verb: &str, error: &io::Error) {
         (self.log)(format!(
             "{} cannot {verb} {}: {error}",
-            slot.node, slot.disk
+            slot.node, slot.disk.name
         ));
+    }
+}
+
+impl Slot {
+    /// Carries out a member's I/O on the shared volume that this node coordinates.
+    fn redirect(
+        &self,
+        coordinator: &mut Coordinator,
+        members: NodeSet,
+        call: &Call,
+    ) -> Option<Reply> {
+        let disk = &self.disk;
+        coordinator.note_power_loss(std::mem::take(&mut *disk.powered_off.lock()));
+        let reply = coordinator.serve(members, call);
+        disk.note_writes(self.id, coordinator.has_writes_of(self.id));
+        disk.has_dropped_cache
+            .fetch_or(coordinator.has_dropped_cache(), Ordering::Relaxed);
+        reply
     }
 }
 

@@ -5,6 +5,7 @@
 
 use std::fs::{self, File, Permissions};
 use std::io;
+use std::ops::Range;
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::os::unix::net::UnixStream;
@@ -27,6 +28,9 @@ use crate::Backend;
 
 const FUSE: &str = "/dev/fuse";
 const LOOP_CONTROL: &str = "/dev/loop-control";
+/// By default ext4 writes a file's data when it replaces another one by rename or truncation, and
+/// commits its journal every 5 s (ext4(5)). Programs must not rely on either.
+const STRICT: &str = ",noauto_da_alloc,commit=600";
 /// How long `fuse2fs` may take to mount, and to write out its cache at the end.
 const FUSE2FS_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -203,6 +207,18 @@ pub(super) fn format(file: &Path, owner: Option<(u32, u32)>, lab: &str) -> io::R
     run(mkfs.args(options).arg(file), 0)
 }
 
+/// Mounts the kernel's ext4 on a loop device. Each of the further `options` begins with a comma.
+fn mount_ext4(file: &Path, directory: &Path, options: &str, lab: &str) -> io::Result<()> {
+    let options = format!("loop,nosuid,nodev,noinit_itable{options}");
+    let mut mount = of_lab("mount", lab);
+    run(
+        mount
+            .args(["-n", "-t", "ext4", "-o", &options])
+            .args([file, directory]),
+        0,
+    )
+}
+
 /// A mounted file system. Dropping it detaches it without waiting for its I/O.
 #[derive(Debug)]
 pub(super) struct Mounted {
@@ -212,20 +228,16 @@ pub(super) struct Mounted {
 }
 
 impl Mounted {
-    pub(super) fn new(point: &MountPoint, lab: &str) -> io::Result<Self> {
+    /// With `is_strict`, the file system writes nothing early that a program has not synced.
+    pub(super) fn new(point: &MountPoint, is_strict: bool, lab: &str) -> io::Result<Self> {
         let mut mounted = Self {
             directory: point.directory.clone(),
             is_attached: false,
             fuse2fs: None,
         };
         if is_root() {
-            let options = ["-n", "-t", "ext4", "-o", "loop,nosuid,nodev,noinit_itable"];
-            run(
-                of_lab("mount", lab)
-                    .args(options)
-                    .args([&point.loop_file, &point.directory]),
-                0,
-            )?;
+            let options = if is_strict { STRICT } else { "" };
+            mount_ext4(&point.loop_file, &point.directory, options, lab)?;
             mounted.is_attached = true;
         } else {
             mounted.start_fuse2fs(&point.loop_file, lab)?;
@@ -234,6 +246,23 @@ impl Mounted {
         // would hang while its node is frozen.
         detach(&point.loop_file)?;
         Ok(mounted)
+    }
+
+    /// Mounts the partition of an image, whose changes nobody needs afterwards, over a directory.
+    pub(super) fn of_image(
+        image: &Path,
+        partition: Range<u64>,
+        directory: &Path,
+        lab: &str,
+    ) -> io::Result<Self> {
+        let (offset, size) = (partition.start, partition.end - partition.start);
+        let options = format!(",nobarrier,offset={offset},sizelimit={size}");
+        mount_ext4(image, directory, &options, lab)?;
+        Ok(Self {
+            directory: directory.to_owned(),
+            is_attached: true,
+            fuse2fs: None,
+        })
     }
 
     fn start_fuse2fs(&mut self, file: &Path, lab: &str) -> io::Result<()> {

@@ -56,7 +56,7 @@ fn of_step(step: &Step) -> Case {
 fn of_workload(seen: &WorkloadSeen) -> Option<Case> {
     let writes = seen.writes.as_ref()?;
     let verdict = match &writes.inconclusive {
-        _ if !writes.lost_writes.is_empty() => Verdict::Failed,
+        _ if writes.has_failed() => Verdict::Failed,
         Some(_) => Verdict::Inconclusive,
         None => Verdict::Passed,
     };

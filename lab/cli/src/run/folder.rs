@@ -8,6 +8,7 @@ use anyhow::{Context, bail};
 use file::model::{Keep, Lab, ReportFormat};
 use play::cluster_log::windows_file;
 use play::report::{RunLog, RunReport, Verdict};
+use serde::Serialize;
 
 use super::{json, junit, libtest, tap};
 
@@ -18,6 +19,7 @@ const TAP_FILE: &str = "report.tap";
 const LIBTEST_FILE: &str = "libtest.json";
 const PAGE_FILE: &str = "report.html";
 const CAPTURE_FILE: &str = "capture.pcapng";
+pub(super) const CRASH_STATE: &str = "crash-state";
 const BUNDLE_FILE: &str = "bundle.tar";
 
 /// What the lab file says of its report, and what only the run could tell.
@@ -71,7 +73,8 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
         Keep::Never => false,
     };
     if keeps(wanted.report.keep_trace) {
-        files.push((EVENTS_FILE.to_owned(), events(report)?));
+        files.push((EVENTS_FILE.to_owned(), lines(&report.log.events())?));
+        files.extend(histories(report)?);
     } else {
         // It was made to see whether there is room.
         fs::remove_file(folder.join(EVENTS_FILE))?;
@@ -103,6 +106,9 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
     for (name, bytes) in &files {
         fs::write(folder.join(name), bytes)?;
     }
+    if let Some(state) = report.crash_state.as_ref().filter(|it| it.images.is_some()) {
+        state.save(&folder.join(CRASH_STATE))?;
+    }
     if formats().any(|it| *it == ReportFormat::Bundle) {
         files.push((&wanted.lab.0, wanted.lab.1.as_bytes()));
         bundle(&folder.join(BUNDLE_FILE), &files)?;
@@ -119,13 +125,21 @@ fn windows_files(log: &RunLog) -> Vec<(String, Vec<u8>)> {
         .collect()
 }
 
-fn events(report: &RunReport) -> serde_json::Result<String> {
-    let mut lines = String::new();
-    for event in &report.log.events() {
-        lines.push_str(&serde_json::to_string(event)?);
-        lines.push('\n');
-    }
-    Ok(lines)
+/// Returns a line of JSON for each item.
+fn lines(items: &[impl Serialize]) -> serde_json::Result<String> {
+    items
+        .iter()
+        .map(|it| Ok(serde_json::to_string(it)? + "\n"))
+        .collect()
+}
+
+/// Returns a file with the writes and reads of each `command` workload.
+fn histories(report: &RunReport) -> serde_json::Result<Vec<(String, String)>> {
+    let all = report.workloads.iter();
+    let all = all.filter_map(|it| Some((&it.name, &it.writes.as_ref()?.calls)));
+    all.filter(|(_, calls)| !calls.is_empty())
+        .map(|(name, calls)| Ok((format!("history-{name}.ndjson"), lines(calls)?)))
+        .collect()
 }
 
 /// A file of its own, for formats that have one.

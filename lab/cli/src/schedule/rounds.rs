@@ -1,15 +1,10 @@
-//! Faults for a lab that draws none itself. Each round hits the owner or the program of a role, and
-//! waits until the application serves again, so that every failover is verified.
+//! Faults for a lab that draws none itself: the rounds of a drill, in a seed's order and lengths.
 
 use std::time::Duration;
 
-use anyhow::Error;
 use base::Rng;
-use file::edit::quote;
-use file::model::{Group, Lab, Step, StepKind};
-use file::span_text;
-use plan::Plan;
-use play::random::{Generator, catalog};
+use file::model::{DrillStep, Group, Lab, Round, Step, StepKind};
+use file::rounds::{Rounds, lift_limits, recovery_time};
 
 use super::Drawer;
 
@@ -19,49 +14,20 @@ const STREAM: u64 = 0x302;
 const ROUND: Duration = Duration::from_secs(10);
 /// How long clients write before a fault, at least and at most.
 const WRITING: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(3));
-/// What a failover may take beside the detection, and an application to recover, at least.
-const RECOVERY: Duration = Duration::from_secs(60);
-/// Failovers of a role, and losses of a node, that the cluster puts up with.
-const FAILURES_MAX: u32 = 100_000;
-/// How soon a cluster service that has ended is started again.
-const SERVICE_RESTART: Duration = Duration::from_secs(2);
-
-/// What a round does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
-    PowerOff,
-    Freeze,
-    /// Too short for the others to notice.
-    Stall,
-    Partition,
-    KillService,
-    KillProgram,
-    Move,
-}
-
-impl Kind {
-    /// Returns the name of its template in the catalog.
-    fn name(self) -> &'static str {
-        match self {
-            Self::PowerOff => "power-off",
-            Self::Freeze | Self::Stall => "pause",
-            Self::Partition => "partition",
-            Self::KillService => "kill-service",
-            Self::KillProgram => "resource-fail-once",
-            Self::Move => "move",
-        }
-    }
-}
 
 /// Each with its weight. Losses of power find the most.
-const KINDS: [(Kind, usize); 7] = [
-    (Kind::PowerOff, 5),
-    (Kind::Freeze, 2),
-    (Kind::Stall, 1),
-    (Kind::Partition, 2),
-    (Kind::KillService, 1),
-    (Kind::KillProgram, 2),
-    (Kind::Move, 1),
+const WEIGHTS: [(Round, usize); 11] = [
+    (Round::PowerOff, 4),
+    (Round::Freeze, 2),
+    (Round::Stall, 1),
+    (Round::Partition, 2),
+    (Round::KillService, 1),
+    (Round::KillProgram, 2),
+    (Round::Move, 1),
+    (Round::SlowDisk, 2),
+    (Round::Preempt, 1),
+    (Round::WriteErrors, 1),
+    (Round::SecondCrash, 1),
 ];
 
 /// Keeps the steps with which the scenario sets its lab up, and puts rounds after them.
@@ -70,38 +36,79 @@ pub(super) fn replace_scenario(
     drawer: &mut Drawer<'_>,
     seed: u64,
     length: Duration,
-) -> anyhow::Result<()> {
+) {
     let detection = drawer.session.world().plan.detection_max;
-    let rounds = Rounds {
-        roles: roles(lab, drawer),
-        limit: longest_wait(&lab.scenario).max(RECOVERY + detection * 4),
-        detection,
+    // Without a drill, nothing says that the client may run twice at once.
+    let clients = lab.drill_steps().find_map(|it| match it {
+        DrillStep::Burst { clients, .. } => Some(*clients),
+        _ => None,
+    });
+    let mut rounds = Rounds {
         lab,
+        role: None,
+        position: drawer.position(),
+        clients: clients.unwrap_or(1),
+        within: longest_wait(&lab.scenario).max(recovery_time(detection)),
     };
-    let mut steps = Vec::new();
+    let (roles, mut steps) = (roles(rounds), Vec::new());
     take_setup(&lab.scenario, &mut steps);
-    steps.extend(rounds.recovery(drawer)?);
+    steps.extend(rounds.recovery(roles.iter().copied()));
     let mut rng = Rng::new(seed, STREAM);
-    for _ in 0..length
+    let count = length
         .as_millis()
-        .div_ceil((ROUND + detection * 3).as_millis())
-    {
-        steps.extend(rounds.draw(&mut rng, drawer)?);
+        .div_ceil((ROUND + detection * 3).as_millis());
+    let mut has_lost_power = false;
+    for left in (0..count).rev() {
+        rounds.role = rng.pick(&roles).copied();
+        // A seed without a power loss might risk no write, and be inconclusive.
+        let round = match draw(&rounds, &mut rng) {
+            _ if left == 0 && !has_lost_power => Round::PowerOff,
+            round => round,
+        };
+        has_lost_power |= round == Round::PowerOff;
+        let (writing, lasts) = (
+            between(&mut rng, WRITING),
+            between(&mut rng, lasts(round, detection)),
+        );
+        if drawer.keeps(line(&rounds.round(round, writing, lasts), writing)) {
+            rounds.position = drawer.position();
+            steps.extend(rounds.round(round, writing, lasts));
+            steps.extend(rounds.recovery(roles.iter().copied()));
+        }
     }
-    steps.push(drawer.wait(WRITING.0));
+    steps.push(rounds.wait(WRITING.0));
     lab.scenario = steps;
     lift_limits(lab);
-    Ok(())
 }
 
-/// A cluster gives up on roles and nodes that fail often, which says nothing about an application.
-fn lift_limits(lab: &mut Lab) {
-    let cluster = &mut lab.cluster;
-    cluster.resiliency.quarantine_after = Some(FAILURES_MAX);
-    cluster.service_restart = Some(SERVICE_RESTART);
-    for group in &mut cluster.groups {
-        group.failover.limit = Some(FAILURES_MAX);
+fn draw(rounds: &Rounds<'_>, rng: &mut Rng) -> Round {
+    let possible = WEIGHTS.iter().filter(|it| rounds.lacks(it.0).is_none());
+    let tickets: Vec<Round> = possible
+        .flat_map(|&(round, weight)| vec![round; weight])
+        .collect();
+    rng.pick(&tickets).copied().unwrap_or(Round::PowerOff)
+}
+
+/// Returns the shortest and the longest time for which a round's fault lasts.
+fn lasts(round: Round, detection: Duration) -> (Duration, Duration) {
+    match round {
+        Round::Freeze | Round::Partition => (detection * 2, detection * 3 + ROUND / 2),
+        Round::Stall | Round::KillService | Round::KillProgram => (detection / 8, detection / 2),
+        _ => (detection / 2, detection * 3),
     }
+}
+
+/// Returns a round's line in the schedule.
+fn line(steps: &[Step], writing: Duration) -> String {
+    let faults = steps
+        .iter()
+        .filter(|it| matches!(it.kind, StepKind::Fault(_) | StepKind::Do(..)));
+    let faults: Vec<&str> = faults.map(|it| it.text.as_str()).collect();
+    format!(
+        "after {:.3} s  {}",
+        writing.as_secs_f64(),
+        faults.join(", then ")
+    )
 }
 
 /// Copies the steps before the first fault or disruptive action; false once it has met that.
@@ -123,13 +130,13 @@ fn take_setup(steps: &[Step], setup: &mut Vec<Step>) -> bool {
 
 fn disrupts(step: &Step) -> bool {
     match &step.kind {
-        StepKind::Fault(_) => true,
+        StepKind::Fault(_) | StepKind::Drill(DrillStep::Burst { .. }) => true,
         StepKind::Do(action, _) => play::is_disruptive(action),
         other => other.inner().iter().any(disrupts),
     }
 }
 
-/// The longest `within` of a scenario: what its author allows for a recovery.
+/// Returns the longest `within` of a scenario: what its author allows for a recovery.
 fn longest_wait(steps: &[Step]) -> Duration {
     let of_step = |step: &Step| match &step.kind {
         StepKind::Expect(all) => all.iter().filter_map(|it| it.timing.within).max(),
@@ -138,142 +145,23 @@ fn longest_wait(steps: &[Step]) -> Duration {
     steps.iter().filter_map(of_step).max().unwrap_or_default()
 }
 
-/// The roles that start with the cluster, each with its programs; if any has one, only those.
-fn roles<'a>(lab: &'a Lab, drawer: &Drawer<'_>) -> Vec<(&'a Group, Vec<String>)> {
-    let plan = &drawer.session.world().plan;
-    let role = |group: &'a Group| {
-        let all = plan.programs_of_resources();
-        let own = all.filter(|(_, it)| plan.names.of_group(it.group) == group.name);
-        (
-            group,
-            own.map(|(id, _)| plan.names.of_resource(id))
-                .collect::<Vec<_>>(),
-        )
-    };
-    let started = lab.cluster.groups.iter().filter(|it| it.start);
-    let mut roles: Vec<_> = started.map(role).collect();
-    if roles.iter().any(|(_, programs)| !programs.is_empty()) {
-        roles.retain(|(_, programs)| !programs.is_empty());
+/// Returns the roles that start with the cluster; if any has a program, only those.
+fn roles(rounds: Rounds<'_>) -> Vec<&Group> {
+    let mut roles: Vec<&Group> = rounds
+        .lab
+        .cluster
+        .groups
+        .iter()
+        .filter(|it| it.start)
+        .collect();
+    let has_program = |role: &&Group| role.resources.iter().any(|it| rounds.lab.runs_program(it));
+    if roles.iter().any(has_program) {
+        roles.retain(has_program);
     }
     roles
 }
 
-struct Rounds<'a> {
-    lab: &'a Lab,
-    roles: Vec<(&'a Group, Vec<String>)>,
-    /// How long the others take to notice the loss of a node.
-    detection: Duration,
-    /// How long a recovery may take.
-    limit: Duration,
-}
-
-impl Rounds<'_> {
-    /// The steps of the next round; none if it is left out.
-    fn draw(&self, rng: &mut Rng, drawer: &mut Drawer<'_>) -> anyhow::Result<Vec<Step>> {
-        let writing = between(rng, WRITING);
-        let (kind, text, lasts) = self.fault(rng, &drawer.session.world().plan);
-        let key = if kind == Kind::Move { "" } else { "fault: " };
-        let after = writing.as_secs_f64();
-        if !drawer.keeps(format!("after {after:.3} s  {key}{text}")) {
-            return Ok(Vec::new());
-        }
-        let session = &drawer.session;
-        let step = match kind {
-            Kind::Move => session
-                .parse_action(&text)
-                .map(|it| StepKind::Do(it, file::model::Ending::Accepted)),
-            _ => session.parse_fault(&text).map(StepKind::Fault),
-        };
-        let step = drawer.step(&text, step.map_err(Error::msg)?);
-        let mut steps = vec![drawer.wait(writing), step, drawer.wait(lasts)];
-        steps.extend(self.recovery(drawer)?);
-        Ok(steps)
-    }
-
-    /// A fault or a move as a lab file would have it, and how long it lasts.
-    fn fault(&self, rng: &mut Rng, plan: &Plan) -> (Kind, String, Duration) {
-        let role = rng.pick(&self.roles);
-        let members = self.lab.cluster.members.len();
-        let kinds = KINDS
-            .iter()
-            .filter(|(kind, _)| is_possible(*kind, role, members));
-        let tickets: Vec<Kind> = kinds
-            .flat_map(|(kind, weight)| vec![*kind; *weight])
-            .collect();
-        let kind = rng.pick(&tickets).copied().unwrap_or(Kind::PowerOff);
-        let lasts = between(
-            rng,
-            match kind {
-                Kind::PowerOff => (self.detection / 2, self.detection * 3),
-                Kind::Freeze | Kind::Partition => {
-                    (self.detection * 2, self.detection * 3 + ROUND / 2)
-                }
-                _ => (self.detection / 8, self.detection / 2),
-            },
-        );
-        let name = role.map_or("", |it| &it.0.name);
-        let owner = role.map_or("coordinator".to_owned(), |_| {
-            quote(&format!("owner-of({name})"))
-        });
-        let program = role.filter(|_| kind == Kind::KillProgram);
-        let program = program.and_then(|it| rng.pick(&it.1)).map_or("", |it| it);
-        let keys = Generator::new(self.lab, plan, rng)
-            .lasting(lasts)
-            .with("victim", owner.clone())
-            .with("side", owner)
-            .with("others", format!("any {}", members - 1))
-            .with("role", quote(name))
-            .with("resource", quote(program))
-            .fill(catalog::template(kind.name()))
-            .unwrap_or_default();
-        let text = match kind {
-            Kind::Move => format!("{{ do: request, operation: {{ {keys} }} }}"),
-            _ => format!("{{ {keys} }}"),
-        };
-        (kind, text, lasts)
-    }
-
-    /// Waits for all nodes, then for the roles, then for a write of each real client.
-    fn recovery(&self, drawer: &Drawer<'_>) -> anyhow::Result<Vec<Step>> {
-        let limit = span_text(self.limit);
-        let roles = self.roles.iter();
-        let roles = roles.map(|it| format!("role: {}, is: online", quote(&it.0.name)));
-        let clients = self.lab.workloads.iter().filter(|it| it.commands.is_some());
-        let clients = clients.map(|it| {
-            format!(
-                "workload: {}, pause: {{ at-most: {limit} }}",
-                quote(&it.name)
-            )
-        });
-        // A node that thaws takes a moment to find that it has been removed.
-        let nodes = "node: all, is: up, for: 1s".to_owned();
-        let step = |claim| {
-            let text = format!("{{ {claim}, within: {limit} }}");
-            let expectations = drawer.session.parse_expectations(&text);
-            Ok(drawer.step(&text, StepKind::Expect(expectations.map_err(Error::msg)?)))
-        };
-        [nodes]
-            .into_iter()
-            .chain(roles)
-            .chain(clients)
-            .map(step)
-            .collect()
-    }
-}
-
-fn is_possible(kind: Kind, role: Option<&(&Group, Vec<String>)>, members: usize) -> bool {
-    let owners = |it: &Group| it.owners.possible.as_ref().map_or(members, Vec::len);
-    let movable = role.filter(|(group, _)| owners(group) > 1);
-    match kind {
-        Kind::Partition => members > 1,
-        // After its restarts are used up, a program needs another node.
-        Kind::KillProgram => movable.is_some_and(|(_, programs)| !programs.is_empty()),
-        Kind::Move => movable.is_some_and(|(group, _)| !group.locked),
-        Kind::PowerOff | Kind::Freeze | Kind::Stall | Kind::KillService => true,
-    }
-}
-
-/// A time in whole milliseconds, never zero.
+/// Returns a time in whole milliseconds, never zero.
 fn between(rng: &mut Rng, (shortest, longest): (Duration, Duration)) -> Duration {
     let millis = |it: Duration| u64::try_from(it.as_millis()).unwrap_or(u64::MAX).max(1);
     Duration::from_millis(rng.between(millis(shortest), millis(longest)))

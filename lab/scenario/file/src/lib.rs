@@ -16,6 +16,7 @@ pub mod properties;
 mod read;
 pub mod render;
 mod resolve;
+pub mod rounds;
 mod rule;
 pub mod schema;
 pub mod settings;

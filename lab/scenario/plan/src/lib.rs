@@ -5,6 +5,7 @@
 //! documented defaults. Not done here: running anything, and anything that only one backend needs.
 
 mod cluster;
+pub mod command_line;
 mod error;
 mod fault_domains;
 mod files;

@@ -5,10 +5,11 @@ use std::path::PathBuf;
 
 use base::restype::Hosted;
 use base::{LAB_DIRECTORY, ResourceId};
-use file::model::{Lab, WorkingDirectory};
+use file::model::{CrashStates, DrillStep, Lab, WorkingDirectory};
 use top::rcm::model::ResourceSettings;
 
 use crate::Plan;
+use crate::command_line::{is_relative_path, programs_in};
 
 /// Programs that a message names.
 const NAMES_MAX: usize = 3;
@@ -27,12 +28,25 @@ pub struct Programs {
     pub file_directory: Option<PathBuf>,
     /// The users that resources run their programs as.
     pub users: BTreeSet<String>,
+    /// The programs that workloads start with and that nothing in the lab can install, each with
+    /// its machine.
+    pub clients: BTreeSet<(String, String)>,
+    /// The writes of mounted disks are recorded, for the crash states of a drill.
+    pub records_disks: bool,
+    /// File systems are mounted so that they hide no missing sync.
+    pub exposes_missing_syncs: bool,
 }
 
 impl Programs {
     pub(crate) fn of(lab: &Lab) -> Self {
         let start_at_node = lab.backend.working_directory == WorkingDirectory::Node;
         let has_relative = start_at_node && lab.command_lines().into_iter().any(is_relative);
+        let has_script = |line: &str| {
+            programs_in(line)
+                .into_iter()
+                .any(|it| is_relative_path(&line[it]))
+        };
+        let has_relative = has_relative || lab.client_lines().any(|it| has_script(it.1));
         let has_image = lab.nodes.iter().any(|it| it.software.image.is_some());
         let has_dll = lab.dlls().next().is_some();
         let is_needed = has_relative || has_dll || has_image || lab.text.contains(LAB_DIRECTORY);
@@ -42,8 +56,30 @@ impl Programs {
             lab_directory: lab.file_directory.clone().filter(|_| is_needed),
             file_directory: lab.file_directory.clone(),
             users: lab.values_of(Hosted::USER).map(str::to_owned).collect(),
+            clients: clients(lab),
+            records_disks: lab.drill_steps().any(|it| {
+                matches!(
+                    it,
+                    DrillStep::CrashStates {
+                        states: CrashStates::Drawn(_),
+                        ..
+                    }
+                )
+            }),
+            exposes_missing_syncs: lab.checks_durability,
         }
     }
+}
+
+/// Later commands of a line may be optional, or come after a `cd`.
+fn clients(lab: &Lab) -> BTreeSet<(String, String)> {
+    let first = |(machine, line): (&str, &str)| {
+        let word = programs_in(line).into_iter().next()?;
+        let is_first = line[..word.start].trim().is_empty();
+        is_first.then(|| (machine.to_owned(), line[word].to_owned()))
+    };
+    let lines = lab.client_lines().filter(|_| !lab.has_exec_steps());
+    lines.filter_map(first).collect()
 }
 
 impl Plan {
@@ -81,7 +117,7 @@ fn is_relative(command_line: &str) -> bool {
         Some(quote @ ('"' | '\'')) => line.split(quote).nth(1),
         _ => line.split_whitespace().next(),
     };
-    program.is_some_and(|it| it.contains('/') && !it.starts_with('/'))
+    program.is_some_and(is_relative_path)
 }
 
 #[cfg(test)]

@@ -14,4 +14,8 @@ pub trait Applications {
 
     /// When the files on a mounted disk were last changed, as found now and at each unmount.
     fn file_changes(&self, disk: DiskId) -> Vec<Timestamp>;
+
+    /// Returns whether a node has lost what it had not synced of a mounted disk: it lost the disk
+    /// without unmounting it, or lost power as the writer of a file on a shared volume.
+    fn has_dropped_cache(&self, disk: DiskId) -> bool;
 }

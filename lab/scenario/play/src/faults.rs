@@ -168,6 +168,7 @@ fn refuse_on_external_array(lab: &dyn Backend, fault: Fault) -> Result<(), Unabl
     let place = match fault {
         Fault::ArrayPower(place) => Some(place),
         Fault::Storage(storage::Rule::Slow(disk, _) | storage::Rule::Full(disk))
+        | Fault::Storage(storage::Rule::BadBlocks(disk, ..) | storage::Rule::Tearing(disk))
         | Fault::Preempt(_, disk)
         | Fault::ClearReservations(disk)
         | Fault::VolumeCorrupted(disk)

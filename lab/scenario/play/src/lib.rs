@@ -7,6 +7,7 @@ mod applications;
 pub mod backend;
 pub mod checkers;
 pub mod cluster_log;
+pub mod crash;
 mod database_text;
 pub mod description;
 mod fault_domains;

@@ -2,9 +2,11 @@
 //!
 //! Times are milliseconds of virtual time with three decimals.
 
+pub mod crash;
 mod exempted;
 mod findings;
 mod programs;
+pub mod ranges;
 mod run_log;
 mod settings;
 mod target;
@@ -265,7 +267,7 @@ impl WorkloadSeen {
         Some(format!("workload {}: {why}", self.name))
     }
 
-    /// Its writes and its longest outage in one line, then a line for each range of lost writes;
+    /// Its writes and its longest outage in one line, then a line for each loss and anomaly;
     /// empty unless its kind is `command`.
     #[must_use]
     pub fn write_lines(&self) -> Vec<String> {
@@ -279,7 +281,11 @@ impl WorkloadSeen {
         if writes.failovers > 0 {
             first += &format!(", failovers and restarts {}", writes.failovers);
         }
-        [vec![first], writes.lost_lines()].concat()
+        if writes.crash_states > 0 {
+            first += &format!(", crash states survived {}", writes.crash_states);
+        }
+        let anomalies = writes.anomalies.iter().map(ToString::to_string);
+        [vec![first], writes.lost_lines(), anomalies.collect()].concat()
     }
 }
 
@@ -398,6 +404,9 @@ pub struct RunReport {
     /// How the programs of resources have failed, oldest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub program_failures: Vec<ProgramFailure>,
+    /// The first crash state that a server did not recover from.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub crash_state: Option<crash::CrashState>,
     /// Rules that did not hold.
     pub violations: Vec<Broken>,
     /// The programs that the backend did not run, in a sentence.

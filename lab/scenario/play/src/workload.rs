@@ -8,6 +8,7 @@ mod by_name;
 mod calls;
 mod cause;
 mod command;
+mod drilled;
 mod evidence;
 mod failovers;
 mod files;
@@ -15,7 +16,7 @@ mod findings;
 mod history;
 mod lost;
 mod resolver;
-mod roles;
+pub(crate) mod roles;
 mod sql;
 #[cfg(test)]
 mod tests;
@@ -25,9 +26,10 @@ use std::time::Duration;
 use base::{NetworkId, NodeId, ResourceId, ResourceState, Timestamp};
 use by_name::Connector;
 use calls::Caller;
-use command::CommandClient;
+pub(crate) use command::CommandClient;
+use evidence::Stakes;
 use failovers::Failovers;
-use file::model::{Verify, Workload, WorkloadKind};
+use file::model::{Lab, Workload, WorkloadKind};
 use files::Writer;
 use findings::Findings;
 pub(crate) use lost::Disruption;
@@ -136,6 +138,7 @@ pub(crate) struct Record {
     worker: Worker,
     /// Those of the roles that it verifies.
     failovers: Failovers,
+    stakes: Stakes,
     /// The target has answered once.
     answered: bool,
     /// Before that: the length of the log when its target was first seen online.
@@ -154,7 +157,7 @@ pub(crate) struct Record {
 
 impl Record {
     /// A client that begins; none where the plan lacks its machine or its target.
-    pub(crate) fn of(workload: &Workload, plan: &Plan) -> Option<Self> {
+    pub(crate) fn of(workload: &Workload, lab: &Lab, plan: &Plan) -> Option<Self> {
         let others = plan.others.iter().map(|it| it.name.as_str());
         let members = plan.members.iter().map(|it| it.machine.name.as_str());
         let mut machines = (0..).map(Station).zip(members.chain(others));
@@ -183,7 +186,9 @@ impl Record {
                 Worker::Commands(Box::new(client))
             }
         };
-        Some(Self::new(workload.clone(), worker))
+        let mut record = Self::new(workload.clone(), worker);
+        record.stakes.needs_failure = lab.checks_durability;
+        Some(record)
     }
 
     fn new(workload: Workload, worker: Worker) -> Self {
@@ -191,6 +196,7 @@ impl Record {
             workload,
             worker,
             failovers: Failovers::default(),
+            stakes: Stakes::default(),
             answered: false,
             online_from: None,
             answered_at: Timestamp::ZERO,
@@ -284,7 +290,7 @@ impl Record {
     }
 
     pub(crate) fn runs_commands(&self) -> bool {
-        matches!(self.worker, Worker::Commands(_))
+        self.command_client().is_some()
     }
 
     /// The run ends: an `smb-io` workload reads back what was acknowledged.
@@ -299,12 +305,13 @@ impl Record {
 
     /// Whether a `command` write that began at this time or later was acknowledged.
     pub(crate) fn has_written_since(&self, since: Timestamp) -> bool {
-        matches!(&self.worker, Worker::Commands(client) if client.has_written_since(since))
+        self.command_client()
+            .is_some_and(|it| it.has_written_since(since))
     }
 
     /// Whether the run may end, after [`Self::finish`].
     pub(crate) fn is_done(&self) -> bool {
-        !matches!(&self.worker, Worker::Commands(client) if !client.is_done())
+        self.command_client().is_none_or(CommandClient::is_done)
     }
 
     /// Compares the writes of a `command` or `sql-writes` workload with its final read, and checks
@@ -316,9 +323,13 @@ impl Record {
         let failovers = &evidence::explained(&self.failovers, steps, backend);
         let suspects = Suspects { steps, failovers };
         self.writes = match &self.worker {
-            Worker::Commands(client) => Some(client.assess(suspects, || {
-                evidence::doubt(client, &self.failovers, backend)
-            })),
+            Worker::Commands(client) => {
+                let doubt = || evidence::doubt(client, &self.failovers, self.stakes, backend);
+                Some(Writes {
+                    crash_states: self.stakes.crash_states,
+                    ..client.assess(suspects, doubt)
+                })
+            }
             Worker::Sql(client) => {
                 let mut writes = client.assess(suspects, backend);
                 if writes.lost == Some(0) && writes.inconclusive.is_none() {
@@ -343,7 +354,7 @@ impl Record {
     pub(crate) fn next(&self) -> Option<Timestamp> {
         match &self.worker {
             Worker::Looking(_) | Worker::Unable => None,
-            Worker::Commands(client) => client.next(),
+            Worker::Commands(client) => client.next(self.last),
             Worker::Connecting(client) => Some(client.next),
             Worker::Sql(client) => Some(client.next),
             Worker::Writing(writer) => Some(writer.next),
@@ -356,11 +367,10 @@ impl Record {
         match &self.worker {
             Worker::Looking(_) | Worker::Connecting(_) | Worker::Unable => Vec::new(),
             Worker::Commands(_) | Worker::Sql(_) => {
-                let mut findings = Findings::new(Verify::NoLostAck, &self.workload);
-                if let Some(loss) = self.writes.as_ref().and_then(Writes::loss) {
-                    findings.add(self.last, loss);
-                }
-                findings.broken().into_iter().collect()
+                let writes = self.writes.iter();
+                writes
+                    .flat_map(|it| findings::of_writes(it, &self.workload, self.last))
+                    .collect()
             }
             Worker::Writing(writer) => writer.findings().filter_map(Findings::broken).collect(),
             Worker::Calling(caller) => caller.findings().broken().into_iter().collect(),
@@ -407,10 +417,7 @@ impl Record {
     pub(crate) fn longest(&self) -> Option<Duration> {
         let over = self.outages.iter().map(|(_, took)| *took);
         let now = self.silent_since.map(|since| self.last.since(since));
-        let wait = match &self.worker {
-            Worker::Commands(client) => Some(client.longest_wait(self.last)),
-            _ => None,
-        };
+        let wait = self.command_client().map(|it| it.longest_wait(self.last));
         self.answered
             .then(|| over.chain(now).chain(wait).max().unwrap_or_default())
     }

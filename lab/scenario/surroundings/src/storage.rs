@@ -1,6 +1,7 @@
 //! What may be wrong with shared disks and the paths to them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use base::{DiskId, NetworkId, NodeId, NodeSet};
@@ -35,6 +36,18 @@ pub enum Rule {
     Broken(DiskId),
     /// The unit has no room: what is written to it is refused.
     Full(DiskId),
+    /// Reads and writes of these blocks fail with a medium error: the first, and the last.
+    BadBlocks(DiskId, u32, u32),
+    /// A power loss of the array drops or tears the unit's writes that were not flushed.
+    Tearing(DiskId),
+}
+
+impl Rule {
+    /// Returns the rule by which no block of a disk can be read or written.
+    #[must_use]
+    pub fn all_blocks_bad(disk: DiskId) -> Self {
+        Self::BadBlocks(disk, 0, u32::MAX)
+    }
 }
 
 /// Where an array is on the networks.
@@ -108,7 +121,21 @@ impl DiskPaths {
     /// Whether a disk answers the commands that reach it, and without a hardware error.
     #[must_use]
     pub fn is_healthy(&self, disk: DiskId) -> bool {
-        !self.has(Rule::Silent(disk)) && !self.has(Rule::Broken(disk))
+        let failures = [
+            Rule::Silent(disk),
+            Rule::Broken(disk),
+            Rule::all_blocks_bad(disk),
+        ];
+        !failures.into_iter().any(|it| self.has(it))
+    }
+
+    /// Returns the blocks of a disk that can be neither read nor written.
+    pub fn bad_blocks(&self, disk: DiskId) -> impl Iterator<Item = RangeInclusive<u64>> {
+        self.rules.iter().filter_map(move |(_, rule)| match *rule {
+            Rule::BadBlocks(of, first, u32::MAX) if of == disk => Some(first.into()..=u64::MAX - 1),
+            Rule::BadBlocks(of, first, last) if of == disk => Some(first.into()..=last.into()),
+            _ => None,
+        })
     }
 
     /// How much later than usual a disk answers.

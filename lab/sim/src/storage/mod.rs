@@ -23,6 +23,19 @@ pub(crate) const PATH_DELAY: Duration = Duration::from_micros(150);
 /// How soon an initiator knows that it has no path.
 pub(crate) const NO_PATH_AFTER: Duration = Duration::from_secs(1);
 
+/// Returns the sense data of a read or write that touches a bad block.
+fn medium_error(paths: &DiskPaths, disk: DiskId, command: &Command) -> Option<Sense> {
+    let (first, blocks, code) = match *command {
+        Command::Read { lba, blocks, .. } => (lba, blocks, asc::UNRECOVERED_READ_ERROR),
+        Command::Write { lba, blocks, .. } => (lba, blocks, asc::WRITE_ERROR),
+        _ => return None,
+    };
+    let end = first.saturating_add(blocks.into());
+    let mut bad = paths.bad_blocks(disk);
+    let is_hit = bad.any(|it| *it.start() < end && first <= *it.end());
+    is_hit.then(|| Sense::new(SenseKey::MediumError, code))
+}
+
 fn is_persistent_reserve(command: &Command) -> bool {
     matches!(
         command,
@@ -144,6 +157,8 @@ impl Storage {
                 SenseKey::HardwareError,
                 asc::INTERNAL_TARGET_FAILURE,
             ))
+        } else if let Some(sense) = command.and_then(|it| medium_error(paths, disk, it)) {
+            Outcome::CheckCondition(sense)
         } else if paths.has(Rule::Full(disk)) && matches!(command, Some(Command::Write { .. })) {
             Outcome::CheckCondition(Sense::new(
                 SenseKey::DataProtect,

@@ -39,6 +39,8 @@ const HITS: &[(&str, &str)] = &[
     ("partition: { between: [[n1, nas], n3] }", "n1, n3, nas"),
     ("lun: san/data, do: offline", "san/data"),
     ("lun: san/data, do: full", "san/data"),
+    ("lun: san/data, do: medium-error", "san/data"),
+    ("lun: san/data, do: torn-writes", "san/data"),
     ("lun: san/data, do: corrupt", "san/data"),
     ("lun: san/data, do: clear-reservations", "san/data"),
     ("lun: san/data, do: preempt-reservation, by: n2", "san/data"),

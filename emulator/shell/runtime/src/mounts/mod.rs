@@ -10,6 +10,7 @@
 mod lease;
 mod partition;
 pub mod protocol;
+pub mod recording;
 mod write_cache;
 
 use std::collections::BTreeMap;
@@ -39,7 +40,9 @@ use crate::options::MountOptions;
 use crate::volumes::{Call, Message, Reply, Volumes};
 use lease::Lease;
 use partition::Partition;
+pub use partition::linux_partition;
 use protocol::{Request, receive_descriptor};
+use recording::Recorded;
 use write_cache::WriteCache;
 
 /// The node's mounted disks.
@@ -168,6 +171,7 @@ impl Mounts {
             callers: Arc::clone(&callers),
             node: self.node,
             disk,
+            clock: self.clock,
             service: service.clone(),
             execute: lease.guard(self.ways.clone(), disk),
             runtime: Handle::current(),
@@ -189,6 +193,7 @@ impl Mounts {
 struct Worker {
     node: NodeId,
     disk: DiskId,
+    clock: Clock,
     service: Option<Arc<UnixStream>>,
     callers: Arc<Mutex<NodeSet>>,
     execute: Execute,
@@ -245,11 +250,16 @@ impl Worker {
     /// Serves the FUSE file on a thread of its own, until the kernel has closed it.
     fn serve_partition(&self, mut service: &UnixStream) -> io::Result<()> {
         let lun = self.runtime.block_on(Lun::over(Arc::clone(&self.execute)));
-        let disk = WriteCache::new(lun.map_err(io::Error::other)?);
-        let partition = Partition::find(disk, Arc::clone(&self.failed))?;
+        let cache = WriteCache::new(lun.map_err(io::Error::other)?);
         let (node, disk) = (self.node, self.disk);
         frames::write(&mut service, &Request::Attach { node, disk })?;
         let connection = receive_descriptor(service)?;
+        let is_recorded = frames::read(&mut service)? == Some(true);
+        let log = is_recorded
+            .then(|| receive_descriptor(service))
+            .transpose()?;
+        let disk = Recorded::new(cache, log.map(Into::into), self.clock);
+        let partition = Partition::find(disk, Arc::clone(&self.failed))?;
         let session = Session::from_fd(partition, connection, SessionACL::All, Config::default())?;
         thread::spawn(move || session.run());
         Ok(())

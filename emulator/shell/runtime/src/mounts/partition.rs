@@ -2,8 +2,10 @@
 //!
 //! The kernel does not cache the file, and its `fsync` flushes the disk.
 
-use std::io;
+use std::fs::File;
+use std::io::{self, Read};
 use std::ops::Range;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, UNIX_EPOCH};
@@ -35,17 +37,12 @@ impl<D: BlockDisk> Partition<D> {
         let block_bytes = u64::from(disk.block_bytes());
         let mut first = vec![0; length(block_bytes)?];
         disk.read(0, &mut first)?;
-        let partitions = Table::parse(&first).map(|it| it.partitions);
-        let linux = partitions
-            .into_iter()
-            .flatten()
-            .find(|it| it.kind == KIND_LINUX);
-        let linux = linux.ok_or_else(|| io::Error::other("it has no Linux partition"))?;
+        let linux = bytes_of_linux(&first)?;
         Ok(Self {
             disk: Mutex::new(disk),
             block_bytes,
-            first_block: linux.lba.into(),
-            bytes: u64::from(linux.blocks) * block_bytes,
+            first_block: linux.start / block_bytes,
+            bytes: linux.end - linux.start,
             failed,
         })
     }
@@ -96,6 +93,25 @@ impl<D: BlockDisk> Partition<D> {
         }
         Errno::EIO
     }
+}
+
+/// Returns the bytes of the Linux partition in the image of a clustered disk.
+///
+/// # Errors
+/// The image cannot be read, or has no such partition.
+pub fn linux_partition(image: &Path, block_bytes: u64) -> io::Result<Range<u64>> {
+    let mut first = vec![0; length(block_bytes)?];
+    File::open(image)?.read_exact(&mut first)?;
+    bytes_of_linux(&first)
+}
+
+/// Returns the bytes of the Linux partition, given the first block of its disk.
+fn bytes_of_linux(first: &[u8]) -> io::Result<Range<u64>> {
+    let mut partitions = Table::parse(first).into_iter().flat_map(|it| it.partitions);
+    let linux = partitions.find(|it| it.kind == KIND_LINUX);
+    let linux = linux.ok_or_else(|| io::Error::other("it has no Linux partition"))?;
+    let [start, blocks] = [linux.lba, linux.blocks].map(|it| u64::from(it) * first.len() as u64);
+    Ok(start..start + blocks)
 }
 
 fn length(bytes: u64) -> io::Result<usize> {

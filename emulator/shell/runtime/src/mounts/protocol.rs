@@ -3,7 +3,8 @@
 //! Mounting needs privileges that a node in a container lacks, so the lab does it. One connection
 //! stands for one mount, which ends with it:
 //!
-//! 1. the node sends [`Request::Attach`], and gets the descriptor of a new FUSE connection;
+//! 1. the node sends [`Request::Attach`], and gets the descriptor of a new FUSE connection, then a
+//!    `bool`, and if that is true the descriptor of a log for [`super::recording`];
 //! 2. the node serves the disk's partition on that descriptor, as one file;
 //! 3. the node sends [`Request::Mount`], and later `Check` and `Unmount`. Each is answered with a
 //!    `bool` that says whether it worked; the lab reports the reason of a failure itself.
@@ -57,7 +58,7 @@ wire::codec!(enum Request {
     5 = Serve(members, call),
 });
 
-/// Waits for the descriptor of a FUSE connection, from the lab or from `fusermount3`.
+/// Waits for a descriptor, such as that of a FUSE connection, from the lab or from `fusermount3`.
 ///
 /// # Errors
 /// When the other end closes without having sent one.

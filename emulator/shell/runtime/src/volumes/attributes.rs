@@ -31,6 +31,15 @@ pub(super) fn found(answer: Answer) -> Result<FileAttr, Errno> {
     })
 }
 
+/// Returns how long the kernel may keep attributes. It checks those of every directory in a path,
+/// which would be a third of all requests to the coordinator.
+pub(super) fn lifetime(attributes: &FileAttr) -> Duration {
+    match attributes.kind {
+        FileType::Directory => Duration::from_millis(100),
+        _ => Duration::ZERO,
+    }
+}
+
 pub(super) fn kind(mode: u32) -> FileType {
     match rustix::fs::FileType::from_raw_mode(mode) {
         rustix::fs::FileType::Directory => FileType::Directory,

@@ -10,6 +10,7 @@ use rustix::io::Errno;
 use super::holdings::Holdings;
 use super::protocol::{Answer, Call, CallId, FileRequest, Reply, Request};
 use super::store::Store;
+use super::unsynced::Unsynced;
 
 /// Errors of the disk and not of a request. Members wait for the next coordinator instead.
 const FATAL: [Errno; 4] = [Errno::IO, Errno::ROFS, Errno::UCLEAN, Errno::BADMSG];
@@ -22,12 +23,17 @@ pub struct Coordinator {
     /// Until every member has brought its locks and unsynced writes, nothing else is served.
     is_recovering: bool,
     has_failed: bool,
+    unsynced: Unsynced,
+    /// A node has lost power as the last to use a file that it had written.
+    has_dropped_cache: bool,
 }
 
 #[derive(Debug)]
 struct Session {
     holdings: Holdings,
     has_resumed: bool,
+    /// Its unsynced writes are lost when it ends.
+    has_lost_power: bool,
     /// Sent again if its request is repeated.
     last: Reply,
 }
@@ -43,6 +49,8 @@ impl Coordinator {
             sessions: BTreeMap::new(),
             is_recovering: true,
             has_failed: false,
+            unsynced: Unsynced::default(),
+            has_dropped_cache: false,
         })
     }
 
@@ -52,11 +60,47 @@ impl Coordinator {
         self.has_failed
     }
 
+    /// Notes that these nodes have lost power. Their unsynced writes are taken back when the
+    /// cluster has removed them, or they start again.
+    pub fn note_power_loss(&mut self, nodes: NodeSet) {
+        for (node, session) in &mut self.sessions {
+            session.has_lost_power |= nodes.contains(*node);
+        }
+    }
+
+    /// Returns whether a node has lost power as the last to use a file that it had written.
+    #[must_use]
+    pub fn has_dropped_cache(&self) -> bool {
+        self.has_dropped_cache
+    }
+
+    /// Returns whether a node has written to a file since the mount.
+    #[must_use]
+    pub fn has_writes_of(&self, node: NodeId) -> bool {
+        self.unsynced.writers.contains(node)
+    }
+
+    fn end_session(&mut self, node: NodeId) {
+        if !self
+            .sessions
+            .remove(&node)
+            .is_some_and(|it| it.has_lost_power)
+        {
+            return self.unsynced.keep(node);
+        }
+        match self.unsynced.lose(node, &self.store) {
+            Ok(was_writer) => self.has_dropped_cache |= was_writer,
+            Err(_) => self.has_failed = true,
+        }
+    }
+
     /// Carries out a call once. Without a reply its sender repeats it. Nodes that are not among the
     /// `members` lose their locks.
     pub fn serve(&mut self, members: NodeSet, call: &Call) -> Option<Reply> {
         let id = call.id;
-        self.sessions.retain(|node, _| members.contains(*node));
+        let nodes = self.sessions.keys().copied();
+        let gone: NodeSet = nodes.filter(|it| !members.contains(*it)).collect();
+        gone.iter().for_each(|it| self.end_session(it));
         if self.has_failed || !members.contains(id.node) {
             return None;
         }
@@ -65,7 +109,7 @@ impl Coordinator {
                 return (id == last.id).then(|| last.clone());
             }
             if id.incarnation != last.id.incarnation {
-                self.sessions.remove(&id.node);
+                self.end_session(id.node);
             }
         }
         let has_resumed = |node| self.sessions.get(&node).is_some_and(|it| it.has_resumed);
@@ -135,6 +179,7 @@ impl Coordinator {
             Session {
                 holdings,
                 has_resumed,
+                has_lost_power: false,
                 last,
             },
         );
@@ -143,7 +188,10 @@ impl Coordinator {
 
     fn carry_out(&mut self, id: CallId, request: &Request) -> io::Result<Answer> {
         let answer = match request {
-            Request::File(request) => self.store.serve((id.node, id.incarnation), request)?,
+            Request::File(request) => {
+                self.unsynced.before(id.node, request, &self.store)?;
+                self.store.serve((id.node, id.incarnation), request)?
+            }
             Request::Open(file) => self.store.stat(*file).map(|_| Answer::Done)?,
             Request::Lock(lock) | Request::TestLock(lock) => {
                 let conflict = self

@@ -1,4 +1,5 @@
-//! A volume as a FUSE file system. The kernel caches nothing of it, so all nodes see the same.
+//! A volume as a FUSE file system. The kernel caches no names and no data, so all nodes see the
+//! same.
 
 use std::ffi::OsStr;
 use std::io;
@@ -17,7 +18,7 @@ use fuser::{
 use parking_lot::Mutex;
 use rustix::fs::{FileType, OFlags};
 
-use super::attributes::{found, kind, nanos};
+use super::attributes::{found, kind, lifetime, nanos};
 use super::locking::{Locking, finish};
 use super::member::Member;
 use super::protocol::{self, Answer, Change, Entry, FileId, FileRequest, TRANSFER_MAX};
@@ -58,7 +59,7 @@ impl Folder {
 
     fn attributes(&self, request: FileRequest, reply: ReplyAttr) {
         match self.ask(request).and_then(found) {
-            Ok(attributes) => reply.attr(TTL, &attributes),
+            Ok(attributes) => reply.attr(&lifetime(&attributes), &attributes),
             Err(errno) => reply.error(errno),
         }
     }
@@ -80,7 +81,7 @@ fn entry(parent: INodeNo, name: &OsStr) -> Entry {
 
 fn name_it(reply: ReplyEntry, result: Result<FileAttr, Errno>) {
     match result {
-        Ok(attributes) => reply.entry(TTL, &attributes, Generation(0)),
+        Ok(it) => reply.entry_with_ttls(&lifetime(&it), TTL, &it, Generation(0)),
         Err(errno) => reply.error(errno),
     }
 }

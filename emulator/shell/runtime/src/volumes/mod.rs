@@ -18,6 +18,7 @@ mod protocol;
 mod store;
 #[cfg(test)]
 mod tests;
+mod unsynced;
 
 use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;

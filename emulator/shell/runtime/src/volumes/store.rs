@@ -95,11 +95,8 @@ impl Store {
                 Ok(Answer::Data(target.into_os_string().into_vec()))
             }
             FileRequest::Read { file, offset, size } => {
-                let (mut file, size) = (self.content(*file)?, TRANSFER_MAX.min(*size));
-                let mut data = Vec::with_capacity(size as usize);
-                file.seek(SeekFrom::Start(*offset))?;
-                file.take(size.into()).read_to_end(&mut data)?;
-                Ok(Answer::Data(data))
+                let size = TRANSFER_MAX.min(*size) as usize;
+                self.read(*file, *offset, size).map(Answer::Data)
             }
             FileRequest::Write { file, offset, data } => {
                 write(&self.content(*file)?, *offset, data, writer)
@@ -115,6 +112,33 @@ impl Store {
                 Ok(Answer::Space { total, free })
             }
         }
+    }
+
+    pub(super) fn read(&self, file: FileId, offset: u64, size: usize) -> io::Result<Vec<u8>> {
+        let (mut file, mut data) = (self.content(file)?, Vec::with_capacity(size));
+        file.seek(SeekFrom::Start(offset))?;
+        file.take(size as u64).read_to_end(&mut data)?;
+        Ok(data)
+    }
+
+    pub(super) fn length(&self, file: FileId) -> io::Result<u64> {
+        Ok(self.find(file)?.1.len())
+    }
+
+    /// Gives a file these pieces and then this length, unless it is gone.
+    pub(super) fn restore<'a>(
+        &self,
+        file: FileId,
+        length: u64,
+        mut pieces: impl Iterator<Item = &'a (u64, Vec<u8>)>,
+    ) -> io::Result<()> {
+        let file = match self.content(file) {
+            Err(error) if error.kind() == ErrorKind::StaleNetworkFileHandle => return Ok(()),
+            other => other?,
+        };
+        pieces.try_for_each(|(offset, data)| file.write_all_at(data, *offset))?;
+        file.set_len(length)?;
+        file.sync_all()
     }
 
     /// Writes again, unless the file is gone or its epoch has ended, which made the write durable.

@@ -214,3 +214,44 @@ fn a_damaged_datagram_is_dropped() {
     *datagram.last_mut().unwrap() ^= 1;
     assert_eq!(Message::read(&datagram), None);
 }
+
+#[test]
+fn a_power_loss_takes_the_writes_that_neither_a_sync_nor_another_node_has_made_durable() {
+    let read = Request::File(FileRequest::Read {
+        file: FILE,
+        offset: 0,
+        size: 99,
+    });
+    for (case, left, was_at_risk) in [
+        ("power loss", "old data", true),
+        ("sync", "new data+", true),
+        ("read by another node", "new data+", false),
+        ("clean stop", "new data+", false),
+    ] {
+        let (bench, [mut other, mut writer]) = Bench::new();
+        writer.write(FILE, None, b"old data").unwrap();
+        writer.sync(FILE).unwrap();
+        writer.write(FILE, Some(0), b"odd").unwrap();
+        writer.write(FILE, Some(0), b"new").unwrap();
+        writer.write(FILE, None, b"+").unwrap();
+        match case {
+            "sync" => writer.sync(FILE).unwrap(),
+            "read by another node" => drop(other.ask(&read).unwrap()),
+            _ => {}
+        }
+        if case != "clean stop" {
+            bench.served.lock().0.note_power_loss(NodeSet::one(node(2)));
+        }
+        bench.served.lock().1 = NodeSet::one(node(1));
+        assert_eq!(
+            other.ask(&read).unwrap(),
+            Answer::Data(left.into()),
+            "{case}"
+        );
+        assert_eq!(
+            bench.served.lock().0.has_dropped_cache(),
+            was_at_risk,
+            "{case}"
+        );
+    }
+}

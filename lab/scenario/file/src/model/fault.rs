@@ -312,6 +312,13 @@ pub enum LunFault {
     },
     /// Has no room: refuses what is written.
     Full,
+    /// Fails reads and writes, while its reservations still work.
+    MediumError {
+        /// The first and the last block that fail; absent: all.
+        blocks: Option<(u32, u32)>,
+    },
+    /// A power loss of its array drops or tears the writes that were not flushed.
+    TornWrites,
     /// Answers late.
     Slow {
         /// By so much.

@@ -9,6 +9,7 @@ mod claim;
 mod cluster;
 pub mod core;
 mod directory;
+mod drill;
 mod fault;
 mod machines;
 mod nics;
@@ -38,6 +39,7 @@ pub use cluster::{
 pub use directory::{
     AccountFault, Directory, DirectoryFault, NetbiosMode, Prestaged, TimeSource, Updates,
 };
+pub use drill::{CrashStates, DrillStep, Round};
 pub use fault::{
     ArrayFault, CallEffect, CallFault, DatabaseDamage, Fault, FaultKind, Impairment, LunFault,
     NodeFault, Partition, PartitionShape, PathEnds, Probability, ResourceFault, Sides, UpDown,
@@ -69,7 +71,7 @@ pub use storage::{
     LunRef, Overwrite, Portal, ReservationSupport, Secret,
 };
 pub use support::Unsupported;
-pub use workload::{Verify, WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
+pub use workload::{Anomaly, Verify, WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
 
 use std::path::PathBuf;
 
@@ -129,6 +131,9 @@ pub struct Lab {
     pub within_includes_action: bool,
     /// From `lab: 4`: a step waits until the cluster has settled, if its `within` depends on that.
     pub waits_to_settle: bool,
+    /// From `lab: 4`: the file system hides no missing sync, and a workload without a mounted disk
+    /// needs a failure too.
+    pub checks_durability: bool,
     /// What to write at the end.
     pub report: Report,
 }

@@ -29,6 +29,18 @@ impl Lab {
         all.collect()
     }
 
+    /// Returns whether a resource runs a program of the user's: its own command, or a service that
+    /// a node defines.
+    #[must_use]
+    pub fn runs_program(&self, resource: &Resource) -> bool {
+        let ResourceKind::Hosted(hosted) = &resource.kind else {
+            return false;
+        };
+        let mut services = self.nodes.iter().flat_map(|node| &node.services);
+        hosted.command_line().is_some()
+            || services.any(|(name, _)| hosted.service() == Some(name.as_str()))
+    }
+
     /// The values that resources have for a private property of [`Hosted`], where it is set.
     pub fn values_of<'a>(&'a self, property: &'a str) -> impl Iterator<Item = &'a str> {
         let values = self.hosted().map(|it| it.value(property));

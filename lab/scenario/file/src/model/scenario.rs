@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Action, Backends, Claim, Expectation, Fault, RandomFaults, Selector};
+use super::{Action, Backends, Claim, DrillStep, Expectation, Fault, RandomFaults, Selector};
 use crate::position::Position;
 
 /// One step of the scenario.
@@ -54,6 +54,8 @@ pub enum StepKind {
     Parallel(Vec<Step>),
     /// Faults are drawn for a while; ends when all have healed.
     Random(RandomFaults),
+    /// A part of a drill. The drill itself becomes a `Serial`.
+    Drill(DrillStep),
     /// One after the other, so many times.
     Repeat {
         /// How often, at least once.
@@ -73,7 +75,12 @@ impl StepKind {
             | Self::Repeat { steps, .. }
             | Self::When { steps, .. }
             | Self::Ask { steps, .. } => steps,
-            Self::Expect(_) | Self::Fault(_) | Self::Do(..) | Self::Run(_) | Self::Random(_) => &[],
+            Self::Expect(_)
+            | Self::Fault(_)
+            | Self::Do(..)
+            | Self::Run(_)
+            | Self::Random(_)
+            | Self::Drill(_) => &[],
         }
     }
 }

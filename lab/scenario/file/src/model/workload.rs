@@ -42,6 +42,36 @@ pub struct WorkloadCommands {
     pub timeout: Duration,
     /// How long the last write and the final read are retried after the scenario.
     pub settle: Duration,
+    /// The anomalies that fail the run.
+    pub forbidden: Vec<Anomaly>,
+    /// The anomalies that the lab file allows. Before `lab: 4` the others are in neither list.
+    pub allowed: Vec<Anomaly>,
+}
+
+/// A wrong answer to a `command` workload's read, other than a lost write.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Anomaly {
+    /// A read lacks a value that was acknowledged or read before, and that a later read has.
+    StaleRead,
+    /// A read has a value that was neither written nor there at the start.
+    UnwrittenValue,
+    /// A read has a value twice, although no fault met its write.
+    Duplicate,
+    /// A read has lines that are no numbers, although an earlier one had only numbers.
+    DamagedRecord,
+}
+
+impl Anomaly {
+    /// Returns the name of the rule that it breaks.
+    #[must_use]
+    pub fn rule(self) -> &'static str {
+        match self {
+            Self::StaleRead => Verify::NoStaleRead.label(),
+            Self::UnwrittenValue => "no-unwritten-value",
+            Self::Duplicate => "no-duplicate",
+            Self::DamagedRecord => "no-damaged-record",
+        }
+    }
 }
 
 impl Lab {
@@ -53,6 +83,23 @@ impl Lab {
         let mut machines = steps.flat_map(exec_machines);
         self.workloads.iter().any(|it| it.commands.is_some())
             || machines.any(|it| self.names_outsider(it))
+    }
+
+    /// Returns the command lines of `command` workloads, each with the machine that runs it.
+    pub fn client_lines(&self) -> impl Iterator<Item = (&str, &str)> {
+        let all = self.workloads.iter();
+        let all = all.filter_map(|it| Some((it.from.as_str(), it.commands.as_ref()?)));
+        all.flat_map(|(machine, it)| {
+            let lines = [Some(it.write.as_str()), it.read.as_deref()];
+            lines.into_iter().flatten().map(move |line| (machine, line))
+        })
+    }
+
+    /// Returns whether a step runs a command, which may install or create programs.
+    #[must_use]
+    pub fn has_exec_steps(&self) -> bool {
+        let mut steps = crate::resolve::flatten(&self.scenario).into_iter();
+        steps.any(|it| !exec_machines(it).is_empty())
     }
 
     /// A pattern that matches members means only those.

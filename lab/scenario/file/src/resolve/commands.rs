@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::diagnostic::Diagnostic;
-use crate::model::{WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
+use crate::model::{Anomaly, WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{Decoder, WorkloadSpec};
@@ -17,6 +17,7 @@ const SETTLE: Duration = Duration::from_secs(30);
 pub(super) fn of_workload(
     spec: &WorkloadSpec,
     kind: WorkloadKind,
+    checks_durability: bool,
     decoder: &mut Decoder<'_>,
 ) -> Option<WorkloadCommands> {
     if kind != WorkloadKind::Command {
@@ -24,7 +25,20 @@ pub(super) fn of_workload(
         return None;
     }
     check_read(spec, decoder);
+    let allowed = spec.allow.iter().flat_map(|list| &list.items);
+    let allowed: Vec<Anomaly> = allowed.map(|it| it.value).collect();
+    let mut forbidden = vec![Anomaly::DamagedRecord];
+    if checks_durability {
+        forbidden.extend([
+            Anomaly::StaleRead,
+            Anomaly::UnwrittenValue,
+            Anomaly::Duplicate,
+        ]);
+    }
+    forbidden.retain(|it| !allowed.contains(it));
     Some(WorkloadCommands {
+        forbidden,
+        allowed,
         write: write(spec, decoder)?,
         read: spec.read.as_ref().map(|it| it.value.0.clone()),
         timeout: spec.timeout.as_ref().map_or(TIMEOUT, |it| it.value),
@@ -90,6 +104,7 @@ fn refuse_keys(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) {
         ("write", spec.write.as_ref().map(|it| it.span)),
         ("read", spec.read.as_ref().map(|it| it.span)),
         ("timeout", spec.timeout.as_ref().map(|it| it.span)),
+        ("allow", spec.allow.as_ref().map(|it| it.span)),
         ("settle", spec.settle.as_ref().map(|it| it.span)),
     ];
     for (key, span) in keys.into_iter().filter_map(|(key, it)| Some((key, it?))) {

@@ -10,8 +10,8 @@ use super::scenario::resource;
 use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    ArrayFault, CallFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds, ProductFault,
-    Resource, ResourceFault, ResourceKind, Selector, UpDown, Witness,
+    Array, ArrayFault, CacheLoss, CallFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds,
+    ProductFault, Resource, ResourceFault, ResourceKind, Selector, UpDown, Witness,
 };
 use crate::rule::Rule;
 use crate::syntax::{
@@ -208,7 +208,14 @@ fn of_storage(
     if let Some(name) = &spec.lun {
         let lun = super::cluster::lun(&name.value, name.span, cx.lab, arrays, decoder);
         let fault = LunFaults::read(happens, cx, decoder)?;
-        return Some(FaultKind::Lun { lun: lun?, fault });
+        let lun = lun?;
+        let writes_through = |it: &Array| it.cache_loss == Some(CacheLoss::Never);
+        let mut arrays = cx.lab.storage.iter().filter(|it| it.name == lun.array);
+        if fault == LunFault::TornWrites && arrays.any(writes_through) {
+            let message = "this array never loses its cache, so no write can tear";
+            decoder.sink.error(Rule::NoEffect, name.span, message);
+        }
+        return Some(FaultKind::Lun { lun, fault });
     }
     if let Some(name) = &spec.array {
         let known = arrays.check(&name.value.0, name.span, decoder);

@@ -12,6 +12,7 @@ mod cluster;
 mod commands;
 mod controllers;
 mod directory;
+mod drill;
 mod ending;
 mod expectation;
 mod external;
@@ -82,6 +83,9 @@ pub(crate) use selector::Selecting;
 pub(crate) fn resolve(file: &LabFile, decoder: &mut Decoder<'_>) -> Lab {
     let (mut lab, scope) = without_scenario(file, decoder);
     lab.scenario = scenario::steps(file, &lab, &scope, decoder);
+    if lab.drill_steps().next().is_some() {
+        crate::rounds::lift_limits(&mut lab);
+    }
     lab.setting_notes = SettingNotes {
         needs_effect: decoder.validates_settings,
         ..std::mem::take(&mut decoder.notes)
@@ -127,6 +131,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         stops_at_failure: version::defaults(file).stops_at_failure,
         within_includes_action: version::defaults(file).within_includes_action,
         waits_to_settle: version::defaults(file).waits_to_settle,
+        checks_durability: version::defaults(file).checks_durability,
         report: report(file),
     };
     let mut book = AddressBook::default();

@@ -144,7 +144,7 @@ fn whole(
                 .sink
                 .report(Diagnostic::error(Rule::BadStep, spec.span, message).hint(
                     "a step has one of fault, do, run, expect, steps, serial, parallel, repeat, \
-                     random",
+                     random, drill",
                 ));
         }
         return None;
@@ -196,6 +196,7 @@ fn is_empty(spec: &StepSpec) -> bool {
         && spec.parallel.is_none()
         && spec.repeat.is_none()
         && spec.random.is_none()
+        && spec.drill.is_none()
         && spec.then.is_none()
 }
 
@@ -210,9 +211,11 @@ fn group_of_steps(
         spec.parallel.is_some(),
         spec.repeat.is_some(),
         spec.random.is_some(),
+        spec.drill.is_some(),
     ];
     if given.into_iter().filter(|given| *given).count() > 1 {
-        let message = "`steps`, `serial`, `parallel`, `repeat` and `random` exclude each other";
+        let message =
+            "`steps`, `serial`, `parallel`, `repeat`, `random` and `drill` exclude each other";
         decoder.sink.error(Rule::BadStep, spec.span, message);
     }
     if let Some(steps) = spec.steps.as_ref().or(spec.serial.as_ref()) {
@@ -220,6 +223,9 @@ fn group_of_steps(
     }
     if let Some(steps) = &spec.parallel {
         return Some(StepKind::Parallel(list(steps, selecting, decoder)));
+    }
+    if let Some(drill) = &spec.drill {
+        return super::drill::resolve(drill, selecting, decoder);
     }
     if let Some(random) = &spec.random {
         let drawn = super::random::resolve(random, selecting.lab, decoder);

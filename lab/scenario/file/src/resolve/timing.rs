@@ -40,6 +40,23 @@ fn detection(lab: &Lab) -> Duration {
     every.unwrap_or(defaults.same_subnet_delay) * missed.unwrap_or(defaults.same_subnet_threshold)
 }
 
+/// Returns the detection time of a lost node, also for nodes on different subnets.
+pub(super) fn longest_detection(lab: &Lab) -> Duration {
+    let (defaults, given) = (lab.cluster.generation.defaults(), &lab.cluster.heartbeat);
+    let every = given
+        .cross_subnet
+        .every
+        .unwrap_or(defaults.cross_subnet_delay);
+    let missed = given
+        .cross_subnet
+        .missed
+        .unwrap_or(defaults.cross_subnet_threshold);
+    match lab.routers.is_empty() && lab.sites.len() < 2 {
+        true => detection(lab),
+        false => detection(lab).max(every.saturating_mul(missed)),
+    }
+}
+
 struct Walk<'d, 's> {
     detection: Duration,
     decoder: &'d mut Decoder<'s>,
@@ -72,7 +89,7 @@ impl Walk<'_, '_> {
                 self.since_fault = None;
                 self.owners.clear();
             }
-            StepKind::Random(_) => {
+            StepKind::Random(_) | StepKind::Drill(_) => {
                 self.any_fault = true;
                 self.since_fault = None;
                 self.owners.clear();

@@ -34,6 +34,7 @@ pub(super) struct Defaults {
     pub(super) waits_for_lost_owner: bool,
     pub(super) waits_for_sql_server: bool,
     pub(super) tolerates_leases: bool,
+    pub(super) checks_durability: bool,
     /// Later generations get the `SameSubnetThreshold` of this one.
     threshold_until: Option<Generation>,
 }
@@ -52,6 +53,7 @@ const VERSION_1: Defaults = Defaults {
     waits_for_lost_owner: true,
     waits_for_sql_server: false,
     tolerates_leases: false,
+    checks_durability: false,
     threshold_until: Some(Generation::V2016),
 };
 
@@ -78,6 +80,7 @@ const VERSION_4: Defaults = Defaults {
     waits_for_lost_owner: false,
     waits_for_sql_server: true,
     tolerates_leases: true,
+    checks_durability: true,
     ..VERSION_3
 };
 

@@ -10,6 +10,7 @@ mod cluster;
 pub(crate) mod decode;
 mod directory;
 mod drift;
+mod drill;
 mod expectation;
 pub(crate) mod fields;
 pub(crate) mod forms;
@@ -46,6 +47,7 @@ pub(crate) use decode::{
 };
 pub(crate) use directory::{AccountSpec, DirectoryOrNone, DirectorySpec, DnsSpec};
 pub(crate) use drift::Drift;
+pub(crate) use drill::DrillSpec;
 pub(crate) use expectation::{BoundsSpec, ExpectationSpec, NoneOr, PauseSpec, Truth, VotesSpec};
 pub(crate) use lab::{AboutSpec, BackendSpec, LabFile, VariableSpec};
 pub(crate) use machines::{LinkSpec, NetworkSpec, NodeSpec, RouterSpec};

@@ -10,6 +10,7 @@ use base::EntryName;
 
 use super::ask::AskSpec;
 use super::decode::{Decode, Decoder, to_schema};
+use super::drill::DrillSpec;
 use super::expectation::ExpectationSpec;
 use super::macros::{keywords, record};
 use super::number::{ErrorNumber, Natural};
@@ -67,6 +68,8 @@ record! {
         optional repeat: RepeatSpec,
         /// Faults that are drawn for a while.
         optional random: RandomSpec,
+        /// Rounds of faults and crash states, which try to make a server lose data.
+        optional drill: DrillSpec,
         /// What follows when the rest of the step has ended.
         optional then: OneOrMany<StepSpec>,
         /// A question to the student (`run --ask`), asked before the rest of the step and

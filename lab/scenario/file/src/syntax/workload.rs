@@ -7,7 +7,7 @@ use super::macros::{keywords, record, text_form};
 use super::number::Natural;
 use super::plain::{Name, ResourceName, Text};
 use super::{At, OneOrMany};
-use crate::model::{Verify, WorkloadKind};
+use crate::model::{Anomaly, Verify, WorkloadKind};
 use crate::rule::Rule;
 
 record! {
@@ -41,6 +41,8 @@ record! {
         optional settle: At<Duration>,
         /// What has to be true of the answers; default nothing.
         optional verify: OneOrMany<At<Verify>>,
+        /// For command: what does not fail the run, although it does by default from `lab: 4`.
+        optional allow: OneOrMany<At<Anomaly>>,
     }
     later {}
 }
@@ -85,6 +87,19 @@ keywords! {
         "linearizable" => Self::Linearizable,
             "For management-calls: there is one order of all calls that explains every answer, and \
              in which none comes before one that had ended when it began.";
+    }
+    later {}
+}
+
+keywords! {
+    /// A wrong answer to a read, other than a lost write.
+    Anomaly {
+        "stale-reads" => Self::StaleRead,
+            "A read lacks a value that was acknowledged before, and that a later read has.";
+        "unwritten-values" => Self::UnwrittenValue,
+            "A read has a value that was neither written nor there at the start.";
+        "duplicates" => Self::Duplicate,
+            "A read has a value twice, although no fault met its write.";
     }
     later {}
 }

@@ -24,6 +24,7 @@ use top::restype::CheckpointKey;
 
 use crate::Applications;
 use crate::checkers::Change;
+use crate::crash::CrashDisks;
 use crate::log::WorldEvent;
 use crate::session::Session;
 use crate::shell::Shell;
@@ -169,6 +170,10 @@ pub trait Backend: Any + Deref<Target = LabState> {
     }
     /// What runs commands on machines; there is one if there are [`Self::applications`].
     fn shell(&mut self) -> Option<&mut dyn Shell> {
+        None
+    }
+    /// What builds crash states, if the backend mounts disks.
+    fn crash_disks(&mut self) -> Option<&mut dyn CrashDisks> {
         None
     }
     /// The user's programs, if the backend runs them.

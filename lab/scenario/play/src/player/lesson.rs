@@ -108,7 +108,7 @@ pub fn ahead(steps: &[Step]) -> Vec<String> {
         | StepKind::Repeat { steps, .. }
         | StepKind::When { steps, .. }
         | StepKind::Ask { steps, .. } => ahead(steps),
-        StepKind::Expect(_) => Vec::new(),
+        StepKind::Expect(_) | StepKind::Drill(_) => Vec::new(),
     };
     steps.iter().flat_map(of_step).collect()
 }

@@ -12,7 +12,9 @@ mod check;
 mod claim;
 mod claim_kind;
 mod confirmation;
+mod crash_states;
 mod downtime;
+mod drill;
 mod ending;
 mod evidence;
 mod exec;
@@ -40,6 +42,7 @@ use file::position::Position;
 
 use crate::backend::{Backend, Stop, Unable};
 use crate::operation::Underway;
+use crate::report::crash::CrashState;
 use crate::report::{RunReport, Step, StepType, Verdict};
 use crate::session::Session;
 use crate::workload::Record;
@@ -113,6 +116,7 @@ fn play_all<'p>(
 ) -> RunReport {
     let lab = session.lab().clone();
     let mut player = Player::new(session, audience);
+    player.seed = seed;
     player.send_clients(&lab);
     player.play(&lab, acts);
     player.report(&lab, seed)
@@ -160,6 +164,10 @@ struct Player<'p> {
     /// The row of the first step that has failed.
     first_failure: Option<usize>,
     clients: Vec<Record>,
+    /// Decides which crash states are tested.
+    seed: u64,
+    /// The first crash state that has failed.
+    crash_state: Option<CrashState>,
     /// Somebody goes on by hand: the scenario is over.
     taken_over: bool,
     progress: &'p mut dyn FnMut(&Step),
@@ -182,6 +190,8 @@ impl<'p> Player<'p> {
             unawaited: Vec::new(),
             first_failure: None,
             clients: Vec::new(),
+            seed: 0,
+            crash_state: None,
             taken_over: false,
             progress,
             watch,
@@ -236,7 +246,7 @@ impl<'p> Player<'p> {
     fn send_clients(&mut self, lab: &Lab) {
         let plan = &self.session.world().plan;
         let clients = lab.workloads.iter();
-        self.clients = clients.filter_map(|it| Record::of(it, plan)).collect();
+        self.clients = clients.filter_map(|it| Record::of(it, lab, plan)).collect();
     }
 
     fn hear_clients(&mut self) {
@@ -368,7 +378,10 @@ impl<'p> Player<'p> {
 
     /// Remembers that the step of a row, which begins now, may cost clients their writes.
     fn note_disruption(&mut self, row: usize) {
-        self.disruptions.push((row, self.now()));
+        let now = self.now();
+        self.disruptions.push((row, now));
+        self.command_clients()
+            .for_each(|it| it.note_disruption(now));
     }
 
     fn watch_always(&mut self) {

@@ -205,6 +205,7 @@ impl Player<'_> {
             findings: Finding::all(world),
             failovers,
             workloads: self.clients.iter().map(Record::seen).collect(),
+            crash_state: self.crash_state.clone(),
             violations,
             log: RunLog::of(world),
             databases: match lab.report.keep_database {

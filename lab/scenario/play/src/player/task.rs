@@ -4,13 +4,15 @@ use std::collections::VecDeque;
 
 use base::Timestamp;
 use file::model::{
-    Action, Answer, Ending, Expectation, Question, RandomFaults, Step, StepKind, Timing,
+    Action, Answer, DrillStep, Ending, Expectation, Question, RandomFaults, Step, StepKind, Timing,
 };
 
 use super::Player;
 use super::action::{action_text, is_disruptive};
 use super::answers::Answers;
 use super::check::Check;
+use super::crash_states::CrashTest;
+use super::drill::{self, Awaiting};
 use super::exec::Run;
 use super::shutdown::Shutdown;
 use super::watch::Watch;
@@ -40,6 +42,8 @@ pub(super) enum Task<'s> {
         step: &'s Step,
         random: &'s RandomFaults,
         drawing: Box<Drawing>,
+        /// The next fault is due, and waits for the clients' reads.
+        awaits_read: bool,
     },
     /// A condition is waited for; the steps follow if it comes true.
     Guarded {
@@ -48,6 +52,10 @@ pub(super) enum Task<'s> {
     },
     /// A question was put; the steps check its answer.
     Asked(Asked<'s>),
+    /// A drill waits for its server.
+    Awaiting(Awaiting<'s>),
+    /// A server is started on crash states.
+    CrashStates(Box<CrashTest<'s>>),
     /// Over.
     Done,
 }
@@ -78,6 +86,7 @@ impl<'s> Task<'s> {
     /// What it has become, if its present part is over.
     fn advance(&mut self, player: &mut Player<'_>) -> Option<Self> {
         let is_over = match self {
+            Self::Waiting(step) if needs_read(step) && !player.clients_have_read() => false,
             Self::Waiting(step) => {
                 if changes_lab(step) {
                     player.confirm_before_step();
@@ -112,8 +121,14 @@ impl<'s> Task<'s> {
                 step,
                 random,
                 drawing,
+                awaits_read,
             } => {
                 while drawing.is_due(player.now()) {
+                    // The end of the read is a change, after which this is polled again.
+                    *awaits_read = !player.clients_have_read();
+                    if *awaits_read {
+                        return None;
+                    }
                     player.draw(step, random, drawing);
                 }
                 player.end_drawing(step, drawing)
@@ -127,6 +142,8 @@ impl<'s> Task<'s> {
                 });
             }
             Self::Asked(asked) => asked.poll(player),
+            Self::Awaiting(awaiting) => awaiting.poll(player),
+            Self::CrashStates(test) => test.poll(player),
             Self::Done => false,
         };
         is_over.then_some(Self::Done)
@@ -139,12 +156,18 @@ impl<'s> Task<'s> {
             Self::Serial { left } => left.front().and_then(Task::deadline),
             Self::Parallel(tasks) => tasks.iter().filter_map(Task::deadline).min(),
             Self::Until { at, .. } => Some(*at),
-            Self::Drawing { drawing, .. } => Some(drawing.deadline()),
+            Self::Drawing {
+                drawing,
+                awaits_read,
+                ..
+            } => (!awaits_read).then(|| drawing.deadline()),
             Self::Guarded { check, .. } => check.deadline(),
             Self::Asked(asked) => asked
                 .inner
                 .deadline()
                 .or_else(|| asked.answer.as_ref()?.deadline()),
+            Self::Awaiting(awaiting) => Some(awaiting.deadline),
+            Self::CrashStates(test) => Some(test.deadline),
             Self::Answers(answers) => Some(answers.deadline()),
             Self::Shutdown(shutdown) => Some(shutdown.deadline()),
             Self::Watches(watches) => watches.iter().filter_map(Check::deadline).min(),
@@ -158,6 +181,18 @@ fn changes_lab(step: &Step) -> bool {
         step.kind,
         StepKind::Fault(_) | StepKind::Do(..) | StepKind::Random(_)
     )
+}
+
+/// Returns whether a step begins with something that may cost writes. Clients read before the whole
+/// step, so that the read is not counted in its `within`.
+fn needs_read(step: &Step) -> bool {
+    match &step.kind {
+        StepKind::Fault(_) | StepKind::Random(_) | StepKind::Drill(DrillStep::Burst { .. }) => true,
+        StepKind::Do(action, _) => is_disruptive(action),
+        StepKind::Serial(steps) => steps.first().is_some_and(needs_read),
+        StepKind::Parallel(steps) => steps.iter().any(needs_read),
+        _ => false,
+    }
 }
 
 /// Begins a step.
@@ -188,6 +223,7 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
             step,
             random,
             drawing: Box::new(player.session.begin_drawing(random)),
+            awaits_read: false,
         },
         StepKind::Run(span) => {
             let text = file::span_text(*span);
@@ -206,6 +242,7 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
             player.inject(row, fault);
             Shutdown::of_fault(row, player).map_or(Task::Done, Task::Shutdown)
         }
+        StepKind::Drill(part) => drill::begin(step, part, player),
         StepKind::Do(action, ending) => act(step, action, *ending, player),
         StepKind::Expect(expectations) => Task::Watches(watches(expectations, name, player)),
     }
@@ -252,7 +289,8 @@ fn skip(step: &Step, player: &mut Player<'_>) {
         }
         StepKind::Fault(_) | StepKind::Random(_) => own(StepType::Fault),
         StepKind::Do(..) => own(StepType::Do),
-        StepKind::Run(_) => own(StepType::Run),
+        StepKind::Run(_) | StepKind::Drill(DrillStep::Burst { .. }) => own(StepType::Run),
+        StepKind::Drill(_) => own(StepType::Expect),
         _ => return step.kind.inner().iter().for_each(|it| skip(it, player)),
     };
     for (position, step_type, text) in rows {

@@ -1,8 +1,8 @@
 //! The generator of random faults and operations, which are steps of a lab file.
 //!
 //! [`catalog`] has a template for each kind of step, and a [`Generator`] fills it with the names of
-//! a lab. Its users decide only which kinds come when: the step `random`, the rounds of a swarm on
-//! real processes, and the seeds and races of the simulator.
+//! a lab. Its users decide only which kinds come when: the step `random`, and the seeds and
+//! races of the simulator.
 
 pub mod catalog;
 mod properties;
@@ -41,8 +41,7 @@ impl<'a> Generator<'a> {
     }
 
     /// Gives a word a value, as YAML, instead of a random one.
-    #[must_use]
-    pub fn with(mut self, word: &'static str, value: String) -> Self {
+    fn with(mut self, word: &'static str, value: String) -> Self {
         self.bound.push((word, value));
         self
     }

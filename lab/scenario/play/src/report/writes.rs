@@ -5,33 +5,68 @@ use std::fmt::{self, Display, Formatter};
 use serde::Serialize;
 
 use super::Millis;
-
-/// Ranges of lost writes that text lists; JSON has all.
-const RANGES_MAX: usize = 20;
+use super::ranges::{Ranges, SHOWN_MAX};
 
 /// The writes of a workload. What only the final read can tell is `None` without one.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Writes {
     /// Writes that exited with 0.
     pub acknowledged: usize,
-    /// Those of them that the final read did not find.
+    /// Values that were acknowledged or read, and that the final read did not find.
     pub lost: Option<usize>,
     /// Writes that failed or timed out; they may or may not have been stored.
     pub indeterminate: usize,
     /// Those of them that the final read found.
     pub indeterminate_applied: Option<usize>,
-    /// Writes that the final read found more than once.
+    /// Writes that a read found more than once.
     pub duplicated: Option<usize>,
     /// The lost writes, in the order of their numbers.
     pub lost_writes: Vec<LostWrites>,
+    /// What else was wrong with its reads.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub anomalies: Vec<AnomalySeen>,
+    /// Every write and read of the kind `command`, by their starts; written beside the report.
+    #[serde(skip)]
+    pub calls: Vec<Call>,
     /// How often its server failed over, was moved or was restarted.
     pub failovers: usize,
+    /// How many crash states its server has recovered from.
+    pub crash_states: usize,
     /// The writes over time, at most about a thousand intervals; only for the kind `command`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub timeline: Vec<Interval>,
     /// Why the workload proves nothing, although no write is known to be lost.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub inconclusive: Option<String>,
+}
+
+/// One kind of wrong answer to reads.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct AnomalySeen {
+    /// The rule that it breaks, such as `no-stale-read`.
+    pub rule: &'static str,
+    /// The end of the first read that showed it.
+    pub at: Millis,
+    /// The description for people.
+    pub what: String,
+    /// Whether it fails the run; the lab file or its version may allow it.
+    pub fails: bool,
+}
+
+/// One write or read of a `command` workload.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Call {
+    /// `write` or `read`.
+    pub op: &'static str,
+    /// When its command began.
+    pub start: Millis,
+    /// When it ended; absent if the run ended first.
+    pub end: Option<Millis>,
+    /// The number that it wrote, or those that it read.
+    pub values: Ranges,
+    /// How it failed, if it did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
 }
 
 /// The writes that began in a short time.
@@ -54,23 +89,29 @@ pub struct Interval {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct LostWrites {
     /// The first number.
-    pub first: u64,
+    pub first: i64,
     /// The last number.
-    pub last: u64,
+    pub last: i64,
     /// How many they are.
     pub count: usize,
+    /// False if only reads have shown them, so that the two times are those of reads.
+    pub was_acknowledged: bool,
     /// When the first was acknowledged.
     pub acknowledged_from: Millis,
     /// When the last was.
     pub acknowledged_until: Millis,
+    /// The latest time at which the server is known to have had the first one lost.
+    pub last_seen: Millis,
+    /// The end of the first read that lacked them; absent for `sql-writes`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first_missed: Option<Millis>,
     /// The first line that the first of them printed: some clients exit with 0 after an error.
     pub output: String,
     /// The latest fault or disruptive action before they began.
     pub previous_fault: Option<StepRef>,
     /// The one that caused `failover`, if any did; without a failover, the first after they began.
     pub next_fault: Option<StepRef>,
-    /// The failover or restart that lost them: the first one after they were last known to be
-    /// stored.
+    /// The failover or restart that lost them: the first one between those two times.
     pub failover: Option<FailoverRef>,
 }
 
@@ -99,26 +140,44 @@ pub struct StepRef {
 }
 
 impl Writes {
-    /// The lost writes in one line, if there are any.
+    /// Returns whether a value was lost, or a read showed an anomaly that is not allowed.
+    #[must_use]
+    pub fn has_failed(&self) -> bool {
+        !self.lost_writes.is_empty() || self.anomalies.iter().any(|it| it.fails)
+    }
+
+    /// Returns the lost writes in one line, if there are any.
     pub(crate) fn loss(&self) -> Option<String> {
         let (lost, all) = (self.lost.filter(|it| *it > 0)?, self.acknowledged);
-        let ranges = self.listed(LostWrites::numbers).join(", ");
-        Some(format!(
-            "{lost} of {all} acknowledged writes were lost: {ranges}"
-        ))
+        let ranges: Ranges = self
+            .lost_writes
+            .iter()
+            .flat_map(|it| it.first..=it.last)
+            .collect();
+        Some(
+            match self.lost_writes.iter().all(|it| it.was_acknowledged) {
+                true => format!("{lost} of {all} acknowledged writes were lost: {ranges}"),
+                false => {
+                    format!("{lost} values that were acknowledged or read were lost: {ranges}")
+                }
+            },
+        )
     }
 
-    /// A line for each range of lost writes.
+    /// Returns a line for each range of lost writes.
     #[must_use]
     pub fn lost_lines(&self) -> Vec<String> {
-        self.listed(ToString::to_string)
-    }
-
-    fn listed(&self, text: impl Fn(&LostWrites) -> String) -> Vec<String> {
-        let more = self.lost_writes.len().saturating_sub(RANGES_MAX);
+        let more = self.lost_writes.len().saturating_sub(SHOWN_MAX);
         let more = (more > 0).then(|| format!("and {more} more ranges"));
-        let shown = self.lost_writes.iter().take(RANGES_MAX);
-        shown.map(text).chain(more).collect()
+        let shown = self.lost_writes.iter().take(SHOWN_MAX);
+        shown.map(ToString::to_string).chain(more).collect()
+    }
+}
+
+impl Display for AnomalySeen {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let allowed = if self.fails { "" } else { " (allowed)" };
+        write!(f, "at {:.3} s {}{allowed}", self.at.seconds(), self.what)
     }
 }
 
@@ -140,26 +199,33 @@ impl Display for Writes {
     }
 }
 
-impl LostWrites {
-    fn numbers(&self) -> String {
-        match self.count {
-            1 => self.first.to_string(),
-            _ => format!("{}-{}", self.first, self.last),
-        }
-    }
-}
-
 impl Display for LostWrites {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let (numbers, from) = (self.numbers(), self.acknowledged_from.seconds());
-        write!(f, "lost {numbers}: acknowledged at {from:.3} s")?;
+        let (numbers, from) = (
+            Ranges(vec![(self.first, self.last)]),
+            self.acknowledged_from,
+        );
+        let how = if self.was_acknowledged {
+            "acknowledged"
+        } else {
+            "first read"
+        };
+        write!(f, "lost {numbers}: {how} at {:.3} s", from.seconds())?;
         if self.count > 1 {
             write!(f, " to {:.3} s", self.acknowledged_until.seconds())?;
         }
         match (&self.failover, &self.next_fault) {
             (Some(failover), Some(cause)) => write!(f, ", before {cause} caused {failover}")?,
             (Some(failover), None) => write!(f, ", before {failover}")?,
-            (None, _) => f.write_str(", with no failover or restart after that")?,
+            (None, _) => match self.first_missed {
+                Some(missed) => write!(
+                    f,
+                    ", with no failover or restart between {:.3} s and the read at {:.3} s",
+                    self.last_seen.seconds(),
+                    missed.seconds()
+                )?,
+                None => f.write_str(", with no failover or restart after that")?,
+            },
         }
         match self.output.as_str() {
             "" => Ok(()),

@@ -276,6 +276,11 @@ impl Session {
                 Fault::Storage(storage::Rule::UnitUnreachable(disk, from))
             }
             LunFault::Full => Fault::Storage(storage::Rule::Full(disk)),
+            LunFault::MediumError { blocks } => Fault::Storage(match *blocks {
+                Some((first, last)) => storage::Rule::BadBlocks(disk, first, last),
+                None => storage::Rule::all_blocks_bad(disk),
+            }),
+            LunFault::TornWrites => Fault::Storage(storage::Rule::Tearing(disk)),
             LunFault::Offline => Fault::Storage(storage::Rule::Silent(disk)),
             LunFault::Slow { latency } => Fault::Storage(storage::Rule::Slow(disk, *latency)),
             LunFault::ClearReservations => Fault::ClearReservations(disk),

@@ -244,7 +244,12 @@ fn detection_times(fault: Fault, world: &dyn Backend) -> Vec<(Sign, Duration)> {
             let all = [timed(node_time(world)), sessions()].into_iter();
             all.chain(disks).chain(guests).collect()
         }
-        Fault::Storage(storage::Rule::Slow(disk, _) | storage::Rule::Full(disk))
+        Fault::Storage(storage::Rule::Tearing(_)) => Vec::new(),
+        Fault::Storage(
+            storage::Rule::Slow(disk, _)
+            | storage::Rule::Full(disk)
+            | storage::Rule::BadBlocks(disk, ..),
+        )
         | Fault::VolumeCorrupted(disk)
         | Fault::RootCorrupted(disk)
         | Fault::TableCorrupted(disk) => of_disk(disk),

@@ -212,6 +212,13 @@ fn storage_text(rule: &storage::Rule, names: &Names) -> String {
             )
         }
         Rule::Full(disk) => format!("{} has no room for what is written", names.of_disk(*disk)),
+        Rule::BadBlocks(disk, 0, u32::MAX) => {
+            format!("reads and writes of {} fail", names.of_disk(*disk))
+        }
+        Rule::BadBlocks(disk, first, last) => {
+            format!("blocks {first} to {last} of {} fail", names.of_disk(*disk))
+        }
+        Rule::Tearing(disk) => format!("a power loss tears writes to {}", names.of_disk(*disk)),
         Rule::Broken(disk) => {
             format!(
                 "{} answers every command with an error",

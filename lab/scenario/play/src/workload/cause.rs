@@ -87,7 +87,9 @@ fn relevance(fault: &Fault, (role, owner): (GroupId, NodeId), plan: &Plan) -> Op
             let group = plan.model.resources.get(&resource)?.group;
             (group == role).then_some(Relevance::Role)
         }
-        Fault::Storage(storage::Rule::Slow(..)) => Some(Relevance::Possible),
+        Fault::Storage(storage::Rule::Slow(..) | storage::Rule::Tearing(_)) => {
+            Some(Relevance::Possible)
+        }
         Fault::Storage(_)
         | Fault::Preempt(..)
         | Fault::ClearReservations(_)

@@ -1,50 +1,44 @@
-//! The workload `command`: a real client program stores one number after the other, and a final
-//! read shows which of them are left.
+//! The workload `command`: a real client program stores numbers, and reads show which are left.
 //!
-//! Writes never overlap, and the final read starts after the last of them has ended. The store is
-//! also read at the start, so that numbers left by an earlier run cannot stand in for lost writes,
-//! and after each failover, to find out which of them lost a write.
+//! This file decides when commands run; `set` judges their results. The store is read at the start,
+//! so that numbers of an earlier run cannot stand in for lost writes, then before each fault, after
+//! each failover, and at the end. Writes overlap only in the bursts of a drill.
 
 mod assess;
+mod expected;
 mod numbers;
+mod set;
 #[cfg(test)]
 mod tests;
 mod timeline;
 
-use std::collections::BTreeSet;
-use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{WRITE_NUMBER, WorkloadCommands};
+use file::model::{Anomaly, WRITE_NUMBER, WorkloadCommands};
 use surroundings::net::Station;
 
 use super::Look;
 use crate::shell::{self, Command, CommandId, Finished, Shell};
 use numbers::Numbers;
+use set::{STALL, SetHistory};
 
 /// Time between two reads that are retried, and at most between two writes after the scenario.
 const RETRY_EVERY: Duration = Duration::from_millis(500);
-/// A successful write that takes this long is listed as an outage.
-const STALL: Duration = Duration::from_secs(1);
+/// A fault needs no read of its own so soon after another.
+const READ_LASTS: Duration = Duration::from_secs(1);
+/// How long the final read is repeated while it lacks values, before they count as lost.
+const STALE_MAX: Duration = Duration::from_secs(5);
 /// The longest output of a read; about eight million numbers.
 const READ_BYTES_MAX: usize = 64 << 20;
 /// Characters of a write's output that are kept, in case it turns out to be lost.
 const WRITE_CHARACTERS_MAX: usize = 80;
 
-#[derive(Clone, Debug)]
-struct Write {
-    number: u64,
-    started: Timestamp,
-    /// When it exited with 0, and the first line that it printed.
-    acknowledged: Option<(Timestamp, String)>,
-    /// When the latest read began that found it.
-    found: Option<Timestamp>,
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
     Scenario,
+    /// Nothing is started, because the server runs on a crash state.
+    Paused,
     /// The scenario ended at `since`. One more write must be acknowledged, to end the last outage.
     LastWrite {
         since: Timestamp,
@@ -52,156 +46,221 @@ enum Phase {
     FinalRead {
         until: Timestamp,
     },
-    Done,
+    /// `was_read` says whether the last read is the final one.
+    Done {
+        was_read: bool,
+    },
+}
+
+/// When a client's writes begin.
+#[derive(Clone, Copy, Debug)]
+struct Pace {
+    every: Duration,
+    /// `None` until the first read has been tried.
+    next: Option<Timestamp>,
+    /// Until this time so many writes run at once, and the next begins when one is acknowledged.
+    burst: (Timestamp, usize),
 }
 
 /// A client of kind `command`.
 #[derive(Clone, Debug)]
-pub(super) struct CommandClient {
+pub(crate) struct CommandClient {
     machine: Station,
     commands: WorkloadCommands,
-    every: Duration,
     phase: Phase,
-    /// In the order of their numbers.
-    writes: Vec<Write>,
-    /// The command of the last write, while it runs.
-    writing: Option<CommandId>,
+    pace: Pace,
+    history: SetHistory,
+    /// The commands of the writes that run, each with its number.
+    writing: Vec<(CommandId, i64)>,
     /// The command of a read, and when it began.
     reading: Option<(CommandId, Timestamp)>,
+    next_read: Timestamp,
     /// A read is due once a write that began after this time has been acknowledged.
     failed_over: Option<Timestamp>,
-    /// `None` until the first read has been tried.
-    next_write: Option<Timestamp>,
-    next_read: Timestamp,
-    /// What the store held that this run had not written; `None` until a read has succeeded.
-    stale: Option<BTreeSet<u64>>,
-    /// The longest time that an acknowledged write took; `None` until there is one.
-    slowest: Option<Duration>,
+    /// A step waits for one attempt to read.
+    is_read_awaited: bool,
+    /// The latest acknowledgement, and the longest time that one has taken.
+    acknowledged: Option<(Timestamp, Duration)>,
     /// A write that began after the scenario was acknowledged.
     has_recovered: bool,
-    /// When unacknowledged writes began and how they ended; of equal ones in a row, the first.
-    write_errors: Vec<(Timestamp, String)>,
-    /// What the final read found, or how its latest attempt failed.
-    stored: Result<Numbers, String>,
 }
 
 impl CommandClient {
     pub(super) fn new(machine: Station, commands: WorkloadCommands, every: Duration) -> Self {
         Self {
-            next_write: commands.read.is_none().then_some(Timestamp::ZERO),
+            pace: Pace {
+                every,
+                next: commands.read.is_none().then_some(Timestamp::ZERO),
+                burst: (Timestamp::ZERO, 1),
+            },
             machine,
             commands,
-            every,
             phase: Phase::Scenario,
-            writes: Vec::new(),
-            writing: None,
+            history: SetHistory::default(),
+            writing: Vec::new(),
             reading: None,
-            failed_over: None,
             next_read: Timestamp::ZERO,
-            stale: None,
-            slowest: None,
+            failed_over: None,
+            is_read_awaited: false,
+            acknowledged: None,
             has_recovered: false,
-            write_errors: Vec::new(),
-            stored: Err("was not started".to_owned()),
         }
     }
 
     /// Takes results and starts what is due.
     pub(super) fn work(&mut self, now: Timestamp, shell: &mut dyn Shell) -> Vec<Look> {
-        let written = self.writing.and_then(|id| shell.result(id));
-        let looks = written.map_or_else(Vec::new, |(at, it)| self.written(at, &it));
+        let mut ended = Vec::new();
+        self.writing.retain(|(id, number)| {
+            let result = shell.result(*id).map(|(at, it)| (at, *number, it));
+            result.map(|it| ended.push(it)).is_none()
+        });
+        ended.sort_by_key(|it| it.0);
+        let looks = ended
+            .iter()
+            .flat_map(|(at, number, it)| self.written(*at, *number, it));
+        let looks = looks.collect();
         if let Some((id, began)) = self.reading
-            && let Some((_, finished)) = shell.result(id)
+            && let Some((at, finished)) = shell.result(id)
         {
-            self.read(began..now, &finished);
+            self.read(began, at, &finished);
         }
         self.end_writing(now);
-        if self.write_due().is_some_and(|at| at <= now) {
+        while self.write_due(now).is_some_and(|at| at <= now) {
             self.start_write(now, shell);
         }
         if self.read_due().is_some_and(|at| at <= now) {
-            let line = self.commands.read.clone().unwrap_or_default();
-            self.reading = Some((self.start(line, READ_BYTES_MAX, shell), now));
-            self.failed_over.take_if(|_| self.stale.is_some());
+            self.reading = Some((self.start_read(shell), now));
         }
         looks
     }
 
-    /// Its server began to start again at this time.
+    /// Notes that its server began to start again at this time.
     pub(super) fn note_failover(&mut self, at: Timestamp) {
         self.failed_over = Some(at);
+        self.history.disturb(at);
     }
 
-    /// When it has something to do even if nothing changes.
-    pub(super) fn next(&self) -> Option<Timestamp> {
-        self.write_due().into_iter().chain(self.read_due()).min()
+    /// Notes that a fault or a disruptive action begins.
+    pub(crate) fn note_disruption(&mut self, at: Timestamp) {
+        self.history.disturb(at);
     }
 
-    /// The scenario is over; the last write and the final read follow.
+    /// Asks for a read before a fault, and returns whether the fault may begin. It never waits for
+    /// a server that is down, nor for more than one attempt.
+    pub(crate) fn has_read(&mut self, now: Timestamp) -> bool {
+        let last = self.history.writes.iter().rfind(|it| it.ended.is_some());
+        let is_served = last.is_some_and(|it| {
+            it.acknowledged().is_some() && it.started >= self.history.last_disturbance()
+        });
+        let is_recent = |read: &set::Read| now.since(read.time.end) < READ_LASTS;
+        self.is_read_awaited |= is_served
+            && self.phase == Phase::Scenario
+            && self.commands.read.is_some()
+            && now >= self.pace.burst.0
+            && !self.history.reads.last().is_some_and(is_recent);
+        !self.is_read_awaited
+    }
+
+    /// Runs so many writes at once, without a pause, until a time.
+    pub(crate) fn burst(&mut self, now: Timestamp, until: Timestamp, clients: u32) {
+        self.pace.burst = (until, clients as usize);
+        self.pace.next = self.pace.next.map(|_| now);
+    }
+
+    /// Starts no more commands, or goes on; returns whether none runs.
+    pub(crate) fn set_paused(&mut self, is_paused: bool) -> bool {
+        if matches!(self.phase, Phase::Scenario | Phase::Paused) {
+            self.phase = if is_paused {
+                Phase::Paused
+            } else {
+                Phase::Scenario
+            };
+        }
+        self.writing.is_empty() && self.reading.is_none()
+    }
+
+    /// Returns when it has something to do even if nothing changes.
+    pub(super) fn next(&self, now: Timestamp) -> Option<Timestamp> {
+        self.write_due(now).into_iter().chain(self.read_due()).min()
+    }
+
+    /// Ends the scenario; the last write and the final read follow.
     pub(super) fn finish(&mut self, now: Timestamp, shell: &mut dyn Shell) {
         // It began before the last write, so it must not count as the final read.
         if let Some((id, _)) = self.reading.take() {
             shell.cancel(id);
         }
         self.phase = Phase::LastWrite { since: now };
-        self.next_write = Some(now);
-        self.every = self.every.min(RETRY_EVERY);
+        self.pace = Pace {
+            every: self.pace.every.min(RETRY_EVERY),
+            next: Some(now),
+            burst: (Timestamp::ZERO, 1),
+        };
     }
 
     pub(super) fn is_done(&self) -> bool {
-        self.phase == Phase::Done
+        matches!(self.phase, Phase::Done { .. })
     }
 
-    /// The longest wait for an acknowledgement, that of a write in flight included.
+    /// Returns the longest wait for an acknowledgement, those of running writes included.
     pub(super) fn longest_wait(&self, now: Timestamp) -> Duration {
-        let in_flight = self.writing.and(self.writes.last());
-        let waiting = in_flight.map(|it| now.since(it.started));
-        self.slowest.max(waiting).unwrap_or_default()
-    }
-
-    /// Whether a write that began at this time or later was acknowledged.
-    pub(super) fn has_written_since(&self, since: Timestamp) -> bool {
-        let mut later = self
-            .writes
+        let running = self
+            .writing
             .iter()
-            .rev()
-            .take_while(|it| it.started >= since);
-        later.any(|it| it.acknowledged.is_some())
+            .filter_map(|it| self.history.write(it.1));
+        let waits = running.map(|it| now.since(it.started));
+        waits
+            .chain(self.acknowledged.map(|it| it.1))
+            .max()
+            .unwrap_or_default()
     }
 
-    fn write_due(&self) -> Option<Timestamp> {
+    /// Returns whether a write that began at this time or later was acknowledged.
+    pub(crate) fn has_written_since(&self, since: Timestamp) -> bool {
+        let later = self.history.writes.iter().rev();
+        let mut later = later.take_while(|it| it.started >= since);
+        later.any(|it| it.acknowledged().is_some())
+    }
+
+    /// Starts the read command; the caller takes its result.
+    pub(crate) fn start_read(&self, shell: &mut dyn Shell) -> CommandId {
+        let line = self.commands.read.clone().unwrap_or_default();
+        self.start(line, READ_BYTES_MAX, shell)
+    }
+
+    fn write_due(&self, now: Timestamp) -> Option<Timestamp> {
+        let (until, clients) = self.pace.burst;
+        let has_room = self.writing.len() < if now < until { clients } else { 1 };
         let writes = matches!(self.phase, Phase::Scenario | Phase::LastWrite { .. });
-        self.next_write.filter(|_| writes && self.writing.is_none())
+        self.pace.next.filter(|_| writes && has_room)
     }
 
     fn read_due(&self) -> Option<Timestamp> {
-        let is_needed = match self.phase {
-            _ if self.commands.read.is_none() => false,
-            Phase::Scenario => {
-                let is_back = |since| self.has_written_since(since);
-                self.stale.is_none() || self.failed_over.is_some_and(is_back)
-            }
-            Phase::FinalRead { .. } => true,
-            Phase::LastWrite { .. } | Phase::Done => false,
-        };
-        (is_needed && self.reading.is_none()).then_some(self.next_read)
+        let is_back = |since| self.has_written_since(since);
+        match self.phase {
+            _ if self.commands.read.is_none() || self.reading.is_some() => None,
+            Phase::Scenario if self.is_read_awaited => Some(Timestamp::ZERO),
+            Phase::Scenario if !self.history.has_first_read() => Some(self.next_read),
+            Phase::Scenario => self
+                .failed_over
+                .is_some_and(is_back)
+                .then_some(self.next_read),
+            Phase::FinalRead { .. } => Some(self.next_read),
+            Phase::Paused | Phase::LastWrite { .. } | Phase::Done { .. } => None,
+        }
     }
 
     fn start_write(&mut self, now: Timestamp, shell: &mut dyn Shell) {
-        let mut number = self.writes.last().map_or(1, |it| it.number + 1);
-        while self.is_stale(number) {
-            number += 1;
+        let number = self.history.begin_write(now);
+        let line = self
+            .commands
+            .write
+            .replace(WRITE_NUMBER, &number.to_string());
+        let command = self.start(line, shell::MESSAGE_BYTES, shell);
+        self.writing.push((command, number));
+        if now >= self.pace.burst.0 {
+            self.pace.next = Some(now + self.pace.every);
         }
-        let line = &self.commands.write;
-        let line = line.replace(WRITE_NUMBER, &number.to_string());
-        self.writing = Some(self.start(line, shell::MESSAGE_BYTES, shell));
-        self.next_write = Some(now + self.every);
-        self.writes.push(Write {
-            number,
-            started: now,
-            acknowledged: None,
-            found: None,
-        });
     }
 
     fn start(&self, line: String, output_max: usize, shell: &mut dyn Shell) -> CommandId {
@@ -213,80 +272,80 @@ impl CommandClient {
         shell.start(self.machine, command)
     }
 
-    fn written(&mut self, at: Timestamp, finished: &Finished) -> Vec<Look> {
-        self.writing = None;
-        let Some(write) = self.writes.last_mut() else {
-            return Vec::new();
-        };
-        let outage = (write.started, false);
+    fn written(&mut self, at: Timestamp, number: i64, finished: &Finished) -> Vec<Look> {
+        let started = self.history.write(number).map_or(at, |it| it.started);
+        // The server was not down while it acknowledged other writes.
+        let outage = (
+            self.acknowledged.map_or(started, |it| it.0.max(started)),
+            false,
+        );
         if !finished.is_success() {
-            let error = finished.describe(0);
-            if self.write_errors.last().is_none_or(|it| it.1 != error) {
-                self.write_errors.push((write.started, error));
-            }
+            self.history
+                .end_write(number, at, Err(finished.describe(0)));
+            // A server that refuses at once must not be flooded by a burst.
+            self.pace.next = self.pace.next.max(Some(started + self.pace.every));
             return vec![outage];
         }
-        write.acknowledged = Some((at, first_line(finished)));
-        self.has_recovered =
-            matches!(self.phase, Phase::LastWrite { since } if write.started >= since);
-        if self.slowest.is_none() {
+        self.history.end_write(number, at, Ok(first_line(finished)));
+        self.has_recovered |= matches!(self.phase, Phase::LastWrite { since } if started >= since);
+        if self.acknowledged.is_none() {
             // The server is up, so the first read can succeed now.
             self.next_read = at;
         }
-        let took = at.since(write.started);
-        self.slowest = self.slowest.max(Some(took));
-        let stalled = (took >= STALL).then_some(outage);
+        let took = at.since(started);
+        self.acknowledged = Some((at, self.acknowledged.map_or(took, |it| it.1.max(took))));
+        let stalled = (at.since(outage.0) >= STALL).then_some(outage);
         stalled.into_iter().chain([(at, true)]).collect()
     }
 
     /// Goes on to the final read when there is no reason to write any more.
     fn end_writing(&mut self, now: Timestamp) {
-        let (Phase::LastWrite { since }, None) = (self.phase, self.writing) else {
+        let (Phase::LastWrite { since }, true) = (self.phase, self.writing.is_empty()) else {
             return;
         };
         let settle = self.commands.settle;
-        let has_tried = self.writes.last().is_some_and(|it| it.started >= since);
+        let has_tried = self
+            .history
+            .writes
+            .last()
+            .is_some_and(|it| it.started >= since);
         let until = match self.has_recovered {
-            _ if self.slowest.is_none() => None,
+            _ if self.acknowledged.is_none() => None,
             true => Some(now + settle),
             // The server has had its time; one read may still show lost writes.
             false if has_tried && now >= since + settle => Some(now),
             false => return,
         };
         let until = until.filter(|_| self.commands.read.is_some());
-        self.phase = until.map_or(Phase::Done, |until| Phase::FinalRead { until });
+        let unread = Phase::Done { was_read: false };
+        self.phase = until.map_or(unread, |until| Phase::FinalRead { until });
         self.next_read = now;
     }
 
-    fn read(&mut self, time: Range<Timestamp>, finished: &Finished) {
-        let now = time.end;
-        (self.reading, self.next_read) = (None, now + RETRY_EVERY);
-        self.next_write.get_or_insert(now);
-        let numbers = Numbers::printed_by(finished);
-        if let Phase::FinalRead { until } = self.phase {
-            if numbers.is_ok() || now >= until {
-                self.phase = Phase::Done;
-            }
-            self.stored = numbers;
-        } else if let Ok(Numbers { all, .. }) = numbers {
-            for write in self.writes.iter_mut().filter(|it| all.contains(&it.number)) {
-                write.found = Some(time.start);
-            }
-            if self.stale.is_none() {
-                // With stale data there is no telling who stored the numbers written so far.
-                let has_stale = all.iter().any(|it| !self.has_tried(*it));
-                self.stale = Some(if has_stale { all } else { BTreeSet::new() });
-            }
+    fn read(&mut self, began: Timestamp, at: Timestamp, finished: &Finished) {
+        (self.reading, self.next_read, self.is_read_awaited) = (None, at + RETRY_EVERY, false);
+        self.pace.next.get_or_insert(at);
+        let numbers = Numbers::printed_by(finished, self.history.prints_only_numbers);
+        let was_read = numbers.is_ok();
+        self.failed_over
+            .take_if(|since| was_read && *since <= began);
+        let is_final = matches!(self.phase, Phase::FinalRead { .. });
+        self.history.read(began..at, &numbers, !is_final);
+        let Phase::FinalRead { until } = self.phase else {
+            return;
+        };
+        if was_read && at < until && self.may_come_back() {
+            let until = until.min(at + STALE_MAX);
+            self.phase = Phase::FinalRead { until };
+        } else if was_read || at >= until {
+            self.phase = Phase::Done { was_read };
         }
     }
 
-    fn has_tried(&self, number: u64) -> bool {
-        let found = self.writes.binary_search_by_key(&number, |it| it.number);
-        found.is_ok()
-    }
-
-    fn is_stale(&self, number: u64) -> bool {
-        self.stale.as_ref().is_some_and(|it| it.contains(&number))
+    /// Returns whether values are missing, in a lab that tells a stale read from a loss.
+    fn may_come_back(&self) -> bool {
+        let mut rules = self.commands.forbidden.iter().chain(&self.commands.allowed);
+        rules.any(|it| *it == Anomaly::StaleRead) && self.history.missing().next().is_some()
     }
 }
 

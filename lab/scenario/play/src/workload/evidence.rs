@@ -4,13 +4,18 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use base::{GroupId, Timestamp};
+use base::{DiskId, GroupId, Timestamp};
+use file::model::CacheLoss;
+use plan::Disk;
+use surroundings::Fault;
+use surroundings::storage::Rule;
 
 use super::command::CommandClient;
 use super::failovers::Failovers;
 use super::lost::Explained;
 use super::{Disruption, cause, roles};
 use crate::backend::Backend;
+use crate::log::{What, WorldEvent};
 
 /// How far the time stamps of files may lag: the kernel takes them from a clock that ticks at least
 /// every 10 ms.
@@ -35,6 +40,7 @@ pub(super) fn explained(
 pub(super) fn doubt(
     client: &CommandClient,
     failovers: &Failovers,
+    stakes: Stakes,
     backend: &dyn Backend,
 ) -> Option<String> {
     let has_write = |time| client.acknowledged_within(time).next().is_some();
@@ -42,7 +48,84 @@ pub(super) fn doubt(
         return Some(why + &client.error_within(time));
     }
     let mut roles = failovers.roles();
-    roles.find_map(|role| unused_disk(client, failovers, role, backend))
+    let unused = roles.find_map(|role| unused_disk(client, failovers, role, backend));
+    unused.or_else(|| match stakes.crash_states {
+        0 => nothing_at_risk(client, failovers, stakes, backend),
+        _ => None,
+    })
+}
+
+/// What decides, beside the run's faults, whether a workload's writes were at risk.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Stakes {
+    /// How many crash states its server has recovered from.
+    pub(super) crash_states: usize,
+    /// From `lab: 4`: a server without a mounted disk has to meet a failure too.
+    pub(super) needs_failure: bool,
+}
+
+/// Returns why no fault of the run could have lost a write that was not synced.
+fn nothing_at_risk(
+    client: &CommandClient,
+    failovers: &Failovers,
+    stakes: Stakes,
+    backend: &dyn Backend,
+) -> Option<String> {
+    const ADVICE: &str = "so no unsynced write could have been lost; power off the server's node, \
+                          or use a `drill`";
+    let (plan, applications) = (&backend.plan, backend.applications()?);
+    let is_exposed = |disk| applications.has_dropped_cache(disk) || has_torn(disk, backend);
+    let disks_of = |role| {
+        roles::mounted_disks(plan, role)
+            .into_iter()
+            .map(move |it| (role, it.0))
+    };
+    let own: Vec<(GroupId, DiskId)> = failovers.roles().flat_map(disks_of).collect();
+    let is_shared = |it: &&Disk| it.mount.as_ref().is_some_and(|it| it.volume.is_some());
+    let shared: Vec<DiskId> = plan
+        .disks
+        .iter()
+        .filter(is_shared)
+        .map(|it| it.id)
+        .collect();
+    let mut exposed = own.iter().filter(|it| is_exposed(it.1)).peekable();
+    let what = if exposed.peek().is_some() {
+        let has_data = |(role, disk): &(GroupId, DiskId)| {
+            is_used(client, failovers, *role, &applications.file_changes(*disk))
+        };
+        (!exposed.any(has_data)).then_some("the disk that failed is not the one with the data")?
+    } else if !own.is_empty() {
+        "no node lost the disk without unmounting it"
+    } else if !shared.is_empty() {
+        let what = "no node failed while it was the last to use a file that it wrote on the volume";
+        (!shared.into_iter().any(is_exposed)).then_some(what)?
+    } else {
+        let has_failed = failovers.all().iter().any(|it| !it.is_move);
+        (stakes.needs_failure && !has_failed).then_some("the server never failed")?
+    };
+    Some(format!("{what}, {ADVICE}"))
+}
+
+/// Returns whether the array of a disk lost power while it could lose unflushed writes.
+fn has_torn(disk: DiskId, backend: &dyn Backend) -> bool {
+    let Some(place) = backend
+        .plan
+        .disks
+        .iter()
+        .find(|it| it.id == disk)
+        .map(|it| it.array)
+    else {
+        return false;
+    };
+    let loss = backend.plan.arrays.get(place).and_then(|it| it.cache_loss);
+    let mut tears = loss == Some(CacheLoss::PowerOff);
+    backend.log.entries().iter().any(|entry| {
+        let What::World(WorldEvent::Fault(_, fault)) = entry.what else {
+            return false;
+        };
+        tears |= fault == Fault::Storage(Rule::Tearing(disk));
+        tears && fault == Fault::ArrayPower(place)
+    })
 }
 
 /// Data beside the disk survives a power-off whether it was synced or not, and so proves nothing.
@@ -67,11 +150,7 @@ fn unused_disk(
         }
         changes.extend(of_disk);
     }
-    let mut periods = failovers.periods(role);
-    let is_used = periods.any(|period| {
-        let serving = serving(client, failovers.after_start(role, &period));
-        serving.is_some_and(|time| changes.iter().any(|it| time.contains(it)))
-    });
+    let is_used = is_used(client, failovers, role, &changes);
     let paths: Vec<&str> = disks.iter().map(|it| it.1).collect();
     (!is_used && !disks.is_empty()).then(|| {
         format!(
@@ -79,6 +158,19 @@ fn unused_disk(
              while it acknowledged writes; keep the data there",
             paths.join(" and ")
         )
+    })
+}
+
+/// Returns whether one of these changes of files came while the server acknowledged writes.
+fn is_used(
+    client: &CommandClient,
+    failovers: &Failovers,
+    role: GroupId,
+    changes: &[Timestamp],
+) -> bool {
+    failovers.periods(role).any(|period| {
+        let serving = serving(client, failovers.after_start(role, &period));
+        serving.is_some_and(|time| changes.iter().any(|it| time.contains(it)))
     })
 }
 

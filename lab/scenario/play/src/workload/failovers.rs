@@ -54,6 +54,10 @@ pub(super) struct Failovers {
     read: usize,
     /// In the order of their times.
     all: Vec<Failover>,
+    /// The server runs on crash states, and its starts do not count.
+    pub(super) is_paused: bool,
+    /// The rounds of drills. Each ends with a write, so starts within one need none of their own.
+    pub(super) rounds: Vec<Range<Timestamp>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -108,14 +112,17 @@ impl Failovers {
     ) -> Option<Timestamp> {
         // A step may create the server.
         if plan.model.resources.len() > self.resources {
-            *self = Self::of(roles::of(workload, plan), plan);
+            *self = Self {
+                rounds: std::mem::take(&mut self.rounds),
+                ..Self::of(roles::of(workload, plan), plan)
+            };
         }
         self.read(entries, plan)
     }
 
     fn read(&mut self, entries: &[Entry], plan: &Plan) -> Option<Timestamp> {
         let first = std::mem::replace(&mut self.read, entries.len());
-        let (new, mut latest) = (entries.get(first..)?, None);
+        let (new, mut latest) = (entries.get(first..).filter(|_| !self.is_paused)?, None);
         for (place, entry) in (first..).zip(new) {
             for (id, role) in &mut self.roles {
                 let Some(failover) = role.read(*id, (place, entry), plan) else {
@@ -163,7 +170,11 @@ impl Failovers {
         has_write: impl Fn(Range<Timestamp>) -> bool,
     ) -> Option<(String, Range<Timestamp>)> {
         let periods = self.roles().flat_map(|role| self.periods(role));
-        let mut empty = periods.filter(|it| !has_write(it.time()));
+        let is_in_round = |time: Range<Timestamp>| {
+            let mut rounds = self.rounds.iter();
+            rounds.any(|it| it.start <= time.start && time.end < it.end)
+        };
+        let mut empty = periods.filter(|it| !has_write(it.time()) && !is_in_round(it.time()));
         empty.find_map(|period| {
             let is_first = !has_write(Timestamp::ZERO..period.time().start);
             let when = match (period.after, period.before) {

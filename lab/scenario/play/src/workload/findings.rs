@@ -3,7 +3,30 @@
 use base::Timestamp;
 use file::model::{Verify, Workload};
 
-use crate::report::Broken;
+use crate::report::writes::{AnomalySeen, Writes};
+use crate::report::{Broken, Millis};
+
+/// Returns the rules that a workload's numbered writes break. `end` is the end of the run.
+pub(super) fn of_writes(writes: &Writes, workload: &Workload, end: Timestamp) -> Vec<Broken> {
+    let time = |at: Millis| Timestamp::ZERO + at.duration();
+    let mut lost = Findings::new(Verify::NoLostAck, workload);
+    if let Some(loss) = writes.loss() {
+        let missed = writes.lost_writes.iter().filter_map(|it| it.first_missed);
+        lost.add(missed.map(time).min().unwrap_or(end), loss);
+    }
+    let anomaly = |it: &AnomalySeen| broken(it.rule, &workload.name, time(it.at), it.what.clone());
+    let anomalies = writes.anomalies.iter().filter(|it| it.fails).map(anomaly);
+    lost.broken().into_iter().chain(anomalies).collect()
+}
+
+fn broken(rule: &str, workload: &str, at: Timestamp, what: String) -> Broken {
+    Broken {
+        invariant: rule.to_owned(),
+        clause: format!("`verify` of workload {workload}"),
+        at_us: at.0 / 1_000,
+        what,
+    }
+}
 
 /// Answers that should not have been.
 #[derive(Clone, Debug)]
@@ -39,11 +62,11 @@ impl Findings {
             1 => String::new(),
             count => format!(", and {} more", count - 1),
         };
-        Some(Broken {
-            invariant: self.verify.label().to_owned(),
-            clause: format!("`verify` of workload {}", self.workload),
-            at_us: at.0 / 1_000,
-            what: format!("{what}{more}"),
-        })
+        Some(broken(
+            self.verify.label(),
+            &self.workload,
+            *at,
+            format!("{what}{more}"),
+        ))
     }
 }

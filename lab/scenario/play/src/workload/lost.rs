@@ -27,33 +27,38 @@ pub(super) struct Suspects<'a> {
     pub(super) failovers: &'a [Explained],
 }
 
-/// A write that was acknowledged and is not stored.
+/// A value that was acknowledged or read, and is not stored.
 pub(super) struct Lost<'a> {
-    pub(super) number: u64,
+    pub(super) number: i64,
     pub(super) started: Timestamp,
-    pub(super) acknowledged: Timestamp,
+    /// When it was acknowledged, or else first read.
+    pub(super) known: Timestamp,
     /// The latest time at which the server is known to have had it.
     pub(super) stored: Timestamp,
-    pub(super) output: &'a str,
+    /// The end of the first read that lacked it, if reads came before the end.
+    pub(super) missed: Option<Timestamp>,
+    /// What its write printed; `None` unless that was acknowledged.
+    pub(super) output: Option<&'a str>,
 }
 
 impl Suspects<'_> {
     /// Ranges of consecutive numbers that one failover lost. The writes are in order.
     pub(super) fn ranges(self, lost: &[Lost<'_>]) -> Vec<LostWrites> {
         let joins = |one: &Lost<'_>, next: &Lost<'_>| {
-            one.number + 1 == next.number && self.suspect(one) == self.suspect(next)
+            let kind = |it: &Lost<'_>| (self.suspect(it), it.missed, it.output.is_some());
+            one.number.abs_diff(next.number) == 1 && kind(one) == kind(next)
         };
         let ranges = lost.chunk_by(joins);
         ranges.filter_map(|it| self.range(it)).collect()
     }
 
-    /// The place of the first failover after a write was last stored; without one, of the first
-    /// step after it began.
+    /// Returns the place of the first failover while a value went missing; without one, that of the
+    /// first step after its write began.
     fn suspect(self, write: &Lost<'_>) -> Result<usize, usize> {
-        let failover = self.failovers.partition_point(|it| it.at <= write.stored);
-        match failover < self.failovers.len() {
-            true => Ok(failover),
-            false => Err(self.steps_before(write)),
+        let place = self.failovers.partition_point(|it| it.at <= write.stored);
+        match self.failovers.get(place) {
+            Some(failover) if write.missed.is_none_or(|it| failover.at < it) => Ok(place),
+            _ => Err(self.steps_before(write)),
         }
     }
 
@@ -70,13 +75,19 @@ impl Suspects<'_> {
             first: first.number,
             last: last.number,
             count: range.len(),
-            acknowledged_from: first.acknowledged.into(),
-            acknowledged_until: last.acknowledged.into(),
-            output: first.output.to_owned(),
+            was_acknowledged: first.output.is_some(),
+            acknowledged_from: range.iter().map(|it| it.known).min()?.into(),
+            acknowledged_until: range.iter().map(|it| it.known).max()?.into(),
+            last_seen: range.iter().map(|it| it.stored).min()?.into(),
+            first_missed: first.missed.map(Into::into),
+            output: first.output.unwrap_or_default().to_owned(),
             previous_fault: earlier.last().map(|it| it.step.clone()),
             next_fault: match failover {
                 Some(failover) => failover.cause.clone(),
-                None => later.first().map(|it| it.step.clone()),
+                None => {
+                    let is_in_time = |it: &&Disruption| first.missed.is_none_or(|at| it.at < at);
+                    later.first().filter(is_in_time).map(|it| it.step.clone())
+                }
             },
             failover: failover.map(|it| it.failover.clone()),
         })

@@ -37,13 +37,13 @@ fn of_commands(commands: &WorkloadCommands, plan: &Plan) -> BTreeSet<GroupId> {
 }
 
 /// The resources of a role that run a program of the user's.
-pub(super) fn programs(plan: &Plan, role: GroupId) -> BTreeSet<ResourceId> {
+pub(crate) fn programs(plan: &Plan, role: GroupId) -> BTreeSet<ResourceId> {
     let own = plan.programs_of_resources().filter(|it| it.1.group == role);
     own.map(|(id, _)| id).collect()
 }
 
 /// The disks of a role that its owner mounts, each with its path.
-pub(super) fn mounted_disks(plan: &Plan, role: GroupId) -> Vec<(DiskId, &str)> {
+pub(crate) fn mounted_disks(plan: &Plan, role: GroupId) -> Vec<(DiskId, &str)> {
     let mounted = plan.model.of_group(role).filter_map(|(_, it)| {
         let ResourceParameters::PhysicalDisk { disk, .. } = it.parameters else {
             return None;

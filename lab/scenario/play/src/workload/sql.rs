@@ -95,9 +95,10 @@ impl SqlClient {
         let lost = lost.map(|(number, commit)| Lost {
             number,
             started: commit.at,
-            acknowledged: commit.at,
+            known: commit.at,
             stored: commit.at,
-            output: "",
+            missed: None,
+            output: Some(""),
         });
         suspects.ranges(&lost.collect::<Vec<_>>())
     }

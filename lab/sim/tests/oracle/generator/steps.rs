@@ -32,6 +32,8 @@ pub(super) const FAULTS: Table = &[
     (3, "fault: { witness: <nodes>, do: unreachable<lasting> }<witness>"),
     (10, "fault: { lun: <lun>, do: <offline|offline|full|corrupt-root|corrupt-table><lasting> }"),
     (2, "fault: { lun: <lun>, do: fail<lasting> }"),
+    (2, "fault: { lun: <lun>, do: medium-error<|, blocks: [0, 63]><lasting> }"),
+    (1, "fault: { lun: <lun>, do: torn-writes }; fault: { array: <array>, do: restart }"),
     (2, "fault: { lun: <lun>, do: unreachable, from: <nodes><lasting> }"),
     (3, "fault: { lun: <lun>, do: slow, latency: <200ms|10s><lasting> }"),
     (3, "fault: { lun: <lun>, do: <corrupt|clear-reservations> }"),

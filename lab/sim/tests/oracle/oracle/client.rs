@@ -191,7 +191,9 @@ impl Client<'_> {
         if !paths.reaches(node, disk, &self.world.networks) || !paths.is_healthy(disk) {
             return Answer::No(Cause::DiskLost);
         }
-        let is_impaired = !paths.latency(disk).is_zero() || paths.has(Rule::Full(disk));
+        let is_impaired = !paths.latency(disk).is_zero()
+            || paths.has(Rule::Full(disk))
+            || paths.bad_blocks(disk).next().is_some();
         Answer::unless(is_impaired, Answer::Unsure)
     }
 

@@ -12,6 +12,7 @@ use crate::model::{
 };
 use crate::resolve::selector::{Domain, Selecting};
 use crate::rule::Rule;
+use crate::source::Span;
 use crate::syntax::forms::forms;
 use crate::syntax::{At, Decoder, Drift, ImpairmentSpec, Natural, SelectorSpec, Text};
 
@@ -132,6 +133,13 @@ forms! {
         "clear-reservations" {} => Some(LunFault::ClearReservations);
         /// Logical unit: has no room, refuses what is written.
         "full" {} => Some(LunFault::Full);
+        /// Logical unit: reads and writes fail, while its reservations still work.
+        "medium-error" {
+            /// The first and the last block that fail; left out: all.
+            optional blocks: Vec<At<Natural>>,
+        } => medium_error(blocks.as_deref(), rest.span, decoder);
+        /// Logical unit: a power loss of its array drops or tears what was not flushed.
+        "torn-writes" {} => Some(LunFault::TornWrites);
         /// Logical unit: its dirty bit is set.
         "corrupt" {} => Some(LunFault::Corrupt);
         /// Logical unit: the root directory of its volume cannot be listed, until it is healed.
@@ -390,4 +398,22 @@ fn of_account(
 ) -> Option<DirectoryFault> {
     let name = network_name(account, lab, decoder)?;
     Some(DirectoryFault::Account { name, fault })
+}
+
+fn medium_error(
+    blocks: Option<&[At<Natural>]>,
+    span: Span,
+    decoder: &mut Decoder<'_>,
+) -> Option<LunFault> {
+    let blocks = match blocks {
+        None => None,
+        Some([first, last]) if first.value.0 <= last.value.0 => Some((first.value.0, last.value.0)),
+        Some(given) => {
+            let message = "`blocks` is the first and the last block, such as [100, 199]";
+            let span = given.first().map_or(span, |it| it.span);
+            decoder.sink.error(Rule::BadValue, span, message);
+            return None;
+        }
+    };
+    Some(LunFault::MediumError { blocks })
 }

@@ -42,6 +42,8 @@ pub(super) fn of_rule(rule: Rule, world: &dyn Backend) -> Vec<Named> {
         | Rule::Silent(disk)
         | Rule::Slow(disk, _)
         | Rule::Broken(disk)
+        | Rule::BadBlocks(disk, ..)
+        | Rule::Tearing(disk)
         | Rule::Full(disk) => {
             let probe = super::Probe::Storage(Probe::Unit(disk, rule));
             vec![(names.of_disk(disk), probe)]
@@ -125,8 +127,13 @@ impl Probe {
 fn unit(disk: DiskId, rule: Rule, world: &dyn Backend) -> Finding {
     let has_rule = world.disk_paths.has(rule);
     let is_served = |nodes: NodeSet| nodes.iter().any(|it| world.serves(it, disk));
+    let unit = world.plan.disks.iter().find(|it| it.id == disk);
+    let is_beyond = |block: u32| unit.is_none_or(|it| it.blocks <= block.into());
     match rule {
         Rule::Slow(..) => Finding::shown(has_rule, "it answers late"),
+        Rule::BadBlocks(_, first, _) if is_beyond(first) => Finding::missed("it has no such block"),
+        Rule::BadBlocks(..) => Finding::shown(has_rule, "its blocks fail"),
+        Rule::Tearing(_) => Finding::shown(has_rule, "a power loss would tear its writes"),
         Rule::Full(_) => Finding::shown(has_rule, "it has no room"),
         Rule::UnitUnreachable(_, from) => Finding::shown(!is_served(from), "there is no path"),
         _ => Finding::shown(!is_served(world.plan.all()), "it serves no node"),

@@ -1,131 +1,201 @@
-//! What the writes and the final read of a `command` workload prove.
+//! What the writes and the reads of a `command` workload prove.
 
 use std::ops::Range;
 
 use base::Timestamp;
+use file::model::Anomaly;
 
-use super::numbers::Numbers;
-use super::{CommandClient, Write};
-use crate::report::writes::{LostWrites, Writes};
+use super::set::Write;
+use super::{CommandClient, Phase};
+use crate::report::ranges::Ranges;
+use crate::report::writes::{AnomalySeen, LostWrites, Writes};
 use crate::workload::lost::{Disruption, Lost, Suspects};
 
+const ANOMALIES: [Anomaly; 4] = [
+    Anomaly::DamagedRecord,
+    Anomaly::StaleRead,
+    Anomaly::UnwrittenValue,
+    Anomaly::Duplicate,
+];
+
 impl CommandClient {
-    /// The result. `further_doubt` is asked if all writes were read back, and none is lost.
+    /// Returns the result. `further_doubt` is asked if all was read back, and nothing is wrong.
     pub(in crate::workload) fn assess(
         &self,
         suspects: Suspects<'_>,
         further_doubt: impl FnOnce() -> Option<String>,
     ) -> Writes {
-        let stored = self.stored.as_ref().ok();
+        let (history, stored) = (&self.history, self.final_read());
         let lost_writes = self.lost(suspects);
         let acknowledged = self.acknowledged().count();
-        let applied = |stored: &Numbers| {
-            self.failed()
-                .filter(|it| stored.all.contains(&it.number) && !self.is_stale(it.number))
-                .count()
+        let applied = |stored: &Ranges| {
+            let found = self.failed().filter(|it| stored.contains(it.number));
+            found.filter(|it| !history.is_inherited(it.number)).count()
         };
-        let duplicated = |it: &Numbers| it.repeated.iter().filter(|n| self.has_tried(**n)).count();
-        Writes {
+        let repeated = history
+            .repeated
+            .keys()
+            .filter(|it| history.write(**it).is_some());
+        let is_checked = stored.is_some() || !lost_writes.is_empty();
+        let mut writes = Writes {
             acknowledged,
-            lost: stored.map(|_| lost_writes.iter().map(|it| it.count).sum()),
-            indeterminate: self.writes.len() - acknowledged,
+            lost: is_checked.then(|| lost_writes.iter().map(|it| it.count).sum()),
+            indeterminate: history.writes.len() - acknowledged,
             indeterminate_applied: stored.map(applied),
-            duplicated: stored.map(duplicated),
+            duplicated: stored.map(|_| repeated.count()),
+            anomalies: self.anomalies().collect(),
             failovers: suspects.failovers.len(),
             timeline: self.timeline(),
-            inconclusive: match lost_writes.is_empty() {
-                true => self.doubt(suspects, further_doubt),
-                false => None,
-            },
+            calls: self.calls(),
             lost_writes,
+            ..Writes::default()
+        };
+        if !writes.has_failed() {
+            writes.inconclusive = self.doubt(suspects, further_doubt);
         }
+        writes
+    }
+
+    /// Returns what the reads so far show, if the run fails for it whatever later reads print.
+    pub(crate) fn certain_failure(&self) -> Option<String> {
+        let missing: Ranges = self.history.missing().map(|it| it.0).collect();
+        if !missing.is_empty() && self.forbids(Anomaly::StaleRead) {
+            return Some(format!("a read lacks {missing}"));
+        }
+        self.anomalies().find(|it| it.fails).map(|it| it.what)
+    }
+
+    fn forbids(&self, anomaly: Anomaly) -> bool {
+        self.commands.forbidden.contains(&anomaly)
+    }
+
+    fn final_read(&self) -> Option<&Ranges> {
+        let last = self.history.reads.last()?.result.as_ref().ok();
+        last.filter(|_| self.phase == Phase::Done { was_read: true })
+    }
+
+    fn anomalies(&self) -> impl Iterator<Item = AnomalySeen> {
+        ANOMALIES.into_iter().filter_map(|it| self.anomaly(it))
+    }
+
+    fn anomaly(&self, anomaly: Anomaly) -> Option<AnomalySeen> {
+        let found = self.history.found(anomaly);
+        let (first, values) = (
+            found.values().min(),
+            found.keys().copied().collect::<Ranges>(),
+        );
+        let (at, what) = match anomaly {
+            Anomaly::DamagedRecord => {
+                let (at, line) = self.history.damaged.as_ref()?;
+                (at, format!("a read printed the damaged record `{line}`"))
+            }
+            Anomaly::StaleRead => (
+                first?,
+                format!("a read lacked {values}, which a later one had"),
+            ),
+            // Without a first read they may be from an earlier run.
+            Anomaly::UnwrittenValue if !self.history.has_first_read() => return None,
+            Anomaly::UnwrittenValue => (first?, format!("a read had {values}, which nobody wrote")),
+            Anomaly::Duplicate => (
+                first?,
+                format!("a read had {values} more than once, although no fault met those writes"),
+            ),
+        };
+        Some(AnomalySeen {
+            rule: anomaly.rule(),
+            at: (*at).into(),
+            what,
+            fails: self.forbids(anomaly),
+        })
     }
 
     fn acknowledged(&self) -> impl Iterator<Item = (&Write, Timestamp)> {
-        let writes = self.writes.iter();
-        writes.filter_map(|it| Some((it, it.acknowledged.as_ref()?.0)))
+        let writes = self.history.writes.iter();
+        writes.filter_map(|it| Some((it, it.acknowledged()?)))
     }
 
-    /// The times of the writes that began and were acknowledged within a time. A number that was
-    /// stored before the run shows nothing, and does not count.
+    /// Returns the times of the writes that began and were acknowledged within a time. A number
+    /// that was stored before the run shows nothing, and does not count.
     pub(in crate::workload) fn acknowledged_within(
         &self,
         time: Range<Timestamp>,
     ) -> impl Iterator<Item = Range<Timestamp>> {
-        let before = self.writes.partition_point(|it| it.started < time.start);
-        let writes = self.writes[before..].iter();
+        let writes = &self.history.writes;
+        let writes = writes[writes.partition_point(|it| it.started < time.start)..].iter();
         let writes = writes.take_while(move |it| it.started < time.end);
-        let own = writes.filter(|it| !self.is_stale(it.number));
-        own.filter_map(|it| Some(it.started..it.acknowledged.as_ref()?.0))
+        let own = writes.filter(|it| !self.history.is_inherited(it.number));
+        own.filter_map(|it| Some(it.started..it.acknowledged()?))
             .filter(move |it| it.end <= time.end)
     }
 
-    /// How a typical write within a time has failed, to follow a sentence; empty if none did. The
-    /// first and the last ones fail because the server is starting or stopping.
-    pub(in crate::workload) fn error_within(&self, time: Range<Timestamp>) -> String {
+    /// Returns how a typical write within a time has failed, to follow a sentence; empty if none
+    /// did. The first and the last ones fail because the server is starting or stopping.
+    pub(crate) fn error_within(&self, time: Range<Timestamp>) -> String {
         let failed = self.failed().filter(|it| time.contains(&it.started));
         let failed: Vec<&Write> = failed.collect();
         let typical = failed.get(failed.len() / 2);
-        let error = typical.and_then(|it| Some((it.number, self.error_of(it)?)));
+        let error = typical.and_then(|it| Some((it.number, it.result.as_ref().err()?)));
         error.map_or(String::new(), |(number, it)| {
             format!("; write {number} {it}")
         })
     }
 
     fn failed(&self) -> impl DoubleEndedIterator<Item = &Write> {
-        self.writes.iter().filter(|it| it.acknowledged.is_none())
+        self.history.writes.iter().filter(|it| it.result.is_err())
     }
 
-    fn error_of(&self, write: &Write) -> Option<&str> {
-        let mut errors = self.write_errors.iter();
-        let (_, error) = errors.rfind(|(since, _)| *since <= write.started)?;
-        Some(error)
-    }
-
-    /// Whether a write was acknowledged, and the final read did not find it.
-    pub(super) fn is_lost(&self, write: &Write) -> bool {
-        let stored = self.stored.as_ref();
-        write.acknowledged.is_some() && stored.is_ok_and(|it| !it.all.contains(&write.number))
+    /// Returns whether a value is lost. Without a final read the last one may have been stale,
+    /// which counts only where that fails the run too.
+    pub(super) fn is_lost(&self, number: i64) -> bool {
+        let value = self.history.values.get(&number);
+        value.is_some_and(|it| it.missed.is_some())
+            && (self.final_read().is_some() || self.forbids(Anomaly::StaleRead))
     }
 
     fn lost(&self, suspects: Suspects<'_>) -> Vec<LostWrites> {
-        let missing = self.writes.iter().filter(|it| self.is_lost(it));
-        let lost = missing.filter_map(|write| {
-            let (acknowledged, output) = write.acknowledged.as_ref()?;
-            Some(Lost {
-                number: write.number,
-                started: write.started,
-                acknowledged: *acknowledged,
-                stored: write
-                    .found
-                    .map_or(*acknowledged, |it| it.max(*acknowledged)),
-                output,
-            })
+        let missing = self.history.missing().filter(|it| self.is_lost(it.0));
+        let lost = missing.map(|(number, value)| {
+            let write = self.history.write(number);
+            let acknowledged = write.and_then(Write::acknowledged);
+            Lost {
+                number,
+                started: write.map_or(value.known, |it| it.started),
+                known: acknowledged.unwrap_or(value.known),
+                stored: value.stored,
+                missed: value.missed,
+                output: write.and_then(|it| it.result.as_deref().ok()),
+            }
         });
         suspects.ranges(&lost.collect::<Vec<_>>())
     }
 
-    /// Why the absence of lost writes proves nothing.
+    /// Returns why the absence of lost writes proves nothing.
     fn doubt(
         &self,
         suspects: Suspects<'_>,
         further_doubt: impl FnOnce() -> Option<String>,
     ) -> Option<String> {
-        let last_write = self.failed().next_back().and_then(|it| self.error_of(it));
+        let last_write = self
+            .failed()
+            .next_back()
+            .and_then(|it| it.result.as_ref().err());
         let last_write = last_write.map_or(String::new(), |it| format!("; the last write {it}"));
-        if self.slowest.is_none() {
+        if self.acknowledged.is_none() {
             return Some(format!("no write was acknowledged{last_write}"));
         }
         self.commands.read.as_ref()?;
         let settle = file::span_text(self.commands.settle);
-        let stored = match &self.stored {
-            Ok(stored) => stored,
-            Err(why) => {
-                return Some(format!(
-                    "no final read succeeded within {settle} (`settle`); the last one {why}"
-                ));
-            }
-        };
+        if self.final_read().is_none() {
+            let last = self
+                .history
+                .reads
+                .last()
+                .and_then(|it| it.result.as_ref().err());
+            let why = last.map_or("was not started", String::as_str);
+            return Some(format!(
+                "no final read succeeded within {settle} (`settle`); the last one {why}"
+            ));
+        }
         if !self.has_recovered {
             let last = suspects.failovers.last();
             let silent = last.filter(|it| !self.has_written_since(it.at));
@@ -135,17 +205,18 @@ impl CommandClient {
                  scenario{since}{last_write}"
             ));
         }
-        let doubt = self.foreign(stored).or_else(further_doubt);
-        doubt.or_else(|| self.untested(suspects.steps))
+        let doubt = self.foreign().or_else(|| self.untested(suspects.steps));
+        doubt.or_else(further_doubt)
     }
 
     /// Numbers from another source could just as well have replaced lost ones.
-    fn foreign(&self, stored: &Numbers) -> Option<String> {
-        let mut numbers = stored.all.iter();
-        let foreign = numbers.find(|it| !self.has_tried(**it) && !self.is_stale(**it))?;
+    fn foreign(&self) -> Option<String> {
+        let is_allowed = self.commands.allowed.contains(&Anomaly::UnwrittenValue);
+        let mut found = self.history.found(Anomaly::UnwrittenValue).into_keys();
+        let foreign = found.find(|it| *it > 0).filter(|_| !is_allowed)?;
         Some(format!(
-            "the final read printed {foreign}, which was neither written nor there at the start; \
-             the workload needs a table, key or file of its own"
+            "a read printed {foreign}, which was neither written nor there at the start; the \
+             workload needs a table, key or file of its own"
         ))
     }
 
@@ -155,7 +226,7 @@ impl CommandClient {
         let last = last_fault.or(disruptions.last())?;
         let mut own = self
             .acknowledged()
-            .filter(|(it, _)| !self.is_stale(it.number));
+            .filter(|it| !self.history.is_inherited(it.0.number));
         own.all(|(_, at)| at > last.at).then(|| {
             format!(
                 "no write was acknowledged before {}, so none could be lost; let the workload \

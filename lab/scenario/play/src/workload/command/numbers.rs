@@ -7,17 +7,22 @@ use crate::shell::{Finished, printable};
 /// Characters of an invalid line that a message shows.
 const LINE_CHARACTERS_MAX: usize = 200;
 
-/// The numbers in a store. Those that no write can have, such as 0, are left out.
+/// The numbers that a read has printed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Numbers {
-    pub(super) all: BTreeSet<u64>,
+pub(crate) struct Numbers {
+    pub(super) all: BTreeSet<i64>,
     /// Those that were printed more than once.
-    pub(super) repeated: BTreeSet<u64>,
+    pub(super) repeated: BTreeSet<i64>,
+    /// The first line that is no number.
+    pub(super) damaged: Option<String>,
 }
 
 impl Numbers {
-    /// What a read has found, or why its output cannot be trusted.
-    pub(super) fn printed_by(read: &Finished) -> Result<Self, String> {
+    /// Returns what a read has found, or why its output cannot be trusted.
+    ///
+    /// Other text among the numbers is a damaged record if the command `prints_only_numbers`, as an
+    /// earlier read has shown. Otherwise it may be a heading, or an error message.
+    pub(super) fn printed_by(read: &Finished, prints_only_numbers: bool) -> Result<Self, String> {
         if !read.is_success() {
             return Err(read.describe(0));
         }
@@ -33,22 +38,23 @@ impl Numbers {
         let mut numbers = Self::default();
         // After a power-off, a file has zero bytes in place of what was appended and not synced.
         let lines = read.stdout.split(['\n', '\0']).map(str::trim);
-        for line in lines.filter(|it| !it.is_empty()) {
-            numbers.add(line.parse().map_err(|_| not_a_number(line))?);
-        }
-        Ok(numbers)
-    }
-
-    fn add(&mut self, number: i128) {
-        if let Ok(number @ 1..) = u64::try_from(number)
-            && !self.all.insert(number)
-        {
-            self.repeated.insert(number);
+        lines
+            .filter(|it| !it.is_empty())
+            .for_each(|it| numbers.add(it));
+        match &numbers.damaged {
+            Some(line) if !prints_only_numbers || numbers.all.is_empty() => {
+                Err(format!("printed `{line}`, which is not a number"))
+            }
+            _ => Ok(numbers),
         }
     }
-}
 
-fn not_a_number(line: &str) -> String {
-    let line = printable(line, LINE_CHARACTERS_MAX);
-    format!("printed `{line}`, which is not a number")
+    fn add(&mut self, line: &str) {
+        match line.parse() {
+            Ok(number) if self.all.insert(number) => {}
+            Ok(number) => drop(self.repeated.insert(number)),
+            Err(_) if self.damaged.is_some() => {}
+            Err(_) => self.damaged = Some(printable(line, LINE_CHARACTERS_MAX)),
+        }
+    }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::*;
-use crate::report::writes::{FailoverRef, StepRef, Writes};
+use crate::report::writes::{FailoverRef, LostWrites, StepRef, Writes};
 use crate::shell::End;
 use crate::workload::lost::{Disruption, Explained, Suspects};
 
@@ -15,7 +15,7 @@ const EVERY: Duration = Duration::from_millis(100);
 #[derive(Default)]
 struct Server {
     now: Timestamp,
-    numbers: Vec<u64>,
+    numbers: Vec<i64>,
     is_down: bool,
     is_read_only: bool,
     latency: Duration,
@@ -85,6 +85,8 @@ impl Test {
             read: Some("read".to_owned()),
             timeout: Duration::from_secs(5),
             settle: Duration::from_secs(3),
+            forbidden: vec![Anomaly::DamagedRecord],
+            allowed: Vec::new(),
         };
         Self {
             client: CommandClient::new(Station(3), commands, EVERY),
@@ -95,6 +97,26 @@ impl Test {
             faults: Vec::new(),
             failovers: Vec::new(),
         }
+    }
+
+    /// As in a file with `lab: 4`.
+    fn strict() -> Self {
+        let mut test = Self::new();
+        let more = [
+            Anomaly::StaleRead,
+            Anomaly::UnwrittenValue,
+            Anomaly::Duplicate,
+        ];
+        test.client.commands.forbidden.extend(more);
+        test
+    }
+
+    /// Waits for the read that comes before a fault.
+    fn read(&mut self) -> &mut Self {
+        while !self.client.has_read(self.server.now) {
+            self.run(1);
+        }
+        self
     }
 
     fn run(&mut self, millis: u64) -> &mut Self {
@@ -118,6 +140,7 @@ impl Test {
             text: "fault".to_owned(),
         };
         let is_fault = true;
+        self.client.note_disruption(at);
         self.faults.push(Disruption { at, is_fault, step });
         self.with(change)
     }
@@ -321,5 +344,158 @@ fn a_read_that_cannot_be_trusted_is_retried_and_then_inconclusive() {
 #[test]
 fn blank_lines_padding_zero_bytes_and_carriage_returns_are_ignored() {
     let read = printed(0, "\r\n  1\r\n\n2 \n-1\n\0\0\x003", "a warning");
-    assert_eq!(Numbers::printed_by(&read).unwrap().all, [1, 2, 3].into());
+    assert_eq!(
+        Numbers::printed_by(&read, false).unwrap().all,
+        [-1, 1, 2, 3].into()
+    );
+}
+
+fn broken_rules(writes: &Writes) -> Vec<&'static str> {
+    let failing = writes.anomalies.iter().filter(|it| it.fails);
+    let lost = writes.loss().map(|_| "no-lost-ack");
+    lost.into_iter().chain(failing.map(|it| it.rule)).collect()
+}
+
+#[test]
+fn a_value_that_the_lab_did_not_write_is_lost_too() {
+    let mut test = Test::new();
+    test.with(|it| it.numbers.extend([0, 500])).run(2_000);
+    let writes = test
+        .failover(|it| drop(it.numbers.drain(..2)))
+        .finish()
+        .result();
+    assert_eq!(
+        writes.loss().unwrap(),
+        "2 values that were acknowledged or read were lost: 0, 500"
+    );
+}
+
+#[test]
+fn a_loss_before_the_read_of_a_fault_is_not_blamed_on_that_fault() {
+    let mut test = Test::new();
+    test.run(2_000)
+        .with(|it| it.numbers.retain(|n| *n != 5))
+        .read();
+    let lost = test
+        .failover(|it| it.numbers.retain(|n| *n != 6))
+        .finish()
+        .result()
+        .lost_writes;
+    let blamed = |it: &LostWrites| (it.first, it.failover.is_some(), it.next_fault.is_some());
+    assert_eq!(
+        Vec::from_iter(lost.iter().map(blamed)),
+        [(5, false, false), (6, true, true)]
+    );
+}
+
+#[test]
+fn values_that_the_final_read_finds_at_a_later_attempt_were_stale() {
+    let mut test = Test::strict();
+    test.run(2_000)
+        .failover(|it| it.numbers.retain(|n| *n != 5));
+    let writes = test
+        .finish()
+        .run(2_000)
+        .with(|it| it.numbers.push(5))
+        .result();
+    assert_eq!(broken_rules(&writes), ["no-stale-read"]);
+}
+
+#[test]
+fn a_damaged_record_fails_and_hides_no_loss() {
+    let mut test = Test::new();
+    test.run(2_000)
+        .read()
+        .failover(|it| it.read = Some(printed(0, "1?7\n2\n", "")));
+    let writes = test.finish().result();
+    assert_eq!(broken_rules(&writes), ["no-lost-ack", "no-damaged-record"]);
+}
+
+#[test]
+fn a_duplicate_of_a_write_that_met_a_fault_may_be_a_retry() {
+    let mut test = Test::strict();
+    test.run(1_015)
+        .failover(|_| {})
+        .run(100)
+        .with(|it| it.numbers.push(11));
+    let writes = test.finish().result();
+    assert_eq!((writes.duplicated, writes.has_failed()), (Some(1), false));
+}
+
+#[test]
+fn a_burst_keeps_its_clients_busy_and_does_not_flood_a_server_that_is_down() {
+    for (is_down, counts) in [(false, 400..420), (true, 20..70)] {
+        let mut test = Test::strict();
+        let now = test.run(1_000).with(|it| it.is_down = is_down).server.now;
+        test.client.burst(now, now + Duration::from_secs(1), 4);
+        let writes = test
+            .run(1_000)
+            .with(|it| it.is_down = false)
+            .finish()
+            .result();
+        let count = writes.acknowledged + writes.indeterminate;
+        assert!(counts.contains(&count) && !writes.has_failed(), "{count}");
+    }
+}
+
+/// Each seed has five failovers amid bursts, and at most one defect.
+#[test]
+fn every_generated_defect_breaks_its_own_rule_and_no_sound_run_breaks_any() {
+    let rules = [
+        "",
+        "no-lost-ack",
+        "no-stale-read",
+        "no-unwritten-value",
+        "no-duplicate",
+    ];
+    for seed in 0..100 {
+        let (mut rng, mut test) = (base::Rng::new(seed, 1), Test::strict());
+        let (rule, round) = (*rng.pick(&rules).unwrap(), rng.below(5));
+        for this in 0..5 {
+            let now = test.run(1_100).read().server.now;
+            test.client.burst(now, now + Duration::from_millis(300), 3);
+            test.run(rng.between(1, 299))
+                .fault(|it| it.is_down = true)
+                .run(rng.below(1_500));
+            let (victim, planted) = (rng.between(1, 5).cast_signed(), this == round);
+            test.failover(|it| {
+                it.is_down = false;
+                match rule {
+                    "no-lost-ack" | "no-stale-read" if planted => {
+                        it.numbers.retain(|n| *n != victim)
+                    }
+                    "no-unwritten-value" if planted => it.numbers.push(9_999),
+                    "no-duplicate" if planted => it.numbers.push(victim),
+                    _ => {}
+                }
+            });
+            let comes_back = planted && rule == "no-stale-read";
+            test.run(700)
+                .with(|it| it.numbers.extend(comes_back.then_some(victim)));
+        }
+        assert_eq!(
+            broken_rules(&test.finish().result()).concat(),
+            rule,
+            "seed {seed}"
+        );
+    }
+}
+
+#[test]
+fn a_crash_state_needs_only_what_was_acknowledged_before_it() {
+    let mut test = Test::strict();
+    let expected = test
+        .run(2_000)
+        .client
+        .expected_at("rows", Timestamp(250_000_000));
+    let check = |output| test.client.check_state(&expected, &printed(0, output, ""));
+    assert!(check("1\n2\n3\n").is_ok() && check("1\n2\n3\n9\n").is_ok());
+    for (output, why) in [
+        ("1\n3\n", "it lacks 2,"),
+        ("1\n2\n3\n3\n", "3 more than once"),
+        ("1\n2\n3\n77\n", "77, which nobody wrote"),
+        ("1\n2\n3\n4x\n", "damaged record `4x`"),
+    ] {
+        assert!(check(output).unwrap_err().what.contains(why), "{output}");
+    }
 }

@@ -1,0 +1,151 @@
+//! The log of a mounted disk's writes and flushes, from which the lab builds crash states.
+//!
+//! An entry is three little-endian `u64` (time, byte offset on the disk, length) and then the data;
+//! a flush has the length 0. It is written after the disk has done the work and before the kernel
+//! hears of that, so whatever a program acknowledges after a flush comes after it in time. The log
+//! lives only as long as its lab.
+
+use std::fs::File;
+use std::io::{self, Write};
+use std::ops::Range;
+use std::os::unix::fs::{FileExt, MetadataExt};
+
+use base::Timestamp;
+use shares::BlockDisk;
+
+use crate::clock::Clock;
+
+const HEAD_BYTES: usize = 24;
+/// The recording ends at this size. Its start is enough to build states from.
+const BYTES_MAX: u64 = 1 << 30;
+
+/// An entry of a log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    /// When the disk had done it.
+    pub at: Timestamp,
+    /// The bytes of the disk that were written; empty for a flush.
+    pub bytes: Range<u64>,
+    /// Where their content is in the log.
+    pub position: u64,
+}
+
+/// Returns the complete entries of a log.
+///
+/// # Errors
+/// The log cannot be read.
+pub fn entries(log: &File) -> io::Result<Vec<Entry>> {
+    let (length, mut position, mut all) = (log.metadata()?.len(), 0, Vec::new());
+    while position + HEAD_BYTES as u64 <= length {
+        let mut head = [[0; 8]; 3];
+        log.read_exact_at(head.as_flattened_mut(), position)?;
+        let [at, offset, size] = head.map(u64::from_le_bytes);
+        position += HEAD_BYTES as u64;
+        if size > length - position {
+            break;
+        }
+        all.push(Entry {
+            at: Timestamp(at),
+            bytes: offset..offset.saturating_add(size),
+            position,
+        });
+        position += size;
+    }
+    Ok(all)
+}
+
+/// A disk whose writes and flushes are logged.
+pub(super) struct Recorded<D> {
+    disk: D,
+    clock: Clock,
+    /// Absent if nothing is recorded, or no more.
+    log: Option<File>,
+    /// Reused for each entry.
+    buffer: Vec<u8>,
+    written: u64,
+}
+
+impl<D> Recorded<D> {
+    pub(super) fn new(disk: D, log: Option<File>, clock: Clock) -> Self {
+        Self {
+            disk,
+            clock,
+            log,
+            buffer: Vec::new(),
+            written: 0,
+        }
+    }
+
+    /// A log with a gap would be wrong, so the first entry that does not fit ends it.
+    fn record(&mut self, offset: u64, data: &[u8]) {
+        let Some(log) = &mut self.log else {
+            return;
+        };
+        let head = [self.clock.mono().0, offset, data.len() as u64].map(u64::to_le_bytes);
+        self.buffer.clear();
+        self.buffer.extend_from_slice(head.as_flattened());
+        self.buffer.extend_from_slice(data);
+        self.written += self.buffer.len() as u64;
+        if self.written > BYTES_MAX || log.write_all(&self.buffer).is_err() {
+            self.log = None;
+        }
+    }
+}
+
+impl<D: BlockDisk> BlockDisk for Recorded<D> {
+    fn block_bytes(&self) -> u32 {
+        self.disk.block_bytes()
+    }
+
+    fn blocks(&self) -> u64 {
+        self.disk.blocks()
+    }
+
+    fn read(&mut self, lba: u64, into: &mut [u8]) -> io::Result<()> {
+        self.disk.read(lba, into)
+    }
+
+    fn write(&mut self, lba: u64, from: &[u8]) -> io::Result<()> {
+        self.disk.write(lba, from)?;
+        self.record(lba * u64::from(self.block_bytes()), from);
+        Ok(())
+    }
+
+    fn sync(&mut self) -> io::Result<()> {
+        self.disk.sync()?;
+        // The lab ends a recording by deleting its log.
+        self.log
+            .take_if(|it| it.metadata().is_ok_and(|it| it.nlink() == 0));
+        self.record(0, &[]);
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use shares::ImageFile;
+    use tempfile::NamedTempFile;
+
+    use super::*;
+
+    #[test]
+    fn a_log_has_what_the_disk_took_until_it_is_deleted() {
+        let [image, log] = [(); 2].map(|()| NamedTempFile::new().unwrap());
+        image.as_file().set_len(1 << 20).unwrap();
+        let (disk, file) = (
+            ImageFile::open(image.path()).unwrap(),
+            log.reopen().unwrap(),
+        );
+        let mut disk = Recorded::new(disk, Some(log.reopen().unwrap()), Clock::start());
+        disk.write(2, &[7; 1_024]).unwrap();
+        disk.sync().unwrap();
+        disk.write(5, &[8; 512]).unwrap();
+        log.close().unwrap();
+        disk.sync().unwrap();
+        disk.write(6, &[9; 512]).unwrap();
+        let bytes = || Vec::from_iter(entries(&file).unwrap().into_iter().map(|it| it.bytes));
+        assert_eq!(bytes(), [1_024..2_048, 0..0, 2_560..3_072]);
+        file.set_len(file.metadata().unwrap().len() - 1).unwrap();
+        assert_eq!(bytes(), [1_024..2_048, 0..0]);
+    }
+}

@@ -1,0 +1,98 @@
+//! The writes that a member would still have in its cache, and so loses with its power.
+//!
+//! The coordinator applies every write at once, and remembers how to take it back. A sync ends
+//! that, and so does another node that reads or writes the file: Windows then breaks the first
+//! node's oplock, which makes it write its cache out.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use base::{NodeId, NodeSet};
+
+use super::protocol::{FileId, FileRequest};
+use super::store::Store;
+
+/// With more files, those without unsynced writes are forgotten.
+const FILES_MAX: usize = 65_536;
+
+/// A file that one node was the last to use, and has written.
+#[derive(Debug)]
+struct Cached {
+    writer: NodeId,
+    /// Its length before the unsynced writes; absent if there are none.
+    length: Option<u64>,
+    /// What they have overwritten, by offset, oldest first. A member syncs after 1,024 writes.
+    overwritten: Vec<(u64, Vec<u8>)>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Unsynced {
+    files: BTreeMap<FileId, Cached>,
+    /// The nodes that have written anything.
+    pub(super) writers: NodeSet,
+}
+
+impl Unsynced {
+    /// Takes note of a request before it is carried out.
+    pub(super) fn before(
+        &mut self,
+        node: NodeId,
+        request: &FileRequest,
+        store: &Store,
+    ) -> io::Result<()> {
+        let (FileRequest::Read { file, .. }
+        | FileRequest::Write { file, .. }
+        | FileRequest::Sync(file)
+        | FileRequest::Set(file, _)) = request
+        else {
+            return Ok(());
+        };
+        let own = self.files.remove(file).filter(|it| it.writer == node);
+        let synced = Cached {
+            writer: node,
+            length: None,
+            overwritten: Vec::new(),
+        };
+        let cached = match request {
+            FileRequest::Read { .. } => own,
+            FileRequest::Write { offset, data, .. } => {
+                let mut cached = own.unwrap_or(synced);
+                let length = cached.length.map_or_else(|| store.length(*file), Ok)?;
+                cached.length = Some(length);
+                if let Some(offset) = offset.filter(|it| *it < length) {
+                    cached
+                        .overwritten
+                        .push((offset, store.read(*file, offset, data.len())?));
+                }
+                self.writers.insert(node);
+                Some(cached)
+            }
+            _ => own.and(Some(synced)),
+        };
+        if self.files.len() >= FILES_MAX {
+            self.files.retain(|_, it| it.length.is_some());
+        }
+        self.files.extend(cached.map(|it| (*file, it)));
+        Ok(())
+    }
+
+    /// Takes back the unsynced writes of a node. Returns whether it was the last to use a file that
+    /// it has written, synced or not.
+    pub(super) fn lose(&mut self, node: NodeId, store: &Store) -> io::Result<bool> {
+        let own: Vec<_> = self
+            .files
+            .extract_if(.., |_, it| it.writer == node)
+            .collect();
+        for (file, cached) in &own {
+            if let Some(length) = cached.length {
+                store.restore(*file, length, cached.overwritten.iter().rev())?;
+            }
+        }
+        Ok(!own.is_empty())
+    }
+
+    /// Keeps the unsynced writes of a node that has left with its power on.
+    pub(super) fn keep(&mut self, node: NodeId) {
+        self.files.retain(|_, it| it.writer != node);
+    }
+}

@@ -1,0 +1,34 @@
+//! `replay --crash-state`: starts a lab's server on the disks that a failed drill has saved.
+
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context, Error};
+use file::model::{CrashStates, DrillStep, Lab};
+use file::rounds::{Rounds, recovery_time};
+use play::report::crash::CrashState;
+
+/// Returns the lab with a scenario that tests only the saved state.
+pub(super) fn lab_for(lab: &Lab, folder: &Path) -> anyhow::Result<Lab> {
+    let name = CrashState::load(folder).map_err(Error::msg)?.role;
+    let role = lab.group(&name);
+    let role =
+        role.with_context(|| format!("the state is of the role {name}, which this lab lacks"))?;
+    let within = lab.drill_steps().find_map(|it| match it {
+        DrillStep::CrashStates { within, .. } => Some(*within),
+        _ => None,
+    });
+    let rounds = Rounds {
+        lab,
+        role: Some(role),
+        position: role.position,
+        clients: 1,
+        within: within.unwrap_or(recovery_time(Duration::ZERO)),
+    };
+    let mut scenario = rounds.recovery([role]);
+    scenario.extend(rounds.crash_states(CrashStates::Saved(folder.to_owned())));
+    Ok(Lab {
+        scenario,
+        ..lab.clone()
+    })
+}

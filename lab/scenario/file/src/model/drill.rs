@@ -1,0 +1,86 @@
+//! The parts of a `drill`, which tries to make a user's server lose data.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use super::{Lab, StepKind};
+
+/// One way to interrupt a server while its clients write.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Round {
+    /// The owner loses power.
+    PowerOff,
+    /// The owner is cut off from the other nodes, while clients still reach it.
+    Partition,
+    /// The owner freezes, and thaws after the failover.
+    Freeze,
+    /// The role is moved.
+    Move,
+    /// The disk answers late, and then the owner loses power.
+    SlowDisk,
+    /// Another initiator takes the disk's reservation.
+    Preempt,
+    /// Writes and flushes fail for a moment, and then the owner loses power.
+    WriteErrors,
+    /// The owner loses power, and so does the next one while the server starts there.
+    SecondCrash,
+    /// The owner freezes too briefly for the other nodes to notice.
+    Stall,
+    /// The owner's cluster service is killed.
+    KillService,
+    /// The server's process is killed.
+    KillProgram,
+}
+
+/// A step of a drill that is no ordinary fault, action or expectation.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum DrillStep {
+    /// The `command` workloads read, and then write as fast as the server answers.
+    Burst {
+        /// How many writes of each workload run at once.
+        clients: u32,
+        /// How long the step lasts. The writes go on a little longer, until the next fault has hit.
+        lasts: Duration,
+    },
+    /// Waits until a program of the role begins to start.
+    AwaitStart {
+        /// The role.
+        role: String,
+        /// The step fails after this time.
+        within: Duration,
+    },
+    /// Waits until a new write of each `command` workload is acknowledged.
+    AwaitWrite {
+        /// The step fails after this time.
+        within: Duration,
+    },
+    /// Starts the role's programs on disks as a power loss could have left them.
+    CrashStates {
+        /// The role.
+        role: String,
+        /// The states to test.
+        states: CrashStates,
+        /// How long the server may take to start or stop on one of them.
+        within: Duration,
+    },
+}
+
+/// The crash states that a step tests.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum CrashStates {
+    /// At most so many, chosen from the disks' writes since their last mount.
+    Drawn(u32),
+    /// The one that an earlier run has saved in this folder.
+    Saved(PathBuf),
+}
+
+impl Lab {
+    /// Returns the steps of all drills of the scenario.
+    pub fn drill_steps(&self) -> impl Iterator<Item = &DrillStep> {
+        let steps = crate::resolve::flatten(&self.scenario).into_iter();
+        steps.filter_map(|step| match &step.kind {
+            StepKind::Drill(step) => Some(step),
+            _ => None,
+        })
+    }
+}

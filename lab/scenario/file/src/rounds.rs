@@ -1,0 +1,381 @@
+//! Turns the rounds of a `drill`, and those that `swarm` draws, into steps.
+//!
+//! A round is a burst of writes, its faults, and the wait until the server serves again. Faults
+//! heal by themselves, so a round works on any topology, also where the role cannot fail over.
+
+use std::time::Duration;
+
+use base::{GroupState, NodeState};
+
+use crate::model::{
+    Action, Backends, Claim, CrashStates, DrillStep, Ending, Expectation, Fault, FaultKind, Group,
+    GroupClaim, Lab, LunFault, LunRef, NodeClaim, NodeFault, Operation, Partition, ResourceFault,
+    ResourceKind, Round, Selector, Sides, Step, StepKind, Timing,
+};
+use crate::position::Position;
+use crate::span_text;
+
+/// What a recovery may take by default, beside four times the detection of a lost node. A shared
+/// volume whose file system has failed waits for its IsAlive, which is a minute apart.
+const RECOVERY: Duration = Duration::from_secs(90);
+/// Failovers of a role, and losses of a node, that the cluster puts up with.
+const FAILURES_MAX: u32 = 100_000;
+/// How soon a cluster service that has ended is started again.
+const SERVICE_RESTART: Duration = Duration::from_secs(2);
+/// The latency of a slow disk: longer than a client needs to see an early acknowledgement.
+const SLOW: Duration = Duration::from_millis(40);
+/// How long a disk fails its writes.
+const ERRORS: Duration = Duration::from_millis(400);
+/// How far the server's start has come when the second crash hits.
+const INTO_START: Duration = Duration::from_millis(100);
+/// How long clients write in each of the two bursts that crash states are taken from.
+const RECORDED: Duration = Duration::from_secs(2);
+
+/// Makes the steps of rounds against one role.
+#[derive(Debug, Clone, Copy)]
+pub struct Rounds<'a> {
+    /// The lab of the role.
+    pub lab: &'a Lab,
+    /// The role; without one, rounds hit the coordinator.
+    pub role: Option<&'a Group>,
+    /// The position that all steps get.
+    pub position: Position,
+    /// How many writes of each workload run at once in a burst.
+    pub clients: u32,
+    /// How long a recovery may take.
+    pub within: Duration,
+}
+
+/// Returns the default of [`Rounds::within`], given the time to detect a lost node.
+#[must_use]
+pub fn recovery_time(detection: Duration) -> Duration {
+    RECOVERY.saturating_add(detection.saturating_mul(4))
+}
+
+/// Keeps the cluster from giving up on roles and nodes that fail often, which would say nothing
+/// about an application.
+pub fn lift_limits(lab: &mut Lab) {
+    let cluster = &mut lab.cluster;
+    cluster.resiliency.quarantine_after = Some(FAILURES_MAX);
+    cluster.service_restart = Some(SERVICE_RESTART);
+    for group in &mut cluster.groups {
+        group.failover.limit = Some(FAILURES_MAX);
+    }
+}
+
+impl<'a> Rounds<'a> {
+    /// Returns what the lab lacks for a round, if anything.
+    #[must_use]
+    pub fn lacks(&self, round: Round) -> Option<&'static str> {
+        let members = self.lab.cluster.members.len();
+        let owners = |it: &Group| it.owners.possible.as_ref().map_or(members, Vec::len);
+        let movable = self.role.filter(|it| owners(it) > 1);
+        let (has, what) = match round {
+            Round::PowerOff | Round::Freeze | Round::Stall | Round::KillService => (true, ""),
+            Round::Partition => (members > 1, "a second node"),
+            Round::Move => (
+                movable.is_some_and(|it| !it.locked),
+                "a role that can be moved",
+            ),
+            // After its restarts are used up, a program needs another node.
+            Round::KillProgram => (
+                movable.and(self.program()).is_some(),
+                "a program with a second possible owner",
+            ),
+            Round::SecondCrash => (self.program().is_some(), "a program in the role"),
+            Round::SlowDisk | Round::Preempt | Round::WriteErrors => (
+                !self.disks().is_empty(),
+                "a disk with `mount` on an array of the lab's own",
+            ),
+        };
+        (!has).then_some(what)
+    }
+
+    /// Returns whether the role mounts disks whose writes can be recorded for crash states.
+    pub(crate) fn has_crash_states(&self) -> bool {
+        let mut disks = self.own_disks().peekable();
+        disks.peek().is_some() && disks.all(|it| self.is_emulated(it)) && self.program().is_some()
+    }
+
+    /// Returns the steps of a round without its recovery. Clients write for `writing` before each
+    /// fault, and a fault of a node heals after `lasts`.
+    #[must_use]
+    pub fn round(&self, round: Round, writing: Duration, lasts: Duration) -> Vec<Step> {
+        let node = |fault, word| self.of_owner(fault, word, lasts);
+        let (burst, wait) = (|| self.burst(writing), || self.wait(lasts));
+        let power_off = || node(NodeFault::PowerOff, "power-off");
+        let faults = match round {
+            Round::PowerOff => vec![power_off(), wait()],
+            Round::Freeze | Round::Stall => vec![node(NodeFault::Pause, "freeze"), wait()],
+            Round::Partition => vec![self.partition(lasts), wait()],
+            Round::KillService => vec![self.kill_service(), wait()],
+            Round::KillProgram => self.kill_program().into_iter().chain([wait()]).collect(),
+            Round::Move => Vec::from_iter(self.relocate()),
+            Round::SlowDisk => {
+                let slow = self.slow_disks(writing * 2).into_iter();
+                slow.chain([burst(), power_off(), wait()]).collect()
+            }
+            Round::Preempt => {
+                let fault = LunFault::PreemptReservation {
+                    by: Selector::Any(1),
+                };
+                let fault = self.of_disks(&fault, "preempt-reservation, by: any 1", None);
+                fault.into_iter().chain([wait()]).collect()
+            }
+            // A server that takes a failed flush for done loses the write only with its cache.
+            Round::WriteErrors => {
+                let fault = LunFault::MediumError { blocks: None };
+                let fault = self.of_disks(&fault, "medium-error", Some(ERRORS));
+                let after = [self.burst(ERRORS * 2), power_off(), wait()];
+                fault.into_iter().chain(after).collect()
+            }
+            Round::SecondCrash => {
+                let start = self.await_start().into_iter();
+                let second = [self.wait(INTO_START), power_off(), wait()];
+                [power_off()]
+                    .into_iter()
+                    .chain(start)
+                    .chain(second)
+                    .collect()
+            }
+        };
+        [burst()].into_iter().chain(faults).collect()
+    }
+
+    /// Returns the steps that wait for all nodes, for these roles, and for a write of each client.
+    #[must_use]
+    pub fn recovery<'r>(&self, roles: impl IntoIterator<Item = &'r Group>) -> Vec<Step> {
+        let all = Claim::Node {
+            nodes: Selector::All,
+            is: NodeClaim::State(NodeState::Up),
+            at: None,
+        };
+        // A node that thaws takes a moment to find that it has been removed.
+        let nodes = self.expect(
+            "node: all, is: up, for: 1s",
+            all,
+            Some(Duration::from_secs(1)),
+        );
+        let online = |role: &Group| {
+            let claim = Claim::Group(GroupClaim {
+                groups: Selector::Name(role.name.clone()),
+                is: Some(GroupState::Online),
+                node: None,
+                site: None,
+                owners: None,
+                failovers: None,
+            });
+            self.expect(&format!("role: {}, is: online", role.name), claim, None)
+        };
+        let roles = roles.into_iter().map(online);
+        [nodes]
+            .into_iter()
+            .chain(roles)
+            .chain(self.await_write())
+            .collect()
+    }
+
+    /// Returns the steps that test crash states. Half of the recorded writes go to a slow disk,
+    /// where an acknowledgement that comes before its flush is seen before that too.
+    #[must_use]
+    pub fn crash_states(&self, states: CrashStates) -> Vec<Step> {
+        let (text, mut steps) = match &states {
+            CrashStates::Saved(folder) => (format!("the crash state {}", folder.display()), vec![]),
+            CrashStates::Drawn(count) => {
+                let mut steps = vec![self.burst(RECORDED)];
+                steps.extend(self.slow_disks(RECORDED));
+                steps.push(self.burst(RECORDED));
+                (format!("{count} crash states"), steps)
+            }
+        };
+        let (role, within) = (self.name().to_owned(), self.within);
+        let text = format!("{role} recovers from {text}");
+        let step = DrillStep::CrashStates {
+            role,
+            states,
+            within,
+        };
+        steps.push(self.step(text, StepKind::Drill(step)));
+        steps.extend(self.await_write());
+        steps
+    }
+
+    /// Returns a step that lets time pass.
+    #[must_use]
+    pub fn wait(&self, time: Duration) -> Step {
+        self.step(String::new(), StepKind::Run(time))
+    }
+
+    fn burst(&self, lasts: Duration) -> Step {
+        let clients = self.clients;
+        let text = format!(
+            "{}, writing without a pause, {clients} at once",
+            span_text(lasts)
+        );
+        match self.has_clients() {
+            true => self.step(text, StepKind::Drill(DrillStep::Burst { clients, lasts })),
+            false => self.wait(lasts),
+        }
+    }
+
+    fn await_write(&self) -> Option<Step> {
+        let within = self.within;
+        let text = format!("a write is acknowledged within {}", span_text(within));
+        let step = self.step(text, StepKind::Drill(DrillStep::AwaitWrite { within }));
+        self.has_clients().then_some(step)
+    }
+
+    fn await_start(&self) -> Option<Step> {
+        let (role, within) = (self.role?.name.clone(), self.within);
+        let text = format!("a program of {role} starts within {}", span_text(within));
+        Some(self.step(
+            text,
+            StepKind::Drill(DrillStep::AwaitStart { role, within }),
+        ))
+    }
+
+    fn of_owner(&self, fault: NodeFault, word: &str, lasts: Duration) -> Step {
+        let nodes = self.owner();
+        let keys = format!("node: {nodes}, do: {word}");
+        self.fault(&keys, FaultKind::Node { nodes, fault }, Some(lasts))
+    }
+
+    fn kill_service(&self) -> Step {
+        let (nodes, fault) = (self.owner(), NodeFault::KillService);
+        let keys = format!("node: {nodes}, do: kill-service");
+        self.fault(&keys, FaultKind::Node { nodes, fault }, None)
+    }
+
+    fn partition(&self, lasts: Duration) -> Step {
+        let others = self.lab.cluster.members.len().saturating_sub(1);
+        let others = Selector::Any(u32::try_from(others).unwrap_or(u32::MAX));
+        let keys = format!("partition: {{ between: [{}, {others}] }}", self.owner());
+        let partition = Partition {
+            sides: Sides::Between(vec![self.owner(), others]),
+            networks: None,
+        };
+        self.fault(&keys, FaultKind::Partition(partition), Some(lasts))
+    }
+
+    fn kill_program(&self) -> Option<Step> {
+        let (group, resource) = (self.name().to_owned(), self.program()?.to_owned());
+        let keys = format!("resource: {group}/{resource}, do: fail");
+        let kind = FaultKind::Resource {
+            group,
+            resource,
+            fault: ResourceFault::Fail,
+        };
+        Some(self.fault(&keys, kind, None))
+    }
+
+    fn relocate(&self) -> Option<Step> {
+        let operation = Operation::MoveGroup {
+            group: self.role?.name.clone(),
+            to: None,
+            queue: false,
+            ignore_lock: false,
+            return_on_error: false,
+            ignore_anti_affinity: false,
+        };
+        let kind = StepKind::Do(Action::Operation(operation), Ending::Succeeds);
+        Some(self.step(format!("{{ do: move, role: {} }}", self.name()), kind))
+    }
+
+    fn slow_disks(&self, lasts: Duration) -> Vec<Step> {
+        let word = format!("slow, latency: {}", span_text(SLOW));
+        self.of_disks(&LunFault::Slow { latency: SLOW }, &word, Some(lasts))
+    }
+
+    fn of_disks(&self, fault: &LunFault, word: &str, lasts: Option<Duration>) -> Vec<Step> {
+        let of_disk = |lun: &LunRef| {
+            let keys = format!("lun: {lun}, do: {word}");
+            let (lun, fault) = (lun.clone(), fault.clone());
+            self.fault(&keys, FaultKind::Lun { lun, fault }, lasts)
+        };
+        self.disks().into_iter().map(of_disk).collect()
+    }
+
+    fn fault(&self, keys: &str, kind: FaultKind, heal_after: Option<Duration>) -> Step {
+        let lasts = heal_after.map(|it| format!(", for: {}", span_text(it)));
+        let fault = Fault {
+            position: self.position,
+            kind,
+            heal_after,
+            may_miss: false,
+        };
+        let text = format!("fault: {{ {keys}{} }}", lasts.unwrap_or_default());
+        self.step(text, StepKind::Fault(fault))
+    }
+
+    fn expect(&self, keys: &str, claim: Claim, held_for: Option<Duration>) -> Step {
+        let text = format!("{{ {keys}, within: {} }}", span_text(self.within));
+        let expectation = Expectation {
+            position: self.position,
+            text: text.clone(),
+            timing: Timing {
+                within: Some(self.within),
+                always: false,
+                held_for,
+            },
+            follows_action: false,
+            claim,
+        };
+        self.step(text, StepKind::Expect(vec![expectation]))
+    }
+
+    fn step(&self, text: String, kind: StepKind) -> Step {
+        Step {
+            name: None,
+            position: self.position,
+            text,
+            explain: None,
+            backends: Backends::All,
+            kind,
+        }
+    }
+
+    fn has_clients(&self) -> bool {
+        self.lab.workloads.iter().any(|it| it.commands.is_some())
+    }
+
+    fn name(&self) -> &'a str {
+        self.role.map_or("", |it| &it.name)
+    }
+
+    fn owner(&self) -> Selector {
+        let of_role = |it: &Group| Selector::OwnerOf(it.name.clone());
+        self.role.map_or(Selector::Coordinator, of_role)
+    }
+
+    /// Returns the name of the role's first resource that runs a program of the user's.
+    pub(crate) fn program(&self) -> Option<&'a str> {
+        let mut resources = self.role?.resources.iter();
+        let program = resources.find(|it| self.lab.runs_program(it));
+        program.map(|it| it.name.as_str())
+    }
+
+    fn own_disks(&self) -> impl Iterator<Item = &'a LunRef> {
+        let resources = self.role.into_iter().flat_map(|it| &it.resources);
+        resources.filter_map(|it| match (&it.kind, &it.mount) {
+            (ResourceKind::PhysicalDisk { lun }, Some(_)) => Some(lun),
+            _ => None,
+        })
+    }
+
+    /// Returns the disks that faults hit: those that the role mounts, or else the shared volumes.
+    fn disks(&self) -> Vec<&'a LunRef> {
+        let all = self.lab.cluster.groups.iter().flat_map(|it| &it.resources);
+        let shared = all.filter_map(|it| match (&it.kind, &it.mount) {
+            (ResourceKind::ClusterSharedVolume { lun }, Some(_)) => Some(lun),
+            _ => None,
+        });
+        let has_own = self.own_disks().next().is_some();
+        let disks = self.own_disks().chain(shared.filter(|_| !has_own));
+        disks.filter(|it| self.is_emulated(it)).collect()
+    }
+
+    fn is_emulated(&self, lun: &LunRef) -> bool {
+        let mut arrays = self.lab.storage.iter();
+        arrays.any(|it| it.name == lun.array && it.external.is_none())
+    }
+}

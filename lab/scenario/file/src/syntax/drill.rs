@@ -1,0 +1,49 @@
+//! The step `drill` as the file has it.
+
+use std::time::Duration;
+
+use super::At;
+use super::macros::{keywords, record};
+use super::number::Natural;
+use super::plain::ObjectName;
+use crate::model::Round;
+
+record! {
+    /// Tries to make the server of a role lose data: rounds of faults, then crash states.
+    DrillSpec {
+        /// The role of the server.
+        required role: At<ObjectName>,
+        /// The rounds, in this order. Left out: all that apply, but for stall, kill-service and
+        /// kill-program.
+        optional rounds: Vec<At<Round>>,
+        /// How many writes of each workload run at once before a fault, 1 to 64; default 4.
+        optional clients: At<Natural>,
+        /// How many crash states are tested at the end, 0 to 10000; default 40 if the role mounts a
+        /// disk.
+        optional crash_states: At<Natural>,
+        /// How long each recovery may take; default 90 s and four times the detection of a lost
+        /// node.
+        optional within: At<Duration>,
+    }
+    later {}
+}
+
+keywords! {
+    /// A round of a drill.
+    Round {
+        "power-off" => Self::PowerOff, "The owner loses power.";
+        "partition" => Self::Partition, "The owner is cut off from the other nodes.";
+        "freeze" => Self::Freeze, "The owner freezes, and thaws after the failover.";
+        "move" => Self::Move, "The role is moved.";
+        "slow-disk" => Self::SlowDisk, "The disk answers late, and then the owner loses power.";
+        "preempt" => Self::Preempt, "Another initiator takes the disk's reservation.";
+        "write-errors" => Self::WriteErrors,
+            "Writes and flushes fail for a moment, and then the owner loses power.";
+        "second-crash" => Self::SecondCrash,
+            "The owner loses power, and so does the next one while the server starts.";
+        "stall" => Self::Stall, "The owner freezes too briefly for the others to notice.";
+        "kill-service" => Self::KillService, "The owner's cluster service is killed.";
+        "kill-program" => Self::KillProgram, "The server's process is killed.";
+    }
+    later {}
+}

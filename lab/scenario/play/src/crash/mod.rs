@@ -1,0 +1,83 @@
+//! Crash states: the disks of a role as a power loss could have left them.
+//!
+//! A backend records each write and flush of a mounted disk ([`CrashDisks`]). A state is a prefix
+//! of that record: all writes before a disk's last flush, and a part of each later one. [`choose`]
+//! picks the states, and the player's step starts the server on each.
+
+mod points;
+
+use std::ops::Range;
+use std::path::Path;
+
+use base::{DiskId, NodeId, Timestamp};
+
+use crate::report::crash::Images;
+pub(crate) use points::choose;
+
+/// A write or a flush of a disk.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DiskEvent {
+    /// When the disk completed it, before the file system heard of that.
+    pub at: Timestamp,
+    /// The disk.
+    pub disk: DiskId,
+    /// The blocks of a write; empty for a flush.
+    pub blocks: Range<u64>,
+    /// Those from the first to the last whose content it has changed. A tear elsewhere shows
+    /// nothing.
+    pub changed: Range<u64>,
+}
+
+/// The writes and flushes of some disks since they were mounted.
+#[derive(Clone, Debug, Default)]
+pub struct Recording {
+    /// In the order of their times.
+    pub events: Vec<DiskEvent>,
+    /// The time in which all disks were mounted and recorded.
+    pub time: Range<Timestamp>,
+    /// The blocks that the file system takes to be written as one, such as its superblock.
+    pub atomic: Vec<(DiskId, u64)>,
+}
+
+/// The content of the recorded disks after a power loss.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DiskState {
+    /// How many events came before the power loss.
+    pub events: usize,
+    /// The writes among them that no flush covers, oldest first: each by its place, with the first
+    /// block that the disk keeps of it and the block after the last.
+    pub unflushed: Vec<(usize, (u64, u64))>,
+}
+
+/// Builds crash states, and shows them to a node's programs in place of the real disks.
+///
+/// Errors are sentences for the report.
+pub trait CrashDisks {
+    /// Flushes these disks, ends their recording and returns it. Their programs must have stopped.
+    ///
+    /// # Errors
+    /// One of them was not recorded.
+    fn take_recording(&mut self, owner: NodeId, disks: &[DiskId]) -> Result<Recording, String>;
+
+    /// Mounts a state of that recording over the real disks. States come in ascending order.
+    ///
+    /// # Errors
+    /// It cannot be built or mounted.
+    fn mount_state(&mut self, owner: NodeId, state: &DiskState) -> Result<(), String>;
+
+    /// Mounts copies of the images in a folder over these disks.
+    ///
+    /// # Errors
+    /// An image is missing, or cannot be mounted.
+    fn mount_saved(&mut self, owner: NodeId, disks: &[DiskId], folder: &Path)
+    -> Result<(), String>;
+
+    /// Removes the mounted state, if there is one.
+    fn unmount_state(&mut self);
+
+    /// Builds the latest state once more, as it was before the server changed it.
+    ///
+    /// # Errors
+    /// There is no room for it.
+    fn keep_state(&mut self, state: &DiskState) -> Result<Images, String>;
+}

@@ -1,0 +1,197 @@
+//! Chooses the crash states of a recording.
+//!
+//! Between two flushes a disk can only be in states that it can also be in just before the second
+//! one completes, and by then the server has acknowledged the most. So every state is taken at such
+//! a point, which is both after an acknowledgement and around a flush.
+//!
+//! Most points look alike. They are grouped by their pattern of writes and acknowledgements, and
+//! the groups take turns, rarest first, so that one log rotation among a thousand commits is
+//! tested.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::time::Duration;
+
+use base::{DiskId, Rng, Timestamp};
+
+use super::{DiskState, Recording};
+
+/// The random stream of crash states.
+const STREAM: u64 = 0x303;
+/// How many states are drawn for each that is wanted; a short recording has only a few.
+const DRAWS: usize = 8;
+/// Longer than a client usually needs from its answer to its exit.
+const SLOW: Duration = Duration::from_millis(30);
+
+/// The moment before a flush completes.
+#[derive(Clone, Debug)]
+struct Point {
+    /// The place of the flush among the events.
+    flush: usize,
+    unflushed: Vec<usize>,
+    /// How many writes the server has acknowledged since the flush before.
+    acknowledged: usize,
+    /// That flush was long ago, so even a client that ends late was seen before this one.
+    is_slow: bool,
+}
+
+/// Returns at most `count` different states in ascending order. `acknowledgements` are sorted.
+pub(crate) fn choose(
+    recording: &Recording,
+    acknowledgements: &[Timestamp],
+    count: usize,
+    seed: u64,
+) -> Vec<DiskState> {
+    let mut rng = Rng::new(seed, STREAM);
+    let mut groups: BTreeMap<_, Vec<Point>> = BTreeMap::new();
+    for point in points(recording, acknowledgements) {
+        groups
+            .entry((point.is_slow, pattern(recording, &point)))
+            .or_default()
+            .push(point);
+    }
+    let mut groups: Vec<Vec<Point>> = groups.into_values().collect();
+    groups.sort_by_key(Vec::len);
+    let has_acknowledged = |group: &&Vec<Point>| group.iter().any(|it| it.acknowledged > 0);
+    // Losing all shows an early acknowledgement, and losing a part a wrong order or a torn record.
+    let mut all_lost = groups.iter().filter(has_acknowledged).cycle();
+    let mut partly_lost = groups.iter().cycle();
+    let mut states = BTreeSet::new();
+    for draw in 0..count.saturating_mul(DRAWS) {
+        let loses_all = draw % 3 == 0;
+        let group = if loses_all {
+            all_lost.next()
+        } else {
+            partly_lost.next()
+        };
+        let Some(point) = group.and_then(|it| rng.pick(it)) else {
+            continue;
+        };
+        let keep = |place: &usize| match loses_all {
+            true => (*place, (0, 0)),
+            false => (*place, kept_part(recording, *place, &mut rng)),
+        };
+        states.insert(DiskState {
+            events: point.flush,
+            unflushed: point.unflushed.iter().map(keep).collect(),
+        });
+        if states.len() >= count {
+            break;
+        }
+    }
+    states.into_iter().collect()
+}
+
+fn points(recording: &Recording, acknowledgements: &[Timestamp]) -> Vec<Point> {
+    let (mut points, mut counted, mut flushed_at) = (Vec::new(), 0, Timestamp::ZERO);
+    let mut unflushed: Vec<(usize, DiskId)> = Vec::new();
+    for (place, event) in recording.events.iter().enumerate() {
+        if !event.blocks.is_empty() {
+            unflushed.push((place, event.disk));
+            continue;
+        }
+        let all = acknowledgements.partition_point(|it| *it < event.at);
+        if (recording.time.start..=recording.time.end).contains(&event.at) {
+            points.push(Point {
+                flush: place,
+                unflushed: unflushed.iter().map(|it| it.0).collect(),
+                acknowledged: all - counted,
+                is_slow: event.at.since(flushed_at) >= SLOW,
+            });
+        }
+        (counted, flushed_at) = (all, event.at);
+        unflushed.retain(|it| it.1 != event.disk);
+    }
+    points
+}
+
+/// Returns the orders of magnitude of a point's acknowledgements, writes and blocks.
+fn pattern(recording: &Recording, point: &Point) -> [Option<u32>; 3] {
+    let writes = point
+        .unflushed
+        .iter()
+        .map(|it| &recording.events[*it].blocks);
+    let blocks: u64 = writes.map(|it| it.end - it.start).sum();
+    let (acknowledged, writes) = (point.acknowledged, point.unflushed.len());
+    [
+        acknowledged.checked_ilog2(),
+        writes.checked_ilog2(),
+        blocks.checked_ilog2(),
+    ]
+}
+
+/// Draws what the disk keeps of a write: all, nothing, its start or its end.
+fn kept_part(recording: &Recording, place: usize, rng: &mut Rng) -> (u64, u64) {
+    let event = &recording.events[place];
+    let Range { start, end } = event.blocks;
+    let mut atomic = recording.atomic.iter();
+    let cuts = (event.changed.end - event.changed.start).saturating_sub(1);
+    let can_tear = cuts > 0 && !atomic.any(|it| it.0 == event.disk && event.blocks.contains(&it.1));
+    match rng.below(if can_tear { 4 } else { 2 }) {
+        0 => (start, end),
+        1 => (0, 0),
+        2 => (start, event.changed.start + 1 + rng.below(cuts)),
+        _ => (event.changed.start + 1 + rng.below(cuts), end),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::DiskEvent;
+    use super::*;
+
+    /// One event for each nanosecond: a write of so many blocks, or a flush for 0.
+    fn recording(events: impl IntoIterator<Item = (u8, u64)>) -> Recording {
+        let event = |(at, (disk, blocks)): (u64, (u8, u64))| DiskEvent {
+            at: Timestamp(at),
+            disk: DiskId(disk.into()),
+            blocks: 100..100 + blocks,
+            changed: 100..100 + blocks / 2,
+        };
+        Recording {
+            events: (1..).zip(events).map(event).collect(),
+            time: Timestamp::ZERO..Timestamp::NEVER,
+            atomic: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn a_rare_pattern_among_a_thousand_commits_is_chosen_by_every_seed() {
+        let commits = [(0, 8), (0, 0)].repeat(500);
+        let events = [&commits[..], &[(0, 64), (0, 64), (0, 0)], &commits].concat();
+        for seed in 0..20 {
+            let states = choose(&recording(events.clone()), &[], 4, seed);
+            assert!(states.len() == 4 && states.is_sorted(), "{states:?}");
+            assert!(states.iter().any(|it| it.events == 1_002), "{states:?}");
+        }
+    }
+
+    #[test]
+    fn a_write_that_was_acknowledged_before_its_flush_is_lost_in_the_first_state() {
+        let events = [(0, 8), (0, 0)].repeat(100);
+        let states = choose(&recording(events), &[Timestamp(51)], 1, 7);
+        let unflushed = vec![(50, (0, 0))];
+        assert_eq!(
+            states,
+            [DiskState {
+                events: 51,
+                unflushed
+            }]
+        );
+    }
+
+    #[test]
+    fn a_flush_covers_only_its_own_disk_and_an_atomic_block_never_tears() {
+        let mut recording = recording([(0, 8), (1, 8), (1, 0), (0, 0)]);
+        recording.atomic = vec![(DiskId(0), 102)];
+        let states = choose(&recording, &[], 100, 1);
+        let parts = |events, place| -> BTreeSet<_> {
+            let states = states.iter().filter(|it| it.events == events);
+            let all = states.flat_map(|it| &it.unflushed);
+            all.filter(|it| it.0 == place).map(|it| it.1).collect()
+        };
+        assert_eq!(parts(3, 0), [(0, 0), (100, 108)].into());
+        assert!(parts(3, 1).is_empty());
+        assert_eq!(parts(2, 1).len(), 8);
+    }
+}

@@ -1,0 +1,184 @@
+//! The step that starts a role's programs on crash states, and reads each.
+//!
+//! The role's disks stay online, and each state is mounted over them. The cluster itself starts and
+//! stops the programs, so they get their users, environment and health checks as in a failover.
+
+mod reading;
+mod server;
+mod source;
+
+use std::time::Duration;
+
+use base::Timestamp;
+use file::model::CrashStates;
+
+use super::Player;
+use crate::report::Verdict;
+use crate::report::crash::CrashState;
+use crate::workload::Record;
+use reading::Reading;
+use server::Server;
+use source::Source;
+
+/// How often the step looks at the server even if nothing changes.
+const POLL: Duration = Duration::from_millis(50);
+
+enum Phase {
+    /// The clients' last commands run.
+    Pausing,
+    Stopping,
+    Starting(CrashState),
+    Reading(CrashState, Reading),
+    /// The programs start on the real disks again.
+    Restoring,
+}
+
+/// The step while it runs.
+pub(super) struct CrashTest<'s> {
+    row: usize,
+    server: Server,
+    source: Source<'s>,
+    phase: Phase,
+    /// How many states have passed.
+    passed: usize,
+    /// The verdict, once it is no pass.
+    outcome: Option<(Verdict, String)>,
+    pub(super) deadline: Timestamp,
+}
+
+impl<'s> CrashTest<'s> {
+    /// Begins the step; `None` if its row is decided already.
+    pub(super) fn new(
+        row: usize,
+        role: &str,
+        states: &'s CrashStates,
+        within: Duration,
+        player: &mut Player<'_>,
+    ) -> Option<Self> {
+        let server = Server::of(role, within, player.session.world());
+        let server =
+            server.and_then(
+                |it| match player.clients.iter().any(|of| of.reads(it.role)) {
+                    true => Ok(it),
+                    false => Err(format!("no workload reads the data of {role}")),
+                },
+            );
+        let undecided = |why| player.decide(row, Verdict::Inconclusive, Some(why));
+        Some(Self {
+            row,
+            server: server.map_err(undecided).ok()?,
+            source: Source::new(states),
+            phase: Phase::Pausing,
+            passed: 0,
+            outcome: None,
+            deadline: player.now(),
+        })
+    }
+
+    /// Goes on as far as possible now; returns whether the step is over.
+    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
+        loop {
+            self.deadline = player.now() + POLL;
+            match self.advance(player) {
+                Ok(Some(next)) => self.phase = next,
+                Ok(None) => return false,
+                Err(Over) => break,
+            }
+        }
+        self.set_paused(false, player);
+        let passed = || {
+            (
+                Verdict::Passed,
+                format!("{} states were tested", self.passed),
+            )
+        };
+        let (verdict, detail) = self.outcome.take().unwrap_or_else(passed);
+        self.clients(player)
+            .for_each(|it| it.note_crash_states(self.passed));
+        player.decide(self.row, verdict, Some(detail));
+        true
+    }
+
+    /// Returns the next phase if this one has ended.
+    fn advance(&mut self, player: &mut Player<'_>) -> Result<Option<Phase>, Over> {
+        let progress = match &mut self.phase {
+            Phase::Pausing => Ok(self.set_paused(true, player)),
+            Phase::Stopping => self.server.stop(player.session.world_mut()),
+            Phase::Starting(_) | Phase::Restoring => self.server.start(player.session.world_mut()),
+            Phase::Reading(_, reading) => reading.poll(player),
+        };
+        if progress == Ok(false) {
+            return Ok(None);
+        }
+        Ok(Some(
+            match (
+                std::mem::replace(&mut self.phase, Phase::Stopping),
+                progress,
+            ) {
+                (Phase::Pausing, _) => Phase::Stopping,
+                (Phase::Stopping, Ok(_)) => self.next_state(player),
+                (Phase::Starting(state), Ok(_)) => {
+                    let reading = Reading::of(&state.expected, player.now());
+                    Phase::Reading(state, reading)
+                }
+                (Phase::Reading(..), Ok(_)) => {
+                    self.passed += 1;
+                    Phase::Stopping
+                }
+                (Phase::Starting(state) | Phase::Reading(state, _), Err(why)) => {
+                    self.fail(state, &why, player);
+                    Phase::Stopping
+                }
+                (Phase::Stopping, Err(why)) => {
+                    self.outcome.get_or_insert((Verdict::Inconclusive, why));
+                    self.next_state(player)
+                }
+                (Phase::Restoring, progress) => {
+                    let on_real = |why| (Verdict::Failed, format!("back on its real disk, {why}"));
+                    self.outcome = self.outcome.take().or(progress.err().map(on_real));
+                    return Err(Over);
+                }
+            },
+        ))
+    }
+
+    /// Mounts the next state, or goes back to the real disks.
+    fn next_state(&mut self, player: &mut Player<'_>) -> Phase {
+        if let Some(disks) = player.session.world_mut().crash_disks() {
+            disks.unmount_state();
+        }
+        if self.outcome.is_some() {
+            return Phase::Restoring;
+        }
+        match self.source.mount_next(&self.server, player) {
+            Ok(Some(state)) => return Phase::Starting(state),
+            Ok(None) => {}
+            Err(why) => self.outcome = Some((Verdict::Inconclusive, why)),
+        }
+        Phase::Restoring
+    }
+
+    fn fail(&mut self, mut state: CrashState, why: &str, player: &mut Player<'_>) {
+        let mut detail = format!("on crash state {}, {why}\n{state}", self.passed + 1);
+        match self.source.keep(player.session.world_mut()) {
+            Ok(images) => state.images = images,
+            Err(why) => detail += &format!("\nit cannot be kept: {why}"),
+        }
+        self.outcome = Some((Verdict::Failed, detail));
+        player.crash_state.get_or_insert(state);
+    }
+
+    /// Pauses or resumes the clients of the role; returns whether none has a command running.
+    fn set_paused(&self, is_paused: bool, player: &mut Player<'_>) -> bool {
+        let is_idle = self.clients(player).map(|it| it.set_paused(is_paused));
+        is_idle.filter(|it| !it).count() == 0
+    }
+
+    fn clients<'p>(&self, player: &'p mut Player<'_>) -> impl Iterator<Item = &'p mut Record> {
+        let role = self.server.role;
+        player.clients.iter_mut().filter(move |it| it.uses(role))
+    }
+}
+
+/// The step has ended.
+struct Over;

@@ -1,0 +1,62 @@
+//! Runs each workload's read against a server on a crash state.
+
+use std::time::Duration;
+
+use base::Timestamp;
+
+use crate::player::Player;
+use crate::report::crash::Expected;
+use crate::shell::CommandId;
+use crate::workload::Record;
+
+/// The pause before a read is tried again.
+const RETRY_AFTER: Duration = Duration::from_millis(100);
+
+pub(super) struct Reading {
+    /// The reads that have not passed yet; the last one is under way.
+    left: Vec<Expected>,
+    began: Timestamp,
+    running: Option<CommandId>,
+    next: Timestamp,
+}
+
+impl Reading {
+    pub(super) fn of(expected: &[Expected], now: Timestamp) -> Self {
+        Self {
+            left: expected.to_vec(),
+            began: now,
+            running: None,
+            next: now,
+        }
+    }
+
+    /// Returns whether all reads have passed, or why one has failed for good.
+    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> Result<bool, String> {
+        let now = player.now();
+        while let Some(expected) = self.left.last() {
+            let record = player
+                .clients
+                .iter()
+                .find(|it| it.name() == expected.workload);
+            let client = record.and_then(Record::command_client);
+            let Some((client, shell)) = client.zip(player.session.world_mut().shell()) else {
+                return Err(format!("the lab has no workload {}", expected.workload));
+            };
+            if self.running.is_none() && now >= self.next {
+                self.running = Some(client.start_read(shell));
+            }
+            let Some((_, read)) = self.running.and_then(|it| shell.result(it)) else {
+                return Ok(false);
+            };
+            self.running = None;
+            match client.check_state(expected, &read) {
+                Ok(()) => drop(self.left.pop()),
+                Err(it) if it.may_retry && now.since(self.began) < client.settle() => {
+                    self.next = now + RETRY_AFTER;
+                }
+                Err(it) => return Err(it.what),
+            }
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,147 @@
+//! The steps of a drill that pace its clients or wait for its server.
+
+use std::time::Duration;
+
+use base::{Notice, ResourceState, Timestamp};
+use file::model::{DrillStep, Step};
+
+use super::Player;
+use super::crash_states::CrashTest;
+use super::task::Task;
+use crate::log::What;
+use crate::report::{StepType, Verdict};
+use crate::workload::{CommandClient, Record, roles};
+
+/// How long a burst goes on after its step, so that the next fault meets it.
+const BURST_TAIL: Duration = Duration::from_millis(200);
+
+/// A step that waits for the server.
+pub(super) struct Awaiting<'s> {
+    step: &'s DrillStep,
+    row: usize,
+    began: Timestamp,
+    /// How many entries the log had then.
+    entries: usize,
+    pub(super) deadline: Timestamp,
+}
+
+pub(super) fn begin<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player<'_>) -> Task<'s> {
+    let step_type = match part {
+        DrillStep::Burst { .. } => StepType::Run,
+        _ => StepType::Expect,
+    };
+    let row = player.begin(step.position, None, step_type, &step.text);
+    let (now, world) = (player.now(), player.session.world());
+    let awaiting = |within: &Duration| Awaiting {
+        step: part,
+        row,
+        began: now,
+        entries: world.log.entries().len(),
+        deadline: now + *within,
+    };
+    match (part, world.can_run_commands()) {
+        (DrillStep::Burst { clients, lasts }, _) => burst(row, *clients, *lasts, player),
+        (DrillStep::AwaitStart { within, .. }, _) | (DrillStep::AwaitWrite { within }, Ok(())) => {
+            Task::Awaiting(awaiting(within))
+        }
+        (
+            DrillStep::CrashStates {
+                role,
+                states,
+                within,
+            },
+            Ok(()),
+        ) => {
+            let test = CrashTest::new(row, role, states, *within, player);
+            test.map_or(Task::Done, |it| Task::CrashStates(Box::new(it)))
+        }
+        (_, Err(why)) => {
+            player.decide(row, Verdict::NotApplicable, Some(why.to_string()));
+            Task::Done
+        }
+    }
+}
+
+/// Begins a burst, unless the reads have shown that the run fails: more rounds only take time then.
+fn burst<'s>(row: usize, clients: u32, lasts: Duration, player: &mut Player<'_>) -> Task<'s> {
+    if let Some(why) = player.certain_failure() {
+        player.decide(row, Verdict::Failed, Some(why));
+        return Task::Done;
+    }
+    let now = player.now();
+    for record in &mut player.clients {
+        record.begin_round(now);
+    }
+    for client in player.command_clients() {
+        client.burst(now, now + lasts + BURST_TAIL, clients);
+    }
+    let at = now + lasts;
+    Task::Until { at, row }
+}
+
+impl Awaiting<'_> {
+    /// Returns whether the step is over.
+    pub(super) fn poll(&self, player: &mut Player<'_>) -> bool {
+        let now = player.now();
+        let lacks = match self.step {
+            DrillStep::AwaitStart { role, .. } => {
+                (!self.has_started(role, player)).then(|| "none has started".to_owned())
+            }
+            _ => player.clients.iter().find_map(|record| {
+                let silent = record
+                    .command_client()
+                    .filter(|it| !it.has_written_since(self.began));
+                let error = silent?.error_within(self.began..now);
+                Some(format!("none of workload {} was{error}", record.name()))
+            }),
+        };
+        match lacks {
+            Some(_) if now < self.deadline => return false,
+            Some(why) => player.decide(self.row, Verdict::Failed, Some(why)),
+            None => player.decide(self.row, Verdict::Passed, None),
+        }
+        if let DrillStep::AwaitWrite { .. } = self.step {
+            player.clients.iter_mut().for_each(|it| it.end_round(now));
+        }
+        true
+    }
+
+    fn has_started(&self, role: &str, player: &Player<'_>) -> bool {
+        let world = player.session.world();
+        let programs = world
+            .plan
+            .names
+            .group(role)
+            .map(|it| roles::programs(&world.plan, it));
+        let programs = programs.unwrap_or_default();
+        world.log.entries().iter().skip(self.entries).any(|entry| {
+            matches!(
+                entry.what,
+                What::Notice(_, Notice::ResourceState { resource, to, .. })
+                    if to == ResourceState::OnlinePending && programs.contains(&resource)
+            )
+        })
+    }
+}
+
+impl Player<'_> {
+    pub(super) fn command_clients(&mut self) -> impl Iterator<Item = &mut CommandClient> {
+        self.clients
+            .iter_mut()
+            .filter_map(Record::command_client_mut)
+    }
+
+    /// Has the `command` workloads read before a fault; returns whether all of them are done.
+    pub(super) fn clients_have_read(&mut self) -> bool {
+        let now = self.now();
+        let waiting = self.command_clients().map(|it| it.has_read(now));
+        waiting.filter(|has_read| !has_read).count() == 0
+    }
+
+    fn certain_failure(&self) -> Option<String> {
+        self.clients.iter().find_map(|record| {
+            let why = record.command_client()?.certain_failure()?;
+            Some(format!("workload {}: {why}", record.name()))
+        })
+    }
+}

@@ -1,0 +1,167 @@
+//! A crash state that a server did not recover from.
+
+use std::fmt::{self, Debug, Display, Formatter};
+use std::path::Path;
+use std::sync::Arc;
+use std::{fs, io};
+
+use serde::{Deserialize, Serialize};
+
+use super::Millis;
+use super::ranges::Ranges;
+
+/// The name of a saved state's JSON file, beside its images.
+const FILE: &str = "state.json";
+/// The version of that file.
+pub(crate) const VERSION: u32 = 1;
+/// Unflushed writes that text lists; JSON has all.
+const SHOWN_MAX: usize = 8;
+/// The most numbers that a saved state may require: as many as a read can print.
+const REQUIRED_MAX: u64 = 32 << 20;
+
+/// The disks of a role as a power loss could have left them, and what the server had promised.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct CrashState {
+    /// The version of this format.
+    pub version: u32,
+    /// The role of the server.
+    pub role: String,
+    /// The time of the power loss.
+    pub at: Millis,
+    /// The writes to the disks that no flush had covered, oldest first.
+    pub unflushed: Vec<Unflushed>,
+    /// What each workload has to read.
+    pub expected: Vec<Expected>,
+    /// The images of the disks, while they are not saved.
+    #[serde(skip)]
+    pub images: Option<Images>,
+}
+
+/// A write to a disk that no flush had covered.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unflushed {
+    /// The disk, as `array/lun`.
+    pub disk: String,
+    /// Its first and its last block.
+    pub blocks: (u64, u64),
+    /// The first and the last of those that the state has; absent if the write is lost.
+    pub kept: Option<(u64, u64)>,
+}
+
+/// What a workload has to read of a crash state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Expected {
+    /// The workload's name.
+    pub workload: String,
+    /// The numbers that were acknowledged or read before the power loss.
+    pub required: Ranges,
+    /// The numbers that anybody has written.
+    pub possible: Ranges,
+    /// The numbers that no client had a reason to send twice.
+    pub unique: Ranges,
+}
+
+/// Writes the images of a crash state's disks into a folder. It outlives the lab.
+#[derive(Clone)]
+pub struct Images(pub Arc<SaveImages>);
+
+type SaveImages = dyn Fn(&Path) -> io::Result<()> + Send + Sync;
+
+impl Debug for Images {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str("Images")
+    }
+}
+
+impl PartialEq for Images {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl CrashState {
+    /// Writes the state into a folder, with its images.
+    ///
+    /// # Errors
+    /// The folder cannot be written.
+    pub fn save(&self, folder: &Path) -> io::Result<()> {
+        fs::create_dir_all(folder)?;
+        self.images.as_ref().map_or(Ok(()), |it| it.0(folder))?;
+        fs::write(folder.join(FILE), serde_json::to_vec_pretty(self)?)
+    }
+
+    /// Reads a saved state, without its images.
+    ///
+    /// # Errors
+    /// The file that is missing, damaged or of a later version.
+    pub fn load(folder: &Path) -> Result<Self, String> {
+        let path = folder.join(FILE);
+        let json = fs::read(&path).map_err(|why| why.to_string());
+        let state = json.and_then(|it| Self::parse(&it));
+        state.map_err(|why| format!("cannot read the crash state {}: {why}", path.display()))
+    }
+
+    fn parse(json: &[u8]) -> Result<Self, String> {
+        let state: Self = serde_json::from_slice(json).map_err(|why| why.to_string())?;
+        if state.version != VERSION {
+            let version = state.version;
+            return Err(format!(
+                "it has version {version}; this program reads {VERSION}"
+            ));
+        }
+        match state
+            .expected
+            .iter()
+            .all(|it| it.required.count() <= REQUIRED_MAX)
+        {
+            true => Ok(state),
+            false => Err(format!("it requires more than {REQUIRED_MAX} numbers")),
+        }
+    }
+}
+
+/// The time of the power loss, then a line for each workload and for the unflushed writes.
+impl Display for CrashState {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "the state is that of a power loss at {:.3} s",
+            self.at.seconds()
+        )?;
+        for it in self.expected.iter().filter(|it| !it.required.is_empty()) {
+            let (name, last) = (&it.workload, it.required.0.last().map_or(0, |it| it.1));
+            let count = it.required.count();
+            write!(
+                f,
+                "\n{name} had {count} writes acknowledged, the highest being {last}"
+            )?;
+        }
+        let shown: Vec<_> = self
+            .unflushed
+            .iter()
+            .take(SHOWN_MAX)
+            .map(ToString::to_string)
+            .collect();
+        match self.unflushed.len() - shown.len() {
+            _ if shown.is_empty() => f.write_str("\nall that the disk had received was flushed"),
+            0 => write!(f, "\nnot yet flushed: {}", shown.join("; ")),
+            more => write!(
+                f,
+                "\nnot yet flushed: {}; and {more} more",
+                shown.join("; ")
+            ),
+        }
+    }
+}
+
+impl Display for Unflushed {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let (disk, (first, last)) = (&self.disk, self.blocks);
+        write!(f, "blocks {first}-{last} of {disk} ")?;
+        match self.kept {
+            None => f.write_str("(lost)"),
+            Some(kept) if kept == self.blocks => f.write_str("(kept)"),
+            Some((first, last)) => write!(f, "(torn, {first}-{last} kept)"),
+        }
+    }
+}

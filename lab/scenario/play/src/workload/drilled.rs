@@ -1,0 +1,58 @@
+//! What a drill needs of a workload.
+
+use base::{GroupId, Timestamp};
+
+use super::{CommandClient, Record, Worker};
+
+impl Record {
+    pub(crate) fn command_client(&self) -> Option<&CommandClient> {
+        match &self.worker {
+            Worker::Commands(client) => Some(client),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn command_client_mut(&mut self) -> Option<&mut CommandClient> {
+        match &mut self.worker {
+            Worker::Commands(client) => Some(client),
+            _ => None,
+        }
+    }
+
+    /// Returns whether it is a `command` workload that verifies the data of a role.
+    pub(crate) fn reads(&self, role: GroupId) -> bool {
+        self.runs_commands() && self.failovers.roles().any(|it| it == role)
+    }
+
+    /// Returns whether it may write to a role: one that verifies nothing names no role.
+    pub(crate) fn uses(&self, role: GroupId) -> bool {
+        self.reads(role) || self.runs_commands() && self.workload.verify.is_empty()
+    }
+
+    /// Notes that a round begins, unless one has begun and not ended.
+    pub(crate) fn begin_round(&mut self, now: Timestamp) {
+        let rounds = &mut self.failovers.rounds;
+        if rounds.last().is_none_or(|it| it.end != Timestamp::NEVER) {
+            rounds.push(now..Timestamp::NEVER);
+        }
+    }
+
+    /// Notes that the server has acknowledged a write after the round.
+    pub(crate) fn end_round(&mut self, now: Timestamp) {
+        if let Some(round) = self.failovers.rounds.last_mut() {
+            round.end = round.end.min(now);
+        }
+    }
+
+    /// Pauses it for crash states, or resumes it; returns whether none of its commands runs.
+    pub(crate) fn set_paused(&mut self, is_paused: bool) -> bool {
+        self.failovers.is_paused = is_paused;
+        self.command_client_mut()
+            .is_none_or(|it| it.set_paused(is_paused))
+    }
+
+    /// Notes that its server has recovered from so many more crash states.
+    pub(crate) fn note_crash_states(&mut self, count: usize) {
+        self.stakes.crash_states += count;
+    }
+}

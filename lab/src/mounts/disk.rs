@@ -1,0 +1,78 @@
+//! What the mount service knows of one disk, whichever node has it.
+
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use base::{NodeId, NodeSet};
+use parking_lot::Mutex;
+use plan::Plan;
+use runtime::Clock;
+
+use super::recorder::Recorder;
+use super::{is_root, volume_name};
+use crate::LabFolder;
+use crate::live::disk_file;
+
+pub(super) struct Disk {
+    /// Such as `san/data at /srv/data`.
+    pub(super) name: String,
+    /// The name of its image in a saved crash state.
+    pub(super) image_name: String,
+    /// The target's file with its blocks.
+    pub(super) file: PathBuf,
+    /// The path of its recording and its crash states, without their extensions.
+    pub(super) stem: PathBuf,
+    pub(super) block_bytes: u64,
+    /// Present if the lab tests crash states.
+    pub(super) recorder: Option<Recorder>,
+    /// A disk is formatted once: a damaged file system must not be replaced.
+    pub(super) is_formatted: AtomicBool,
+    /// The node that has mounted it last, and whether that has unsynced writes to lose.
+    pub(super) mount: Mutex<Option<(NodeId, bool)>>,
+    /// Of a shared volume: the nodes that have lost power since its coordinator last looked.
+    pub(super) powered_off: Mutex<NodeSet>,
+    /// Some node has lost what it had not synced.
+    pub(super) has_dropped_cache: AtomicBool,
+}
+
+impl Disk {
+    pub(super) fn of(disk: &plan::Disk, plan: &Plan, folder: &LabFolder, clock: Clock) -> Self {
+        let (lun, array) = (plan.names.of_disk(disk.id), plan.arrays.get(disk.array));
+        let file = disk_file(&folder.array(array.map_or("", |it| &it.name)), disk.lun);
+        let stem = folder
+            .path()
+            .join("mounts")
+            .join(format!("disk-{}", disk.id.0));
+        let is_recorded = plan.programs.records_disks
+            && is_root()
+            && volume_name(disk).is_none()
+            && array.is_some_and(|it| it.external.is_none());
+        let path = disk.mount.as_ref().map_or("", |it| &it.path);
+        Self {
+            name: format!("{lun} at {path}"),
+            image_name: format!("{}.img", lun.replace('/', ".")),
+            recorder: is_recorded.then(|| Recorder::new(file.clone(), stem.clone(), clock)),
+            file,
+            stem,
+            block_bytes: disk.block_bytes.into(),
+            is_formatted: AtomicBool::new(false),
+            mount: Mutex::new(None),
+            powered_off: Mutex::default(),
+            has_dropped_cache: AtomicBool::new(false),
+        }
+    }
+
+    /// Notes a new mount. What the last one had not synced is lost now.
+    pub(super) fn note_mount(&self, node: NodeId, has_writes: bool) {
+        let last = self.mount.lock().replace((node, has_writes));
+        let is_lost = last.is_some_and(|it| it.1);
+        self.has_dropped_cache.fetch_or(is_lost, Ordering::Relaxed);
+    }
+
+    /// Notes whether a node that has mounted it last has writes to lose.
+    pub(super) fn note_writes(&self, node: NodeId, has_writes: bool) {
+        if let Some(mount) = self.mount.lock().as_mut().filter(|it| it.0 == node) {
+            mount.1 = has_writes;
+        }
+    }
+}
