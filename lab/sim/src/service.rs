@@ -47,14 +47,8 @@ pub trait Service: DynClone + Send {
     fn routine(&mut self, _: Timestamp, _: NetworkId, _: NodeId, _: Heartbeat) -> Option<Routine> {
         None
     }
-    /// The reply of its network driver to a frame while it hangs.
-    fn answer_while_hung(
-        &mut self,
-        _: Timestamp,
-        _: NetworkId,
-        _: NodeId,
-        _: &Frame,
-    ) -> Option<Frame> {
+    /// The node whose drivers go on while its service hangs.
+    fn drivers(&mut self) -> Option<&mut Node> {
         None
     }
     /// What bytes from a network are.
@@ -101,14 +95,8 @@ impl Service for Node {
         self.routine(now, network, from, heartbeat)
     }
 
-    fn answer_while_hung(
-        &mut self,
-        now: Timestamp,
-        network: NetworkId,
-        from: NodeId,
-        frame: &Frame,
-    ) -> Option<Frame> {
-        self.answer_while_hung(now, network, from, frame)
+    fn drivers(&mut self) -> Option<&mut Node> {
+        Some(self)
     }
 
     fn advance(&mut self, now: Now) {

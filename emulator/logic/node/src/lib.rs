@@ -9,6 +9,7 @@ mod config;
 mod effect;
 mod event;
 mod frame;
+mod hung;
 mod machine;
 mod route;
 mod snapshot;

@@ -81,8 +81,8 @@ pub struct Node {
     pub(crate) effects: Vec<Effect>,
     /// Managers check their invariants after every call.
     pub(crate) asserts: bool,
-    deadline: Option<Timestamp>,
-    halted: Option<HaltReason>,
+    pub(crate) deadline: Option<Timestamp>,
+    pub(crate) halted: Option<HaltReason>,
 }
 
 impl Node {
@@ -183,26 +183,6 @@ impl Node {
         match self.halted {
             None => self.netft.manager.routine(now, network, from, heartbeat),
             Some(_) => None,
-        }
-    }
-
-    /// The network driver's reply to a frame while the service hangs: it goes on answering
-    /// heartbeats (reference section 13). Any other frame has to wait for the service.
-    pub fn answer_while_hung(
-        &mut self,
-        now: Timestamp,
-        network: NetworkId,
-        from: NodeId,
-        frame: &Frame,
-    ) -> Option<Frame> {
-        match frame {
-            Frame::Heartbeat(request) if !request.reply => {
-                match self.routine(now, network, from, *request)? {
-                    Routine::Reply(reply) => Some(Frame::Heartbeat(reply)),
-                    Routine::Noted => None,
-                }
-            }
-            _ => None,
         }
     }
 

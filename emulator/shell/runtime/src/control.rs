@@ -32,7 +32,7 @@ pub enum Request {
     EndHosts,
     /// How many reports it has made on its standard output.
     CountReports,
-    /// From now on the service hangs and only heartbeats are answered, or it goes on.
+    /// From now on the service hangs and only its drivers go on, or it goes on.
     Hang(bool),
     /// From now on entry points have these faults; see [`node::Event::Faults`].
     Faults(EntryScripts),

@@ -79,7 +79,10 @@ pub async fn run_behind(options: Options, between: Box<dyn Between>) -> io::Resu
             driver.end().await;
             return Ok(reason);
         }
-        let due = driver.node.deadline().filter(|_| driver.held.is_none());
+        let due = match driver.held {
+            Some(_) => driver.node.deadline_while_hung(),
+            None => driver.node.deadline(),
+        };
         let due = due.map(|at| driver.clock.instant(at));
         let sleep = async {
             match due {
@@ -285,10 +288,11 @@ impl Driver {
                     .answer_while_hung(self.clock.now().mono, *network, *from, frame)
         {
             self.send(*network, NodeSet::one(*from), &reply);
-        } else if let Some(held) = self
-            .held
-            .as_mut()
-            .filter(|it| !is_frame || it.len() < INBOX_MAX)
+        } else if let Some(event) = self.node.handle_while_hung(self.clock.now(), event)
+            && let Some(held) = self
+                .held
+                .as_mut()
+                .filter(|it| !is_frame || it.len() < INBOX_MAX)
         {
             held.push(event);
         }
@@ -318,8 +322,9 @@ impl Driver {
     }
 
     fn advance(&mut self) {
-        if self.held.is_none() {
-            self.node.advance(self.clock.now());
+        match self.held {
+            Some(_) => self.node.advance_while_hung(self.clock.now()),
+            None => self.node.advance(self.clock.now()),
         }
     }
 

@@ -171,7 +171,7 @@ pub fn freeze(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
 }
 
 /// The process of the cluster service hangs; everything else on the machine goes on, and its
-/// network driver answers heartbeats. After ClusSvcHangTimeout the machine acts.
+/// drivers answer heartbeats and defend disks. After ClusSvcHangTimeout the machine acts.
 pub(crate) fn hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
     let Some(machine) = machine_if(lab, node, |machine| machine.runs && !machine.frozen) else {
         return Ok(());

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use base::{NetworkId, NodeId, NodeSet, Timestamp};
+use base::{NetworkId, NodeId, NodeSet, Now, Timestamp};
 use bottom::netft::Routine;
 use bottom::txlog::DiskOutcome;
-use node::{Event, Frame};
+use node::{Event, Frame, Node};
 use play::checkers::Change;
 use play::{Backend, Stop, machines};
 
@@ -122,10 +122,11 @@ impl World {
         node: NodeId,
         frame: &Frame,
     ) {
+        let drivers = self.drivers_of_hung(node);
+        let reply =
+            drivers.and_then(|(it, now)| it.answer_while_hung(now.mono, network, from, frame));
         let server = &mut self.servers[node.index()];
-        let (now, driver) = (server.clock.mono(self.now), server.service.as_mut());
-        let driver = driver.filter(|_| self.state.machines[node.index()].hung);
-        if let Some(reply) = driver.and_then(|it| it.answer_while_hung(now, network, from, frame)) {
+        if let Some(reply) = reply {
             self.send_frame(network, node, NodeSet::one(from), reply);
         } else if server.frames_held < FRAMES_HELD_MAX {
             server.frames_held += 1;
@@ -137,6 +138,16 @@ impl World {
                 frame,
             });
         }
+    }
+
+    /// The drivers of a node whose service hangs, with its time.
+    fn drivers_of_hung(&mut self, node: NodeId) -> Option<(&mut Node, Now)> {
+        self.state.machines.get(node.index()).filter(|it| it.hung)?;
+        let server = &mut self.servers[node.index()];
+        Some((
+            server.service.as_mut()?.drivers()?,
+            server.clock.read(self.now),
+        ))
     }
 
     fn deliver(&mut self, network: NetworkId, from: NodeId, to: NodeSet, frame: Frame) {
@@ -185,6 +196,10 @@ impl World {
         }
         server.wake_at = Timestamp::NEVER;
         if self.state.machines[node.index()].frozen {
+            if let Some((drivers, now)) = self.drivers_of_hung(node) {
+                drivers.advance_while_hung(now);
+                self.settle(node);
+            }
             return;
         }
         let Some(service) = &mut server.service else {
@@ -208,12 +223,7 @@ impl World {
             return;
         }
         if self.state.machines[node.index()].frozen {
-            server.held.push(Happening::Node {
-                node,
-                incarnation,
-                what,
-            });
-            return;
+            return self.hold(node, incarnation, *what);
         }
         // Health checks and disk arbitration go on all the time and say when they find something.
         let routine = matches!(
@@ -240,6 +250,24 @@ impl World {
             }
             ForNode::Host { host, command } => self.host_command(node, host, command),
             ForNode::Later { host, later } => self.host_later(node, host, later),
+        }
+    }
+
+    /// Keeps something for a frozen machine or a hung service, unless a driver takes it.
+    fn hold(&mut self, node: NodeId, incarnation: u32, what: ForNode) {
+        let waiting = match (what, self.drivers_of_hung(node)) {
+            (ForNode::Event(event), Some((drivers, now))) => {
+                drivers.handle_while_hung(now, event).map(ForNode::Event)
+            }
+            (what, _) => Some(what),
+        };
+        match waiting.map(Box::new) {
+            Some(what) => self.servers[node.index()].held.push(Happening::Node {
+                node,
+                incarnation,
+                what,
+            }),
+            None => self.settle(node),
         }
     }
 
@@ -284,12 +312,11 @@ impl World {
     /// that comes early finds nothing due and arms itself again, which is cheaper than replacing
     /// it whenever the deadline moves away.
     pub(super) fn arm(&mut self, node: NodeId) {
+        let while_hung = self
+            .drivers_of_hung(node)
+            .map(|(it, _)| it.deadline_while_hung());
         let server = &mut self.servers[node.index()];
-        let Some(due) = server
-            .service
-            .as_ref()
-            .and_then(|service| service.deadline())
-        else {
+        let Some(due) = while_hung.unwrap_or_else(|| server.service.as_ref()?.deadline()) else {
             return;
         };
         let at = server.clock.world_time(due).max(self.now);

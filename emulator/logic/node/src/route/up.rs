@@ -206,7 +206,7 @@ impl Node {
         middle!(self, topology, handle, input);
     }
 
-    pub(super) fn carry_clusdisk(&mut self, output: clusdisk::Output) {
+    pub(crate) fn carry_clusdisk(&mut self, output: clusdisk::Output) {
         match output {
             clusdisk::Output::Scsi { io, disk, command } => {
                 self.effects.push(Effect::Scsi { io, disk, command });
