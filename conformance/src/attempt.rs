@@ -31,28 +31,25 @@ pub fn run_case(case: &Case, generation: Generation, factory: &dyn Factory) -> R
     let rerun = slower.map(|slower| guarded(case, generation, slower.as_ref()));
     let row = Row {
         voided,
-        notes: first.notes.clone(),
-        measurement: first.measurement.clone(),
-        times: with_predictions(&first.times, || factory.predicts(case, generation)),
-        unchecked: first.unchecked.clone(),
-        ..Row::new(
-            case,
-            generation,
-            first.verdict(),
-            first.why(),
-            start.elapsed(),
-        )
+        times: with_predictions(&first.row.times, || factory.predicts(case, generation)),
+        took: start.elapsed(),
+        ..first.row
     };
-    match rerun {
-        Some(rerun) => with_rerun(row, &rerun),
+    let mut row = match rerun {
+        Some(rerun) => with_rerun(row, &rerun.row),
         None => row,
+    };
+    if let Some(cluster) = factory.cluster() {
+        cluster.rename_nodes(&mut row);
     }
+    factory.ended(&row);
+    row
 }
 
 /// The times that a case measures on the simulator, or on one of a given shape.
 #[must_use]
 pub fn simulated_times(case: &Case, generation: Generation, on: &dyn Factory) -> Vec<Timed> {
-    guarded(case, generation, on).times
+    guarded(case, generation, on).row.times
 }
 
 /// Puts the prediction beside each time that has a bound.
@@ -84,47 +81,20 @@ pub fn in_time(takes: Duration, timeout: Duration) -> Result<(), Refusal> {
 
 /// One execution of a case.
 struct Attempt {
-    ended: Result<(), Stop>,
-    times: Vec<Timed>,
-    notes: Vec<String>,
-    measurement: Option<Measurement>,
+    row: Row,
     violates_invariant: bool,
-    /// As [`Row::unchecked`].
-    unchecked: Option<Vec<String>>,
 }
 
 impl Attempt {
-    fn stopped(stop: Stop) -> Self {
-        Self {
-            ended: Err(stop),
-            times: Vec::new(),
-            notes: Vec::new(),
-            measurement: None,
-            violates_invariant: false,
-            unchecked: None,
-        }
-    }
-
-    fn verdict(&self) -> Verdict {
-        match self.ended {
-            Ok(()) => Verdict::Passed,
-            Err(Stop::Failed(_)) => Verdict::Failed,
-            Err(Stop::Inconclusive(_)) => Verdict::Inconclusive,
-            Err(Stop::NotApplicable(_)) => Verdict::NotApplicable,
-        }
-    }
-
-    fn why(&self) -> Option<String> {
-        match self.ended.as_ref().err()? {
-            Stop::Failed(why) | Stop::Inconclusive(why) | Stop::NotApplicable(why) => {
-                Some(why.clone())
-            }
-        }
-    }
-
     fn may_be_flaky(&self) -> bool {
-        self.verdict() > Verdict::Passed && !self.violates_invariant
+        self.row.verdict > Verdict::Passed && !self.violates_invariant
     }
+}
+
+/// Returns the row of a case that has ended in this way.
+fn row_of(case: &Case, generation: Generation, ended: Result<(), Stop>) -> Row {
+    let (verdict, why) = Verdict::of(ended);
+    Row::new(case, generation, verdict, why, Duration::ZERO)
 }
 
 /// The first attempt that the subject does not declare void, and why those before it were.
@@ -132,24 +102,25 @@ fn first_valid(case: &Case, generation: Generation, on: &dyn Factory) -> (Attemp
     let mut voided = Vec::new();
     loop {
         let attempt = guarded(case, generation, on);
-        match attempt.ended {
-            Err(Stop::Inconclusive(why))
-                if voided.len() + 1 < TRIES_MAX && on.tries_again(&why) =>
+        match (attempt.row.verdict, &attempt.row.why) {
+            (Verdict::Inconclusive, Some(why))
+                if voided.len() + 1 < TRIES_MAX && on.tries_again(why) =>
             {
-                voided.push(why);
+                voided.push(why.clone());
             }
             _ => return (attempt, voided),
         }
     }
 }
 
-fn with_rerun(first: Row, rerun: &Attempt) -> Row {
+fn with_rerun(first: Row, rerun: &Row) -> Row {
     let detail = rerun
-        .why()
+        .why
+        .as_ref()
         .map(|why| format!(": {why}"))
         .unwrap_or_default();
     let why = first.why.as_deref().unwrap_or_default();
-    let verdict = rerun.verdict();
+    let verdict = rerun.verdict;
     Row {
         why: Some(format!("{why}; rerun at a lower speed: {verdict}{detail}")),
         verdict: first.verdict.max(verdict),
@@ -170,7 +141,10 @@ fn guarded(case: &Case, generation: Generation, factory: &dyn Factory) -> Attemp
             text.unwrap_or("without a message")
         )))
     });
-    attempt.unwrap_or_else(Attempt::stopped)
+    attempt.unwrap_or_else(|stop| Attempt {
+        row: row_of(case, generation, Err(stop)),
+        violates_invariant: false,
+    })
 }
 
 fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result<Attempt, Stop> {
@@ -182,8 +156,9 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     let mut trial = Trial::new(subject.as_mut(), generation);
     let ended = (case.run)(&mut trial);
     let asserted = trial.assertions() > 0;
-    let (times, notes, intended) = (trial.times, trial.notes, trial.intended);
-    let measurement = trial.headline.into_measurement();
+    let (times, mut notes, intended) = (trial.times, trial.notes, trial.intended);
+    let (differences, nodes) = (trial.differences, trial.on_nodes);
+    let mut measurement = trial.headline.into_measurement();
     let failed = matches!(ended, Err(Stop::Failed(_)));
     let caveat = subject.caveat().filter(|_| failed).map(Refusal::Broken);
     let finished = subject.finish().and(caveat.map_or(Ok(()), Err));
@@ -198,13 +173,26 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     let mut violations = subject.violations();
     violations.retain(|it| !intended.contains(it));
     let unchecked = subject.unchecked().into_iter().map(str::to_owned);
-    Ok(Attempt {
+    notes.extend(subject.findings());
+    if let Some(violation) = violations.first() {
+        measurement = Some(Measurement {
+            what: format!("the invariant {}", violation.checker),
+            expected: "holds".to_owned(),
+            measured: violation.what.clone(),
+        });
+    }
+    let row = Row {
         unchecked: asserted.then(|| unchecked.collect()),
-        violates_invariant: !violations.is_empty(),
-        ended: with_violations(ended, &violations),
         times,
         notes,
+        differences,
+        nodes,
         measurement,
+        ..row_of(case, generation, with_violations(ended, &violations))
+    };
+    Ok(Attempt {
+        row,
+        violates_invariant: !violations.is_empty(),
     })
 }
 

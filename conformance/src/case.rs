@@ -90,6 +90,17 @@ pub enum Verdict {
 }
 
 impl Verdict {
+    /// Returns the verdict of a case that has ended in this way, with the reason unless it passed.
+    #[must_use]
+    pub fn of(ended: Result<(), Stop>) -> (Self, Option<String>) {
+        match ended {
+            Ok(()) => (Self::Passed, None),
+            Err(Stop::Failed(why)) => (Self::Failed, Some(why)),
+            Err(Stop::Inconclusive(why)) => (Self::Inconclusive, Some(why)),
+            Err(Stop::NotApplicable(why)) => (Self::NotApplicable, Some(why)),
+        }
+    }
+
     /// The word as people and tables have it.
     #[must_use]
     pub fn label(self) -> &'static str {

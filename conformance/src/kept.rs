@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::case::{Case, Verdict};
 use crate::cases;
-use crate::measurement::Measurement;
+use crate::measurement::{Measurement, NodeMeasurement};
 use crate::report::{Report, Row};
 use crate::timed::Timed;
 
@@ -45,6 +45,12 @@ pub struct Kept {
     /// As [`Row::notes`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
+    /// As [`Row::differences`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub differences: Vec<String>,
+    /// As [`Row::nodes`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub nodes: Vec<NodeMeasurement>,
     /// As [`Row::times`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub times: Vec<Timed>,
@@ -65,6 +71,8 @@ impl From<&Row> for Kept {
             voided: row.voided.clone(),
             unchecked: row.unchecked.clone(),
             notes: row.notes.clone(),
+            differences: row.differences.clone(),
+            nodes: row.nodes.clone(),
             times: row.times.clone(),
             measurement: row.measurement.clone(),
         }
@@ -94,6 +102,8 @@ impl Kept {
             voided: self.voided.clone(),
             unchecked: self.unchecked.clone(),
             notes: self.notes.clone(),
+            differences: self.differences.clone(),
+            nodes: self.nodes.clone(),
             times: self.times.clone(),
             measurement: self.measurement.clone(),
             ..Row::new(case, generation, verdict, why, Duration::ZERO)

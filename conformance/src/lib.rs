@@ -10,10 +10,12 @@
 mod attempt;
 mod case;
 mod cases;
+mod evidence;
 mod kept;
 mod lab;
 mod measurement;
 mod observation;
+mod polls;
 mod reference;
 mod register;
 mod report;
@@ -34,16 +36,18 @@ pub use attempt::{in_time, run_case, simulated_times};
 pub use case::{Case, Mark, Source, Stop, Verdict};
 pub use cases::all as all_cases;
 pub use cases::events::when_logged;
+pub use evidence::{Evidence, Exact};
 pub use kept::{Kept, UnknownRun};
 pub use lab::{Lab, Witness};
-pub use measurement::Measurement;
+pub use measurement::{Measurement, NodeMeasurement};
 pub use observation::{
     Call, Event, Frame, GroupSeen, NodeSeen, Observation, Protection, ResourceSeen, Service, Sign,
     Votes, WitnessSeen, WitnessState,
 };
+pub use polls::PollChecks;
 pub use reference::{Answer, Fact, Reference};
 pub use register::{Clause, Register, Scope, Status};
-pub use report::{Html, Report, Row, Summary};
+pub use report::{Html, Report, Row, Summary, TestedCluster};
 pub use selection::Selection;
 pub use shape::{Corosync, Shape, Stack};
 pub use sources::document;

@@ -13,6 +13,19 @@ pub struct Measurement {
     pub measured: String,
 }
 
+/// A comparison that was made for each node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeMeasurement {
+    /// The node's name.
+    pub node: String,
+    /// What was expected and measured there.
+    #[serde(flatten)]
+    pub measurement: Measurement,
+    /// What is wrong, if the comparison did not hold.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub problem: Option<String>,
+}
+
 /// How much a comparison says about its case.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Weight {

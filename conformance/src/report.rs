@@ -1,13 +1,16 @@
 //! What a run of the suite found, as a table for people and as JSON for machines.
 
+mod chart;
+mod cluster;
 mod html;
 mod summary;
 
+pub use cluster::TestedCluster;
 pub use html::Html;
 pub use summary::Summary;
 
 use crate::case::{Case, Mark, Verdict};
-use crate::measurement::Measurement;
+use crate::measurement::{Measurement, NodeMeasurement};
 use crate::subject::invariants;
 use crate::timed::Timed;
 use base::Generation;
@@ -51,6 +54,12 @@ pub struct Row {
     /// Remarks that are no verdict, such as a tuned setting.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
+    /// Where the subject has another value than the case expects, without failing it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub differences: Vec<String>,
+    /// What was measured on each node.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub nodes: Vec<NodeMeasurement>,
     /// What was measured.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub times: Vec<Timed>,
@@ -98,6 +107,8 @@ impl Row {
             voided: Vec::new(),
             unchecked: None,
             notes: Vec::new(),
+            differences: Vec::new(),
+            nodes: Vec::new(),
             times: Vec::new(),
             measurement: None,
             took,
@@ -125,12 +136,21 @@ pub struct Report {
     pub version: u32,
     /// The subject, in the word under which it was chosen.
     pub subject: String,
+    /// The real cluster that was tested.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cluster: Option<TestedCluster>,
+    /// The profile that selected the cases.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub profile: Option<&'static str>,
     /// Verdict of the run as a whole.
     pub verdict: Verdict,
     /// Number of runs by verdict, in words.
     pub counts: BTreeMap<&'static str, usize>,
     /// How many of the failed and inconclusive runs are flaky.
     pub flaky: usize,
+    /// How many differences the runs have.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub differences: usize,
     /// Invariants that were not checked on this subject.
     pub unchecked: Vec<String>,
     /// The runs, in the order of the suite.
@@ -148,6 +168,9 @@ impl Report {
         Self {
             version: 1,
             subject: subject.into(),
+            cluster: None,
+            profile: None,
+            differences: cases.iter().map(|row| row.differences.len()).sum(),
             verdict: overall(&cases),
             counts,
             flaky: cases.iter().filter(|row| row.flaky).count(),
@@ -182,11 +205,24 @@ impl Report {
         unchecked_line(&self.subject, &self.unchecked)
     }
 
+    /// Returns the verdict as people read it, such as `passed, with 2 differences`.
+    #[must_use]
+    pub fn label(&self) -> String {
+        match self.differences {
+            0 => self.verdict.to_string(),
+            1 => format!("{}, with 1 difference", self.verdict),
+            count => format!("{}, with {count} differences", self.verdict),
+        }
+    }
+
     /// What the verdicts alone do not say.
     fn write_notes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for row in &self.cases {
             if !row.notes.is_empty() {
                 writeln!(f, "note: {}\n    {}", row.case, row.notes.join("\n    "))?;
+            }
+            for difference in &row.differences {
+                writeln!(f, "differs: {}\n    {difference}", row.case)?;
             }
             for why in &row.voided {
                 writeln!(f, "repeated after a void attempt: {}\n    {why}", row.case)?;
@@ -225,6 +261,10 @@ impl Report {
         let counts = |row: &&Row| row.component() == component && row.verdict == verdict;
         self.cases.iter().filter(counts).count()
     }
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 /// As bad as the worst run; a run of nothing but *not applicable*, or of nothing, proved nothing.
@@ -311,7 +351,7 @@ impl fmt::Display for Report {
             "\n{} runs on {}: {}",
             self.cases.len(),
             self.subject,
-            self.verdict
+            self.label()
         )
     }
 }

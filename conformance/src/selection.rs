@@ -10,13 +10,14 @@ use crate::cases;
 
 /// The cases of the safe profile besides those of properties. None takes a node or a link away, or
 /// changes a setting, and together they fit into a quarter of an hour.
-const SAFE: [&str; 14] = [
+const SAFE: [&str; 15] = [
+    "checks/every-node-calls-them-at-their-intervals",
+    "restart/every-node-restarts-and-then-fails-over",
+    "restart/every-node-retries-a-failed-role",
     "looks-alive/a-script-is-called-at-its-own-interval",
-    "looks-alive/a-script-is-called-at-the-interval-of-its-type",
     "looks-alive/a-script-is-called-on-its-owner-only",
     "looks-alive/a-script-that-fails-it-gets-is-alive-at-once",
     "looks-alive/a-script-that-fails-only-it-stays-online",
-    "is-alive/a-script-is-called-at-its-own-interval",
     "is-alive/a-script-that-fails-it-is-failed",
     "is-alive/a-script-is-checked-again-after-a-restart",
     "restart/threshold-then-failover",
@@ -25,6 +26,11 @@ const SAFE: [&str; 14] = [
     "restart/no-restart",
     "groups/an-administrator-moves-a-group",
     "placement/a-move-to-no-possible-owner-is-refused",
+];
+/// Safe cases that run only when a filter names them: a case for every node measures the same.
+const SAFE_ON_REQUEST: [&str; 2] = [
+    "looks-alive/a-script-is-called-at-the-interval-of-its-type",
+    "is-alive/a-script-is-called-at-its-own-interval",
 ];
 /// The properties of the safe profile: those of what a case creates itself.
 const SAFE_PROPERTIES: [&str; 2] = ["properties/group-", "properties/resource-"];
@@ -62,7 +68,8 @@ impl Selection {
                 }
             });
         }
-        cases.retain(|case| !self.is_safe || is_safe(&case.id));
+        let is_requested = |id: &str| self.filter.is_some() && SAFE_ON_REQUEST.contains(&id);
+        cases.retain(|case| !self.is_safe || is_safe(&case.id) || is_requested(&case.id));
         cases
     }
 
@@ -141,7 +148,7 @@ mod tests {
 
     #[test]
     fn every_case_of_the_safe_profile_exists() {
-        for id in SAFE {
+        for id in SAFE.into_iter().chain(SAFE_ON_REQUEST) {
             assert!(ids(id).contains(&id.to_owned()), "{id}");
         }
     }

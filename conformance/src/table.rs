@@ -217,6 +217,8 @@ mod tests {
             voided: Vec::new(),
             unchecked: None,
             notes: Vec::new(),
+            differences: Vec::new(),
+            nodes: Vec::new(),
             times: Vec::new(),
             measurement: None,
             took: Duration::ZERO,

@@ -128,7 +128,7 @@ impl Subject for Scripted {
     }
 }
 
-fn healthy() -> Observation {
+pub(crate) fn healthy() -> Observation {
     let node = |number| NodeSeen {
         log: Vec::new(),
         registry: BTreeMap::new(),

@@ -1,6 +1,8 @@
 //! One run of one case: the subject with the words that cases are written in.
 
 mod directory;
+mod each_node;
+mod exact;
 mod forming;
 mod invariants;
 mod measuring;
@@ -8,16 +10,19 @@ mod timing;
 mod view;
 
 use crate::case::Stop;
-use crate::measurement::{Headline, Weight};
+use crate::evidence::Evidence;
+use crate::measurement::{Headline, NodeMeasurement, Weight};
 use crate::observation::{Event, Frame, Observation, Service, Sign};
 use crate::shape::Shape;
 use crate::subject::{Check, Database, Health, Of, Subject, Told, Violation};
 use crate::timed::Timed;
 use crate::words::Worded;
 use base::{Generation, Notice, ResourceId};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use view::{View, brief};
 
+pub(crate) use each_node::NodeResult;
 pub use timing::Stopwatch;
 
 /// How long a fault may take to be seen where time is real.
@@ -36,6 +41,11 @@ pub struct Trial<'a> {
     nodes: Vec<String>,
     /// Remarks for the report.
     pub(crate) notes: Vec<String>,
+    /// Where a real cluster has another value than the case expects, without failing it.
+    pub(crate) differences: Vec<String>,
+    /// The exact values that the case rests on, each with its evidence if it has a mark.
+    values: BTreeMap<String, Option<Evidence>>,
+    pub(crate) on_nodes: Vec<NodeMeasurement>,
     /// How long the subject took for what was asserted to come.
     pub(crate) times: Vec<Timed>,
     pub(crate) headline: Headline,
@@ -58,6 +68,9 @@ impl<'a> Trial<'a> {
             shape: subject.shape(),
             nodes: Vec::new(),
             notes: Vec::new(),
+            differences: Vec::new(),
+            values: BTreeMap::new(),
+            on_nodes: Vec::new(),
             subject,
             generation,
             assertions: 0,
@@ -120,6 +133,14 @@ impl<'a> Trial<'a> {
         Ok(self.subject.fault(fault.as_ref())?)
     }
 
+    /// Begins several faults, at the same time where the subject can.
+    ///
+    /// # Errors
+    /// When the subject has no such fault.
+    pub fn faults(&mut self, faults: &[String]) -> Result<(), Stop> {
+        Ok(self.subject.faults(faults)?)
+    }
+
     /// Switches these nodes off at one moment, and sees that they are.
     ///
     /// # Errors
@@ -156,21 +177,6 @@ impl<'a> Trial<'a> {
         })
     }
 
-    /// Asserts that the cluster refuses an action with this error number.
-    ///
-    /// # Errors
-    /// Failed when it does not.
-    pub fn refused(&mut self, action: impl AsRef<str>, code: u32) -> Result<(), Stop> {
-        let action = action.as_ref();
-        let told = self.answer(action)?;
-        let is = matches!(told, Told::Refused(it, _) if it == code);
-        let text = format!(
-            "`{action}` is refused with {code}, and the answer is {}",
-            told.words()
-        );
-        self.check(&text, is)
-    }
-
     /// Reads a property through a node, or through any.
     ///
     /// # Errors
@@ -200,15 +206,6 @@ impl<'a> Trial<'a> {
                 Ok(Vec::new())
             }
         }
-    }
-
-    /// Asserts the value of a property.
-    ///
-    /// # Errors
-    /// Failed when it has another value, or none.
-    pub fn has(&mut self, of: &Of, name: &str, expected: &str) -> Result<(), Stop> {
-        let told = self.property(None, of, name)?;
-        self.equal(name, told, Told::Value(expected.to_owned()))
     }
 
     /// Asserts that a command of the shell succeeds on a node's machine.
@@ -290,6 +287,16 @@ impl<'a> Trial<'a> {
         self.subject.wait(time, &mut |_| false);
     }
 
+    /// Lets time pass until a condition holds, and returns whether it did. It asserts nothing.
+    pub fn run_until(
+        &mut self,
+        bound: Duration,
+        mut until: impl FnMut(&Observation) -> bool,
+    ) -> bool {
+        self.subject
+            .wait(bound, &mut |seen| until(self.view.of(seen)))
+    }
+
     /// The number of events so far, to tell later ones from earlier ones.
     pub fn mark(&mut self) -> usize {
         let seen = self.seen();
@@ -325,6 +332,7 @@ impl<'a> Trial<'a> {
         if holds || self.rehearsing {
             return Ok(());
         }
+        self.offer((Weight::State, false), what, "yes".into(), "no".into());
         let seen = self.seen();
         Err(Stop::Failed(format!(
             "after {}: expected that {what}; {}",
@@ -346,12 +354,10 @@ impl<'a> Trial<'a> {
         &mut self,
         bound: Duration,
         what: &str,
-        mut until: impl FnMut(&Observation) -> bool,
+        until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
         let (bound, began) = (self.lengthened(bound), self.subject.elapsed());
-        let held = self
-            .subject
-            .wait(bound, &mut |seen| until(self.view.of(seen)));
+        let held = self.run_until(bound, until);
         let took = self.subject.stopwatch().filter(|_| held);
         self.times.extend(took.map(|it| Timed::between(what, it)));
         let waited = took.map_or_else(|| self.subject.elapsed().saturating_sub(began), |it| it.1);
@@ -375,9 +381,7 @@ impl<'a> Trial<'a> {
         what: &str,
         mut holds: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
-        let broken = self
-            .subject
-            .wait(time, &mut |seen| !holds(self.view.of(seen)));
+        let broken = self.run_until(time, |seen| !holds(seen));
         let expected = format!("for {}", time.words());
         let measured = if broken {
             "ended sooner".to_owned()
@@ -439,6 +443,7 @@ impl<'a> Trial<'a> {
 
     /// The node of each event of this number that was logged after the mark.
     pub fn logged(&mut self, mark: usize, id: u16) -> Vec<String> {
+        self.mark_value(format!("event {id}"), None);
         self.seen().showing(mark, Sign::Logged(id))
     }
 

@@ -29,10 +29,16 @@ for shape; do
     stand_in "${rest%/*}" "${rest#*/}" 2
     check "all cases pass on $shape" \
         says 0 '^test result: ok. 14 passed' conformance run a-script --format text
+    check "the cases for every node pass" \
+        says 0 '^test result: ok. 3 passed' conformance run every-node- --format text
     check "they have left nothing" is_clean
 done
 finds no-looks-alive looks-alive/a-script-is-called-at-its-own 'LooksAlive is called at least'
 finds no-second-opinion a-script-that-fails-only-it 'expected that the script is online'
 finds is-alive-ignored a-script-that-fails-it-is-failed 'expected that the script is failed'
+finds "never-IsAlive@srv$size" every-node-calls "On srv$size, IsAlive was never called"
+finds "never-LooksAlive@srv$size" every-node-calls "On srv$size, LooksAlive was never called"
+finds slow-restart every-node-restarts 'a failed script was left failed'
+finds orphan an-administrator-moves 'invariant single-owner violated'
 check "failed cases have left nothing" is_clean
 exit "$failed"

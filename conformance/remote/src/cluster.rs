@@ -185,9 +185,11 @@ impl Cluster {
         self.finish(operation, begun)
     }
 
-    /// Begins operations on several nodes at one moment, and returns the first that fails.
-    pub(crate) fn run_all(&mut self, batch: &[RemoteOperation]) -> Result<Answer, String> {
-        let begun: Vec<_> = batch.iter().map(|it| self.begin(it, None)).collect();
+    /// Begins operations at one moment, each through a node of its own, and returns all answers.
+    pub(crate) fn run_each(&mut self, batch: &[RemoteOperation]) -> Vec<Result<Answer, String>> {
+        let mut nodes = self.aliases().into_iter().filter(|_| batch.len() > 1);
+        let begin = |operation| self.begin(operation, nodes.next().as_deref());
+        let begun: Vec<_> = batch.iter().map(begin).collect();
         let finish = |(operation, begun): (&RemoteOperation, Result<_, _>)| {
             let answer = self.finish(operation, begun?)?;
             match operation.place().filter(|_| !answer.ok) {
@@ -195,7 +197,12 @@ impl Cluster {
                 None => Ok(answer),
             }
         };
-        let mut answers: Vec<_> = batch.iter().zip(begun).map(finish).collect();
+        batch.iter().zip(begun).map(finish).collect()
+    }
+
+    /// As [`Self::run_each`], and returns the first that fails.
+    pub(crate) fn run_all(&mut self, batch: &[RemoteOperation]) -> Result<Answer, String> {
+        let mut answers = self.run_each(batch);
         answers.sort_by_key(|it| it.as_ref().is_ok_and(|it| it.ok));
         let none = || Err("there is nothing to do".to_owned());
         answers.into_iter().next().unwrap_or_else(none)

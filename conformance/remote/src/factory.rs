@@ -1,11 +1,15 @@
 //! A real cluster for a run of the suite: taken, tested case by case, and left as it was found.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use base::Generation;
-use conformance::{Case, Factory, Refusal, Selection, Shaped, Subject, Timed, simulated_times};
+use conformance::{
+    Case, Factory, Refusal, Row, Selection, Shaped, Subject, TestedCluster, Timed, Verdict,
+    simulated_times,
+};
 use file::RealCluster;
 use parking_lot::Mutex;
 use sessions::transcript;
@@ -14,7 +18,7 @@ use crate::broken;
 use crate::cluster::Cluster;
 use crate::journal::Journal;
 use crate::rehearsal::Forecast;
-use crate::subject::{QUARANTINED, Real};
+use crate::subject::{OUT_OF_TIME, QUARANTINED, Real};
 use crate::survey::{self, Survey};
 use crate::undo::Guarded;
 
@@ -30,6 +34,9 @@ pub struct Remote {
     shared: Shared,
     survey: Arc<Survey>,
     timeout: Duration,
+    /// When the run ends if a case has not passed, and whether one has not.
+    deadline: Option<Instant>,
+    has_problem: AtomicBool,
     /// The rehearsals so far, by case and release.
     rehearsed: Mutex<BTreeMap<(String, Generation), Result<Forecast, Refusal>>>,
 }
@@ -56,8 +63,18 @@ impl Remote {
             shared,
             survey,
             timeout,
+            deadline: None,
+            has_problem: AtomicBool::new(false),
             rehearsed: Mutex::default(),
         })
+    }
+
+    /// Limits the time of a run in which a case does not pass; the cases that are left then are
+    /// inconclusive. A slow cluster that passes is tested to the end.
+    #[must_use]
+    pub fn with_time_limit(self, limit: Duration) -> Self {
+        let deadline = Instant::now().checked_add(limit);
+        Self { deadline, ..self }
     }
 
     /// What the cases of a selection that apply would do to the cluster, without their commands.
@@ -108,7 +125,22 @@ impl Factory for Remote {
         Some(self.survey.generation)
     }
 
+    fn cluster(&self) -> Option<TestedCluster> {
+        Some(self.survey.tested())
+    }
+
+    fn ended(&self, row: &Row) {
+        self.has_problem
+            .fetch_or(row.verdict > Verdict::Passed, Ordering::Relaxed);
+    }
+
     fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
+        let deadline = self
+            .deadline
+            .filter(|_| self.has_problem.load(Ordering::Relaxed));
+        if deadline.is_some_and(|it| Instant::now() > it) {
+            return Err(broken(OUT_OF_TIME));
+        }
         if !self
             .shared
             .lock()
@@ -122,7 +154,7 @@ impl Factory for Remote {
             ));
         }
         let (shared, survey) = (Arc::clone(&self.shared), Arc::clone(&self.survey));
-        Ok(Box::new(Real::new(shared, survey)))
+        Ok(Box::new(Real::new(shared, survey, deadline)))
     }
 }
 

@@ -278,15 +278,36 @@ impl RemoteOperation {
         }
     }
 
-    /// Whether it is done at the same moment as the one before it, on another node. Services stop
-    /// and start in the order that the case gives.
-    pub(crate) fn goes_with(&self, before: &Self) -> bool {
-        let is_alike = match (self, before) {
+    /// The group that a step of setting up a lab is about.
+    fn group(&self) -> Option<&Own> {
+        match self {
+            Self::AddGroup(group)
+            | Self::AddRecorder { group, .. }
+            | Self::Owners(Object::Group(group), _)
+            | Self::Set(
+                Property {
+                    of: Object::Group(group),
+                    ..
+                },
+                _,
+            )
+            | Self::Place(group, _)
+            | Self::SwitchGroup(group, _) => Some(group),
+            _ => None,
+        }
+    }
+
+    /// Whether it can be done at the same moment as another: on another node, or to another group.
+    /// Services stop and start in the order that the case gives.
+    fn goes_with(&self, other: &Self) -> bool {
+        let is_alike = match (self, other) {
             (Self::Node(_, Turn::Stop | Turn::Start), _) => false,
             (Self::Node(_, turn), Self::Node(_, other)) => turn == other,
-            _ => std::mem::discriminant(self) == std::mem::discriminant(before),
+            _ => std::mem::discriminant(self) == std::mem::discriminant(other),
         };
-        is_alike && self.place().is_some()
+        let places = self.place().zip(other.place());
+        let groups = self.group().zip(other.group());
+        is_alike && (places.is_some_and(|(a, b)| a != b) || groups.is_some_and(|(a, b)| a != b))
     }
 
     /// Whether a hook of this machine does it.
@@ -295,13 +316,16 @@ impl RemoteOperation {
     }
 }
 
-/// Splits operations into those that are done at one moment, each on a node of its own.
-pub(crate) fn batches(operations: &[RemoteOperation]) -> Vec<Vec<RemoteOperation>> {
+/// Splits operations into those that are done at one moment, each through a node of its own.
+/// At most `width` of those that any member can do go into one batch.
+pub(crate) fn batches(operations: &[RemoteOperation], width: usize) -> Vec<Vec<RemoteOperation>> {
     let mut batches: Vec<Vec<RemoteOperation>> = Vec::new();
     for operation in operations {
-        let fits =
-            |it: &RemoteOperation| operation.goes_with(it) && operation.place() != it.place();
-        match batches.last_mut().filter(|it| it.iter().all(fits)) {
+        let fits = |batch: &&mut Vec<RemoteOperation>| {
+            (operation.place().is_some() || batch.len() < width)
+                && batch.iter().all(|other| operation.goes_with(other))
+        };
+        match batches.last_mut().filter(fits) {
             Some(batch) => batch.push(operation.clone()),
             None => batches.push(vec![operation.clone()]),
         }

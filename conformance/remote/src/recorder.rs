@@ -10,8 +10,8 @@ use base::EntryName;
 use conformance::Call;
 
 use crate::cluster::{Cluster, Looks};
-use crate::look::Program;
-use crate::operation::{Files, RemoteOperation};
+use crate::look::{Look, Program};
+use crate::operation::{Files, Member, RemoteOperation};
 use crate::script::Script;
 
 const ENTRIES: [EntryName; 7] = [
@@ -38,26 +38,29 @@ impl Recordings {
         looks: &mut Looks,
         now: Duration,
     ) -> Result<Vec<Call>, String> {
-        let mut calls = Vec::new();
-        for (node, member) in script.survey.named() {
-            let Some(Ok(look)) = looks.get_mut(&member.alias) else {
-                continue;
+        let (mut calls, clock) = (Vec::new(), (now, script.survey.file.speed));
+        let answers = |member: &Member| looks.get(&member.alias).is_some_and(Result::is_ok);
+        let nodes: Vec<_> = script
+            .survey
+            .named()
+            .filter(|(_, it)| answers(it))
+            .collect();
+        for (path, resource) in &script.recorders {
+            let key = |node: &String| (node.clone(), path.clone());
+            let read = |(node, member): &(String, &Member)| {
+                let skipped = self.0.get(&key(node)).map_or(0, |it| it.read);
+                RemoteOperation::Recorder(
+                    (*member).clone(),
+                    Files::Calls(resource.clone(), skipped),
+                )
             };
-            for (path, resource) in &script.recorders {
-                let key = (node.clone(), path.clone());
-                let recording = self.0.entry(key.clone()).or_default();
-                let read = Files::Calls(resource.clone(), recording.read);
-                let reply = cluster.run(&RemoteOperation::Recorder(member.clone(), read), None)?;
-                let clock = (now, script.survey.file.speed);
-                let new = reply.done().and_then(|it| recording.take(&it, clock, &key));
+            let replies = cluster.run_each(&nodes.iter().map(read).collect::<Vec<_>>());
+            for ((node, member), reply) in nodes.iter().zip(replies) {
+                let recording = self.0.entry(key(node)).or_default();
+                let new = recording.take(&reply?.text, clock, &key(node));
                 calls.extend(new.map_err(|why| format!("{}: {why}", member.alias))?);
-                let resource = resource.to_string();
-                look.programs.retain(|it| it.resource != resource);
-                if recording.is_online && look.service {
-                    look.programs.push(Program {
-                        resource,
-                        process: 0,
-                    });
+                if let Some(Ok(look)) = looks.get_mut(&member.alias) {
+                    recording.list_in(look, resource.to_string());
                 }
             }
         }
@@ -75,6 +78,17 @@ struct Recording {
 }
 
 impl Recording {
+    /// Lists the resource among the programs of its node while it is online there.
+    fn list_in(&self, look: &mut Look, resource: String) {
+        look.programs.retain(|it| it.resource != resource);
+        if self.is_online && look.service {
+            look.programs.push(Program {
+                resource,
+                process: 0,
+            });
+        }
+    }
+
     fn take(
         &mut self,
         reply: &str,

@@ -1,14 +1,15 @@
 //! A case played in the simulator with no more than a real cluster offers, before that cluster is
 //! touched: a case is never begun that could not be ended, or that would pass by being blind.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
 use base::{Generation, PaxosTag};
 use conformance::{
-    Case, Factory, Health, Observation, Of, Refusal, Shape, Shaped, Stop, Subject, Told, Trial,
-    Verdict, in_time, run_case,
+    Case, Evidence, Factory, Health, Observation, Of, Refusal, Shape, Shaped, Stop, Subject, Told,
+    Trial, Verdict, in_time, run_case,
 };
 use file::ClusterKind;
 
@@ -20,8 +21,12 @@ use crate::{dialect, unfit};
 
 const INSIDE: &str = "it needs to see what happens inside the cluster service";
 
-/// What a command takes on a real cluster; an estimate.
+/// What a batch of commands takes on a real cluster; an estimate.
 const COMMAND: Duration = Duration::from_secs(1);
+/// The same for commands that only touch the files of the recording resource.
+const FILE_COMMAND: Duration = Duration::from_millis(100);
+
+const FORMING_MAX: Duration = Duration::from_secs(300);
 
 /// What one case or a whole run would do to a cluster.
 #[derive(Debug, Clone, Default)]
@@ -34,10 +39,12 @@ pub struct Forecast {
     pub power_offs: usize,
     /// How often nodes are cut off from each other.
     pub partitions: usize,
+    /// The exact values that the case asserts, each with its evidence.
+    pub values: BTreeMap<String, Option<Evidence>>,
 }
 
 impl Forecast {
-    /// Adds that of another case, without its commands.
+    /// Adds that of another case, without its commands and values.
     pub fn add(&mut self, other: &Self) {
         self.duration += other.duration;
         self.power_offs += other.power_offs;
@@ -75,7 +82,9 @@ impl Survey {
             )));
         }
         let mut rehearsal = Rehearsal::new(self)?;
-        let ended = (case.run)(&mut Trial::new(&mut rehearsal, generation));
+        let mut trial = Trial::new(&mut rehearsal, generation);
+        let ended = (case.run)(&mut trial);
+        let values = trial.values().clone();
         match ended {
             Err(Stop::NotApplicable(why)) => return Err(unfit(why)),
             _ if rehearsal.veil.seen.overheard.get() => return Err(unfit(INSIDE)),
@@ -89,10 +98,11 @@ impl Survey {
         }
         in_time(rehearsal.elapsed(), timeout.saturating_mul(self.file.speed))?;
         rehearsal.finish()?;
-        let commands = u32::try_from(rehearsal.forecast.commands.len()).unwrap_or(u32::MAX);
-        let duration = rehearsal.elapsed() / self.file.speed.max(1) + COMMAND * commands;
+        let waits = rehearsal.elapsed().saturating_sub(rehearsal.forming);
+        let duration = waits / self.file.speed.max(1) + rehearsal.forecast.duration;
         Ok(Forecast {
             duration,
+            values,
             ..rehearsal.forecast
         })
     }
@@ -112,6 +122,8 @@ struct Rehearsal {
     veil: Veil,
     forecast: Forecast,
     owed: Vec<RemoteOperation>,
+    /// The time that simulated clusters took to form, which a real one has done before.
+    forming: Duration,
     /// Faults, commands and questions so far.
     steps: u32,
 }
@@ -128,6 +140,7 @@ impl Rehearsal {
             },
             forecast: Forecast::default(),
             owed: Vec::new(),
+            forming: Duration::ZERO,
             steps: 0,
         })
     }
@@ -151,6 +164,15 @@ impl Rehearsal {
         let survey = &self.script.survey;
         let is_cut = |it: &RemoteOperation| matches!(it, RemoteOperation::Cut { .. });
         self.forecast.partitions += usize::from(operations.iter().any(is_cut));
+        let time = |batch: &Vec<RemoteOperation>| match batch.first() {
+            Some(RemoteOperation::Recorder(..)) => FILE_COMMAND,
+            _ => COMMAND,
+        };
+        self.forecast.duration += survey
+            .batches(operations)
+            .iter()
+            .map(time)
+            .sum::<Duration>();
         for operation in operations {
             let is_off = matches!(
                 operation,
@@ -180,7 +202,11 @@ impl Subject for Rehearsal {
         let operations = self.script.adopt(lab)?;
         self.note(&operations)?;
         self.veil.seen.events.clear();
-        self.simulator.form(lab)
+        self.simulator.form(lab)?;
+        let mut is_up = |seen: &Observation| seen.nodes.keys().all(|node| seen.up(node));
+        self.simulator.wait(FORMING_MAX, &mut is_up);
+        self.forming += self.simulator.observe().at;
+        Ok(())
     }
 
     fn shape(&self) -> Option<Shape> {
@@ -194,8 +220,12 @@ impl Subject for Rehearsal {
     }
 
     fn fault(&mut self, fault: &str) -> Result<(), Refusal> {
-        self.step(|script, seen| script.fault(fault, seen))?;
-        self.simulator.fault(fault)
+        self.faults(&[fault.to_owned()])
+    }
+
+    fn faults(&mut self, faults: &[String]) -> Result<(), Refusal> {
+        self.step(|script, seen| script.faults(faults, seen))?;
+        self.simulator.faults(faults)
     }
 
     fn act(&mut self, action: &str) -> Result<(), Refusal> {

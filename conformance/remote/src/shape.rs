@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use conformance::{Corosync, Shape, Stack, Witness};
+use conformance::{Corosync, Shape, Stack, TestedCluster, Witness};
 use file::{ClusterKind, May};
 
 use crate::look::Adapter;
-use crate::operation::Member;
+use crate::operation::{Member, RemoteOperation, batches};
 use crate::survey::Survey;
 
 impl Survey {
@@ -32,6 +32,29 @@ impl Survey {
             can_power_off: self.file.hooks.is_some() && self.allows(May::Reboot),
             stack,
             corosync,
+        }
+    }
+
+    /// Splits operations into those that are done at one moment. Pacemaker gets one change of its
+    /// configuration at a time, since its tools read it before they write.
+    pub(crate) fn batches(&self, operations: &[RemoteOperation]) -> Vec<Vec<RemoteOperation>> {
+        match self.file.kind {
+            ClusterKind::Windows => batches(operations, self.members.len()),
+            ClusterKind::Pacemaker => batches(operations, 1),
+        }
+    }
+
+    /// Describes the cluster for reports.
+    pub(crate) fn tested(&self) -> TestedCluster {
+        TestedCluster {
+            name: self.look.cluster.clone(),
+            product: match self.file.kind {
+                ClusterKind::Windows => format!("Windows Server {}", self.generation),
+                ClusterKind::Pacemaker => "Pacemaker".to_owned(),
+            },
+            nodes: self.members.iter().map(|it| it.name.clone()).collect(),
+            witness: self.setup.witness.clone(),
+            settings: self.settings(),
         }
     }
 

@@ -5,14 +5,16 @@ use std::sync::Arc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use conformance::{Health, Observation, Of, Refusal, Shape, Subject, Told, WitnessState};
+use conformance::{
+    Health, Observation, Of, PollChecks, Refusal, Shape, Subject, Told, Violation, WitnessState,
+};
 use sessions::{Answer, transcript};
 
 use crate::cluster::{Cluster, Looks};
 use crate::factory::Shared;
 use crate::look::{Look, Program};
 use crate::observer::Observer;
-use crate::operation::{RemoteOperation, batches};
+use crate::operation::RemoteOperation;
 use crate::recorder::Recordings;
 use crate::script::{FORMS_NONE, Script};
 use crate::survey::{self, Survey, WITNESS_REMEDY};
@@ -35,6 +37,8 @@ const UNDOCUMENTED: Duration = Duration::from_secs(300);
 const OVERRUN_MAX: Duration = Duration::from_secs(2);
 
 pub(crate) const QUARANTINED: &str = "was quarantined, for which earlier cases count too";
+pub(crate) const OUT_OF_TIME: &str =
+    "the time of the profile is over, and an earlier case has not passed; run this case by its id";
 
 /// When something began and when it had ended.
 type Span = (Duration, Duration);
@@ -59,6 +63,9 @@ pub(crate) struct Real {
     looks: Looks,
     recordings: Recordings,
     faults: Faults,
+    checks: PollChecks,
+    /// When the run has to end.
+    deadline: Option<Instant>,
     /// The case has taken nodes or links away, from a healthy cluster.
     has_disturbed: bool,
     /// Why a failure would not be the cluster's.
@@ -68,7 +75,7 @@ pub(crate) struct Real {
 }
 
 impl Real {
-    pub(crate) fn new(shared: Shared, survey: Arc<Survey>) -> Self {
+    pub(crate) fn new(shared: Shared, survey: Arc<Survey>, deadline: Option<Instant>) -> Self {
         Self {
             shared,
             script: Script::new(Arc::clone(&survey)),
@@ -82,6 +89,8 @@ impl Real {
             looks: Looks::new(),
             recordings: Recordings::default(),
             faults: Faults::default(),
+            checks: PollChecks::default(),
+            deadline,
             has_disturbed: false,
             caveat: None,
             doubt: None,
@@ -101,9 +110,10 @@ impl Real {
             self.await_health()
                 .map_err(|why| broken(format!("the fault was not injected: {why}")))?;
             self.has_disturbed = true;
+            self.checks.expect_lost_nodes(&self.script.survey.shape());
         }
         let mut began = None;
-        for batch in batches(operations) {
+        for batch in self.script.survey.batches(operations) {
             let changed = self
                 .change(&batch, false)
                 .inspect_err(|why| self.distrust(why));
@@ -160,7 +170,8 @@ impl Real {
 
     fn end_due_faults(&mut self) {
         let due = self.script.next_due().unwrap_or_default();
-        for batch in batches(&self.script.due(self.now())) {
+        let operations = self.script.due(self.now());
+        for batch in self.script.survey.batches(&operations) {
             // No case relies on the moment at which a node has booted.
             let is_exact = !batch.iter().any(RemoteOperation::is_hook);
             match self.change(&batch, true) {
@@ -228,6 +239,10 @@ impl Real {
             was_blocked = true;
             if let Some(looks) = split_brain(cluster, &self.looks) {
                 self.observer.take(&looks, cluster.speaker.as_deref());
+                // These processes include those of recording scripts on standby.
+                if self.script.recorders.is_empty() {
+                    self.check_invariants();
+                }
                 return true;
             }
         }
@@ -240,6 +255,7 @@ impl Real {
             Err(why) => self.distrust(&why),
         }
         self.observer.take(&looks, cluster.speaker.as_deref());
+        self.check_invariants();
         // A cluster counts the losses of earlier cases against a node.
         let quarantined = looks.values().flatten().flat_map(Look::quarantined).next();
         if let Some(node) = quarantined {
@@ -249,6 +265,19 @@ impl Real {
             self.distrust(&why);
         }
         self.looks = looks;
+    }
+
+    fn check_invariants(&mut self) {
+        self.observer.seen.at = self.now();
+        self.checks.take(&self.observer.seen);
+    }
+
+    /// Returns whether the outcome of the case is known, whatever it still waits for.
+    fn is_decided(&mut self) -> bool {
+        if self.deadline.is_some_and(|it| Instant::now() > it) {
+            self.distrust(OUT_OF_TIME);
+        }
+        self.doubt.is_some() || !self.checks.violations().is_empty()
     }
 }
 
@@ -290,7 +319,11 @@ impl Subject for Real {
         self.finish()?;
         // Somebody may have given the cluster a role since the last case.
         let survey = survey::fit(&mut self.shared.lock().cluster).map_err(broken)?;
-        *self = Self::new(Arc::clone(&self.shared), Arc::new(survey));
+        *self = Self {
+            checks: std::mem::take(&mut self.checks),
+            ..Self::new(Arc::clone(&self.shared), Arc::new(survey), self.deadline)
+        };
+        self.checks.restart();
         let operations = self.script.adopt(lab)?;
         self.demand(&operations)
     }
@@ -329,14 +362,30 @@ impl Subject for Real {
         self.faults.caveat().or_else(|| self.caveat.clone())
     }
 
+    fn violations(&self) -> Vec<Violation> {
+        self.checks.violations().to_vec()
+    }
+
+    fn findings(&self) -> Vec<String> {
+        self.checks.findings()
+    }
+
+    fn unchecked(&self) -> Vec<&'static str> {
+        PollChecks::unchecked()
+    }
+
     fn stopwatch(&self) -> Option<Span> {
         let least = self.unmet.saturating_sub(self.done.1);
         Some((least, self.looked.1.saturating_sub(self.done.0)))
     }
 
     fn fault(&mut self, fault: &str) -> Result<(), Refusal> {
+        self.faults(&[fault.to_owned()])
+    }
+
+    fn faults(&mut self, faults: &[String]) -> Result<(), Refusal> {
         self.observe();
-        let operations = self.script.fault(fault, &self.observer.seen)?;
+        let operations = self.script.faults(faults, &self.observer.seen)?;
         self.demand(&operations)
     }
 
@@ -417,7 +466,7 @@ impl Subject for Real {
             if bound >= UNDOCUMENTED && self.faults.is_booting() {
                 end = self.now() + bound;
             }
-            if self.unmet >= end || self.doubt.is_some() {
+            if self.unmet >= end || self.is_decided() {
                 return false;
             }
             let next = self.script.next_due().map_or(end, |it| it.min(end));

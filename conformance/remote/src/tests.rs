@@ -22,7 +22,10 @@ use crate::subject::weakness;
 use crate::survey::Survey;
 use crate::undo::in_order;
 
+mod detection;
+mod evidence;
 mod shapes;
+mod stand_in;
 mod tuned;
 
 const HOUR: Duration = Duration::from_secs(3600);

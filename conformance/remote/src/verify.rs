@@ -229,7 +229,7 @@ impl Faults {
                 checks.push(RemoteOperation::Verify(rule.node.clone(), verify));
             }
         }
-        let mut batches = batches(&checks).into_iter();
+        let mut batches = batches(&checks, 1).into_iter();
         let checked = batches.try_for_each(|it| cluster.run_all(&it).map(drop));
         checked.map_err(|why| format!("the partition was not in effect: {why}"))
     }

@@ -5,6 +5,7 @@ use super::{
     fails_over, secs,
 };
 use crate::case::{Case, Mark};
+use crate::evidence::Evidence::{Documented, Inferred};
 use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::subject::Of;
@@ -162,7 +163,11 @@ fn enforced_anti_affinity_keeps_a_group_offline() -> Case {
             trial.stays(secs(300), "one runs and the other does not", |seen| {
                 seen.online("one") && seen.state("two/it") == ResourceState::Offline
             })?;
-            trial.has(&Of::Group("two".into()), "StatusInformation", "64")?;
+            trial.shows(
+                &Of::Group("two".into()),
+                "StatusInformation",
+                Documented.of("64"),
+            )?;
             trial.act("{ do: heal }")?;
             trial.within(EVENTUALLY, "both run when there are two nodes", |seen| {
                 seen.online("one") && seen.online("two")
@@ -218,8 +223,7 @@ fn a_drain_that_cannot_be_completed_fails() -> Case {
             trial.act("{ do: drain, node: n1 }")?;
             trial.run(secs(30));
             for id in [1137, 1677] {
-                let told = trial.logged(mark, id);
-                trial.equal(&format!("the number of events {id}"), told.len(), 1)?;
+                trial.logs_once(mark, Inferred.of(id))?;
             }
             let online = trial.seen().online("app");
             trial.check("the group stays online where it is", online)

@@ -35,7 +35,7 @@ fn change(trial: &mut Trial<'_>, seconds: u32) -> Result<(), Stop> {
 }
 
 fn is_changed(trial: &mut Trial<'_>, seconds: u32) -> Result<(), Stop> {
-    trial.has(&Of::Cluster, "ClusterGroupWaitDelay", &seconds.to_string())
+    trial.keeps(&Of::Cluster, "ClusterGroupWaitDelay", &seconds.to_string())
 }
 
 fn an_answered_change_survives_the_loss_of_all_power() -> Case {
@@ -237,7 +237,7 @@ fn a_change_is_found_on_the_witness_disk() -> Case {
             trial.within(EVENTUALLY * 2, "n2 runs the group alone", |seen| {
                 seen.up("n2") && seen.online("app")
             })?;
-            trial.has(&Of::Group("app".into()), FAILOVER, "77")
+            trial.keeps(&Of::Group("app".into()), FAILOVER, "77")
         }),
     }
 }
@@ -261,7 +261,7 @@ fn a_witness_share_keeps_a_stale_node_out() -> Case {
             trial.within(EVENTUALLY, "with n1 back both are members", |seen| {
                 seen.all_up(["n1", "n2"]) && seen.online("app")
             })?;
-            trial.has(&Of::Group("app".into()), FAILOVER, "77")
+            trial.keeps(&Of::Group("app".into()), FAILOVER, "77")
         }),
     }
 }
@@ -327,7 +327,7 @@ fn a_copy_that_cannot_be_written_is_unloaded() -> Case {
             let told = trial.events(mark, |it| it.event_id() == Some(1558));
             trial.check("event 1558 is logged", !told.is_empty())?;
             trial.run(secs(30));
-            trial.has(&Of::Group("app".into()), FAILOVER, "77")?;
+            trial.keeps(&Of::Group("app".into()), FAILOVER, "77")?;
             let both = trial.seen().all_up(["n1", "n2"]);
             trial.check("both nodes go on", both)
         }),

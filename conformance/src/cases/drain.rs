@@ -2,6 +2,7 @@
 
 use super::{SAMPLE, SINCE_2008, SINCE_2012, secs};
 use crate::case::{Case, Mark};
+use crate::evidence::Evidence::{Documented, Inferred};
 use crate::lab::Lab;
 use crate::subject::Of;
 use base::{NodeState, ResourceState};
@@ -23,8 +24,8 @@ fn node(seen: &crate::Observation, name: &str) -> Option<NodeState> {
 fn a_paused_node_takes_no_groups() -> Case {
     Case {
         id: "drain/a-paused-node-takes-no-groups".into(),
-        title: "A paused node stays a member and keeps its groups; a move to it is refused with \
-                5070, and no failover goes there"
+        title: "A paused node stays a member and keeps its groups; a move to it is refused, \
+                and no failover goes there"
             .into(),
         clauses: &["RCM-7", "TOP-1"],
         source: &[("1.3", Mark::Stated), ("9", Mark::Stated)],
@@ -36,7 +37,8 @@ fn a_paused_node_takes_no_groups() -> Case {
             trial.needs(secs(30), "n2 is paused", |seen| {
                 node(seen, "n2") == Some(NodeState::Paused)
             })?;
-            trial.refused("{ do: move, group: app, to: n2 }", 5070)?;
+            // MS-CMRP has 70 for the API.
+            trial.refuses("{ do: move, group: app, to: n2 }", Inferred.of(5070))?;
             super::fails_over(trial, super::PROGRAM, "app")?;
             let owner = trial.owner("app")?;
             trial.equal("the owner, past the paused node", owner.as_str(), "n3")?;
@@ -48,8 +50,8 @@ fn a_paused_node_takes_no_groups() -> Case {
 
 fn status(trial: &mut crate::Trial<'_>, information: &str, drain: &str) -> Result<(), crate::Stop> {
     let of = Of::Node("n1".into());
-    trial.has(&of, "StatusInformation", information)?;
-    trial.has(&of, "NodeDrainStatus", drain)
+    trial.shows(&of, "StatusInformation", Documented.of(information))?;
+    trial.shows(&of, "NodeDrainStatus", Documented.of(drain))
 }
 
 fn a_drained_node_says_so() -> Case {

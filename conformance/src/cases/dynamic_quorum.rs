@@ -4,6 +4,7 @@ use super::voters::Voters;
 use super::votes::{falls, survives};
 use super::{EVENTUALLY, SINCE_2008, SINCE_2012R2, SINCE_2016, secs};
 use crate::case::{Case, Mark, Stop};
+use crate::evidence::Evidence::Documented;
 use crate::lab::{Lab, Witness};
 use crate::subject::Of;
 use crate::trial::Trial;
@@ -85,8 +86,8 @@ fn lose(trial: &mut Trial<'_>, row: &Survival) -> Result<(), Stop> {
 fn voter(trial: &mut Trial<'_>) -> Result<(String, String), Stop> {
     trial.form(&Lab::of(2).dynamic().quorum("lower-priority-node: n1"))?;
     trial.run(secs(60));
-    trial.has(&Of::Node("n1".into()), "DynamicWeight", "0")?;
-    trial.has(&Of::Node("n2".into()), "DynamicWeight", "1")?;
+    trial.shows(&Of::Node("n1".into()), "DynamicWeight", Documented.of("0"))?;
+    trial.shows(&Of::Node("n2".into()), "DynamicWeight", Documented.of("1"))?;
     Ok(("n2".into(), "n1".into()))
 }
 
@@ -153,13 +154,13 @@ fn a_vote_that_was_taken_away_stays_away() -> Case {
             trial.form(&Lab::of(4).dynamic().voteless("n4"))?;
             trial.run(secs(60));
             let of = Of::Node("n4".into());
-            trial.has(&of, "NodeWeight", "0")?;
-            trial.has(&of, "DynamicWeight", "0")?;
+            trial.keeps(&of, "NodeWeight", "0")?;
+            trial.shows(&of, "DynamicWeight", Documented.of("0"))?;
             let votes = trial.seen().nodes.get("n1").and_then(|node| node.votes);
             trial.equal("all votes", votes.map(|it| it.total), Some(3))?;
             trial.power_off(&["n1".into()])?;
             trial.run(secs(90));
-            trial.has(&of, "DynamicWeight", "0")?;
+            trial.shows(&of, "DynamicWeight", Documented.of("0"))?;
             let votes = trial.seen().nodes.get("n4").and_then(|node| node.votes);
             trial.equal("all votes after a loss", votes.map(|it| it.total), Some(1))
         }),

@@ -6,6 +6,7 @@ mod service;
 
 use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, break_once, secs};
 use crate::case::{Case, Mark, Source, Stop};
+use crate::evidence::{Evidence, Exact};
 use crate::lab::Lab;
 use crate::trial::Trial;
 use base::{Generation, GroupState, Notice, ResourceEvent};
@@ -28,12 +29,13 @@ pub(super) fn cases() -> Vec<Case> {
 #[must_use]
 pub fn when_logged(id: u16) -> Option<&'static str> {
     let mut all = resources::EVENTS.iter().chain(service::EVENTS);
-    all.find(|it| it.id == id).map(|it| it.what)
+    all.find(|it| it.id.value == id).map(|it| it.what)
 }
 
 /// Something that is logged.
 struct Logged {
-    id: u16,
+    /// Inferred where the number is documented, but not that this situation logs it.
+    id: Exact<u16>,
     what: &'static str,
     generations: &'static [Generation],
     clauses: &'static [&'static str],
@@ -43,7 +45,7 @@ struct Logged {
 }
 
 const fn logged(
-    id: u16,
+    id: Exact<u16>,
     what: &'static str,
     clauses: &'static [&'static str],
     lab: fn() -> Lab,
@@ -96,7 +98,7 @@ fn refused(trial: &mut Trial<'_>, group: &str, resource: &str, code: u32) -> Res
 }
 
 fn event(logged: &'static Logged) -> Case {
-    let (id, what) = (logged.id, logged.what);
+    let (id, what) = (logged.id.value, logged.what);
     Case {
         id: format!("events/{id}"),
         title: format!("Event {id} is logged when {what}, and not before"),
@@ -107,11 +109,12 @@ fn event(logged: &'static Logged) -> Case {
             trial.form(&(logged.lab)())?;
             trial.run(secs(30));
             let before = trial.logged(0, id);
-            trial.equal(&format!("events {id} of a healthy lab"), before.len(), 0)?;
+            // Other roles of a real cluster may log it.
+            let what = format!("events {id} of a healthy lab");
+            trial.equal_to(&what, before.len(), Evidence::Inferred.of(0))?;
             let mark = trial.mark();
             (logged.play)(trial)?;
-            let told = trial.logged(mark, id);
-            trial.check(&format!("event {id} is logged"), !told.is_empty())
+            trial.logs(mark, logged.id)
         }),
     }
 }

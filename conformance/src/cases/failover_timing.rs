@@ -166,7 +166,7 @@ fn a_raised_threshold_delays_the_removal() -> Case {
                 trial.act(format!("{{ do: set, property: {name}, value: {value} }}"))?;
             }
             trial.run(secs(10));
-            trial.has(&Of::Cluster, "SameSubnetThreshold", &raised.to_string())?;
+            trial.keeps(&Of::Cluster, "SameSubnetThreshold", &raised.to_string())?;
             removes_a_node(trial)
         }),
     }

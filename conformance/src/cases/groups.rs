@@ -1,10 +1,12 @@
 //! Groups: their states, moves, and where they may go.
 
+use super::recovery::{bound, prompt};
 use super::{
     EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, fails_over, restarts_in_place, secs, shows_notices,
 };
 use crate::case::{Case, Mark};
 use crate::lab::Lab;
+use crate::observation::Observation;
 use base::{GroupState, Notice, ResourceState, StateChangeCause};
 
 pub(super) fn cases() -> Vec<Case> {
@@ -57,14 +59,16 @@ fn an_administrator_moves_a_group() -> Case {
         source: &[("1.3", Mark::Stated), ("3.2", Mark::Stated)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).or_nodes(2..).program(""))?;
-            let owner = trial.owner("app")?;
+            let policy = prompt(trial, "");
+            trial.form(&Lab::of(3).or_nodes(2..).program(&policy))?;
+            let (owner, bound) = (trial.owner("app")?, bound(trial, PROGRAM)?.min(secs(120)));
             let target = if owner == "n2" { "n1" } else { "n2" };
             let mark = trial.mark();
             trial.act(format!("{{ do: move, group: app, to: {target} }}"))?;
-            trial.within(secs(120), "the group is online on the target", |seen| {
-                seen.online("app") && seen.owner("app") == Some(target)
-            })?;
+            let has_moved =
+                |seen: &Observation| seen.online("app") && seen.owner("app") == Some(target);
+            trial.within(bound, "the group is online on the target", has_moved)?;
+            trial.stays(secs(5), "it runs on the target alone", has_moved)?;
             if !shows_notices(trial) {
                 return Ok(());
             }

@@ -5,6 +5,7 @@
 
 use super::{EVENTUALLY, PROGRAM, SAMPLE, enters, secs};
 use crate::case::{Case, Mark};
+use crate::evidence::Evidence::Observed;
 use crate::lab::Lab;
 use base::ResourceState;
 
@@ -69,11 +70,12 @@ fn an_administrator_can_fail_a_resource() -> Case {
             let mark = trial.mark();
             trial.act(format!("{{ do: fail, resource: {PROGRAM} }}"))?;
             trial.run(secs(30));
-            let failures = match super::shows_notices(trial) {
-                true => trial.events(mark, enters(id, ResourceState::Failed)).len(),
-                false => trial.logged(mark, 1069).len(),
-            };
-            trial.equal("failures", failures, 1)?;
+            if super::shows_notices(trial) {
+                let failures = trial.events(mark, enters(id, ResourceState::Failed));
+                trial.equal("failures", failures.len(), 1)?;
+            } else {
+                trial.logs_once(mark, Observed.of(1069))?;
+            }
             let now = trial.owner("app")?;
             trial.equal("the owner after the restart", now, owner.clone())?;
             trial.act(format!("{{ do: fail, resource: {PROGRAM} }}"))?;

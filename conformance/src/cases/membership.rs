@@ -3,6 +3,7 @@
 use super::voters::Voters;
 use super::{EVENTUALLY, SAMPLE, SINCE_2008, secs};
 use crate::case::{Case, Mark, Stop};
+use crate::evidence::Evidence::{Inferred, Observed};
 use crate::lab::Lab;
 use crate::observation::{Observation, Sign};
 use base::{HaltReason, Notice, RegroupStage};
@@ -116,8 +117,13 @@ fn the_minority_logs_the_loss_before_it_stops() -> Case {
             let signs: Vec<Sign> = alone.map(|(_, sign)| sign).collect();
             let place = |id| signs.iter().position(|it| *it == Sign::Logged(id));
             let (lost, stopped) = (place(1135), place(1177));
-            trial.check("it logs 1135 and 1177", lost.is_some() && stopped.is_some())?;
-            trial.check("1135 comes first", lost < stopped)
+            for (id, place) in [(1135, lost), (1177, stopped)] {
+                let (event, text) = (format!("event {id}"), format!("it logs {id}"));
+                trial.check_exact(Observed.of(event), &text, place.is_some())?;
+            }
+            // A published log has both in the same second.
+            let order = Inferred.of("the order of 1135 and 1177".to_owned());
+            trial.check_exact(order, "1135 comes first", lost < stopped)
         }),
     }
 }

@@ -1,4 +1,4 @@
-//! Released ids of cases that differed only in shape, and the cases that they were merged into.
+//! Released ids of cases that were merged, as they differed only in shape, or were renamed.
 //! Filters and stored results keep working with them.
 
 /// The ids that a case had before, one for each of its labs.
@@ -20,7 +20,11 @@ pub(crate) fn former_ids(id: &str) -> Vec<String> {
         }
         _ => Vec::new(),
     };
-    (1..=6).flat_map(ids).collect()
+    match id {
+        "events/1126" => vec!["events/1125".to_owned()],
+        "events/1658" => vec!["events/1568".to_owned()],
+        _ => (1..=6).flat_map(ids).collect(),
+    }
 }
 
 #[cfg(test)]

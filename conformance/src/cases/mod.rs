@@ -46,6 +46,7 @@ mod protected_networks;
 mod quorum;
 mod quorum_arithmetic;
 mod recorded;
+mod recovery;
 mod requests;
 mod resilience;
 mod restart;
@@ -69,9 +70,10 @@ mod votes;
 mod witness;
 
 pub(crate) use merged::former_ids;
+use recovery::{break_once, fails_over, restarts_in_place};
 
 use crate::case::{Case, Stop};
-use crate::observation::{Observation, Service, Sign};
+use crate::observation::{Observation, Service};
 use crate::subject::{Of, Told};
 use crate::trial::Trial;
 use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022, V2025};
@@ -210,30 +212,6 @@ fn enters(resource: ResourceId, state: ResourceState) -> impl FnMut(&Notice) -> 
     }
 }
 
-/// Breaks a resource once and waits until IsAlive has seen it. Returns the mark before the fault.
-fn break_once(trial: &mut Trial<'_>, resource: &str) -> Result<usize, Stop> {
-    let id = trial.id(resource)?;
-    let mark = trial.mark();
-    trial.fault(format!("{{ resource: {resource}, do: fail }}"))?;
-    trial.needs(secs(70), "IsAlive sees the fault", |seen| {
-        seen.signs(mark).any(|(_, it)| it == Sign::Failure(id))
-    })?;
-    Ok(mark)
-}
-
-/// Breaks a resource once; it must come back on the node where it is.
-fn restarts_in_place(trial: &mut Trial<'_>, resource: &str, group: &str) -> Result<(), Stop> {
-    let owner = trial.owner(group)?;
-    let mark = break_once(trial, resource)?;
-    trial.within(EVENTUALLY, "the group is online again", |seen| {
-        seen.online(group)
-    })?;
-    let now = trial.owner(group)?;
-    trial.equal("the owner", now, owner)?;
-    let moved = trial.seen().showing(mark, Sign::Moved);
-    trial.equal("the number of moves", moved.len(), 0)
-}
-
 /// Asserts the value of a property through each of these nodes.
 fn all_answer(
     trial: &mut Trial<'_>,
@@ -275,14 +253,5 @@ fn stop_all(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.needs(secs(120), "all services have ended", |seen| {
         let mut nodes = seen.nodes.values();
         nodes.all(|node| node.service == Service::Stopped)
-    })
-}
-
-/// Breaks a resource once; its group must come online on another node.
-fn fails_over(trial: &mut Trial<'_>, resource: &str, group: &str) -> Result<(), Stop> {
-    let owner = trial.owner(group)?;
-    break_once(trial, resource)?;
-    trial.within(EVENTUALLY, "the group is online on another node", |seen| {
-        seen.online(group) && seen.owner(group) != Some(owner.as_str())
     })
 }

@@ -3,6 +3,7 @@
 
 use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008R2, fails_over, secs, starts_on, stop_all};
 use crate::case::{Case, Mark, Stop};
+use crate::evidence::Evidence::{Documented, Inferred, Observed};
 use crate::lab::Lab;
 use crate::subject::Of;
 use crate::trial::Trial;
@@ -124,16 +125,17 @@ fn without_randomness_a_lost_node_sends_its_group_to_the_next() -> Case {
 fn a_move_to_no_possible_owner_is_refused() -> Case {
     Case {
         id: "placement/a-move-to-no-possible-owner-is-refused".into(),
-        title: "A move to a node that is not a possible owner is refused with 5071".into(),
+        title: "A move to a node that is not a possible owner is refused".into(),
         clauses: &["RCM-7"],
         source: &[("3.1", Mark::Stated), ("9", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
             let owners = "owners: { possible: [n1] },";
             trial.form(&Lab::of(3).or_nodes(2..).program_in_group(owners, ""))?;
-            trial.refused("{ do: move, group: app, to: n2 }", 5071)?;
-            let online = trial.seen().online("app");
-            trial.check("the group stays online", online)
+            trial.refuses("{ do: move, group: app, to: n2 }", Observed.of(5016))?;
+            trial.stays(secs(3), "the group stays online on n1", |seen| {
+                seen.online("app") && seen.owner("app") == Some("n1")
+            })
         }),
     }
 }
@@ -141,7 +143,7 @@ fn a_move_to_no_possible_owner_is_refused() -> Case {
 fn a_move_to_a_node_that_is_down_is_refused() -> Case {
     Case {
         id: "placement/a-move-to-a-node-that-is-down-is-refused".into(),
-        title: "A move to a node that is down is refused with 5050".into(),
+        title: "A move to a node that is down is refused".into(),
         clauses: &["RCM-7"],
         source: &[("9", Mark::Stated)],
         generations: SAMPLE,
@@ -152,7 +154,8 @@ fn a_move_to_a_node_that_is_down_is_refused() -> Case {
                 seen.up("n1") && seen.nodes.values().all(|it| !it.view.contains("n2"))
             })?;
             trial.run(secs(10));
-            trial.refused("{ do: move, group: app, to: n2 }", 5050)?;
+            // MS-CMRP has 5005 for the API.
+            trial.refuses("{ do: move, group: app, to: n2 }", Inferred.of(5050))?;
             let online = trial.seen().online("app");
             trial.check("the group stays online", online)
         }),
@@ -222,11 +225,8 @@ fn the_last_node_is_remembered() -> Case {
                 starts_on(trial, node)?;
                 trial.run(secs(5));
                 let number = trial.seen().nodes.get(node).map(|it| it.id.to_string());
-                trial.has(
-                    &Of::Group("app".into()),
-                    "DefaultOwner",
-                    &number.unwrap_or_default(),
-                )?;
+                let number = Documented.of(number.as_deref().unwrap_or_default());
+                trial.shows(&Of::Group("app".into()), "DefaultOwner", number)?;
             }
             Ok(())
         }),
@@ -248,8 +248,7 @@ fn zero_failovers_are_allowed() -> Case {
             let owner = trial.owner("app")?;
             let mark = super::break_once(trial, PROGRAM)?;
             trial.run(secs(30));
-            let told = trial.logged(mark, 1254);
-            trial.equal("the number of events 1254", told.len(), 1)?;
+            trial.logs_once(mark, Observed.of(1254))?;
             let now = trial.owner("app")?;
             trial.equal("the owner", now, owner)?;
             let state = trial.seen().state(PROGRAM);

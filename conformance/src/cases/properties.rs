@@ -7,13 +7,15 @@
 mod row;
 
 use crate::case::{Case, Mark, Source, Stop};
+use crate::evidence::Evidence::{Documented, Inferred, Observed};
+use crate::evidence::Exact;
 use crate::lab::Lab;
 use crate::subject::Told;
 use crate::trial::Trial;
 use base::Generation;
 use base::Generation::{V2003, V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};
 use row::Owner::{Cluster, Group, Node, Resource, Type};
-use row::{Row, Span, row};
+use row::{Row, Span, documented, inferred};
 
 pub(super) fn cases() -> Vec<Case> {
     TABLE.iter().map(case).collect()
@@ -59,7 +61,8 @@ fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     let told = trial.property(None, &row.of(), row.name)?;
     if !(row.there.0..=row.there.1).contains(&generation) {
         let text = format!("{} is not there, and the answer is {told:?}", row.name);
-        return trial.check(&text, matches!(told, Told::Refused(..)));
+        let absence = Documented.of(format!("the absence of {}", row.name));
+        return trial.check_exact(absence, &text, matches!(told, Told::Refused(..)));
     }
     has_default(trial, row, told)?;
     let safe = row.safe.filter(|_| is_real);
@@ -68,12 +71,14 @@ fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
         trial.note("values that could destabilise a real cluster were not set");
     }
     for value in row.refused.iter().filter(is_tried) {
-        trial.refused(row.set(value), 87)?;
+        trial.mark_value(format!("the range of {}", row.name), Some(Documented));
+        // Microsoft lists both 13 and 87.
+        trial.refuses(row.set(value), Inferred.of(87))?;
     }
     for value in row.taken.iter().filter(is_tried) {
         let told = trial.answer(row.set(value))?;
         trial.equal(&format!("the answer to {value}"), told, Told::Done)?;
-        trial.has(&row.of(), row.name, value)?;
+        trial.keeps(&row.of(), row.name, value)?;
     }
     Ok(())
 }
@@ -82,8 +87,11 @@ fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
 /// may the type that a resource inherits its timeouts from.
 fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop> {
     let name = row.name;
-    let default = match name {
-        "DynamicQuorum" if trial.shape().is_some() => "1",
+    let Exact {
+        value: default,
+        evidence,
+    } = match name {
+        "DynamicQuorum" if trial.shape().is_some() => Documented.of("1"),
         _ => expected_default(trial, row, &told),
     };
     let value = match &told {
@@ -103,22 +111,23 @@ fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop>
         trial.note(format!("{name} is {value}; its default is {default}"));
     }
     let expected = tuned.unwrap_or_else(|| default.to_owned());
-    trial.equal(name, told, Told::Value(expected))
+    trial.equal_to(name, told, evidence.of(Told::Value(expected)))
 }
 
 /// The captured default from 2022 on. No source decides it for 2016 and 2019, so these may have it.
-fn expected_default(trial: &mut Trial<'_>, row: &Row, told: &Told) -> &'static str {
+fn expected_default(trial: &mut Trial<'_>, row: &Row, told: &Told) -> Exact<&'static str> {
     let (generation, name) = (trial.generation(), row.name);
     let documented = (row.unset)(generation);
     match row.captured {
-        Some(captured) if generation >= V2022 => captured,
+        Some(captured) if generation == V2022 => Observed.of(captured),
+        Some(captured) if generation > V2022 => Inferred.of(captured),
         Some(captured) if generation >= V2016 && *told == Told::Value(captured.to_owned()) => {
             trial.note(format!(
                 "{name} is {captured} as on 2022; documented is {documented}"
             ));
-            captured
+            Inferred.of(captured)
         }
-        _ => documented,
+        _ => row.evidence.of(documented),
     }
 }
 
@@ -141,7 +150,7 @@ fn threshold(generation: Generation, since_2016: &'static str) -> &'static str {
 }
 
 const TABLE: &[Row] = &[
-    row(
+    documented(
         Cluster,
         "SameSubnetDelay",
         SINCE_2008,
@@ -152,7 +161,7 @@ const TABLE: &[Row] = &[
     .takes(&["250", "2000"])
     .refuses(&["249", "2001", "0"])
     .safe(&["2001"]),
-    row(
+    documented(
         Cluster,
         "SameSubnetThreshold",
         SINCE_2008,
@@ -163,7 +172,7 @@ const TABLE: &[Row] = &[
     .takes(&["3", "10"])
     .refuses(&["2", "0", "121"])
     .safe(&["121"]),
-    row(
+    documented(
         Cluster,
         "CrossSubnetDelay",
         SINCE_2008,
@@ -174,7 +183,7 @@ const TABLE: &[Row] = &[
     .takes(&["1000", "4000"])
     .refuses(&["249", "4001"])
     .safe(&["4000", "4001"]),
-    row(
+    documented(
         Cluster,
         "CrossSubnetThreshold",
         SINCE_2008,
@@ -185,7 +194,7 @@ const TABLE: &[Row] = &[
     .takes(&["10"])
     .refuses(&["2", "121"])
     .safe(&["121"]),
-    row(
+    documented(
         Cluster,
         "PlumbAllCrossSubnetRoutes",
         SINCE_2008,
@@ -196,11 +205,11 @@ const TABLE: &[Row] = &[
     .refuses(&["3"])
     .safe(&[]),
     // The lab of the case says 0; the default is shown by the cases of dynamic quorum.
-    row(Cluster, "DynamicQuorum", SINCE_2012, |_| "0", VOTES)
+    documented(Cluster, "DynamicQuorum", SINCE_2012, |_| "0", VOTES)
         .takes(&["1", "0"])
         .refuses(&["2"])
         .safe(&[]),
-    row(
+    documented(
         Cluster,
         "LowerQuorumPriorityNodeID",
         SINCE_2012R2,
@@ -208,7 +217,7 @@ const TABLE: &[Row] = &[
         VOTES,
     )
     .takes(&["1", "0"]),
-    row(
+    documented(
         Cluster,
         "ClusterEnforcedAntiAffinity",
         SINCE_2012,
@@ -217,7 +226,7 @@ const TABLE: &[Row] = &[
     )
     .takes(&["1"])
     .refuses(&["2"]),
-    row(
+    documented(
         Cluster,
         "ClusterGroupWaitDelay",
         SINCE_2008R2,
@@ -226,7 +235,7 @@ const TABLE: &[Row] = &[
     )
     .takes(&["0", "3600"])
     .refuses(&["3601"]),
-    row(
+    documented(
         Cluster,
         "GroupDependencyTimeout",
         SINCE_2016,
@@ -234,7 +243,7 @@ const TABLE: &[Row] = &[
         GROUPS,
     )
     .takes(&["30"]),
-    row(
+    documented(
         Cluster,
         "MinimumNeverPreemptPriority",
         SINCE_2012,
@@ -242,7 +251,7 @@ const TABLE: &[Row] = &[
         GROUPS,
     )
     .takes(&["2000"]),
-    row(
+    documented(
         Cluster,
         "MinimumPreemptorPriority",
         SINCE_2012,
@@ -250,10 +259,10 @@ const TABLE: &[Row] = &[
         GROUPS,
     )
     .takes(&["1000"]),
-    row(Cluster, "DrainOnShutdown", SINCE_2012R2, |_| "1", GROUPS)
+    documented(Cluster, "DrainOnShutdown", SINCE_2012R2, |_| "1", GROUPS)
         .takes(&["0"])
         .refuses(&["2"]),
-    row(
+    documented(
         Cluster,
         "DisableGroupPreferredOwnerRandomization",
         UP_TO_2008R2,
@@ -262,7 +271,7 @@ const TABLE: &[Row] = &[
     )
     .takes(&["1"])
     .refuses(&["2"]),
-    row(
+    documented(
         Cluster,
         "EnableResourceDllDeadlockDetection",
         UP_TO_2008R2,
@@ -272,7 +281,7 @@ const TABLE: &[Row] = &[
     .takes(&["1"])
     .refuses(&["2"])
     .safe(&[]),
-    row(
+    documented(
         Cluster,
         "ResourceDllDeadlockTimeout",
         UP_TO_2008R2,
@@ -282,12 +291,12 @@ const TABLE: &[Row] = &[
     .takes(&["180"])
     .refuses(&["179"])
     .safe(&[]),
-    row(Cluster, "ClusSvcHangTimeout", SINCE_2012, |_| "60", HOSTS)
+    documented(Cluster, "ClusSvcHangTimeout", SINCE_2012, |_| "60", HOSTS)
         .captured("135")
         .takes(&["6"])
         .refuses(&["5"])
         .safe(&[]),
-    row(
+    documented(
         Cluster,
         "ClusSvcHeartbeatTimeout",
         UP_TO_2008R2,
@@ -297,7 +306,7 @@ const TABLE: &[Row] = &[
     .takes(&["6"])
     .refuses(&["5"])
     .safe(&[]),
-    row(
+    documented(
         Cluster,
         "HangRecoveryAction",
         EVER,
@@ -307,45 +316,46 @@ const TABLE: &[Row] = &[
     .takes(&["0", "3"])
     .refuses(&["7"])
     .safe(&[]),
-    row(Node, "NodeWeight", SINCE_2008, |_| "1", VOTES)
+    documented(Node, "NodeWeight", SINCE_2008, |_| "1", VOTES)
         .at_least_there()
         .refuses(&["2"]),
-    row(Node, "DynamicWeight", SINCE_2012, |_| "1", VOTES).refuses(&["0", "1"]),
-    row(Node, "NodeDrainStatus", SINCE_2012, |_| "0", STATES).refuses(&["0"]),
-    row(Group, "FailoverThreshold", SINCE_2008, |_| NONE, GROUPS)
+    documented(Node, "DynamicWeight", SINCE_2012, |_| "1", VOTES).refuses(&["0", "1"]),
+    documented(Node, "NodeDrainStatus", SINCE_2012, |_| "0", STATES).refuses(&["0"]),
+    documented(Group, "FailoverThreshold", SINCE_2008, |_| NONE, GROUPS)
         .at_least_there()
         .takes(&["0", "5"]),
-    row(Group, "FailoverPeriod", EVER, |_| "6", GROUPS)
+    documented(Group, "FailoverPeriod", EVER, |_| "6", GROUPS)
         .takes(&["0", "1193"])
         .refuses(&["1194"]),
-    row(Group, "AutoFailbackType", EVER, |_| "0", GROUPS)
+    documented(Group, "AutoFailbackType", EVER, |_| "0", GROUPS)
         .takes(&["1"])
         .refuses(&["2"]),
-    row(Group, "FailbackWindowStart", EVER, |_| NONE, GROUPS)
+    documented(Group, "FailbackWindowStart", EVER, |_| NONE, GROUPS)
         .takes(&["0", "23"])
         .refuses(&["24"]),
-    row(Group, "FailbackWindowEnd", EVER, |_| NONE, GROUPS)
+    documented(Group, "FailbackWindowEnd", EVER, |_| NONE, GROUPS)
         .takes(&["0", "23"])
         .refuses(&["24"]),
-    row(Group, "Priority", SINCE_2012, |_| "2000", GROUPS)
+    documented(Group, "Priority", SINCE_2012, |_| "2000", GROUPS)
         .takes(&["0", "1000", "3000"])
         .refuses(&["3001"]),
-    row(Group, "ColdStartSetting", SINCE_2016, |_| "0", GROUPS)
+    documented(Group, "ColdStartSetting", SINCE_2016, |_| "0", GROUPS)
         .takes(&["1", "2"])
         .refuses(&["3"]),
-    row(Group, "ResiliencyPeriod", SINCE_2016, |_| "0", GROUPS).takes(&["60"]),
-    row(Group, "AntiAffinityClassNames", EVER, |_| "", GROUPS),
-    row(Resource, "RestartAction", EVER, |_| "2", RESOURCES)
+    // Published listings have 4294967295 too.
+    inferred(Group, "ResiliencyPeriod", SINCE_2016, |_| "0", GROUPS).takes(&["60"]),
+    documented(Group, "AntiAffinityClassNames", EVER, |_| "", GROUPS),
+    documented(Resource, "RestartAction", EVER, |_| "2", RESOURCES)
         .takes(&["0", "1"])
         .refuses(&["3"]),
-    row(Resource, "RestartThreshold", EVER, restarts, LATER_ROWS).takes(&["0", "7"]),
-    row(Resource, "RestartPeriod", EVER, |_| "900000", RESOURCES)
+    documented(Resource, "RestartThreshold", EVER, restarts, LATER_ROWS).takes(&["0", "7"]),
+    documented(Resource, "RestartPeriod", EVER, |_| "900000", RESOURCES)
         .captured("600000")
         .takes(&["60000"]),
     // Microsoft's pages disagree on whether it can be set.
-    row(Resource, "RestartDelay", SINCE_2012, |_| "500", RESOURCES).at_least_there(),
+    documented(Resource, "RestartDelay", SINCE_2012, |_| "500", RESOURCES).at_least_there(),
     // Not less than RestartPeriod.
-    row(
+    documented(
         Resource,
         "RetryPeriodOnFailure",
         EVER,
@@ -355,7 +365,7 @@ const TABLE: &[Row] = &[
     .captured("600000")
     .takes(&["900000", NONE])
     .refuses(&["599999"]),
-    row(
+    documented(
         Resource,
         "LooksAlivePollInterval",
         EVER,
@@ -364,13 +374,13 @@ const TABLE: &[Row] = &[
     )
     .takes(&["10", NONE])
     .refuses(&["9"]),
-    row(Resource, "IsAlivePollInterval", EVER, |_| NONE, RESOURCES)
+    documented(Resource, "IsAlivePollInterval", EVER, |_| NONE, RESOURCES)
         .takes(&["10", NONE])
         .refuses(&["0", "9"]),
-    row(Resource, "PendingTimeout", EVER, |_| "180000", RESOURCES)
+    documented(Resource, "PendingTimeout", EVER, |_| "180000", RESOURCES)
         .takes(&["10"])
         .refuses(&["9"]),
-    row(
+    documented(
         Resource,
         "DeadlockTimeout",
         SINCE_2008,
@@ -380,29 +390,29 @@ const TABLE: &[Row] = &[
     .takes(&["1000"])
     .refuses(&["999"])
     .safe(&[]),
-    row(Resource, "SeparateMonitor", EVER, |_| "0", RESOURCES)
+    documented(Resource, "SeparateMonitor", EVER, |_| "0", RESOURCES)
         .takes(&["1"])
         .refuses(&["2"]),
-    row(Type, "LooksAlivePollInterval", EVER, |_| "5000", RESOURCES)
+    documented(Type, "LooksAlivePollInterval", EVER, |_| "5000", RESOURCES)
         .takes(&["1000", "5000"])
         .refuses(&["0"]),
-    row(Type, "IsAlivePollInterval", EVER, |_| "60000", RESOURCES)
+    documented(Type, "IsAlivePollInterval", EVER, |_| "60000", RESOURCES)
         .takes(&["1000", "60000"])
         .refuses(&["0"]),
-    row(Type, "PendingTimeout", SINCE_2008, |_| "180000", RESOURCES)
+    documented(Type, "PendingTimeout", SINCE_2008, |_| "180000", RESOURCES)
         .at_least_there()
         .takes(&["10000"]),
-    row(Type, "DeadlockTimeout", SINCE_2008, |_| "300000", RESOURCES)
+    documented(Type, "DeadlockTimeout", SINCE_2008, |_| "300000", RESOURCES)
         .at_least_there()
         .takes(&["30000"])
         .refuses(&["29999"])
         .safe(&[]),
-    row(Cluster, "QuorumType", SINCE_2012, |_| "Majority", MODELS).refuses(&["1"]),
-    row(Cluster, "QuorumTypeValue", SINCE_2012, |_| "1", MODELS).refuses(&["3"]),
-    row(Cluster, "FixQuorum", SINCE_2008R2, |_| "0", FORCE)
+    documented(Cluster, "QuorumType", SINCE_2012, |_| "Majority", MODELS).refuses(&["1"]),
+    documented(Cluster, "QuorumTypeValue", SINCE_2012, |_| "1", MODELS).refuses(&["3"]),
+    documented(Cluster, "FixQuorum", SINCE_2008R2, |_| "0", FORCE)
         .at_least_there()
         .refuses(&["1"]),
-    row(
+    documented(
         Cluster,
         "ShutdownTimeoutInMinutes",
         SINCE_2008R2,
@@ -411,7 +421,7 @@ const TABLE: &[Row] = &[
     )
     .at_least_there()
     .takes(&["1"]),
-    row(
+    documented(
         Cluster,
         "MessageBufferLength",
         SINCE_2012R2,
@@ -421,7 +431,7 @@ const TABLE: &[Row] = &[
     .takes(&["1", "1000"])
     .refuses(&["0", "1001"])
     .safe(&[]),
-    row(
+    documented(
         Cluster,
         "ClusSvcRegroupTickInMilliseconds",
         SINCE_2008,
@@ -432,7 +442,7 @@ const TABLE: &[Row] = &[
     .takes(&["50", "1000"])
     .refuses(&["49", "1001"])
     .safe(&[]),
-    row(
+    documented(
         Cluster,
         "ClusSvcRegroupOpeningTimeout",
         SINCE_2008,
@@ -443,7 +453,7 @@ const TABLE: &[Row] = &[
     .takes(&["1", "20"])
     .refuses(&["0", "21"])
     .not_in_module(),
-    row(
+    documented(
         Cluster,
         "ClusSvcRegroupStageTimeout",
         SINCE_2008,
@@ -455,10 +465,10 @@ const TABLE: &[Row] = &[
     .takes(&["2", "30"])
     .refuses(&["1", "31"])
     .safe(&[]),
-    row(Group, "GroupType", SINCE_2008R2, |_| "107", GROUPS)
+    documented(Group, "GroupType", SINCE_2008R2, |_| "107", GROUPS)
         .at_least_there()
         .refuses(&["100"]),
-    row(
+    documented(
         Resource,
         "StatusInformation",
         SINCE_2012,

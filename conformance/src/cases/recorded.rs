@@ -2,6 +2,7 @@
 //! Script has recorded and the states that the cluster shows, so they apply to real clusters of
 //! any shape.
 
+mod every_node;
 mod failures;
 mod polling;
 
@@ -26,6 +27,7 @@ pub(super) fn cases() -> Vec<Case> {
     polling::cases()
         .into_iter()
         .chain(failures::cases())
+        .chain(every_node::cases())
         .collect()
 }
 

@@ -1,10 +1,12 @@
 //! The ladder that a failing resource climbs: restart, failover, failed, one more try.
 
+use super::recovery::{bound, prompt};
 use super::{
     EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, break_once, enters, fails_over, restarts_in_place,
     secs, shows_notices,
 };
 use crate::case::{Case, Mark, Stop};
+use crate::evidence::Evidence::Observed;
 use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::subject::Of;
@@ -28,6 +30,12 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
+/// Forms a lab with a program whose restarts and moves are bounded by its settings.
+fn form(trial: &mut Trial<'_>, lab: Lab, policy: &str) -> Result<(), Stop> {
+    let policy = prompt(trial, policy);
+    trial.form(&lab.program(&policy))
+}
+
 fn threshold_restarts_then_failover() -> Case {
     Case {
         id: "restart/threshold-then-failover".into(),
@@ -37,7 +45,11 @@ fn threshold_restarts_then_failover() -> Case {
         source: &[("1.1", Mark::Stated), ("1.2", Mark::Stated)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::at_least(2).program("restart: { limit: 3, within: 10m }"))?;
+            form(
+                trial,
+                Lab::at_least(2),
+                "restart: { limit: 3, within: 10m }",
+            )?;
             for _ in 0..3 {
                 restarts_in_place(trial, PROGRAM, "app")?;
             }
@@ -54,7 +66,7 @@ fn default_threshold() -> Case {
         source: &[("13", Mark::Excerpt)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::at_least(2).program(""))?;
+            form(trial, Lab::at_least(2), "")?;
             restarts_in_place(trial, PROGRAM, "app")?;
             fails_over(trial, PROGRAM, "app")
         }),
@@ -69,7 +81,7 @@ fn threshold_of_zero() -> Case {
         source: &[("1.1", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::at_least(2).program("restart: { limit: 0 }"))?;
+            form(trial, Lab::at_least(2), "restart: { limit: 0 }")?;
             fails_over(trial, PROGRAM, "app")
         }),
     }
@@ -84,13 +96,14 @@ fn given_up(owner: String) -> impl FnMut(&Observation) -> bool {
     }
 }
 
-/// Asserts that for a while, well before RetryPeriodOnFailure has passed.
+/// Asserts that for twice the time of a restart, but well before RetryPeriodOnFailure has passed.
 fn stays_failed(trial: &mut Trial<'_>, owner: String) -> Result<(), Stop> {
     let retry = trial.number(
         &Of::Resource("app".into(), "prog".into()),
         "RetryPeriodOnFailure",
     )?;
     let time = Duration::from_millis(retry.into()).min(secs(600)) / 5;
+    let time = time.min(bound(trial, PROGRAM)? * 2);
     trial.stays(
         time,
         "the program stays failed where it is",
@@ -107,7 +120,11 @@ fn restart_without_failover() -> Case {
         source: &[("1.1", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::at_least(2).program("restart: { on-failure: restart, limit: 1 }"))?;
+            form(
+                trial,
+                Lab::at_least(2),
+                "restart: { on-failure: restart, limit: 1 }",
+            )?;
             restarts_in_place(trial, PROGRAM, "app")?;
             let owner = trial.owner("app")?;
             break_once(trial, PROGRAM)?;
@@ -125,10 +142,10 @@ fn no_restart() -> Case {
         source: &[("1.1", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(
-                &Lab::of(2)
-                    .or_nodes(1..)
-                    .program("restart: { on-failure: do-nothing }"),
+            form(
+                trial,
+                Lab::of(2).or_nodes(1..),
+                "restart: { on-failure: do-nothing }",
             )?;
             let owner = trial.owner("app")?;
             let mark = break_once(trial, PROGRAM)?;
@@ -205,8 +222,7 @@ fn is_left_failed(trial: &mut Trial<'_>) -> Result<(), Stop> {
     )?;
     let state = trial.seen().group_state("app");
     trial.equal("the state of the group", state, GroupState::Failed)?;
-    let told = trial.logged(mark, 1254);
-    trial.check("the end of the failovers was reported", !told.is_empty())
+    trial.logs(mark, Observed.of(1254))
 }
 
 fn failover_threshold() -> Case {

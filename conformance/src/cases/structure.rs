@@ -2,6 +2,7 @@
 
 use super::{EVENTUALLY, SAMPLE, secs};
 use crate::case::{Case, Mark, Source, Stop};
+use crate::evidence::Evidence::{Documented, Inferred};
 use crate::lab::Lab;
 use crate::subject::Told;
 use crate::trial::Trial;
@@ -198,10 +199,10 @@ fn what_is_in_use_is_not_deleted() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             with_web(trial)?;
-            trial.refused("{ do: delete, resource: web/low }", 5001)?;
-            trial.refused("{ do: delete, group: web }", 145)?;
+            trial.refuses("{ do: delete, resource: web/low }", Documented.of(5001))?;
+            trial.refuses("{ do: delete, group: web }", Documented.of(145))?;
             online(trial)?;
-            trial.refused("{ do: delete, resource: web/high }", 5019)?;
+            trial.refuses("{ do: delete, resource: web/high }", Documented.of(5019))?;
             trial.stays(secs(30), "nothing has happened to it", |seen| {
                 seen.online("web")
             })
@@ -218,9 +219,9 @@ fn names_and_types_are_checked() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             with_web(trial)?;
-            trial.refused("{ do: create, group: APP }", 5010)?;
+            trial.refuses("{ do: create, group: APP }", Documented.of(5010))?;
             let again = format!("{{ do: create, resource: web/LOW, as: {PROGRAM} }}");
-            trial.refused(again, 5010)?;
+            trial.refuses(again, Documented.of(5010))?;
             done(trial, "{ do: delete, group: web, with-resources: true }")?;
             make_web(trial)
         }),
@@ -240,11 +241,11 @@ fn dependencies_are_added_and_removed() -> Case {
         run: Box::new(|trial| {
             with_web(trial)?;
             let depend = "do: depend, resource: web/high, provider: low";
-            trial.refused(format!("{{ {depend} }}"), 5003)?;
+            trial.refuses(format!("{{ {depend} }}"), Documented.of(5003))?;
             let circle = "{ do: depend, resource: web/low, provider: high }";
-            trial.refused(circle, 1059)?;
+            trial.refuses(circle, Documented.of(1059))?;
             done(trial, &format!("{{ {depend}, remove: true }}"))?;
-            trial.refused(format!("{{ {depend}, remove: true }}"), 5002)?;
+            trial.refuses(format!("{{ {depend}, remove: true }}"), Documented.of(5002))?;
             online(trial)?;
             done(trial, "{ do: offline, resource: web/low }")?;
             trial.stays(secs(30), "what depended on it stays online", |seen| {
@@ -272,7 +273,10 @@ fn a_resource_moves_with_what_it_is_tied_to() -> Case {
             with_web(trial)?;
             done(trial, "{ do: create, group: other }")?;
             let change = "{ do: move, resource: web/low, group: other }";
-            trial.refused("{ do: move, resource: web/low, group: web }", 183)?;
+            trial.refuses(
+                "{ do: move, resource: web/low, group: web }",
+                Documented.of(183),
+            )?;
             let target = if trial.owner("web")? == "n1" {
                 "n2"
             } else {
@@ -285,7 +289,8 @@ fn a_resource_moves_with_what_it_is_tied_to() -> Case {
             trial.needs(secs(60), "the groups are apart", |seen| {
                 seen.owner("other") == Some(target)
             })?;
-            trial.refused(change, 5015)?;
+            // MS-CMRP allows it if that node is a possible owner.
+            trial.refuses(change, Inferred.of(5015))?;
             done(trial, &format!("{{ do: move, group: web, to: {target} }}"))?;
             trial.needs(secs(60), "they are together", |seen| {
                 seen.owner("web") == Some(target)

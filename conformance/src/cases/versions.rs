@@ -3,6 +3,7 @@
 
 use super::{EVENTUALLY, SINCE_2016, secs};
 use crate::case::{Case, Mark, Source, Stop};
+use crate::evidence::Evidence::{Documented, Inferred};
 use crate::lab::Lab;
 use crate::subject::Of;
 use crate::trial::Trial;
@@ -155,12 +156,17 @@ fn a_node_reaches_back_by_one_release() -> Case {
             // What the lower 16 bits hold on a real node is not sourced for every release.
             let level = level_of_nodes(trial)?;
             let highest = trial.number(&node, "NodeHighestVersion")? >> 16;
-            trial.equal("the major version in NodeHighestVersion", highest, level)?;
+            trial.equal_to(
+                "the major version in NodeHighestVersion",
+                highest,
+                Documented.of(level),
+            )?;
             // Documented is the release before; the only transcript of a real node has its own.
             let lowest = trial.number(&node, "NodeLowestVersion")? >> 16;
             let what =
                 format!("the major version {lowest} in NodeLowestVersion is at most one back");
-            trial.check(&what, lowest == level || lowest + 1 == level)
+            let value = Inferred.of("NodeLowestVersion".to_owned());
+            trial.check_exact(value, &what, lowest == level || lowest + 1 == level)
         }),
     }
 }
@@ -182,7 +188,7 @@ fn the_level_has_the_number_of_its_release() -> Case {
                     "the level is {level}, and can be raised to {expected}"
                 ));
             } else {
-                trial.equal("ClusterFunctionalLevel", level, expected)?;
+                trial.equal_to("ClusterFunctionalLevel", level, Documented.of(expected))?;
             }
             let upgrade = match level {
                 9 => "8",
@@ -190,7 +196,7 @@ fn the_level_has_the_number_of_its_release() -> Case {
                 11 => "4",
                 _ => return Ok(()),
             };
-            trial.has(&Of::Cluster, "ClusterUpgradeVersion", upgrade)
+            trial.shows(&Of::Cluster, "ClusterUpgradeVersion", Inferred.of(upgrade))
         }),
     }
 }

@@ -3,6 +3,7 @@
 use super::voters::{Configured, Voters, has_working_witness, is_cluster, votes};
 use super::{EVENTUALLY, SINCE_2012R2, secs, stop_all};
 use crate::case::{Case, Mark, Source, Stop};
+use crate::evidence::Evidence::{Documented, Observed};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, Sign};
 use crate::subject::Of;
@@ -64,7 +65,11 @@ fn counts_its_votes(trial: &mut Trial<'_>) -> Result<(), Stop> {
     let witness = Voters::read(trial)?.witness;
     trial.equal("the votes that no node has", witness, expected)?;
     if configured.is_dynamic && trial.seen().witness.is_some() {
-        trial.has(&Of::Cluster, "WitnessDynamicWeight", &expected.to_string())?;
+        trial.shows(
+            &Of::Cluster,
+            "WitnessDynamicWeight",
+            Documented.of(&expected.to_string()),
+        )?;
     }
     Ok(())
 }
@@ -128,6 +133,7 @@ pub(super) fn falls(trial: &mut Trial<'_>, of: &Voters, lost: &[String]) -> Resu
     let what = format!("{} have no quorum", rest.join(", "));
     trial.within(EVENTUALLY, &what, is_out)?;
     if has_events {
+        trial.mark_value("event 1177".to_owned(), Some(Observed));
         trial.within(secs(60), "each of them logs event 1177", |seen| {
             let ended = seen.showing(mark, Sign::Logged(1177));
             rest.iter().all(|node| ended.contains(node))

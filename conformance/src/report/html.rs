@@ -1,16 +1,17 @@
-//! A report as one HTML page without scripts: verdicts, and measured times in a chart.
+//! A report as one HTML page without scripts: what failed, each node's measurements, and all cases.
 
+use std::cmp::Reverse;
 use std::fmt::{self, Display, Formatter};
 
-use super::summary::{Line, Topic};
-use super::{COLUMNS, Report, Row};
-use crate::case::Verdict;
-use crate::timed::{Bound, Timed};
+use layout::{Cell, Page, Text, Tone};
 
-const STYLE: &str = include_str!("report.css");
-const LEGEND: &str = "<p class=legend><span><i class=key-bound></i> bound from the cluster's \
-    settings</span> <span><i class=key-measured></i> measured, with its error</span> \
-    <span><i class=key-predicted></i> simulator's prediction</span></p>";
+use super::summary::{Line, Topic};
+use super::{Report, Row, chart};
+use crate::case::Verdict;
+use crate::measurement::NodeMeasurement;
+
+/// A longer list of cases begins collapsed.
+const OPEN_MAX: usize = 200;
 
 /// A [`Report`] that is displayed as a page.
 #[derive(Debug)]
@@ -18,47 +19,137 @@ pub struct Html<'a>(pub &'a Report);
 
 impl Display for Html<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let (subject, verdict) = (Text(&self.0.subject), self.0.verdict);
-        write!(
-            f,
-            "<!doctype html><html lang=en><meta charset=utf-8>\
-             <meta name=viewport content='width=device-width, initial-scale=1'>\
-             <title>Conformance of {subject}: {verdict}</title><style>{STYLE}</style>\
-             <h1>Conformance of {subject}: <span class='{verdict}'>{verdict}</span></h1><p>"
-        )?;
-        let counts = self.0.counts.iter().map(|(of, it)| format!("{it} {of}"));
-        write!(f, "{}</p>", counts.collect::<Vec<_>>().join(", "))?;
-        if let Some(line) = self.0.unchecked_line() {
-            write!(f, "<p class=soft>{}</p>", Text(&line))?;
+        self.page().fmt(f)
+    }
+}
+
+impl From<Verdict> for Tone {
+    fn from(verdict: Verdict) -> Self {
+        match verdict {
+            Verdict::Passed => Self::Good,
+            Verdict::Failed => Self::Bad,
+            Verdict::Inconclusive => Self::Doubtful,
+            Verdict::NotApplicable => Self::Muted,
         }
-        self.cases(f, "Failed or inconclusive", |it| {
-            it.verdict > Verdict::Passed
-        })?;
-        self.topics(f)?;
-        self.times(f)?;
-        self.cases(f, "Notes", |it| !it.notes.is_empty())?;
-        self.components(f)?;
-        self.cases(f, "Passed", |it| it.verdict == Verdict::Passed)?;
-        self.cases(f, "Not applicable", |it| it.verdict < Verdict::Passed)?;
-        writeln!(f, "</html>")
     }
 }
 
 impl Html<'_> {
+    /// Returns the page, for a report that adds to it.
+    #[must_use]
+    pub fn page(&self) -> Page {
+        let report = self.0;
+        let name = report
+            .cluster
+            .as_ref()
+            .map_or(&report.subject, |it| &it.name);
+        Page {
+            title: format!("Conformance of {name}"),
+            verdict: (report.label(), report.verdict.into()),
+            lead: self.lead(),
+            facts: self.facts(),
+            body: fmt::from_fn(|f| self.body(f)).to_string(),
+        }
+    }
+
+    /// Returns the reason of the worst run that did not pass.
+    fn lead(&self) -> Option<String> {
+        let open = self
+            .0
+            .cases
+            .iter()
+            .filter(|it| it.verdict > Verdict::Passed);
+        let row = open.min_by_key(|it| (Reverse(it.verdict), it.nodes.is_empty()))?;
+        let (why, _) = split_reason(row.why.as_deref()?);
+        Some(match row.nodes.iter().any(|it| it.problem.is_some()) {
+            true => why.to_owned(),
+            false => format!("“{}” is {}: {why}.", row.title, unmet(row.verdict)),
+        })
+    }
+
+    fn facts(&self) -> Vec<(&'static str, String)> {
+        let (report, mut facts) = (self.0, Vec::new());
+        if let Some(cluster) = &report.cluster {
+            let settings = cluster
+                .settings
+                .iter()
+                .map(|(name, it)| format!("{name} {it}"));
+            facts.extend([
+                ("Cluster", format!("{}, {}", cluster.name, cluster.product)),
+                ("Nodes", cluster.nodes.join(", ")),
+                ("Witness", cluster.witness.clone()),
+                ("Settings", settings.collect::<Vec<_>>().join(", ")),
+            ]);
+        }
+        let counts = report.counts.iter().map(|(of, it)| format!("{it} {of}"));
+        facts.push(("Profile", report.profile.unwrap_or("none").to_owned()));
+        facts.push(("Cases", counts.collect::<Vec<_>>().join(", ")));
+        facts
+    }
+
+    fn body(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        self.cases(f, "Failed", |it| it.verdict == Verdict::Failed)?;
+        self.cases(f, "Inconclusive", |it| it.verdict == Verdict::Inconclusive)?;
+        self.nodes(f)?;
+        self.cases(f, "Differences", |it| !it.differences.is_empty())?;
+        self.topics(f)?;
+        chart::write(f, &self.0.cases)?;
+        self.cases(f, "Notes", |it| !it.notes.is_empty())?;
+        self.cases(f, "Passed", |it| it.verdict == Verdict::Passed)?;
+        self.cases(f, "Not applicable", |it| it.verdict < Verdict::Passed)?;
+        let unchecked = self.0.unchecked_line();
+        unchecked.map_or(Ok(()), |line| {
+            write!(f, "<p class=muted>{}</p>", Text(&line))
+        })
+    }
+
     fn cases(&self, f: &mut Formatter<'_>, title: &str, picks: fn(&Row) -> bool) -> fmt::Result {
         let rows: Vec<&Row> = self.0.cases.iter().filter(|it| picks(it)).collect();
         if rows.is_empty() {
             return Ok(());
         }
-        let is_open = rows.len() <= 20 || rows.iter().all(|it| it.verdict > Verdict::Passed);
+        let is_open = rows.len() <= OPEN_MAX || rows.iter().all(|it| it.verdict > Verdict::Passed);
         let (open, count) = (if is_open { " open" } else { "" }, rows.len());
         write!(f, "<details{open}><summary>{title} ({count})</summary><dl>")?;
         for row in rows {
-            write!(f, "<dt>{}<dd class=soft>{}", Name(row), Text(&row.title))?;
-            let mut lines = row.why.iter().chain(&row.notes);
+            let (why, state) = split_reason(row.why.as_deref().unwrap_or_default());
+            write!(f, "<dt>{} <small>{}</small>", Text(&row.title), Name(row))?;
+            let remarks = row.differences.iter().chain(&row.notes).map(String::as_str);
+            let mut lines = [why].into_iter().chain(remarks).filter(|it| !it.is_empty());
             lines.try_for_each(|it| write!(f, "<dd>{}", Text(it)))?;
+            if let Some(state) = state {
+                write!(f, "<dd class=muted>State at that time: {}", Text(state))?;
+            }
         }
         write!(f, "</dl></details>")
+    }
+
+    /// Writes a table for each case that measures every node, with a row for each node.
+    fn nodes(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let rows = self.0.cases.iter().filter(|row| !row.nodes.is_empty());
+        for (at, row) in rows.enumerate() {
+            let heading = if at == 0 { "<h2>Each node</h2>" } else { "" };
+            write!(
+                f,
+                "{heading}<h3>{} <small>{}</small></h3>",
+                Text(&row.title),
+                Name(row)
+            )?;
+            let columns = row
+                .nodes
+                .chunk_by(|a, b| a.measurement.what == b.measurement.what);
+            let columns: Vec<&[NodeMeasurement]> = columns.collect();
+            let compared = columns.iter().map(|column| &column[0].measurement);
+            let heads = compared.clone().map(|it| it.what.as_str());
+            let expected = compared.map(|it| Cell::toned(&it.expected, Tone::Muted));
+            let mut lines = vec![line(Cell::toned("expected", Tone::Muted), expected)];
+            for node in columns[0].iter().map(|it| &it.node) {
+                let cells = columns.iter().map(|column| cell(column, node));
+                lines.push(line(Cell::plain(node), cells));
+            }
+            f.write_str(&layout::table(["node"].into_iter().chain(heads), lines))?;
+        }
+        Ok(())
     }
 
     fn topics(&self, f: &mut Formatter<'_>) -> fmt::Result {
@@ -66,15 +157,12 @@ impl Html<'_> {
             name,
             counts,
             lines,
-        } in self.0.topics()
+        } in self.0.topics().filter(|topic| !topic.lines.is_empty())
         {
             write!(f, "<h2>{name}</h2><p>{counts}</p>")?;
-            if lines.is_empty() {
-                continue;
-            }
             write!(
                 f,
-                "<table class=topic><tr><th>case<th>what<th>expected<th>measured<th>source"
+                "<table><tr><th>case<th>what<th>expected<th>measured<th>source"
             )?;
             for Line {
                 row,
@@ -98,135 +186,44 @@ impl Html<'_> {
         }
         Ok(())
     }
+}
 
-    fn components(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        write!(f, "<h2>Components</h2><table><tr><th>component")?;
-        COLUMNS.iter().try_for_each(|it| write!(f, "<th>{it}"))?;
-        for component in self.0.components() {
-            write!(f, "<tr><td>{}", Text(component))?;
-            let counts = COLUMNS.map(|verdict| self.0.count(component, verdict));
-            counts.iter().try_for_each(|it| write!(f, "<td>{it}"))?;
-        }
-        write!(f, "</table>")
-    }
-
-    fn times(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let rows = || self.0.cases.iter();
-        let Some(axis) = Axis::of(rows().flat_map(bounded).map(|(time, _)| time)) else {
-            return Ok(());
-        };
-        write!(f, "<h2>Failover times</h2>{LEGEND}")?;
-        for row in rows().filter(|it| bounded(it).next().is_some()) {
-            write!(f, "<h3>{}</h3>", Name(row))?;
-            bounded(row).try_for_each(|(time, bound)| axis.figure(f, time, bound))?;
-        }
-        Ok(())
+fn unmet(verdict: Verdict) -> &'static str {
+    match verdict {
+        Verdict::Failed => "not met",
+        _ => "not shown",
     }
 }
 
-fn bounded(row: &Row) -> impl Iterator<Item = (&Timed, &Bound)> {
-    let times = row.times.iter();
-    times.filter_map(|it| Some((it, it.bound.as_ref()?)))
+/// Splits a reason from the state of the cluster that may follow it.
+fn split_reason(why: &str) -> (&str, Option<&str>) {
+    let parts = why.split_once("; seen: ");
+    parts.map_or((why, None), |(why, state)| (why, Some(state)))
 }
 
-/// The time axis that all bars share. A bound may run off its end: timeouts of minutes would
-/// squeeze what was measured.
-struct Axis {
-    step_ms: u64,
+fn line(head: Cell, cells: impl Iterator<Item = Cell>) -> Vec<Cell> {
+    [head].into_iter().chain(cells).collect()
 }
 
-impl Axis {
-    const STEPS: u64 = 6;
-
-    fn of<'a>(times: impl Iterator<Item = &'a Timed>) -> Option<Self> {
-        let reach = |it: &Timed| {
-            let earliest = it.bound.as_ref().map(|it| it.least_ms);
-            let known = it.predicted_ms.max(earliest).unwrap_or_default();
-            it.ms.saturating_add(it.error_ms).max(known)
-        };
-        let wanted = times.map(reach).max()?.div_ceil(Self::STEPS / 2);
-        let round = [1_000, 2_000, 5_000, 10_000, 20_000, 30_000];
-        let round = round.into_iter().find(|it| *it >= wanted);
-        let step_ms = round.unwrap_or(wanted.next_multiple_of(60_000));
-        Some(Self { step_ms })
-    }
-
-    fn end_ms(&self) -> u64 {
-        self.step_ms.saturating_mul(Self::STEPS)
-    }
-
-    /// A time as a percentage of the axis.
-    fn at(&self, ms: u64) -> String {
-        let tenths = u128::from(ms.min(self.end_ms())) * 1000 / u128::from(self.end_ms());
-        format!("{}.{}%", tenths / 10, tenths % 10)
-    }
-
-    fn figure(&self, f: &mut Formatter<'_>, time: &Timed, bound: &Bound) -> fmt::Result {
-        let (least, most) = (seconds(bound.least_ms), seconds(bound.most_ms));
-        let (took, error) = (seconds(time.ms), seconds(time.error_ms));
-        let predicted = time.predicted_ms.map(seconds);
-        let predicted = predicted.map_or(String::new(), |it| format!(", simulator {it} s"));
-        let numbers = format!("<b>{took} ± {error} s</b>, bound {least} to {most} s{predicted}");
-        let (what, from) = (Text(&time.what), Text(&bound.from));
-        write!(f, "<figure><figcaption>{what}: {numbers}</figcaption>")?;
-        write!(f, "<svg role=img aria-label='{what} after {took} s'>")?;
-        self.ticks(f)?;
-        self.marks(f, time, bound)?;
-        write!(f, "</svg><small class=soft>{from}</small></figure>")
-    }
-
-    fn ticks(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        (0..=Self::STEPS).try_for_each(|step| {
-            let ms = self.step_ms.saturating_mul(step);
-            let (x, label) = (self.at(ms), ms / 1000);
-            write!(f, "<line class=tick x1={x} x2={x} y1=0 y2=32 />")?;
-            write!(f, "<text x={x} y=45>{label} s</text>")
-        })
-    }
-
-    fn marks(&self, f: &mut Formatter<'_>, time: &Timed, bound: &Bound) -> fmt::Result {
-        let (from, to) = (self.at(bound.least_ms), self.at(bound.most_ms));
-        write!(f, "<line class=bound x1={from} x2={to} y1=16 y2=16 />")?;
-        if bound.most_ms > self.end_ms() {
-            write!(f, "<text x=100% dx=8 y=20>▸</text>")?;
+fn cell(column: &[NodeMeasurement], node: &str) -> Cell {
+    match column.iter().find(|it| it.node == node) {
+        Some(it) if it.problem.is_some() => {
+            Cell::toned(&format!("✗ {}", it.measurement.measured), Tone::Bad)
         }
-        if let Some(x) = time.predicted_ms.map(|it| self.at(it)) {
-            write!(f, "<line class=predicted x1={x} x2={x} y1=1 y2=31 />")?;
-        }
-        let from = self.at(time.ms.saturating_sub(time.error_ms));
-        let (to, x) = (time.ms.saturating_add(time.error_ms), self.at(time.ms));
-        let to = self.at(to);
-        write!(f, "<line class=measured x1={from} x2={to} y1=16 y2=16 />")?;
-        write!(f, "<circle class=measured cx={x} cy=16 r=4 />")
+        Some(it) => Cell::plain(&it.measurement.measured),
+        None => Cell::toned("not measured", Tone::Muted),
     }
-}
-
-fn seconds(ms: u64) -> String {
-    let tenths = ms.saturating_add(50) / 100;
-    format!("{}.{}", tenths / 10, tenths % 10)
 }
 
 /// A run with its verdict.
-struct Name<'a>(&'a Row);
+pub(super) struct Name<'a>(pub(super) &'a Row);
 
 impl Display for Name<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let (row, label) = (self.0, self.0.label());
         let generation = Text(row.generation.as_deref().unwrap_or_default());
         write!(f, "<code>{}</code> {generation} ", Text(&row.case))?;
-        write!(f, "<span class='{}'>{label}</span>", row.verdict)
-    }
-}
-
-/// Text that stays text, also in a quoted attribute: reasons quote what a cluster has said.
-struct Text<'a>(&'a str);
-
-impl Display for Text<'_> {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        self.0.chars().try_for_each(|it| match it {
-            '<' | '>' | '&' | '"' | '\'' => write!(f, "&#{};", u32::from(it)),
-            _ => write!(f, "{it}"),
-        })
+        write!(f, "<span class={}>{label}</span>", Tone::from(row.verdict))
     }
 }
 

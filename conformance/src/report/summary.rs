@@ -30,7 +30,8 @@ const TOPICS: [(&str, &[&str]); 3] = [
 ];
 
 /// The cases that say most about their topics, and come before others of the same verdict.
-const LEADING: [&str; 16] = [
+const LEADING: [&str; 17] = [
+    "checks/every-node-calls-them-at-their-intervals",
     "looks-alive/a-script-is-called-at-the-interval-of-its-type",
     "is-alive/a-script-is-called-at-the-interval-of-its-type",
     "looks-alive/a-script-is-called-at-its-own-interval",
@@ -201,6 +202,12 @@ impl fmt::Display for Summary<'_> {
         write_first(f, open.iter(), "that did not pass")?;
         let notes: BTreeSet<_> = report.cases.iter().flat_map(|it| &it.notes).collect();
         write_first(f, notes.iter().map(|it| format!("note: {it}")), "notes")?;
+        let differences = report.cases.iter().flat_map(|it| &it.differences);
+        write_first(
+            f,
+            differences.map(|it| format!("differs: {it}")),
+            "differences",
+        )?;
         let mut sources = BTreeMap::new();
         for Topic {
             name,
@@ -248,7 +255,7 @@ impl fmt::Display for Summary<'_> {
             all.len(),
             report.subject,
             counts(&all),
-            report.verdict
+            report.label()
         )
     }
 }

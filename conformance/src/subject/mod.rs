@@ -9,6 +9,7 @@ pub use simulator::{Shaped, Simulator};
 
 use crate::case::Case;
 use crate::observation::Observation;
+use crate::report::{Row, TestedCluster};
 use crate::shape::Shape;
 use crate::timed::Timed;
 use base::Generation;
@@ -73,6 +74,12 @@ pub trait Subject {
         Vec::new()
     }
 
+    /// What the subject has seen that is no violation and still belongs in the report, such as
+    /// an overlap within the deadlines of a lost owner.
+    fn findings(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Names of the invariants that this subject does not check, which reports list. By default
     /// it checks none.
     fn unchecked(&self) -> Vec<&'static str> {
@@ -97,6 +104,14 @@ pub trait Subject {
     /// # Errors
     /// A [`Refusal`] when this subject has no such fault.
     fn fault(&mut self, fault: &str) -> Result<(), Refusal>;
+
+    /// Begins several faults; by default one after the other.
+    ///
+    /// # Errors
+    /// As [`Subject::fault`].
+    fn faults(&mut self, faults: &[String]) -> Result<(), Refusal> {
+        faults.iter().try_for_each(|fault| self.fault(fault))
+    }
 
     /// Does one thing as an administrator would, written as a step with `do:`, for example
     /// `{ do: move, group: app, to: n2 }`.
@@ -339,6 +354,14 @@ pub trait Factory: Send + Sync {
     fn shared(&self) -> Option<Generation> {
         None
     }
+
+    /// Describes that cluster for reports, which then use the real names of its nodes.
+    fn cluster(&self) -> Option<TestedCluster> {
+        None
+    }
+
+    /// Is called with the result of each case.
+    fn ended(&self, _row: &Row) {}
 
     /// The same subject with more time for computing; absent where that cannot be. A case that
     /// does not pass is run there again, and reported as flaky if it then does; its first verdict

@@ -2,9 +2,12 @@
 
 use std::time::Duration;
 
+use base::GroupState;
+
 use super::Trial;
 use crate::case::Stop;
 use crate::lab::Lab;
+use crate::observation::Observation;
 use crate::shape::Shape;
 use crate::subject::{Of, Told};
 
@@ -23,10 +26,27 @@ impl Trial<'_> {
         let lab = fitted.as_ref().unwrap_or(lab);
         let names = self.begin(lab);
         self.subject.adopt(&lab.text(self.generation))?;
-        self.needs(FORM_BOUND, "the healthy lab comes up", |seen| {
+        let is_up = |seen: &Observation| {
             seen.all_up(names.iter().map(String::as_str))
                 && lab.group_names().all(|group| seen.online(group))
-        })
+        };
+        // On a real cluster all else is up already, so a role that fails has nothing to wait for.
+        let is_real = self.shape.is_some();
+        let failed = |seen: &Observation| {
+            let mut groups = lab.group_names().filter(|_| is_real);
+            groups.find(|group| seen.group_state(group) == GroupState::Failed)
+        };
+        self.needs(FORM_BOUND, "the healthy lab comes up", |seen| {
+            is_up(seen) || failed(seen).is_some()
+        })?;
+        let seen = self.subject.observe();
+        match failed(seen).filter(|_| !self.rehearsing) {
+            Some(group) => Err(Stop::Inconclusive(format!(
+                "the role {group} of the case has failed on {} instead of coming online",
+                seen.owner(group).unwrap_or("its node")
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// Forms the lab and returns at once, for cases about the forming itself.

@@ -81,6 +81,7 @@ function withoutSecondOpinion() {
 }
 
 function answer() {
+  if (planted(`never-${entry}@${node}`)) return true;
   if (planted("no-second-opinion")) return withoutSecondOpinion();
   if (planted("no-looks-alive") && entry === "LooksAlive") return true;
   return run() || (planted("is-alive-ignored") && entry === "IsAlive");

@@ -7,6 +7,9 @@
 #   group-policy, profile-off, other-firewall                    firewall rules do not act
 #   idle-hook, manual-sshd, slow-boot, service-stays             power and services
 #   no-looks-alive, no-second-opinion, is-alive-ignored          health checks
+#   never-LooksAlive@NODE, never-IsAlive@NODE                    health checks of one node
+#   slow-restart                             shows a RestartDelay 30 s shorter than is in effect
+#   orphan                                   a program goes on running on the node that it has left
 #   ignores-threshold                        shows SameSubnetThreshold 10, whatever is in effect
 #   slow-by-a-third                          shows three quarters of the SameSubnetDelay in effect
 #

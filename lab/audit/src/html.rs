@@ -2,44 +2,46 @@
 
 use std::fmt::Write;
 
-use quick_xml::escape::escape;
+use layout::{Page, Text, Tone};
 
-use crate::report::{Played, Report};
+use crate::report::{Played, Report, Verdict};
 use crate::text::{OTHER_FINDINGS, Section};
 
 /// Most cells of a matrix. Beyond that only the roles that stay down after some failure have a
 /// column, and as many of those as fit.
 const CELLS_MAX: usize = 200_000;
 
-const STYLE: &str = "\
-body{font:15px/1.45 system-ui,sans-serif;margin:2em;color:#1b1b1b;background:#fff}\
-pre{background:#f3f3f3;padding:.5em;overflow:auto}section{overflow:auto}\
-table{border-collapse:collapse}th,td{border:1px solid #bbb;padding:.2em .5em;white-space:nowrap}\
-tbody th{text-align:left;font-weight:400;position:sticky;left:0;background:#fff}\
-td{text-align:right}td a{color:inherit;display:block}\
-.down{background:#a4161a;color:#fff}.outage{background:#ffe8a3}.up{background:#e3f4e1}";
-
 impl Report {
     /// The page. `link` gives the address of the replay of an entry of [`Self::failures`].
     #[must_use]
     pub fn html(&self, link: &dyn Fn(usize) -> Option<String>) -> String {
-        let title = format!("Audit of {}", escape(&self.cluster));
-        let mut page = format!(
-            "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\">\
-             <meta name=\"viewport\" content=\"width=device-width\">\
-             <title>{title}</title><style>{STYLE}</style><main><h1>{title}</h1><p><b>{}</b></p>\n",
-            escape(self.summary())
-        );
-        page.extend(self.doubts().iter().map(list));
-        page += &self.findings_html(link);
-        page.extend(
-            self.closing_lines()
-                .iter()
-                .map(|it| format!("<p>{}</p>\n", escape(it))),
-        );
-        page += &self.matrix(link);
-        page.extend(self.details().iter().map(list));
-        page + "</main></html>\n"
+        let list = |(heading, lines): &Section| layout::list(heading, lines);
+        let mut body: String = self.doubts().iter().map(list).collect();
+        body += &self.findings_html(link);
+        let closing = self.closing_lines();
+        body.extend(closing.iter().map(|it| format!("<p>{}</p>\n", Text(it))));
+        body += &self.matrix(link);
+        body.extend(self.details().iter().map(list));
+        let (verdict, tone) = match self.verdict {
+            Verdict::Passed => ("passed", Tone::Good),
+            Verdict::Failed => ("failed", Tone::Bad),
+            Verdict::Inconclusive => ("inconclusive", Tone::Doubtful),
+        };
+        let page = Page {
+            title: format!("Audit of {}", self.cluster),
+            verdict: (verdict.to_owned(), tone),
+            lead: Some(self.summary()),
+            facts: vec![
+                (
+                    "Cluster",
+                    format!("{}, Windows Server {}", self.cluster, self.generation),
+                ),
+                ("Roles", self.roles.len().to_string()),
+                ("Failures", self.failures.len().to_string()),
+            ],
+            body,
+        };
+        page.to_string()
     }
 
     fn findings_html(&self, link: &dyn Fn(usize) -> Option<String>) -> String {
@@ -48,7 +50,8 @@ impl Report {
         for (at, finding) in self.findings.iter().enumerate() {
             html.extend((at == decisive).then(|| format!("<h2>{OTHER_FINDINGS}</h2>")));
             let when = anchor(link(finding.failures[0]), &self.when(finding));
-            let headline = escape(self.headline(finding));
+            let headline = self.headline(finding);
+            let headline = Text(&headline);
             let _ = match finding.fails {
                 true => write!(html, "<h2>{}. {headline}</h2><p>When {when}.</p>", at + 1),
                 false => write!(html, "<h3>{headline}</h3><p>When {when}.</p>"),
@@ -56,7 +59,7 @@ impl Report {
             html.extend(finding.fix.iter().map(|it| {
                 format!(
                     "<p>Fix, verified by simulation:</p><pre>{}</pre>\n",
-                    escape(&it.powershell)
+                    Text(&it.powershell)
                 )
             }));
         }
@@ -74,7 +77,7 @@ impl Report {
         roles.truncate(room);
         let heads: String = roles
             .iter()
-            .map(|it| format!("<th scope=\"col\">{}</th>", escape(*it)))
+            .map(|it| format!("<th scope=\"col\">{}</th>", Text(it)))
             .collect();
         let row = |(at, played): (usize, &Played)| {
             let address = link(at);
@@ -96,12 +99,12 @@ impl Report {
                 .collect();
             format!(
                 "<tr><th scope=\"row\">{}</th>{cells}</tr>\n",
-                escape(&played.failure)
+                Text(&played.failure)
             )
         };
         format!(
             "<h2>Failures by roles</h2><p>{} of {} roles. A cell opens its replay.</p>\
-             <section tabindex=\"0\" aria-label=\"Matrix\"><table>\
+             <section class=\"matrix\" tabindex=\"0\" aria-label=\"Matrix\"><table>\
              <thead><tr><th scope=\"col\">Failure</th><th scope=\"col\">Cluster</th>{heads}</tr>\
              </thead><tbody>\n{}</tbody></table></section>\n",
             roles.len(),
@@ -127,18 +130,7 @@ fn cell(played: &Played, role: &String) -> (&'static str, String) {
 
 fn anchor(address: Option<String>, text: &str) -> String {
     address.map_or_else(
-        || escape(text).into_owned(),
-        |it| format!("<a href=\"{}\">{}</a>", escape(it), escape(text)),
+        || Text(text).to_string(),
+        |it| format!("<a href=\"{}\">{}</a>", Text(&it), Text(text)),
     )
-}
-
-fn list((heading, lines): &Section) -> String {
-    let items: String = lines
-        .iter()
-        .map(|it| format!("<li>{}</li>", escape(it)))
-        .collect();
-    match lines.as_slice() {
-        [] => items,
-        _ => format!("<h2>{heading}</h2><ul>{items}</ul>\n"),
-    }
 }

@@ -20,9 +20,8 @@ impl Script {
         self.networks = lab.networks.iter().map(|it| it.name.clone()).collect();
         is_plain(&lab)?;
         let mut operations = self.cluster_settings(&lab)?;
-        for group in &lab.cluster.groups {
-            operations.extend(self.group(group)?);
-        }
+        let groups = lab.cluster.groups.iter().map(|group| self.group(group));
+        operations.extend(interleaved(groups.collect::<Result<_, _>>()?));
         operations.extend(self.starts(&lab)?);
         self.allowed(operations)
     }
@@ -67,6 +66,23 @@ impl Script {
         }
         Ok([places, starts].concat())
     }
+}
+
+/// Orders the operations of several groups step by step, so that equal steps can be done at once.
+/// The installation of the recording script comes first.
+fn interleaved(groups: Vec<Vec<RemoteOperation>>) -> Vec<RemoteOperation> {
+    let mut numbered = Vec::new();
+    for operations in groups {
+        let (on_nodes, steps): (Vec<_>, _) =
+            operations.into_iter().partition(|it| it.place().is_some());
+        numbered.extend(on_nodes.into_iter().map(|operation| (0, operation)));
+        numbered.extend((1_usize..).zip(steps));
+    }
+    numbered.sort_by_key(|(step, _)| *step);
+    numbered
+        .into_iter()
+        .map(|(_, operation)| operation)
+        .collect()
 }
 
 /// Whether the lab has nothing that only a lab can be given.

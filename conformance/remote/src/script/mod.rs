@@ -60,6 +60,12 @@ impl Script {
         Ok(operations)
     }
 
+    /// Returns the operations of several faults, in their order.
+    pub(crate) fn faults(&mut self, faults: &[String], seen: &Observation) -> Operations {
+        let each = faults.iter().map(|fault| self.fault(fault, seen));
+        Ok(each.collect::<Result<Vec<_>, _>>()?.concat())
+    }
+
     pub(crate) fn action(&mut self, words: &str, seen: &Observation) -> Operations {
         let action = file::words::Context::of(&self.lab)
             .map_err(broken)?

@@ -66,7 +66,7 @@ fn heartbeats_are_changed_only_where_nodes_may_be_lost() {
 fn nodes_lose_power_at_one_moment_and_stop_in_order() {
     let sizes = |turn| {
         let operations = [1, 2, 1].map(|it| RemoteOperation::Node(member(it), turn));
-        batches(&operations)
+        batches(&operations, 1)
             .iter()
             .map(Vec::len)
             .collect::<Vec<_>>()

@@ -69,7 +69,7 @@ fn the_safe_profile_takes_a_quarter_of_an_hour_and_covers_its_subjects() {
         ..Default::default()
     }
     .cases();
-    for nodes in [1, 2] {
+    for nodes in [1, 2, 16] {
         let mut survey = cluster(nodes, "none", 1, V2022);
         survey.file.may = vec![May::OwnGroups];
         let (mut whole, mut ids) = (crate::Forecast::default(), Vec::new());
@@ -81,8 +81,9 @@ fn the_safe_profile_takes_a_quarter_of_an_hour_and_covers_its_subjects() {
         }
         assert!(
             whole.duration <= TIMEOUT && whole.power_offs + whole.partitions == 0,
-            "{whole}"
+            "{nodes} nodes: {whole}"
         );
+        eprintln!("{nodes} nodes, {} cases: {:?}", ids.len(), whole.duration);
         let subjects = [
             "looks-alive/",
             "is-alive/",
@@ -90,7 +91,7 @@ fn the_safe_profile_takes_a_quarter_of_an_hour_and_covers_its_subjects() {
             "properties/",
             "groups/",
         ];
-        for subject in &subjects[..usize::from(nodes) + 3] {
+        for subject in &subjects[..usize::from(nodes.min(2)) + 3] {
             assert!(
                 ids.iter().any(|id| id.starts_with(subject)),
                 "{subject} on {nodes}: {ids:?}"

@@ -3,6 +3,7 @@
 use super::{Logged, fault, logged, offline, refused};
 use crate::case::Stop;
 use crate::cases::{PROGRAM, SINCE_2008, SINCE_2016, break_once, secs};
+use crate::evidence::Evidence::{Documented, Inferred, Observed};
 use crate::lab::Lab;
 use crate::subject::Of;
 use crate::trial::Trial;
@@ -60,21 +61,21 @@ const SERVICE: &str = "svc/spooler";
 
 pub(super) const EVENTS: &[Logged] = &[
     logged(
-        1035,
+        Documented.of(1035),
         "access to a disk's volume failed",
         DISK,
         files,
         |trial| fault(trial, "{ lun: san/data, do: offline }"),
     ),
     logged(
-        1038,
+        Documented.of(1038),
         "the ownership of a disk was lost",
         DISK,
         files,
         stolen,
     ),
     logged(
-        1039,
+        Documented.of(1039),
         "a program could not be started",
         RESOURCE,
         program,
@@ -84,7 +85,7 @@ pub(super) const EVENTS: &[Logged] = &[
         },
     ),
     logged(
-        1040,
+        Documented.of(1040),
         "a service could not be opened",
         RESOURCE,
         service,
@@ -94,7 +95,7 @@ pub(super) const EVENTS: &[Logged] = &[
         },
     ),
     logged(
-        1041,
+        Documented.of(1041),
         "a service could not be started",
         RESOURCE,
         service,
@@ -104,14 +105,14 @@ pub(super) const EVENTS: &[Logged] = &[
         },
     ),
     logged(
-        1042,
+        Documented.of(1042),
         "a service failed after its start",
         RESOURCE,
         service,
         |trial| broken(trial, SERVICE),
     ),
     logged(
-        1049,
+        Documented.of(1049),
         "another machine has an address",
         RESOURCE,
         files,
@@ -121,7 +122,7 @@ pub(super) const EVENTS: &[Logged] = &[
         },
     ),
     logged(
-        1053,
+        Documented.of(1053),
         "a share could not be created",
         SHARE,
         shares,
@@ -131,26 +132,30 @@ pub(super) const EVENTS: &[Logged] = &[
         },
     ),
     logged(
-        1054,
+        Documented.of(1054),
         "a share could not be looked at",
         SHARE,
         shares,
         |trial| broken(trial, "fs/share"),
     )
     .of(SINCE_2008),
-    logged(1069, "a resource failed", RESOURCE, program, |trial| {
-        broken(trial, PROGRAM)
-    })
+    logged(
+        Observed.of(1069),
+        "a resource failed",
+        RESOURCE,
+        program,
+        |trial| broken(trial, PROGRAM),
+    )
     .of(SINCE_2008),
     logged(
-        1077,
+        Documented.of(1077),
         "the health check of an address failed",
         RESOURCE,
         files,
         |trial| broken(trial, "fs/ip"),
     ),
     logged(
-        1146,
+        Documented.of(1146),
         "a resource host ended",
         RESOURCE,
         || Lab::of(2).program(""),
@@ -158,14 +163,14 @@ pub(super) const EVENTS: &[Logged] = &[
     )
     .of(SINCE_2008),
     logged(
-        1205,
+        Observed.of(1205),
         "a group stays incomplete",
         RESOURCE,
         program,
         |trial| broken(trial, PROGRAM),
     ),
     logged(
-        1230,
+        Documented.of(1230),
         "a call of a resource timed out",
         RESOURCE,
         || Lab::of(2).program("deadlock: 30s"),
@@ -173,7 +178,7 @@ pub(super) const EVENTS: &[Logged] = &[
     )
     .of(SINCE_2008),
     logged(
-        1254,
+        Observed.of(1254),
         "a group exceeded its failover threshold",
         RESOURCE,
         program,
@@ -181,7 +186,7 @@ pub(super) const EVENTS: &[Logged] = &[
     )
     .of(SINCE_2008),
     logged(
-        1587,
+        Documented.of(1587),
         "the health check of a file server failed",
         SHARE,
         files,
@@ -189,14 +194,14 @@ pub(super) const EVENTS: &[Logged] = &[
     )
     .of(SINCE_2008),
     logged(
-        1635,
+        Inferred.of(1635),
         "a resource failed and is restarted",
         RESOURCE,
         || Lab::at_least(2).program("restart: { limit: 3 }"),
         |trial| broken(trial, PROGRAM),
     ),
     logged(
-        1265,
+        Documented.of(1265),
         "a control code of a resource type timed out",
         RESOURCE,
         || Lab::of(2).program("deadlock: 10s"),

@@ -3,6 +3,7 @@
 use super::{Logged, act, fault, logged};
 use crate::case::Stop;
 use crate::cases::{EVENTUALLY, SINCE_2008, SINCE_2012R2, SINCE_2016, secs};
+use crate::evidence::Evidence::{Documented, Inferred, Observed};
 use crate::lab::{Lab, Witness};
 use crate::trial::Trial;
 
@@ -87,34 +88,46 @@ fn unplugged_outside(trial: &mut Trial<'_>) -> Result<(), Stop> {
 
 pub(super) const EVENTS: &[Logged] = &[
     logged(
-        1006,
+        Inferred.of(1006),
         "some members are not reached",
         MEMBER,
         || Lab::at_least(3),
         |trial| fault(trial, "{ partition: { between: [n1, n2] } }"),
     ),
-    logged(1011, "a node is evicted", MEMBER, three, |trial| {
-        act(trial, "{ do: evict, node: n3 }")?;
-        trial.run(secs(30));
-        Ok(())
-    }),
     logged(
-        1073,
+        Documented.of(1011),
+        "a node is evicted",
+        MEMBER,
+        three,
+        |trial| {
+            act(trial, "{ do: evict, node: n3 }")?;
+            trial.run(secs(30));
+            Ok(())
+        },
+    ),
+    logged(
+        Documented.of(1073),
         "the service ends rather than differ",
         DATABASE,
         || Lab::of(3).program(""),
         full_disk,
     ),
     logged(
-        1080,
+        Documented.of(1080),
         "the database cannot be written",
         DATABASE,
         || Lab::of(3).program(""),
         full_disk,
     ),
-    logged(1092, "no cluster can be formed", QUORUM, three, left_alone),
     logged(
-        1125,
+        Inferred.of(1092),
+        "no cluster can be formed",
+        QUORUM,
+        three,
+        left_alone,
+    ),
+    logged(
+        Inferred.of(1126),
         "an interface is not reached",
         NETWORK,
         networks,
@@ -123,11 +136,15 @@ pub(super) const EVENTS: &[Logged] = &[
             fault(trial, &format!("{{ partition: {{ {sides} }} }}"))
         },
     ),
-    logged(1127, "an interface failed", NETWORK, networks, |trial| {
-        fault(trial, "{ nic: n1/heart, do: down }")
-    }),
     logged(
-        1129,
+        Documented.of(1127),
+        "an interface failed",
+        NETWORK,
+        networks,
+        |trial| fault(trial, "{ nic: n1/heart, do: down }"),
+    ),
+    logged(
+        Observed.of(1129),
         "a network is partitioned",
         NETWORK,
         || Lab::of(4).or_nodes(4..=4).second_network(),
@@ -136,51 +153,59 @@ pub(super) const EVENTS: &[Logged] = &[
             fault(trial, &format!("{{ partition: {{ {halves} }} }}"))
         },
     ),
-    logged(1130, "a network is down", NETWORK, networks, |trial| {
-        fault(trial, "{ network: heart, do: down }")
-    }),
     logged(
-        1135,
+        Documented.of(1130),
+        "a network is down",
+        NETWORK,
+        networks,
+        |trial| fault(trial, "{ network: heart, do: down }"),
+    ),
+    logged(
+        Observed.of(1135),
         "a node was removed from the active membership",
         MEMBER,
         Lab::redundant,
         |trial| fault(trial, "{ node: n2, do: power-off }"),
     )
     .of(SINCE_2008),
-    logged(1177, "quorum was lost", QUORUM, three, |trial| {
-        fault(trial, "{ node: [n2, n3], do: power-off }")
-    })
+    logged(
+        Observed.of(1177),
+        "quorum was lost",
+        QUORUM,
+        three,
+        |trial| fault(trial, "{ node: [n2, n3], do: power-off }"),
+    )
     .of(SINCE_2008),
     logged(
-        1553,
+        Documented.of(1553),
         "a node outside loses its network",
         NETWORK,
         three,
         unplugged_outside,
     ),
     logged(
-        1554,
+        Documented.of(1554),
         "a member loses all networks",
         NETWORK,
         three,
         |trial| fault(trial, "{ nic: n1/lan, do: down }"),
     ),
     logged(
-        1557,
+        Documented.of(1557),
         "the witness is not updated",
         WITNESS,
         witness_disk,
         witness_full,
     ),
     logged(
-        1558,
+        Documented.of(1558),
         "the witness failed",
         &["SVC-3", "DM-9"],
         witness_disk,
         witness_fails,
     ),
     logged(
-        1562,
+        Documented.of(1562),
         "the share witness is unhealthy",
         WITNESS,
         witness_share,
@@ -190,7 +215,7 @@ pub(super) const EVENTS: &[Logged] = &[
         },
     ),
     logged(
-        1563,
+        Documented.of(1563),
         "the share witness is not online",
         WITNESS,
         witness_share,
@@ -200,7 +225,7 @@ pub(super) const EVENTS: &[Logged] = &[
         },
     ),
     logged(
-        1564,
+        Documented.of(1564),
         "the share witness is not got",
         WITNESS,
         witness_share,
@@ -208,28 +233,28 @@ pub(super) const EVENTS: &[Logged] = &[
         |trial| fault(trial, "{ nic: n2/lan, do: down }"),
     ),
     logged(
-        1569,
+        Documented.of(1569),
         "only a restricted network is left",
         NETWORK,
         || Lab::of(3).restricted_network(),
         |trial| fault(trial, "{ nic: n1/lan, do: down }"),
     ),
     logged(
-        1573,
+        Documented.of(1573),
         "the witness is not reached at forming",
         WITNESS,
         witness_disk,
         alone_without_witness,
     ),
     logged(
-        1592,
+        Documented.of(1592),
         "a member was lost and is back",
         MEMBER,
         || Lab::of(3).heartbeat("{ every: 1s, missed: 5 }"),
         |trial| fault(trial, "{ partition: { between: [n1, n2] }, for: 8s }"),
     ),
     logged(
-        1652,
+        Observed.of(1652),
         "a node reaches some of the others",
         MEMBER,
         || Lab::of(5),
@@ -239,9 +264,15 @@ pub(super) const EVENTS: &[Logged] = &[
             Ok(())
         },
     ),
-    logged(1653, "a node reaches nobody", MEMBER, three, left_alone),
     logged(
-        1093,
+        Inferred.of(1653),
+        "a node reaches nobody",
+        MEMBER,
+        three,
+        left_alone,
+    ),
+    logged(
+        Documented.of(1093),
         "a node is not known as a member any more",
         &["SVC-3", "MM-13"],
         three,
@@ -257,7 +288,7 @@ pub(super) const EVENTS: &[Logged] = &[
         },
     ),
     logged(
-        1561,
+        Documented.of(1561),
         "a node has not got the newest configuration",
         &["SVC-3", "DM-4"],
         || Lab::of(2).witness(Witness::Share).program(""),
@@ -272,7 +303,7 @@ pub(super) const EVENTS: &[Logged] = &[
         },
     ),
     logged(
-        1568,
+        Inferred.of(1658),
         "the cloud witness is not reached",
         &["SVC-3", "QRM-1"],
         || Lab::of(2).witness(Witness::Cloud).program(""),
@@ -283,7 +314,7 @@ pub(super) const EVENTS: &[Logged] = &[
     )
     .of(SINCE_2016),
     logged(
-        5398,
+        Observed.of(5398),
         "a cluster cannot start for want of the newest configuration",
         QUORUM,
         three,

@@ -6,6 +6,7 @@ use Owner::{Cluster, Group, Node, Resource, Type};
 
 use crate::case::Source;
 use crate::cases::ALL;
+use crate::evidence::Evidence;
 use crate::subject::Of;
 
 /// What has the property.
@@ -28,6 +29,8 @@ pub(super) struct Row {
     pub(super) nowhere_else: bool,
     /// What it is when nobody has set it.
     pub(super) unset: fn(Generation) -> &'static str,
+    /// The evidence for that value.
+    pub(super) evidence: Evidence,
     /// What a real cluster of 2022 has instead. Earlier releases may have it from 2016 on.
     pub(super) captured: Option<&'static str>,
     /// Values that are taken, and then are there.
@@ -46,7 +49,8 @@ pub(super) struct Row {
 /// First and last.
 pub(super) type Span = (Generation, Generation);
 
-pub(super) const fn row(
+/// A property whose default and range Microsoft states.
+pub(super) const fn documented(
     owner: Owner,
     name: &'static str,
     there: Span,
@@ -60,12 +64,27 @@ pub(super) const fn row(
         there,
         nowhere_else: true,
         unset,
+        evidence: Evidence::Documented,
         captured: None,
         taken,
         refused,
         safe: None,
         is_in_module: true,
         source,
+    }
+}
+
+/// A property whose default is in doubt.
+pub(super) const fn inferred(
+    owner: Owner,
+    name: &'static str,
+    there: Span,
+    unset: fn(Generation) -> &'static str,
+    source: &'static [Source],
+) -> Row {
+    Row {
+        evidence: Evidence::Inferred,
+        ..documented(owner, name, there, unset, source)
     }
 }
 

@@ -166,6 +166,33 @@ function Set-ClusterParameter {
     $InputObject | FailoverClusters\Set-ClusterParameter -Multiple $values -ErrorAction Stop
 }
 
+function Add-ClusterResource {
+    $made = FailoverClusters\Add-ClusterResource @args -ErrorAction Stop
+    if (Test-Planted slow-restart) { $made.RestartDelay += 30000 }
+    $made
+}
+
+function Get-ClusterResource {
+    $found = FailoverClusters\Get-ClusterResource @args -ErrorAction Stop
+    if (-not $args -or -not (Test-Planted slow-restart)) { return $found }
+    $get = { (FailoverClusters\Get-ClusterResource $this.Name).RestartDelay - 30000 }
+    $set = { (FailoverClusters\Get-ClusterResource $this.Name).RestartDelay = 30000 + $args[0] }
+    $found | Add-Member ScriptProperty RestartDelay $get $set -Force -PassThru
+}
+
+function Move-ClusterGroup {
+    param($Name, $Node, [switch]$IgnoreLocked, $Wait, [Parameter(ValueFromPipeline)] $InputObject)
+    process {
+        if ($Name -and (Test-Planted orphan)) {
+            # The agent finds a program by the name of its resource in its command line.
+            $old = (FailoverClusters\Get-ClusterGroup $Name).OwnerNode.Name
+            $env:ORPHAN = "sh -c 'sleep 20; exit' $Name.prog"
+            sh -c '"$LOOKSALIVE" exec "$0" -- sh -c "$ORPHAN" >/dev/null 2>&1 </dev/null &' $old
+        }
+        FailoverClusters\Move-ClusterGroup @PSBoundParameters -ErrorAction Stop
+    }
+}
+
 function Get-ExecutionPolicy { if (Test-Planted all-signed) { 'AllSigned' } else { 'RemoteSigned' } }
 
 function Get-Cluster($Name) {

@@ -147,7 +147,7 @@ pub enum Notice {
     NewestConfigurationAbsent { have: u32, needed: u32, total: u32 },
     /// The cluster does not know this node as a member (event 1093).
     NotAMember,
-    /// The cloud witness was not reached (event 1568).
+    /// The cloud witness was not reached (event 1658).
     CloudWitnessUnreachable,
     /// Exactly one vote is missing, so the witness is tried: `have` votes without it, `needed` for
     /// quorum.

@@ -1,6 +1,7 @@
 //! `looksalive conformance`: lists the cases of the suite, or runs them on a subject.
 
 mod kept;
+mod listing;
 pub(crate) mod printing;
 
 use std::path::PathBuf;
@@ -10,13 +11,12 @@ use std::time::Duration;
 use base::Generation;
 use clap::{Args, Subcommand, ValueEnum};
 use conformance::{
-    Factory, Heard, REFERENCE, Reference, Report, Selection, Simulator, Table, list, run_silently,
+    Factory, Heard, Html, Report, Selection, Simulator, Table, list, run_silently,
     run_with_progress,
 };
 use file::{May, RealCluster};
 use libtest_mimic::Arguments;
 use remote::Remote;
-use serde_json::json;
 
 use super::subject;
 use crate::backend::Backend;
@@ -27,10 +27,10 @@ use crate::real::conformance as linux;
 use crate::shard::{self, Shard};
 use crate::{output, units};
 use kept::KeptRuns;
-use printing::{Style, annotate, counting, print, progress};
+use printing::{Style, annotate, counting, print, progress, write_page};
 
-/// Version of the JSON that `list` prints.
-const FORMAT_VERSION: u32 = 1;
+/// The 15 minutes of the safe profile, less the time for the last rollback.
+const SAFE_TIME_LIMIT: Duration = Duration::from_secs(870);
 
 /// Test a cluster, an array or the emulator against documented behaviour
 #[derive(Debug, Args)]
@@ -70,8 +70,8 @@ pub(crate) struct Run {
     #[arg(long, value_name = "I/N", value_parser = units::shard)]
     pub(crate) shard: Option<Shard>,
     /// Save results in this folder, for `merge` and as report.html; an interrupted run resumes
-    /// from it. For one cluster only. For a disk array it gets the report, and all commands with
-    /// their replies
+    /// from it. For one cluster only. For a disk array or a resource DLL it gets the report, and
+    /// for an array all commands with their replies
     #[arg(long, value_name = "DIR")]
     pub(crate) report: Option<PathBuf>,
     /// Output format
@@ -161,7 +161,10 @@ impl Suite {
     /// Connects to a real cluster, and says what the run will do to it.
     fn open(&self, cluster: RealCluster) -> anyhow::Result<Remote> {
         let cluster = self.choice.restrict(cluster);
-        let remote = Remote::open(&cluster, self.timeout(true), output::error)?;
+        let mut remote = Remote::open(&cluster, self.timeout(true), output::error)?;
+        if self.choice.is_safe() {
+            remote = remote.with_time_limit(SAFE_TIME_LIMIT);
+        }
         let mut selection = self.choice.selection();
         selection.generation = selection.generation.or(remote.shared());
         output::error("rehearsing the cases in the simulator");
@@ -282,8 +285,8 @@ impl Conformance {
                 choice,
                 reference: true,
                 ..
-            } => show_reference(&choice),
-            Verb::List { choice, format, .. } => show(&choice, format),
+            } => listing::reference(&choice),
+            Verb::List { choice, format, .. } => listing::cases(&choice, format),
             Verb::Run(run) if linux::applies(&run) => linux::run(&run),
             Verb::Run(run) if run.suite.choice.profile == Some(Profile::Windows) => Ok(no_array()),
             Verb::Run(run) if run.dry_run => run.rehearse(),
@@ -378,9 +381,9 @@ impl Run {
         };
         // The report is made of all that was kept, which has these runs too.
         let _runs_of_now = self.play(&selection, factory, &kept.heard());
-        let report = kept.end(factory.name())?;
+        let report = self.described(kept.end(factory.name())?, factory.as_ref());
         if selection.shard.is_none() {
-            kept::write_page(folder, &report)?;
+            write_page(folder, &Html(&report))?;
         }
         print(self.style(), &report)
     }
@@ -388,7 +391,7 @@ impl Run {
     fn play(&self, selection: &Selection, factory: &Arc<dyn Factory>, heard: &Heard) -> Report {
         let jobs = factory.shared().map(|_| 1).or(self.suite.jobs);
         let jobs = jobs.map_or_else(|| factory.jobs(), usize::from);
-        match self.style() {
+        let report = match self.style() {
             Style::Json => run_silently(selection, factory.as_ref(), jobs, heard),
             Style::Summary => {
                 let heard = counting(heard, selection.runs().len());
@@ -401,6 +404,16 @@ impl Run {
                 };
                 run_with_progress(selection, Arc::clone(factory), &arguments, heard)
             }
+        };
+        self.described(report, factory.as_ref())
+    }
+
+    /// Adds the cluster and the profile to a report.
+    fn described(&self, report: Report, factory: &dyn Factory) -> Report {
+        Report {
+            cluster: factory.cluster(),
+            profile: self.suite.choice.is_safe().then_some("safe"),
+            ..report
         }
     }
 
@@ -423,51 +436,6 @@ impl Run {
         }
         Ok(exit(table.exit_code()))
     }
-}
-
-fn show_reference(choice: &Choice) -> anyhow::Result<Exit> {
-    let reference = Reference::parse(REFERENCE)?;
-    let rows = reference.rows(choice.filter.as_deref());
-    if rows.is_empty() {
-        let filter = choice.filter.as_deref().unwrap_or_default();
-        output::error(&format!(
-            "no row of the reference matches {filter}; without a filter all are shown"
-        ));
-        return Ok(Exit::Usage);
-    }
-    output::print(&format!("{rows}\n{}", reference.table()))?;
-    Ok(Exit::Good)
-}
-
-fn show(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
-    let mut cases = list(&choice.selection());
-    if choice.generation.is_none() && !choice.is_safe() {
-        // What disk arrays must do has no generation.
-        cases.extend(linux::list(choice.filter.as_deref()));
-    }
-    if cases.is_empty() {
-        return nothing(choice);
-    }
-    match format {
-        Format::Json => {
-            let document = json!({ "version": FORMAT_VERSION, "cases": cases });
-            output::print(&format!("{document:#}\n"))?;
-        }
-        Format::Text => {
-            let line = |case: &conformance::Listed| {
-                let (clauses, releases) = (case.clauses.join(" "), case.generations.join(" "));
-                let about = match case.generations.is_empty() {
-                    true if case.id.starts_with("dll/") => "for resource DLLs".to_owned(),
-                    true => "for disk arrays".to_owned(),
-                    false => format!("{clauses} | {releases}"),
-                };
-                format!("{}\n    {}\n    {about}\n", case.id, case.title)
-            };
-            let lines: String = cases.iter().map(line).collect();
-            output::print(&format!("{lines}{} cases\n", cases.len()))?;
-        }
-    }
-    Ok(Exit::Good)
 }
 
 pub(crate) fn nothing(choice: &Choice) -> anyhow::Result<Exit> {

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::ValueEnum;
-use conformance::Selection;
+use conformance::{Evidence, Selection};
 use file::RealCluster;
 use remote::{Forecast, Survey};
 use serde::Serialize;
@@ -125,6 +125,8 @@ struct Planned {
     /// Why it does not apply.
     why: Option<String>,
     commands: Vec<String>,
+    /// The exact values that it asserts, with their evidence.
+    values: BTreeMap<String, Option<Evidence>>,
     #[serde(skip)]
     forecast: Forecast,
 }
@@ -228,6 +230,7 @@ fn plan(survey: &Survey, mut selection: Selection, timeout: Duration) -> Vec<Pla
             case: case.id.clone(),
             why,
             commands: std::mem::take(&mut forecast.commands),
+            values: std::mem::take(&mut forecast.values),
             forecast,
         }
     });

@@ -19,7 +19,7 @@ impl Notice {
             Self::InterfaceChanged { up: false, .. } => Some(1127),
             Self::InterfaceState { state, .. } => match state {
                 InterfaceState::Failed => Some(1127),
-                InterfaceState::Unreachable => Some(1125),
+                InterfaceState::Unreachable => Some(1126),
                 InterfaceState::Unavailable | InterfaceState::Up => None,
             },
             Self::NetworkState { state, .. } => match state {
@@ -49,7 +49,7 @@ impl Notice {
             Self::FailoversExhausted { .. } => Some(1254),
             Self::HandshakeTimedOut { .. } => Some(1282),
             Self::WitnessFailed => Some(1558),
-            Self::CloudWitnessUnreachable => Some(1568),
+            Self::CloudWitnessUnreachable => Some(1658),
             Self::ConnectionRestored { .. } => Some(1592),
             // When the informational variant of 1069 is logged is unsourced.
             Self::RestartScheduled { .. } => Some(1635),

@@ -1,5 +1,5 @@
 //! What the event log hears of a cluster that is not formed, and of its witness (reference
-//! section 9: events 1092, 1562, 1564, 1568, 1573, 1652 and 1653).
+//! section 9: events 1092, 1562, 1564, 1573, 1652, 1653 and 1658).
 //!
 //! When Windows gives up is unsourced. Here a node says so when it has waited for as long as an
 //! arbitration may take, once in each incarnation, and goes on looking for a cluster.

@@ -17,7 +17,7 @@ use super::turn::Turn;
 use super::{Output, Rcm};
 use crate::api::{AdminCommand, code};
 use crate::dll::Reply;
-use crate::rcm::requests::commands::{Origin, Refusal};
+use crate::rcm::requests::commands::Origin;
 use crate::rcm::requests::dlls::Caller;
 use crate::rcm::requests::evict::is_being_evicted;
 use crate::rcm::requests::tasks;
@@ -198,8 +198,8 @@ impl Rcm {
                 Vec::new()
             }
             // What this node had not heard when it was asked: the owner is another one by now.
-            (Err(Refusal(code::NOT_GROUP_OWNER, _)), Origin::Client { node, request })
-                if node == turn.me() =>
+            (Err(_), Origin::Client { node, request })
+                if node == turn.me() && self.handler(turn, &command).is_ok_and(|it| it != node) =>
             {
                 self.command(turn, request, command);
                 Vec::new()

@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::Context;
 use base::Generation;
-use conformance::{Heard, Html, Kept, Report, Row, Verdict};
+use conformance::{Heard, Kept, Report, Row, Verdict};
 use parking_lot::Mutex;
 
 use crate::output;
-use crate::results::{Journal, Work, replace};
+use crate::results::{Journal, Work};
 use crate::shard::Shard;
 
 /// All runs of a shard, those of its earlier incarnations included.
@@ -59,13 +58,6 @@ impl KeptRuns {
         journal.finish(runs)?;
         Ok(Report::of_kept(subject, runs)?)
     }
-}
-
-/// Writes the report of a whole run as a page.
-pub(super) fn write_page(folder: &Path, report: &Report) -> anyhow::Result<()> {
-    let path = folder.join("report.html");
-    replace(&path, Html(report).to_string().as_bytes())
-        .with_context(|| format!("cannot write {}", path.display()))
 }
 
 #[cfg(test)]

@@ -1,9 +1,12 @@
 //! How a run of the suite on clusters is shown.
 
+use std::fmt::Display;
 use std::io::{IsTerminal, Write, stderr, stdout};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use anyhow::Context;
 use clap::ValueEnum;
 use conformance::{Heard, Report, Row, Summary, Verdict};
 use libtest_mimic::{Arguments, ColorSetting};
@@ -13,6 +16,7 @@ use crate::exit::Exit;
 use crate::format::{Format, VerdictFormat};
 use crate::github::{self, Finding, Level};
 use crate::output;
+use crate::results::replace;
 
 /// How the results are printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -92,6 +96,13 @@ pub(crate) fn print(style: Style, report: &Report) -> anyhow::Result<Exit> {
     Ok(exit(report.exit_code()))
 }
 
+/// Writes a report as `report.html` into its folder.
+pub(crate) fn write_page(folder: &Path, page: &dyn Display) -> anyhow::Result<()> {
+    let path = folder.join("report.html");
+    replace(&path, page.to_string().as_bytes())
+        .with_context(|| format!("cannot write {}", path.display()))
+}
+
 /// Shows in GitHub Actions which cases did not pass.
 pub(super) fn annotate(style: Style, report: &Report) -> anyhow::Result<()> {
     if style != Style::Github {
@@ -113,6 +124,14 @@ pub(super) fn annotate(style: Style, report: &Report) -> anyhow::Result<()> {
         })
     };
     let mut findings: Vec<Finding> = report.cases.iter().filter_map(finding).collect();
+    for row in &report.cases {
+        findings.extend(row.differences.iter().map(|message| Finding {
+            level: Level::Warning,
+            place: None,
+            title: format!("{} differs", row.case),
+            message: message.clone(),
+        }));
+    }
     findings.extend(report.unchecked_line().map(|message| Finding {
         level: Level::Warning,
         place: None,

@@ -67,6 +67,7 @@ mod tests {
     #[test]
     fn a_cluster_to_which_no_case_applies_is_not_in_order() {
         let planned = |why: Option<&str>| Planned {
+            values: Default::default(),
             case: "quorum/never-two-owners".to_owned(),
             why: why.map(str::to_owned),
             commands: Vec::new(),

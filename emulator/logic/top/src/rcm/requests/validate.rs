@@ -236,7 +236,7 @@ impl Rcm {
             let name = turn.middle().settings.node_name(to);
             let group = self.model.group_name(group);
             let reason = format!("{name} is not a possible owner of group {group}");
-            return Err(Refusal(code::NODE_CANNOT_HOST, reason));
+            return Err(Refusal(code::NOT_GROUP_OWNER, reason));
         }
         Ok(vec![])
     }

@@ -93,7 +93,7 @@ fn refusals_carry_the_products_numbers_and_have_no_effect() {
         ),
         (to(2), code::NODE_PAUSED),
         (to(3), code::NODE_DOWN),
-        (to(4), code::NODE_CANNOT_HOST),
+        (to(4), code::NOT_GROUP_OWNER),
         (to(9), code::NODE_NOT_FOUND),
         (
             AdminCommand::MoveGroup { group, to: None },

@@ -273,7 +273,7 @@ fn what_time_does_not_repair_is_refused_although_it_could_wait() {
     let app = build.app(group, "");
     build.resource(app).possible_owners = Some(nodes(&[1]));
     let mut world = World::formed(2, build);
-    for (to, expected) in [(2, code::NODE_CANNOT_HOST), (9, code::NODE_NOT_FOUND)] {
+    for (to, expected) in [(2, code::NOT_GROUP_OWNER), (9, code::NODE_NOT_FOUND)] {
         let to = Some(node(to));
         let refused = world.admin(1, AdminCommand::QueueMove { group, to });
         assert!(

@@ -1,0 +1,72 @@
+//! Assertions that are made for each node, so that a report can show all nodes side by side.
+
+use std::collections::BTreeMap;
+
+use super::Trial;
+use crate::case::Stop;
+use crate::measurement::{Measurement, NodeMeasurement, Weight};
+
+/// The most problems that the reason of a failure names; the report's table has all.
+const PROBLEMS_MAX: usize = 3;
+
+/// What was measured on one node.
+#[derive(Debug)]
+pub(crate) struct NodeResult {
+    pub(crate) node: String,
+    /// The value with its unit, or what happened instead.
+    pub(crate) measured: String,
+    /// What is wrong, as a clause that follows "on NODE,".
+    pub(crate) problem: Option<String>,
+}
+
+impl Trial<'_> {
+    /// Records one measurement of all nodes. [`Self::all_nodes_are_right`] asserts them.
+    pub(crate) fn on_nodes(
+        &mut self,
+        (what, expected): (&str, &str),
+        results: impl IntoIterator<Item = NodeResult>,
+    ) {
+        for result in results {
+            let holds = result.problem.is_none();
+            let measurement = Measurement {
+                what: what.to_owned(),
+                expected: expected.to_owned(),
+                measured: result.measured,
+            };
+            let measured = format!("{} on {}", measurement.measured, result.node);
+            self.offer((Weight::Time, holds), what, expected.to_owned(), measured);
+            self.on_nodes.push(NodeMeasurement {
+                node: result.node,
+                measurement,
+                problem: result.problem,
+            });
+        }
+    }
+
+    /// Asserts that no measurement of a node has a problem.
+    ///
+    /// # Errors
+    /// Failed with each problem and its nodes.
+    pub(crate) fn all_nodes_are_right(&mut self) -> Result<(), Stop> {
+        self.assertions += 1;
+        let mut problems: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for NodeMeasurement { node, problem, .. } in &self.on_nodes {
+            if let Some(problem) = problem {
+                problems.entry(problem).or_default().push(node);
+            }
+        }
+        if problems.is_empty() || self.rehearsing {
+            return Ok(());
+        }
+        let sentence = |(problem, nodes): (&&str, &Vec<&str>)| {
+            let (others, last) = nodes.split_at(nodes.len() - 1);
+            let and = if others.is_empty() { "" } else { " and " };
+            format!("On {}{and}{}, {problem}.", others.join(", "), last.concat())
+        };
+        let mut text: Vec<String> = problems.iter().take(PROBLEMS_MAX).map(sentence).collect();
+        if let more @ 1.. = problems.len().saturating_sub(PROBLEMS_MAX) {
+            text.push(format!("Further problems: {more}."));
+        }
+        Err(Stop::Failed(text.join(" ")))
+    }
+}

@@ -1,0 +1,143 @@
+//! Assertions of exact values. A real cluster does not fail on a value that is only inferred.
+
+use std::collections::BTreeMap;
+
+use super::Trial;
+use crate::case::Stop;
+use crate::evidence::{Evidence, Exact};
+use crate::subject::{Of, Told};
+use crate::words::Worded;
+
+impl Trial<'_> {
+    /// Asserts that the cluster refuses an action. On a real cluster, another error number is a
+    /// difference whatever its evidence: a cmdlet may check first, and answer with its own number.
+    ///
+    /// # Errors
+    /// Failed when the action is carried out, or when a lab answers with another number.
+    pub fn refuses(&mut self, action: impl AsRef<str>, code: Exact<u32>) -> Result<(), Stop> {
+        self.mark_value(format!("error {}", code.value), Some(code.evidence));
+        self.refused(action, code.value)
+    }
+
+    /// As [`Self::refuses`], in a case that runs only on labs.
+    ///
+    /// # Errors
+    /// As [`Self::refuses`].
+    pub fn refused(&mut self, action: impl AsRef<str>, code: u32) -> Result<(), Stop> {
+        self.mark_value(format!("error {code}"), None);
+        let action = action.as_ref();
+        let told = self.answer(action)?;
+        let answer = told.words();
+        let text = format!("`{action}` is refused with {code}, and the answer is {answer}");
+        match told {
+            Told::Refused(other, _) => self.check_or_differ(&text, other == code),
+            _ => self.check(&text, false),
+        }
+    }
+
+    /// Asserts the value of a property that the cluster sets itself.
+    ///
+    /// # Errors
+    /// Failed when it has another value, or none; on a real cluster not if the value is inferred.
+    pub fn shows(&mut self, of: &Of, name: &str, expected: Exact<&str>) -> Result<(), Stop> {
+        let told = self.property(None, of, name)?;
+        let value = Told::Value(expected.value.to_owned());
+        self.equal_to(name, told, expected.evidence.of(value))
+    }
+
+    /// As [`Self::shows`], in a case that runs only on labs.
+    ///
+    /// # Errors
+    /// Failed when it has another value, or none.
+    pub fn has(&mut self, of: &Of, name: &str, expected: &str) -> Result<(), Stop> {
+        self.mark_value(format!("{name} {expected}"), None);
+        self.keeps(of, name, expected)
+    }
+
+    /// Asserts that a property has the value that the case has set.
+    ///
+    /// # Errors
+    /// Failed when it has another value, or none.
+    pub fn keeps(&mut self, of: &Of, name: &str, value: &str) -> Result<(), Stop> {
+        let told = self.property(None, of, name)?;
+        self.equal(name, told, Told::Value(value.to_owned()))
+    }
+
+    /// Asserts that an event was logged after the mark.
+    ///
+    /// # Errors
+    /// Failed when it was not; on a real cluster not if the event is inferred.
+    pub fn logs(&mut self, mark: usize, event: Exact<u16>) -> Result<(), Stop> {
+        let is_logged = !self.logged(mark, event.value).is_empty();
+        let name = format!("event {}", event.value);
+        let text = format!("{name} is logged");
+        self.check_exact(event.evidence.of(name), &text, is_logged)
+    }
+
+    /// As [`Self::logs`], and that it was logged once. No source says how often.
+    ///
+    /// # Errors
+    /// As [`Self::logs`], and when a lab logs it several times.
+    pub fn logs_once(&mut self, mark: usize, event: Exact<u16>) -> Result<(), Stop> {
+        self.logs(mark, event)?;
+        let count = self.logged(mark, event.value).len();
+        let what = format!("the number of events {}", event.value);
+        self.equal_to(&what, count.max(1), Evidence::Inferred.of(1))
+    }
+
+    /// As [`Self::equal`], for an exact value.
+    ///
+    /// # Errors
+    /// Failed when they are not equal; on a real cluster not if the value is inferred.
+    pub fn equal_to<T: PartialEq + Worded>(
+        &mut self,
+        what: &str,
+        is: T,
+        expected: Exact<T>,
+    ) -> Result<(), Stop> {
+        let (wanted, found) = (expected.value.words(), is.words());
+        self.mark_value(format!("{what} {wanted}"), Some(expected.evidence));
+        if expected.evidence == Evidence::Inferred && is != expected.value && self.shape.is_some() {
+            return self.check_or_differ(&format!("{what} is {wanted}, and it is {found}"), false);
+        }
+        self.equal(what, is, expected.value)
+    }
+
+    /// As [`Self::check`], for an assertion that rests on the named exact value.
+    ///
+    /// # Errors
+    /// Failed when it does not hold; on a real cluster not if the value is inferred.
+    pub fn check_exact(
+        &mut self,
+        name: Exact<String>,
+        what: &str,
+        holds: bool,
+    ) -> Result<(), Stop> {
+        self.mark_value(name.value, Some(name.evidence));
+        match name.evidence {
+            Evidence::Inferred => self.check_or_differ(what, holds),
+            Evidence::Observed | Evidence::Documented => self.check(what, holds),
+        }
+    }
+
+    /// Returns the exact values that were asserted so far, each with its evidence if it has a mark.
+    #[must_use]
+    pub fn values(&self) -> &BTreeMap<String, Option<Evidence>> {
+        &self.values
+    }
+
+    /// Records that the case rests on an exact value. A mark replaces a missing one.
+    pub(crate) fn mark_value(&mut self, name: String, evidence: Option<Evidence>) {
+        let known = self.values.entry(name).or_default();
+        *known = evidence.or(*known);
+    }
+
+    /// Fails a lab, which has to be exactly as the case says. A real cluster gets a difference.
+    fn check_or_differ(&mut self, what: &str, holds: bool) -> Result<(), Stop> {
+        let differs = !holds && self.shape.is_some();
+        if differs {
+            self.differences.push(format!("expected that {what}"));
+        }
+        self.check(what, holds || differs)
+    }
+}
