@@ -62,6 +62,15 @@ impl Command {
         Self::writing(&transfer(0x2a, block, 1), data.to_vec())
     }
 
+    /// Turns READ(10) or WRITE(10) into the 16-byte command, if `is_needed`.
+    pub(super) fn long(mut self, is_needed: bool) -> Self {
+        if is_needed && let [code, _, a, b, c, d, _, high, low, _] = self.cdb[..] {
+            let code = code + 0x60;
+            self.cdb = vec![code, 0, 0, 0, 0, 0, a, b, c, d, 0, 0, high, low, 0, 0];
+        }
+        self
+    }
+
     pub(super) fn read_keys(allocation: u16) -> Self {
         Self::reserve_in(READ_KEYS, allocation)
     }
@@ -109,6 +118,8 @@ pub(super) fn describe(cdb: &[u8], data_out: &[u8]) -> String {
         [0x9e, 0x10, ..] => "READ CAPACITY(16)".to_owned(),
         [0x28, ..] => format!("READ(10), block {}", field(2, 4)),
         [0x2a, ..] => format!("WRITE(10), block {}", field(2, 4)),
+        [0x88, ..] => format!("READ(16), block {}", field(2, 8)),
+        [0x8a, ..] => format!("WRITE(16), block {}", field(2, 8)),
         [0x5e, 0, ..] => format!("READ KEYS, allocation length {}", field(7, 2)),
         [0x5e, 1, ..] if field(7, 2) < 24 => {
             format!("READ RESERVATION, allocation length {}", field(7, 2))

@@ -7,7 +7,8 @@ use serde::Serialize;
 use crate::address::Address;
 use crate::windows::{Fitness, Validation};
 use conformance::Verdict;
-use conformance::{Report, Row};
+use conformance::{Html, Report, Row};
+use layout::Page;
 
 /// Cases that did not pass for one reason.
 #[derive(Debug, Clone, Serialize)]
@@ -63,6 +64,24 @@ impl Findings {
             windows,
             not_restored,
         }
+    }
+
+    /// Returns the report as a page: the Windows profile if it ran, then the SPC cases.
+    #[must_use]
+    pub fn page(&self) -> Page {
+        let mut page = Html(&self.report).page();
+        let mut first = layout::list("Not restored", &self.not_restored);
+        if let Some(windows) = &self.windows {
+            let profile = windows.page();
+            page.lead = profile.lead.or(page.lead);
+            page.facts
+                .splice(0..0, profile.facts.into_iter().filter(|it| it.0 == "LUN"));
+            page.facts.push(("For Windows", profile.verdict.0));
+            first += &profile.body;
+        }
+        page.lead = page.lead.or(self.reason.map(str::to_owned));
+        page.body.insert_str(0, &first);
+        page
     }
 }
 

@@ -240,9 +240,12 @@ impl Host {
         })
     }
 
-    /// Another session of this host's initiator, if the transport has such a thing.
+    /// Another session of this host's initiator, if the transport has such a thing. It takes a
+    /// path that serves blocks.
     pub(super) fn extra_session(&mut self, number: u16) -> Result<Option<Self>, String> {
-        let port = self.port.extra_session(number)?;
+        let active = self.paths.iter_mut().position(|path| !path.is_standby());
+        let through = active.map_or(&mut self.port, |at| &mut self.paths[at].port);
+        let port = through.extra_session(number)?;
         Ok(port.map(|port| Self::new(port, &self.options)))
     }
 

@@ -136,11 +136,21 @@ pub(super) struct Capacity {
 
 impl Capacity {
     pub(super) fn read(host: &mut Host) -> Result<Self, Problem> {
-        let short = host.fetch(RULE, &Command::read_capacity_10(), |it| Self::parse(it, 4))?;
-        if short.blocks <= u64::from(u32::MAX) {
+        Self::read_for(RULE, host)
+    }
+
+    /// As [`Self::read`], as a step of another rule.
+    pub(super) fn read_for(rule: &str, host: &mut Host) -> Result<Self, Problem> {
+        let short = host.fetch(rule, &Command::read_capacity_10(), |it| Self::parse(it, 4))?;
+        if !short.needs_long_commands() {
             return Ok(short);
         }
-        host.fetch(RULE, &Command::read_capacity_16(), |it| Self::parse(it, 8))
+        host.fetch(rule, &Command::read_capacity_16(), |it| Self::parse(it, 8))
+    }
+
+    /// Whether its blocks cannot all be addressed by 10-byte commands.
+    pub(super) fn needs_long_commands(self) -> bool {
+        self.blocks > u64::from(u32::MAX)
     }
 
     /// From the last block's number in `width` bytes, followed by the block length.

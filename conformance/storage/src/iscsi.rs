@@ -216,8 +216,4 @@ impl Port for Multipath {
         let boxed = |path: &Session| Box::new(path.clone()) as Box<dyn Port>;
         Ok(self.0.iter().map(boxed).collect())
     }
-
-    fn extra_session(&mut self, number: u16) -> Result<Option<Box<dyn Port>>, String> {
-        self.0[0].extra_session(number)
-    }
 }

@@ -2,8 +2,9 @@
 //!
 //! The Windows profile and the safety checks send all their commands through [`Port`], and only
 //! these: INQUIRY (standard data, VPD pages 80h and 83h), TEST UNIT READY, READ CAPACITY (10 and
-//! 16), READ(10), WRITE(10), PERSISTENT RESERVE IN (READ KEYS, READ RESERVATION) and PERSISTENT
-//! RESERVE OUT (REGISTER, REGISTER AND IGNORE EXISTING KEY, RESERVE, RELEASE, CLEAR, PREEMPT).
+//! 16), READ and WRITE (10 and 16, of blocks below 2^32), PERSISTENT RESERVE IN (READ KEYS, READ
+//! RESERVATION) and PERSISTENT RESERVE OUT (REGISTER, REGISTER AND IGNORE EXISTING KEY, RESERVE,
+//! RELEASE, CLEAR, PREEMPT).
 
 use std::fmt;
 

@@ -86,7 +86,10 @@ fn evict(host: &mut Host, which: Which) -> Result<bool, Problem> {
         Out::new(REGISTER_AND_IGNORE, 0, 0),
     );
     let mut keys = host.keys(rule)?;
-    if !keys.is_empty() && which.of(&keys) == distinct(&keys) {
+    // A defective array keeps a reservation whose holder has unregistered.
+    let is_left_over = |(holder, _): (u64, u8)| !which.of(&[holder]).is_empty();
+    let is_used = !keys.is_empty() || host.reservation(rule)?.is_some_and(is_left_over);
+    if is_used && which.of(&keys) == distinct(&keys) {
         attempt(host, &register)?;
         attempt(host, &Out::new(CLEAR, CLEANER, 0))?;
         keys = host.keys(rule)?;

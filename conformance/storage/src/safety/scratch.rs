@@ -29,6 +29,8 @@ static MARKS: AtomicU64 = AtomicU64::new(0);
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Scratch {
     block: u32,
+    /// A driver uses 16-byte commands for all blocks of a LUN that needs them for some.
+    is_long: bool,
     original: Vec<u8>,
     /// The file with a copy of the original.
     copy: Option<PathBuf>,
@@ -44,6 +46,7 @@ impl Scratch {
         let last = u32::try_from(size.blocks - 1).unwrap_or(u32::MAX);
         let mut scratch = Self {
             block: SCRATCH_BLOCK.min(last),
+            is_long: size.needs_long_commands(),
             original: vec![0; size.block_bytes],
             copy: None,
         };
@@ -60,7 +63,11 @@ impl Scratch {
     }
 
     pub(crate) fn read_command(&self) -> Command {
-        Command::read(self.block, 1, self.original.len())
+        Command::read(self.block, 1, self.original.len()).long(self.is_long)
+    }
+
+    pub(crate) fn write_command(&self, data: &[u8]) -> Command {
+        Command::write(self.block, data).long(self.is_long)
     }
 
     pub(crate) fn contents(&self, host: &mut Host, rule: &str) -> Result<Vec<u8>, Problem> {
@@ -130,7 +137,7 @@ impl Scratch {
         if seen.is_ok_and(|it| it == self.original) {
             return Ok(());
         }
-        let write = Command::write(self.block, &self.original);
+        let write = self.write_command(&self.original);
         host.ask(rule, &write, Want::Good)?;
         match self.contents(host, rule)? == self.original {
             true => Ok(()),

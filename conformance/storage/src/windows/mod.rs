@@ -10,6 +10,7 @@ mod disks;
 mod failover;
 mod multipath;
 mod node;
+mod page;
 mod report;
 mod reservation;
 mod tool;
@@ -88,7 +89,7 @@ const TESTS: [Test; 10] = [
     Test {
         name: RESERVATION,
         sends: "REGISTER AND IGNORE EXISTING KEY, RESERVE, PREEMPT, RELEASE, CLEAR, READ and WRITE \
-                from each node, as owner and as non-owner",
+                from each node, as owner and as non-owner; INQUIRY and READ CAPACITY as non-owner",
         reads: None,
         writes: Some(|disks| in_parallel(disks, reservation::ownership)),
     },

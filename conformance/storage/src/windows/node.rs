@@ -114,12 +114,12 @@ impl Host {
     /// Writes a new mark, and returns it.
     pub(super) fn writes(&mut self, rule: &str, scratch: &Scratch) -> Result<Vec<u8>, Problem> {
         let mark = scratch.mark();
-        self.expect(rule, &Command::write(scratch.block(), &mark), Want::Good)?;
+        self.expect(rule, &scratch.write_command(&mark), Want::Good)?;
         Ok(mark)
     }
 
     pub(super) fn is_fenced(&mut self, rule: &str, scratch: &Scratch) -> Step {
-        let write = Command::write(scratch.block(), &scratch.mark());
+        let write = scratch.write_command(&scratch.mark());
         self.expect(rule, &write, Want::Conflict).map(drop)
     }
 

@@ -250,6 +250,20 @@ impl Validation {
         }
     }
 
+    /// The verdict with its restrictions.
+    pub(super) fn conclusion(&self) -> String {
+        let mut text = self.verdict.to_string();
+        if self.verdict == Fitness::Fit && self.unfit_for_storage_spaces {
+            text += " for failover clusters, not for Storage Spaces";
+        }
+        let tool = self
+            .host_tool
+            .iter()
+            .filter(|it| it.verdict != Fitness::Fit);
+        text.extend(tool.map(|it| format!("; {} through {}", it.verdict, it.name)));
+        text
+    }
+
     fn count(&self, status: Status) -> usize {
         self.tests.iter().filter(|it| it.status == status).count()
     }
@@ -351,17 +365,6 @@ impl fmt::Display for Validation {
             writeln!(f, "Stopped: {reason}")?;
         }
         writeln!(f, "{}", self.disclaimer)?;
-        write!(f, "Windows failover clustering: {}", self.verdict)?;
-        if self.verdict == Fitness::Fit && self.unfit_for_storage_spaces {
-            write!(f, " for failover clusters, not for Storage Spaces")?;
-        }
-        match self
-            .host_tool
-            .as_ref()
-            .filter(|it| it.verdict != Fitness::Fit)
-        {
-            Some(tool) => write!(f, "; {} through {}", tool.verdict, tool.name),
-            None => Ok(()),
-        }
+        write!(f, "Windows failover clustering: {}", self.conclusion())
     }
 }

@@ -5,6 +5,7 @@ use super::{Disk, Outcome, Remark};
 use crate::answer::Want;
 use crate::command::{Command, number};
 use crate::host::Host;
+use crate::identity::Capacity;
 use crate::initiator::{Out, REGISTER};
 use crate::safety::{Scratch, own_key};
 
@@ -22,6 +23,9 @@ pub(super) fn ownership(disk: &mut Disk<'_>) -> Outcome {
     b.register(B)?;
     b.clear(B)?;
     a.sees_owner("CLEAR must remove all keys and the reservation", None)?;
+    a.acquire(A)?;
+    a.unregister()?;
+    b.sees_owner("unregistering the owner must free the disk", None)?;
     Ok(Remark::None)
 }
 
@@ -36,7 +40,11 @@ fn own(a: &mut Host, b: &mut Host, scratch: &Scratch) -> Step {
         .map(drop)
 }
 
+/// A passive node identifies and sizes the disk while another node owns it.
 fn as_stranger(b: &mut Host, scratch: &Scratch) -> Step {
+    let rule = "a node that is not registered must be able to identify and size the disk";
+    b.expect(rule, &Command::inquiry(), Want::Good)?;
+    Capacity::read_for(rule, b)?;
     scratch.contents(b, "a node that is not registered must be able to read")?;
     b.is_fenced("a node that is not registered must not write", scratch)?;
     let rule = "a node that is not registered must not take or free the disk";

@@ -47,7 +47,11 @@ impl Array {
     pub(crate) fn nexus(&self, host: u8, session: u8) -> Nexus {
         let (array, name) = (self.clone(), format!("iqn.2024-01.example:{host}"));
         let port = InitiatorPort::new(name, Isid([0x80, 0, 0, 0, 0, session]));
-        Nexus { array, port }
+        Nexus {
+            array,
+            port,
+            session,
+        }
     }
 
     /// A healthy host with one path, which can open more sessions.
@@ -72,6 +76,7 @@ impl Array {
 pub(crate) struct Nexus {
     pub array: Array,
     port: InitiatorPort,
+    session: u8,
 }
 
 impl Nexus {
@@ -88,6 +93,11 @@ impl Nexus {
             }
             other => panic!("{other:?}"),
         }
+    }
+
+    /// Whether it is a session on a host's first path; those on the second count from 100.
+    pub(crate) fn is_first_path(&self) -> bool {
+        self.session < 100
     }
 
     /// Repeats a command after unit attentions.
@@ -208,7 +218,12 @@ impl Port for Host {
 
     fn extra_session(&mut self, number: u16) -> Result<Option<Box<dyn Port>>, String> {
         let session = self.sessions.map(|it| it(number.try_into().unwrap()));
-        Ok(session.map(|it| self.through(self.paths[0].array.nexus(self.number, it))))
+        let Nexus {
+            array,
+            session: first,
+            ..
+        } = &self.paths[0];
+        Ok(session.map(|it| self.through(array.nexus(self.number, first + it))))
     }
 }
 

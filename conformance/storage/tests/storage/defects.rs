@@ -443,3 +443,87 @@ fn keys_are_garbled() {
         pass(paths, cdb, &data)
     });
 }
+
+fn first_failure(report: &Validation) -> &arraysuite::Failure {
+    let failed = report.tests.iter().find(|it| it.status == Status::Failed);
+    &failed.unwrap_or_else(|| panic!("{report}")).failures[0].failure
+}
+
+#[test]
+fn a_passive_node_cannot_size_or_read_a_large_disk_or_can_write_to_it() {
+    let large = Array::of(UnitConfig::disk(Lun(0), 3 << 31, "large"));
+    for (code, reply, command) in [
+        (0x9e, CONFLICT, "READ CAPACITY(16)"),
+        (0x88, CONFLICT, "READ(16)"),
+        (0x8a, 0, "WRITE(16)"),
+    ] {
+        let filter = move |paths: &[Nexus], cdb: &[u8], data: &[u8]| match holder(&paths[0]) {
+            Some(_) if cdb[0] == code => Ok(status(reply)),
+            _ => pass(paths, cdb, data),
+        };
+        let report = validate(each(large.hosts(2), |it| it.with(filter)), &options().0);
+        assert!(
+            first_failure(&report).command.starts_with(command),
+            "{report}"
+        );
+        assert!(
+            report
+                .page()
+                .to_string()
+                .contains(&format!("sent {command}"))
+        );
+    }
+}
+
+#[test]
+fn a_reservation_that_outlives_its_registration_is_named_as_the_cause() {
+    let array = Array::new("one");
+    // The reservation passes to a session that is gone, and its key is not listed.
+    let hides = |paths: &[Nexus], cdb: &[u8], data: &[u8]| {
+        let (before, mut reply) = (holder(&paths[0]), pass(paths, cdb, data)?);
+        if matches!(cdb, [0x5f, 0 | 6, ..]) && before.is_some() && holder(&paths[0]).is_none() {
+            paths[0]
+                .array
+                .nexus(50, 0)
+                .own(before.unwrap_or_default(), 5);
+        }
+        let is_left = |key: u64| reply.data.get(8..) == Some(&key.to_be_bytes());
+        let is_gone = paths[0]
+            .array
+            .nexus(50, 0)
+            .insist(&[0x2a, 0, 0, 0, 0, 0, 0, 0, 0, 0], &[])
+            .status
+            == 0;
+        if cdb.starts_with(&[0x5e, 0]) && is_gone && before.is_some_and(is_left) {
+            reply.data = vec![0; 8];
+        }
+        Ok(reply)
+    };
+    let hosts = each(array.hosts(2), |it| it.with(hides));
+    let report = validate(hosts, &options().0);
+    assert!(
+        first_failure(&report)
+            .rule
+            .starts_with("unregistering the owner"),
+        "{report}"
+    );
+    assert_eq!(
+        with_status(&report, Status::Failed),
+        [RESERVATION],
+        "{report}"
+    );
+}
+
+#[test]
+fn a_standby_path_may_be_named_first() {
+    let array = Array::new("one");
+    let standby = |paths: &[Nexus], cdb: &[u8], data: &[u8]| match paths {
+        [only] if only.is_first_path() && !matches!(cdb[0], 0x12 | 0x5e | 0x5f) => {
+            Ok(check(2, 0x040b))
+        }
+        _ => pass(paths, cdb, data),
+    };
+    let hosts = each(array.hosts(2), |it| it.with_two_paths().with(standby));
+    let report = validate(hosts, &options().0);
+    assert_eq!(report.verdict, Fitness::Fit, "{report}");
+}

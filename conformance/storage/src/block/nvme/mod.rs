@@ -49,13 +49,14 @@ impl Nvme {
         })
     }
 
-    /// READ(10) and WRITE(10).
+    /// READ and WRITE, of 10 or 16 bytes.
     fn transfer(&mut self, cdb: &[u8], data_out: &[u8]) -> Result<Answer, String> {
-        let blocks = u16::from_be_bytes([byte(cdb, 7), byte(cdb, 8)]);
+        let (block_at, count_at) = if cdb.len() == 16 { (6, 12) } else { (2, 7) };
+        let blocks = u16::from_be_bytes([byte(cdb, count_at), byte(cdb, count_at + 1)]);
         let Some(last) = blocks.checked_sub(1) else {
             return Ok(request::good(Vec::new()));
         };
-        let start = u32::try_from(big_endian(cdb, 2, 4)).unwrap_or(u32::MAX);
+        let start = u32::try_from(big_endian(cdb, block_at, 4)).unwrap_or(u32::MAX);
         let forced = FORCE_UNIT_ACCESS * u32::from(byte(cdb, 1) & 8 != 0);
         let (opcode, data_in_length) = match data_out {
             [] => (
@@ -109,7 +110,7 @@ impl Port for Nvme {
             (0x12, _) => self.identity.vital_product_data(byte(cdb, 2)),
             (0x25, _) => request::good(self.identity.capacity_10()),
             (0x9e, 0x10) => request::good(self.identity.capacity_16()),
-            (0x28 | 0x2a, _) => self.transfer(cdb, data_out)?,
+            (0x28 | 0x2a | 0x88 | 0x8a, _) => self.transfer(cdb, data_out)?,
             (0x5e, action) => reservation::reserve_in(self, action)?,
             (RESERVE_OUT, _) => reservation::reserve_out(self, &ReserveOut::parse(cdb, data_out))?,
             _ => request::check_condition(INVALID_OPCODE),

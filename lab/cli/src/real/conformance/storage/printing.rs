@@ -1,5 +1,6 @@
 //! Prints the results of a run on a disk array, and keeps them in the folder of `--report`.
 
+use std::fmt::Display;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
@@ -53,7 +54,11 @@ impl Printer {
     /// The result of a run of the profile alone.
     pub(super) fn profile(&mut self, validation: &Validation) -> anyhow::Result<()> {
         self.validation(validation)?;
-        self.finish(validation, &validation.verdict.to_string())
+        self.finish(
+            validation,
+            &validation.verdict.to_string(),
+            &validation.page(),
+        )
     }
 
     /// The result of the profile in a full run.
@@ -66,7 +71,7 @@ impl Printer {
         let causes = findings.causes.iter();
         self.annotations.extend(causes.filter_map(of_cause));
         self.say(&format!("{findings}\n"))?;
-        self.finish(findings, findings.report.verdict.label())
+        self.finish(findings, findings.report.verdict.label(), &findings.page())
     }
 
     fn validation(&mut self, validation: &Validation) -> anyhow::Result<()> {
@@ -92,7 +97,12 @@ impl Printer {
         }
     }
 
-    fn finish(&self, document: &impl Serialize, verdict: &str) -> anyhow::Result<()> {
+    fn finish(
+        &self,
+        document: &impl Serialize,
+        verdict: &str,
+        page: &dyn Display,
+    ) -> anyhow::Result<()> {
         let json = serde_json::to_string_pretty(document)? + "\n";
         match self.format {
             VerdictFormat::Text => {}
@@ -106,6 +116,7 @@ impl Printer {
             return Ok(());
         };
         let written = fs::write(folder.join(JSON), json)
+            .and_then(|()| fs::write(folder.join(PAGE), page.to_string()))
             .and_then(|()| fs::write(folder.join(TEXT), &self.text))
             .and_then(|()| self.transcript.finish());
         written.with_context(|| format!("cannot write the report to {}", folder.display()))
@@ -113,13 +124,15 @@ impl Printer {
 }
 
 const JSON: &str = "report.json";
+const PAGE: &str = "report.html";
 const TEXT: &str = "report.txt";
 
 /// Also empties the results of an earlier run, which must not pass for those of a killed one.
 fn create_log(folder: &Path) -> std::io::Result<File> {
     fs::create_dir_all(folder)?;
-    File::create(folder.join(JSON))?;
-    File::create(folder.join(TEXT))?;
+    for result in [JSON, PAGE, TEXT] {
+        File::create(folder.join(result))?;
+    }
     File::create(folder.join("commands.log"))
 }
 
