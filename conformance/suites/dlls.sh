@@ -41,7 +41,7 @@ build() (
     rm ./*
     "$@" -o ../service.exe ../service.c
     set -- "$@" -I"$windows" -shared -Wl,--kill-at
-    "$@" -o demo.dll ../demo.c ../imports.c -lclusapi -lresutil
+    "$@" -o demo.dll ../demo.c ../controls.c ../imports.c -lclusapi -lresutil
     "$@" -o lacking.dll ../lacking.c -lclusapi
 )
 
@@ -58,7 +58,9 @@ checks() {
     gives 3 "$missing$" check_with ./x86_64/lacking.dll run
     gives 64 'loaded only on' check_with ./i686/demo.dll check docker
     gives 64 Startup check_with ./service.exe
-    gives 64 "$missing$" "$program" conformance run dll --subject i686/lacking.dll
+    gives 0 "$missing;" "$program" conformance run dll/offline-after-open --subject i686/lacking.dll
+    gives 2 'has no function OpenClusterGroup' \
+        "$program" conformance run dll/alive-when-online --subject i686/lacking.dll
 }
 
 # planted DEFECT CASE FLAG...
@@ -69,13 +71,18 @@ planted() {
 }
 
 cases() {
+    with_service='--property Service=1 --setup setup.cmd'
     ids=$("$program" conformance list dll/ | sed -n 's,^dll/,,p')
     for machine in x86_64 i686; do
-        gives 0 "\"passed\": $(echo "$ids" | wc -l)" \
-            "$program" conformance run dll --subject $machine/demo.dll --format json
+        # shellcheck disable=SC2086 # The flags are split on purpose.
+        gives 0 "\"passed\": $(echo "$ids" | wc -l)" "$program" conformance run dll \
+            --subject $machine/demo.dll $with_service --format json --report report
     done
+    gives 0 'Resource type<td>demo' cat report/report.html
     for one in $ids; do
-        gives 1 "^failed: dll/$one " planted "$one" "$one" --timeout 5
+        # shellcheck disable=SC2086
+        gives 1 "^failed: dll/$one " planted "$one" "$one" --timeout 5 $with_service \
+            --second-property Limit=4
     done
     gives 1 'exception 0xc0000005 in or after LooksAlive' planted crash alive-when-online
     gives 1 'LooksAlive did not return' planted hang alive-when-online --timeout 5
@@ -90,6 +97,8 @@ failovers() {
     gives 0 'verdict: passed' "$program" run --backend local dlls.lab.yaml
     gives 1 'verdict: failed' \
         env DEMO_DEFECT=online-again "$program" run --backend local dlls.lab.yaml
+    gives 1 'single-owner' \
+        env DEMO_DEFECT=stopped-by-offline "$program" run --backend local dlls.lab.yaml
 }
 
 # As Set-ClusterParameter does it.
@@ -117,7 +126,7 @@ properties() {
     "$program" cluster move app n2
     "$program" expect '{ log: "grüß dich, limit 9", node: n2, within: 60s }'
     gives 0 'INFO  *\[RES\] demo 64 <wide>: start 2' "$program" cluster log
-    "$program" cluster offline app
+    "$program" cluster offline app --wait 60
     "$program" cluster delete app/wide
     "$program" expect '{ log: ": closed", node: all, within: 60s }'
     gives 0 environ wine_processes

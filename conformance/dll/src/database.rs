@@ -1,5 +1,5 @@
-//! The cluster database of a case: one group, in which the DLL's resource depends on a disk, an
-//! address and a network name. Those three are entries only, and nothing of them runs.
+//! The cluster database of a case: one group, in which the DLL's two resources depend on a
+//! disk, an address and a network name. Those three are entries only, and nothing of them runs.
 
 use base::{DiskId, Generation, GroupId, NetworkId, ResourceId};
 use middle::database::Hive;
@@ -11,6 +11,8 @@ use top::restype::Hosted;
 use crate::Subject;
 
 const OWN: ResourceId = ResourceId(0);
+const SECOND: ResourceId = ResourceId(4);
+pub(crate) const SECOND_NAME: &str = "second";
 
 pub(crate) struct Database {
     hive: Hive,
@@ -43,11 +45,23 @@ impl Database {
             addresses: Vec::new(),
             settings: Box::default(),
         };
+        let mut named = subject.properties.clone();
+        named.retain(|(name, _)| subject.second_properties.iter().all(|it| it.0 != *name));
+        named.extend(subject.second_properties.iter().cloned());
+        let second = ResourceSettings {
+            name: SECOND_NAME.to_owned(),
+            parameters: ResourceParameters::Hosted(Hosted {
+                named,
+                ..Hosted::new(&subject.type_name)
+            }),
+            ..own.clone()
+        };
         let all = [
             own.clone(),
             new("disk", disk),
             new("address", address),
             new("name", name),
+            second,
         ];
         let (mut hive, mut model) = (Hive::default(), Model::default());
         for (id, settings) in (OWN.0..).map(ResourceId).zip(all) {
@@ -57,12 +71,19 @@ impl Database {
         Self { hive, model, own }
     }
 
-    pub(crate) fn serve(&mut self, request: &Request) -> Reply {
+    /// Returns the bytes that are stored for a private property of the first resource.
+    pub(crate) fn stored(&mut self, name: &str) -> Option<Vec<u8>> {
+        let (key, name) = ("Parameters".to_owned(), name.to_owned());
+        let reply = self.serve(&Request::QueryValue { key, name }, false);
+        (reply.error == 0).then_some(reply.data)
+    }
+
+    pub(crate) fn serve(&mut self, request: &Request, is_of_second: bool) -> Reply {
         let cluster = Cluster {
             name: "CLUSTER",
             hive: &self.hive,
             model: &self.model,
-            resource: OWN,
+            resource: if is_of_second { SECOND } else { OWN },
         };
         let (reply, changes) = cluster.serve(request);
         changes.iter().for_each(|it| self.hive.apply(it));

@@ -1,11 +1,14 @@
 //! Tests a resource DLL against the documented contract of its entry points.
 //!
-//! Facts: reference sections 1.1, 1.2 and 1.4. Every case has its own Wine, monitor and cluster
-//! database; no node runs. `conformance/suites/dlls.sh` proves each case by a planted defect.
+//! Facts: reference sections 1.1, 1.2 and 1.4. Every case has its own monitor and cluster database,
+//! and a Wine in which no resource has been online; no node runs. `conformance/suites/dlls.sh`
+//! proves each case by a planted defect.
 
 mod cases;
 mod database;
 mod monitor;
+mod output;
+mod wine;
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,8 +17,9 @@ use std::time::{Duration, Instant};
 use conformance::{Listed, Report, Row, Stop, Verdict};
 use resdll::Tools;
 
-use cases::{CASES, Case};
+use cases::Case;
 use monitor::Monitor;
+use wine::Wine;
 
 /// A DLL, and the resource that is made of it.
 #[derive(Debug)]
@@ -28,6 +32,8 @@ pub struct Subject<'a> {
     pub type_name: String,
     /// Private properties.
     pub properties: Vec<(String, String)>,
+    /// The private properties in which a second resource differs from the first.
+    pub second_properties: Vec<(String, String)>,
     /// The resource's PendingTimeout and DeadlockTimeout; absent: the documented defaults.
     pub timeout: Option<Duration>,
     /// Once set, cases end as inconclusive.
@@ -37,28 +43,30 @@ pub struct Subject<'a> {
 impl Subject<'_> {
     /// Runs the cases whose id contains `filter`; `heard` gets each result as it comes.
     pub fn run(&self, name: &str, filter: Option<&str>, heard: impl Fn(&Row)) -> Report {
-        let rows = chosen(filter).map(|it| self.run_case(it)).inspect(heard);
+        let mut unused = None;
+        let rows = chosen(filter)
+            .map(|it| self.run_case(it, &mut unused))
+            .inspect(heard);
         let mut report = Report::new(name, rows.collect());
         // The invariants are those of clusters.
         report.unchecked.clear();
         report
     }
 
-    fn run_case(&self, case: &Case) -> Row {
-        let start = Instant::now();
-        let outcome = Monitor::start(self).and_then(|mut it| (case.run)(&mut it));
-        let (verdict, why) = match self.goes_on().and(outcome) {
-            Ok(()) => (Verdict::Passed, None),
-            Err(Stop::Failed(why)) => (Verdict::Failed, Some(why)),
-            Err(Stop::Inconclusive(why)) => (Verdict::Inconclusive, Some(why)),
-            Err(Stop::NotApplicable(why)) => (Verdict::NotApplicable, Some(why)),
-        };
-        Row::plain(
-            (case.id, case.title),
-            case.source,
-            (verdict, why),
-            start.elapsed(),
-        )
+    /// Runs a case in the `unused` Wine or in a new one, and puts it back if it is still unused.
+    fn run_case(&self, case: &Case, unused: &mut Option<Wine>) -> Row {
+        let (start, mut differences) = (Instant::now(), Vec::new());
+        let outcome = Monitor::start_in(self, unused.take()).and_then(|mut monitor| {
+            let outcome = (case.run)(&mut monitor);
+            differences = std::mem::take(&mut monitor.differences);
+            *unused = monitor.into_unused_wine();
+            outcome
+        });
+        let ended = Verdict::of(self.goes_on().and(outcome));
+        Row {
+            differences,
+            ..Row::plain((case.id, case.title), case.source, ended, start.elapsed())
+        }
     }
 
     fn goes_on(&self) -> Result<(), Stop> {
@@ -83,7 +91,5 @@ pub fn list(filter: Option<&str>) -> Vec<Listed> {
 }
 
 fn chosen(filter: Option<&str>) -> impl Iterator<Item = &'static Case> {
-    CASES
-        .iter()
-        .filter(move |it| it.id.contains(filter.unwrap_or_default()))
+    cases::all().filter(move |it| it.id.contains(filter.unwrap_or_default()))
 }

@@ -1,35 +1,27 @@
 //! The monitor of one case, called as resource control would call it.
 
-use std::fs::{self, File};
 use std::io::{self, BufReader, Write};
-use std::process::Child;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use conformance::Stop;
-use resdll::Prefix;
 use resdll::protocol::{Call, Message, PENDING, Returned, Status, VERSION, state};
-use tempfile::TempDir;
+use rhs::started::Started;
 
 use crate::Subject;
-use crate::database::Database;
+use crate::database::{Database, SECOND_NAME};
+use crate::wine::{Process, Wine};
 
 /// How soon an interrupt is noticed.
 const POLL: Duration = Duration::from_millis(100);
-/// Wine ends by itself after so long, should this process be killed.
-const IDLE_SECONDS: u32 = 10;
 /// How long Wine and the batch file may take, which is not the DLL's time.
 const LOADING_MAX: Duration = Duration::from_secs(120);
 /// A DLL may stay pending for ever, but a case ends after so many timeouts or reports.
 const TIMEOUTS_MAX: u32 = 10;
 const REPORTS_MAX: usize = 100_000;
-/// The exception of a function that Wine does not implement.
-const WINE_STUB: u32 = 0x8000_0100;
-const PRINTED: &str = "printed";
-
-/// A prefix in a temporary directory; both go when it is dropped.
-struct Wine(Prefix, TempDir);
+/// The exceptions of a call to a missing function: Wine's, and that of a delayed import.
+const MISSING_FUNCTION: [u32; 2] = [0x8000_0100, 0xc06d_007f];
 
 pub(crate) struct Monitor<'a> {
     pub(crate) subject: &'a Subject<'a>,
@@ -39,11 +31,15 @@ pub(crate) struct Monitor<'a> {
     pub(crate) times: Vec<(&'static str, Duration)>,
     /// The DLL has given an event handle, so a cluster would not call LooksAlive.
     pub(crate) is_watched: bool,
-    database: Database,
+    /// What the DLL does otherwise than Microsoft's pages say, without failing the case.
+    pub(crate) differences: Vec<String>,
+    /// The processes that were started since the first Online; absent before it.
+    pub(crate) started: Option<Started>,
+    pub(crate) database: Database,
     /// The last entry point, and the DLL's last warning or error.
     entry: &'static str,
     logged: String,
-    process: Child,
+    process: Process,
     to: io::PipeWriter,
     from: Receiver<Message>,
     wine: Wine,
@@ -51,22 +47,38 @@ pub(crate) struct Monitor<'a> {
 
 impl<'a> Monitor<'a> {
     pub(crate) fn start(subject: &'a Subject<'a>) -> Result<Self, Stop> {
-        subject.goes_on()?;
-        Self::spawn(subject)
-            .map_err(|why| Stop::Inconclusive(format!("the monitor did not start: {why}")))
+        Self::start_in(subject, None)
     }
 
-    fn spawn(subject: &'a Subject<'a>) -> io::Result<Self> {
-        let folder = TempDir::with_prefix("looksalive-dll-")?;
-        let wine = Wine(Prefix::of_node(folder.path()), folder);
-        let Wine(prefix, folder) = &wine;
-        prefix.start(&subject.tools, Some(IDLE_SECONDS), |it| prefix.command(it))?;
-        let ((input, to), (frames, output)) = (io::pipe()?, io::pipe()?);
-        let mut command = prefix.command(&subject.tools.monitor(&subject.files));
-        command.current_dir(folder).stdin(input).stdout(output);
-        let process = command
-            .stderr(File::create(folder.path().join(PRINTED))?)
-            .spawn()?;
+    /// Starts a monitor in this Wine, or else in a new one.
+    pub(crate) fn start_in(subject: &'a Subject<'a>, wine: Option<Wine>) -> Result<Self, Stop> {
+        subject.goes_on()?;
+        let unstarted = |why| Stop::Inconclusive(format!("the monitor did not start: {why}"));
+        let wine = wine
+            .map_or_else(|| Wine::start(subject), Ok)
+            .map_err(unstarted)?;
+        let mut monitor = Self::spawn(subject, wine).map_err(unstarted)?;
+        if monitor.answers() {
+            return Ok(monitor);
+        }
+        // Wine fails to start a process now and then. The DLL has not been loaded yet.
+        drop(monitor.process);
+        Self::spawn(subject, monitor.wine).map_err(unstarted)
+    }
+
+    fn answers(&mut self) -> bool {
+        self.send(1, Call::Select { second: false });
+        self.returned(LOADING_MAX).is_ok()
+    }
+
+    /// Ends the monitor, and returns its Wine unless a resource has been online in it.
+    pub(crate) fn into_unused_wine(self) -> Option<Wine> {
+        drop(self.process);
+        self.started.is_none().then_some(self.wine)
+    }
+
+    fn spawn(subject: &'a Subject<'a>, wine: Wine) -> io::Result<Self> {
+        let (process, to, frames) = wine.monitor(subject)?;
         let (sender, from) = mpsc::sync_channel(1024);
         thread::spawn(move || {
             let mut frames = BufReader::new(frames);
@@ -77,6 +89,8 @@ impl<'a> Monitor<'a> {
             reports: Vec::new(),
             times: Vec::new(),
             is_watched: false,
+            differences: Vec::new(),
+            started: None,
             database: Database::of(subject),
             entry: "",
             logged: String::new(),
@@ -103,6 +117,25 @@ impl<'a> Monitor<'a> {
         }
         let name = self.database.own.name.clone();
         Ok(self.call(Call::Open(&name))?.error)
+    }
+
+    /// Opens a second resource. Later calls go to the first again.
+    pub(crate) fn open_second(&mut self) -> Result<Returned, Stop> {
+        self.on_second(Call::Open(SECOND_NAME))
+    }
+
+    pub(crate) fn on_second(&mut self, call: Call<'_>) -> Result<Returned, Stop> {
+        self.call(Call::Select { second: true })?;
+        let returned = self.call(call)?;
+        self.call(Call::Select { second: false }).map(|_| returned)
+    }
+
+    /// Calls Terminate while another call runs, and waits for both.
+    pub(crate) fn terminate_during(&mut self, call: Call<'_>) -> Result<(), Stop> {
+        self.send(2, call);
+        self.call(Call::Terminate)?;
+        self.entry = name(call);
+        self.returned(self.database.own.deadlock_timeout).map(drop)
     }
 
     /// A case shows nothing if a step before its check has failed.
@@ -170,15 +203,20 @@ impl<'a> Monitor<'a> {
             Call::Online | Call::Offline => self.reports.clear(),
             _ => {}
         }
+        if matches!(call, Call::Online) && self.started.is_none() {
+            self.started = Some(Started::from_now(&self.process.mark));
+        }
         self.entry = name(call);
         self.send(1, call);
-        let Some(returned) = self.listen(timeout)? else {
-            let why = format!("{} did not return within {timeout:?}", self.entry);
-            return Err(Stop::Failed(why));
-        };
+        let returned = self.returned(timeout)?;
         self.is_watched |= matches!(call, Call::Online) && returned.detail != 0;
         self.times.push((self.entry, returned.took));
         Ok(returned)
+    }
+
+    fn returned(&mut self, timeout: Duration) -> Result<Returned, Stop> {
+        let hang = format!("{} did not return within {timeout:?}", self.entry);
+        self.listen(timeout)?.ok_or(Stop::Failed(hang))
     }
 
     /// Serves the DLL for so long, or until a call returns.
@@ -207,13 +245,18 @@ impl<'a> Monitor<'a> {
                     return Ok(Some(message));
                 }
                 Ok(message @ Message::Returned(_)) => return Ok(Some(message)),
-                Ok(Message::Request { ticket, request }) => {
-                    let reply = self.database.serve(&request);
+                Ok(Message::Request {
+                    ticket,
+                    request,
+                    is_of_second,
+                }) => {
+                    let reply = self.database.serve(&request, is_of_second);
                     self.send(ticket, Call::Reply(&reply));
                 }
                 Ok(Message::Logged { level: 1.., text }) => self.logged = text,
-                Ok(Message::Crashed(WINE_STUB)) => {
-                    return Err(self.unprepared("the DLL called a function that Wine lacks"));
+                Ok(Message::Crashed(code)) if MISSING_FUNCTION.contains(&code) => {
+                    let why = "the DLL called a function that neither Wine nor looksalive provides";
+                    return Err(self.unprepared(why));
                 }
                 Ok(Message::Crashed(code)) => {
                     let why = format!("exception {code:#010x} in or after {}", self.entry);
@@ -237,27 +280,10 @@ impl<'a> Monitor<'a> {
 
     /// An inconclusive end, with the last that the DLL has logged and that Wine has printed.
     fn unprepared(&self, why: &str) -> Stop {
-        let printed = fs::read_to_string(self.wine.1.path().join(PRINTED)).unwrap_or_default();
-        let mut lines = vec![
-            why,
-            &self.logged,
-            printed.lines().last().unwrap_or_default(),
-        ];
+        let printed = self.wine.last_printed();
+        let mut lines = vec![why, &self.logged, &printed];
         lines.retain(|it| !it.is_empty());
         Stop::Inconclusive(lines.join("\n    "))
-    }
-}
-
-impl Drop for Monitor<'_> {
-    fn drop(&mut self) {
-        let _ended = self.process.kill();
-        let _reaped = self.process.wait();
-    }
-}
-
-impl Drop for Wine {
-    fn drop(&mut self) {
-        self.0.stop();
     }
 }
 
@@ -272,5 +298,6 @@ fn name(call: Call<'_>) -> &'static str {
         Call::IsAlive => "IsAlive",
         Call::Close => "Close",
         Call::Control { .. } | Call::VirtualServer(_) | Call::Reply(_) => "a control code",
+        Call::Select { .. } | Call::ListServices => "a request to the monitor",
     }
 }

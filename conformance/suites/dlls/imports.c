@@ -40,6 +40,10 @@ static BOOL properties_work(HKEY own) {
     for (DWORD cut = 0; cut < size - 4; cut++) CHECK(ResUtilVerifyPrivatePropertyList(list, cut));
     CHECK(ResUtilVerifyPropertyTable(TABLE, 0, TRUE, list, size, 0) == ERROR_INVALID_PARAMETER);
     CHECK(ResUtilVerifyPropertyTable(needed, 0, FALSE, list, size, 0) == ERROR_INVALID_PARAMETER);
+    CHECK(ResUtilSetPropertyTable(key, TABLE, 0, TRUE, list, size, 0) == ERROR_INVALID_PARAMETER);
+    CHECK(!ResUtilSetPrivatePropertyList(key, list, size));
+    CHECK(!ResUtilGetPrivateProperties(key, list, sizeof list, &size, &required) && *list == 3);
+    CHECK(!ResUtilGetProperties(key, TABLE + 1, list, sizeof list, &size, &required) && *list == 2);
     CHECK(ResUtilEnumProperties(TABLE, list, 2, &size, &required) == ERROR_MORE_DATA);
     CHECK(!ResUtilEnumProperties(TABLE, list, required, &size, &required));
     CHECK(size == 46 && !memcmp(list, L"Greeting\0Limit\0Starts\0", size));

@@ -1,4 +1,4 @@
-/* A Windows service that only starts and stops. */
+/* A Windows service that only starts and stops. With an argument it is a process that sleeps. */
 #include <windows.h>
 
 static SERVICE_STATUS_HANDLE handle;
@@ -14,4 +14,7 @@ static void WINAPI serve(DWORD, char **arguments) {
     control(SERVICE_CONTROL_INTERROGATE);
 }
 
-int main(void) { return !StartServiceCtrlDispatcherA((SERVICE_TABLE_ENTRYA[]){{"", serve}, {0}}); }
+int main(int count, char **) {
+    if (count > 1) Sleep(INFINITE);
+    return !StartServiceCtrlDispatcherA((SERVICE_TABLE_ENTRYA[]){{"", serve}, {0}});
+}

@@ -1,2 +1,2 @@
-@sc create DemoService binpath= "%~dp0service.exe" start= disabled >nul
+@sc create DemoService binpath= "%~dp0service.exe" start= auto >nul
 @exit /b 0

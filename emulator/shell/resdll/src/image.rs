@@ -35,12 +35,21 @@ struct Image {
     imports: Vec<(String, String)>,
 }
 
-/// The width of a resource DLL that the monitor can run.
+/// Returns the width of a resource DLL whose imports are all provided.
 ///
 /// # Errors
-/// Why it cannot. That names every cluster function that we lack and that the DLL imports, itself
-/// or through libraries in its directory.
+/// As [`examine`], and when a function is missing.
 pub fn inspect(path: &Path) -> Result<Width, String> {
+    let (width, missing) = examine(path)?;
+    missing.map_or(Ok(width), Err)
+}
+
+/// Returns the width of a resource DLL. With it comes a message that names every cluster function
+/// that we lack and that the DLL imports, itself or through libraries in its directory.
+///
+/// # Errors
+/// Why the monitor cannot load it.
+pub fn examine(path: &Path) -> Result<(Width, Option<String>), String> {
     let (image, shown) = (read(path)?, path.display());
     let width = match image.architecture {
         Architecture::X86_64 => Width::Bits64,
@@ -68,13 +77,9 @@ pub fn inspect(path: &Path) -> Result<Width, String> {
             imports.extend(read(&own)?.imports);
         }
     }
-    if missing.is_empty() {
-        return Ok(width);
-    }
-    let missing = Vec::from_iter(missing).join(", ");
-    Err(format!(
-        "{shown} imports functions that looksalive does not provide: {missing}"
-    ))
+    let names = Vec::from_iter(missing).join(", ");
+    let missing = format!("{shown} imports functions that looksalive does not provide: {names}");
+    Ok((width, (!names.is_empty()).then_some(missing)))
 }
 
 fn is_provided(library: &str, function: &str) -> bool {

@@ -10,7 +10,7 @@ mod tools;
 mod transition;
 mod wine;
 
-pub use image::{Width, inspect};
+pub use image::{Width, examine, inspect};
 pub use tools::{Tools, install_hint, is_installed};
 pub use transition::Transition;
 pub use wine::Prefix;

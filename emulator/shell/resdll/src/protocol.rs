@@ -57,6 +57,11 @@ pub enum Call<'a> {
     },
     /// The export `LooksaliveVirtualServer`, if the DLL has it.
     VirtualServer(&'a VirtualServer),
+    /// Makes later calls go to the monitor's second resource, or again to its first.
+    Select { second: bool },
+    /// Lists the services that run, as texts that each end in a zero. A name follows a `+` if its
+    /// service starts at boot, or else a `-`.
+    ListServices,
     /// The reply to the request whose ticket is the frame's id.
     Reply(&'a Reply),
 }
@@ -70,7 +75,8 @@ pub struct Returned {
     pub error: u32,
     /// Measured in the monitor.
     pub took: Duration,
-    /// Startup: 1 if the DLL was loaded. Online: 1 with an event handle. A control: its size.
+    /// Startup: 1 if the DLL was loaded. Open: 1 if the other resource has the same identifier.
+    /// Online: 1 with an event handle. A control: its size.
     pub detail: u32,
     /// The output of a control code.
     pub output: Vec<u8>,
@@ -87,6 +93,8 @@ pub struct Status {
     pub is_watched: bool,
     /// Terminate was called since the last Online.
     pub is_late: bool,
+    /// It has the handle of the monitor's second resource.
+    pub is_of_second: bool,
 }
 
 /// What a monitor reports.
@@ -103,7 +111,12 @@ pub enum Message {
     /// An exception with this code ends the monitor.
     Crashed(u32),
     /// A thread of the DLL waits for [`Call::Reply`].
-    Request { ticket: u32, request: Request },
+    Request {
+        ticket: u32,
+        request: Request,
+        /// It is about a key of the monitor's second resource.
+        is_of_second: bool,
+    },
 }
 
 impl Call<'_> {
@@ -127,6 +140,8 @@ impl Call<'_> {
                 room,
             } => (9 + u32::from(of_type), [code, room], "", "", input.to_vec()),
             Self::VirtualServer(it) => (11, [0, 0], &*it.node, &*it.name, text(it.change.label())),
+            Self::Select { second } => (13, [second.into(), 0], "", "", Vec::new()),
+            Self::ListServices => plain(14),
             Self::Reply(it) => (12, [it.error, it.number], "", &*it.name, it.data.clone()),
         };
         let parts = [text(key), text(name), data];
@@ -159,6 +174,7 @@ impl Message {
             Ok(Self::Request {
                 ticket: id,
                 request,
+                is_of_second: (30..=35).contains(&kind) && third != 0,
             })
         };
         match kind {
@@ -173,7 +189,8 @@ impl Message {
                 state: first,
                 checkpoint: second,
                 is_watched: third != 0,
-                is_late: id != 0,
+                is_late: id & 1 != 0,
+                is_of_second: id & 2 != 0,
             })),
             22 => Ok(Self::Signalled),
             23 => Ok(Self::Logged {

@@ -5,7 +5,7 @@
 
 enum {
     STARTUP = 1, OPEN, BRING_ONLINE, TAKE_OFFLINE, TERMINATE, LOOKS_ALIVE, IS_ALIVE, CLOSE,
-    CONTROL, TYPE_CONTROL, VIRTUAL_SERVER, REPLY,
+    CONTROL, TYPE_CONTROL, VIRTUAL_SERVER, REPLY, SELECT, LIST_SERVICES,
     RETURNED = 20, STATUS, SIGNALLED, LOGGED, CRASHED,
     OPEN_KEY = 30, CREATE_KEY, QUERY_VALUE, ENUM_VALUE, SET_VALUE, DELETE_VALUE, OPEN_CLUSTER,
     OPEN_RESOURCE, PROVIDER_OF_TYPE, PROVIDER_OF_CLASS, NETWORK_NAME
@@ -39,7 +39,8 @@ Frame *lab_ask_key(HKEY key, REGSAM access, Frame request);
 Frame *lab_ask_resource(void *resource, Frame request);
 Frame *lab_refusal(DWORD error);
 
-HKEY lab_own_key(void);
+/* The key of the monitor's first resource (0) or second (1). */
+HKEY lab_own_key(DWORD slot);
 /* The handle of the resource in a reply, which is freed; or NULL and the last error. */
 void *lab_resource(Frame *reply);
 BOOL lab_is_same_resource(void *one, void *other);

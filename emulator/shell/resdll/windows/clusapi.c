@@ -7,6 +7,8 @@ typedef struct {
     DWORD kind;
     /* The number of a resource, or the access to a key. */
     DWORD number;
+    /* Which resource of the monitor a key belongs to. */
+    DWORD slot;
     WCHAR path[];
 } Handle;
 
@@ -38,7 +40,13 @@ static DWORD error_of(Frame *reply) {
     return error;
 }
 
-HKEY lab_own_key(void) { return new_handle(KEY, KEY_ALL_ACCESS, L"", L""); }
+static HKEY new_key(DWORD slot, REGSAM access, LPCWSTR parent, LPCWSTR name) {
+    Handle *it = new_handle(KEY, access, parent, name);
+    it->slot = slot;
+    return (HKEY)it;
+}
+
+HKEY lab_own_key(DWORD slot) { return new_key(slot, KEY_ALL_ACCESS, L"", L""); }
 
 void *lab_resource(Frame *reply) {
     DWORD number = reply->numbers[1];
@@ -62,6 +70,7 @@ Frame *lab_ask_key(HKEY key, REGSAM access, Frame request) {
     if (!it) return lab_refusal(ERROR_INVALID_HANDLE);
     if (access & ~it->number) return lab_refusal(ERROR_ACCESS_DENIED);
     request.key = it->path;
+    request.numbers[2] = it->slot;
     return lab_ask(request);
 }
 
@@ -85,7 +94,7 @@ static LONG open_key(DWORD kind, HKEY key, LPCWSTR name, REGSAM access, HKEY *ou
     GENERIC_MAPPING rights = {KEY_READ, KEY_WRITE, KEY_EXECUTE, KEY_ALL_ACCESS};
     if (access & MAXIMUM_ALLOWED) access = KEY_ALL_ACCESS;
     MapGenericMask(&access, &rights);
-    HKEY child = new_handle(KEY, access, parent->path, name ? name : L"");
+    HKEY child = new_key(parent->slot, access, parent->path, name ? name : L"");
     Frame *reply = lab_ask_key(child, 0, (Frame){.kind = kind});
     if (how) *how = reply->numbers[1];
     *out = reply->numbers[0] ? LocalFree(child) : child;

@@ -1,8 +1,9 @@
-/* monitor.exe DLL [SETUP]: calls the entry points of one resource and reports what they do.
+/* monitor.exe DLL [SETUP]: calls the entry points of one or two resources and reports what they do.
  * It decides nothing. Without arguments it exits with 0, which shows that Wine runs its width. */
 #include "channel.h"
 #include <stdlib.h>
 
+enum { WINE_STUB = (int)0x80000100 };
 enum { WATCH_MS = 50, SIGNAL_AGAIN_MS = 1000, LOG_MAX = 1024, UNWRITTEN = 0xa5 };
 /* How far Startup has come. */
 enum { NOT_LOADED, CALLED };
@@ -13,7 +14,10 @@ typedef void(WINAPI *Notify)(void *instance, LPCWSTR name, LPCWSTR node, LPCWSTR
 static WCHAR **arguments, *type;
 static FunctionTable *dll;
 static Notify notify;
-static void *instance;
+/* The identifiers that Open has returned. The address of each is the handle of its resource. */
+static void *instances[2];
+/* The resource that calls are for. */
+static DWORD slot;
 static DWORD startup_error = ERROR_INVALID_STATE;
 static volatile BOOL terminated;
 
@@ -62,10 +66,11 @@ static DWORD WINAPI report_signals(void *) {
     return 0;
 }
 
-static DWORD WINAPI set_status(void *, Status *it) {
+static DWORD WINAPI set_status(void *handle, Status *it) {
     BOOL is_late = terminated;
     BOOL is_watched = !is_late && it->event && watch(it->event);
-    lab_send((Frame){STATUS, is_late, .numbers = {it->state, it->checkpoint, is_watched}});
+    DWORD flags = is_late | (handle == &instances[1]) << 1;
+    lab_send((Frame){STATUS, flags, .numbers = {it->state, it->checkpoint, is_watched}});
     return is_late;
 }
 
@@ -100,15 +105,16 @@ static BOOL has_table(void) {
            dll->Offline && dll->Terminate && dll->LooksAlive && dll->IsAlive;
 }
 
-static DWORD open_instance(LPCWSTR name) {
+static DWORD open_instance(LPCWSTR name, DWORD *is_duplicate) {
     if (startup_error) return startup_error;
     if (!has_table()) {
         log_event(NULL, LOG_ERROR, L"Startup gave no complete function table of version 1");
         return ERROR_INVALID_DLL;
     }
-    HKEY key = lab_own_key();
+    HKEY key = lab_own_key(slot);
     SetLastError(0);
-    instance = dll->Open(_wcsdup(name), key, &instance);
+    void *instance = instances[slot] = dll->Open(_wcsdup(name), key, &instances[slot]);
+    *is_duplicate = instance && instance == instances[!slot];
     return instance ? 0 : GetLastError() ? GetLastError() : ERROR_RESOURCE_FAILED;
 }
 
@@ -127,9 +133,35 @@ static DWORD control(Control entry, void *target, const Frame *call, Frame *resu
     return error;
 }
 
+/* Lists the services that run. Each name follows a + if its service starts at boot, or else a -. */
+static DWORD list_services(Frame *result) {
+    static _Alignas(8) BYTE found[DATA_MAX], settings[8192];
+    static WCHAR names[DATA_MAX / sizeof(WCHAR)];
+    DWORD needed, count = 0, length = 0;
+    SC_HANDLE manager = OpenSCManagerW(NULL, NULL, SC_MANAGER_ENUMERATE_SERVICE);
+    BOOL works = manager && EnumServicesStatusW(manager, SERVICE_WIN32, SERVICE_ACTIVE,
+                                                (void *)found, sizeof found, &needed, &count, NULL);
+    DWORD error = works ? 0 : GetLastError();
+    for (ENUM_SERVICE_STATUSW *it = (void *)found; works && count--; it++) {
+        SC_HANDLE service = OpenServiceW(manager, it->lpServiceName, SERVICE_QUERY_CONFIG);
+        QUERY_SERVICE_CONFIGW *config = (void *)settings;
+        BOOL is_known = service && QueryServiceConfigW(service, config, sizeof settings, &needed);
+        if (service) CloseServiceHandle(service);
+        names[length++] = is_known && config->dwStartType == SERVICE_AUTO_START ? L'+' : L'-';
+        length += wcslen(wcscpy(names + length, it->lpServiceName)) + 1;
+    }
+    if (manager) CloseServiceHandle(manager);
+    result->data = names;
+    result->size = length * sizeof(WCHAR);
+    return error;
+}
+
 static DWORD enter(const Frame *call, Frame *result) {
     if (call->kind == STARTUP) return startup_error = start(call, &result->numbers[2]);
-    if (call->kind == OPEN) return open_instance(call->name);
+    if (call->kind == OPEN) return open_instance(call->name, &result->numbers[2]);
+    if (call->kind == LIST_SERVICES) return list_services(result);
+    if (call->kind == SELECT) return slot = call->numbers[0] != 0, 0;
+    void *instance = instances[slot];
     if (!instance) return call->kind == TERMINATE || call->kind == CLOSE ? 0 : ERROR_INVALID_STATE;
     /* The worker of a pending Online may still write to it. */
     static HANDLE given;
@@ -151,7 +183,7 @@ static DWORD enter(const Frame *call, Frame *result) {
     case IS_ALIVE: return dll->IsAlive(instance) ? 0 : ERROR_RESOURCE_FAILED;
     case CLOSE:
         dll->Close(instance);
-        instance = NULL;
+        instances[slot] = NULL;
         return 0;
     case CONTROL: return control(dll->ResourceControl, instance, call, result);
     case TYPE_CONTROL: return control(dll->ResourceTypeControl, type, call, result);
@@ -204,7 +236,12 @@ static DWORD WINAPI serve(void *takes_terminate) {
 
 /* Without this Wine would start its debugger. */
 static LONG WINAPI crashed(EXCEPTION_POINTERS *it) {
-    lab_send((Frame){CRASHED, .numbers = {it->ExceptionRecord->ExceptionCode}});
+    EXCEPTION_RECORD *record = it->ExceptionRecord;
+    /* Wine names the library and the function, or gives an ordinal. */
+    ULONG_PTR *missing = record->ExceptionInformation;
+    if (record->ExceptionCode == (DWORD)WINE_STUB && !IS_INTRESOURCE(missing[1]))
+        log_event(NULL, LOG_ERROR, L"%1!S! has no function %2!S!", missing[0], missing[1]);
+    lab_send((Frame){CRASHED, .numbers = {record->ExceptionCode}});
     return TerminateProcess(GetCurrentProcess(), 3);
 }
 

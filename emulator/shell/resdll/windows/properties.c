@@ -158,6 +158,13 @@ static DWORD finish(Cursor out, DWORD *returned, DWORD *required) {
     return fits ? 0 : ERROR_MORE_DATA;
 }
 
+/* Ends a property list that was begun at its fifth byte, and writes its count. */
+static DWORD finish_list(Cursor out, DWORD count, DWORD *returned, DWORD *required) {
+    put(&out, &(DWORD){0}, 4);
+    put(&(Cursor){out.bytes, out.size, 0}, &count, 4);
+    return finish(out, returned, required);
+}
+
 LPWSTR WINAPI ResUtilGetSzValue(HKEY key, LPCWSTR name) {
     SCOPED Frame *reply = NULL;
     Value it;
@@ -233,6 +240,32 @@ DWORD WINAPI ResUtilVerifyPrivatePropertyList(const void *bytes, DWORD size) {
     return ResUtilVerifyPropertyTable(&(Property){0}, NULL, TRUE, bytes, size, NULL);
 }
 
+/* Stores the properties of a verified list that the table lacks, or all of them. */
+static DWORD write_list(HKEY key, const Property *table, BOOL all, const void *bytes, DWORD size) {
+    Cursor list = {(BYTE *)bytes, size, 0};
+    const DWORD *count = take(&list, 4);
+    DWORD error = 0;
+    for (DWORD index = 0; !error && count && index < *count; index++) {
+        Value name, it;
+        if (!take_property(&list, &name, &it)) return ERROR_INVALID_DATA;
+        const Property *row = find(table, name.data);
+        if (!row) error = write_row(key, &(Property){.name = name.data}, it);
+        else if (all && !convert(&it, row->format)) error = write_row(key, row, it);
+    }
+    return error;
+}
+
+DWORD WINAPI ResUtilSetPropertyTable(HKEY key, const Property *table, void *, BOOL allows_unknown,
+                                     const void *bytes, DWORD size, void *block) {
+    DWORD error = ResUtilVerifyPropertyTable(table, NULL, allows_unknown, bytes, size, NULL);
+    if (!error) error = write_list(key, table, TRUE, bytes, size);
+    return error ? error : ResUtilVerifyPropertyTable(table, NULL, TRUE, bytes, size, block);
+}
+
+DWORD WINAPI ResUtilSetPrivatePropertyList(HKEY key, const void *bytes, DWORD size) {
+    return ResUtilSetPropertyTable(key, &(Property){0}, NULL, TRUE, bytes, size, NULL);
+}
+
 DWORD WINAPI ResUtilSetPropertyParameterBlock(HKEY key, const Property *table, void *,
                                               const void *in, const void *bytes, DWORD size,
                                               void *out) {
@@ -243,14 +276,7 @@ DWORD WINAPI ResUtilSetPropertyParameterBlock(HKEY key, const Property *table, v
         error = write_row(key, row, load(in, row));
         if (!error && out) store(out, row, load(in, row));
     }
-    Cursor list = {(BYTE *)bytes, size, 0};
-    const DWORD *count = take(&list, 4);
-    for (DWORD index = 0; !error && count && index < *count; index++) {
-        Value name, it;
-        if (take_property(&list, &name, &it) && !find(table, name.data))
-            error = write_row(key, &(Property){.name = name.data}, it);
-    }
-    return error;
+    return error ? error : write_list(key, table, FALSE, bytes, size);
 }
 
 DWORD WINAPI ResUtilEnumProperties(const Property *row, void *bytes, DWORD size, DWORD *returned,
@@ -261,9 +287,9 @@ DWORD WINAPI ResUtilEnumProperties(const Property *row, void *bytes, DWORD size,
     return finish(out, returned, required);
 }
 
-DWORD WINAPI ResUtilGetAllProperties(HKEY key, const Property *table, void *bytes, DWORD size,
-                                     DWORD *returned, DWORD *required) {
-    Cursor out = {bytes, size, 4};
+/* Lists the properties of a table, and with `all` also the other values of the key. */
+static DWORD read_list(HKEY key, const Property *table, BOOL all, Cursor out, DWORD *returned,
+                       DWORD *required) {
     DWORD count = 0, error = check_table(table);
     *returned = *required = 0;
     for (; !error && table[count].name; count++) {
@@ -273,7 +299,7 @@ DWORD WINAPI ResUtilGetAllProperties(HKEY key, const Property *table, void *byte
         if (error == ERROR_FILE_NOT_FOUND) error = 0;
         if (!error) put_property(&out, table[count].name, it);
     }
-    for (DWORD index = 0; !error; index++) {
+    for (DWORD index = 0; all && !error; index++) {
         Frame request = {ENUM_VALUE, .numbers = {index}};
         SCOPED Frame *reply = lab_ask_key(key, KEY_QUERY_VALUE, request);
         error = reply->numbers[0];
@@ -281,8 +307,40 @@ DWORD WINAPI ResUtilGetAllProperties(HKEY key, const Property *table, void *byte
         put_property(&out, reply->name, of_reply(reply));
         count++;
     }
-    if (error != ERROR_NO_MORE_ITEMS) return error;
-    put(&out, &(DWORD){0}, 4);
-    put(&(Cursor){bytes, size, 0}, &count, 4);
-    return finish(out, returned, required);
+    if (error && error != ERROR_NO_MORE_ITEMS) return error;
+    return finish_list(out, count, returned, required);
+}
+
+DWORD WINAPI ResUtilGetAllProperties(HKEY key, const Property *table, void *bytes, DWORD size,
+                                     DWORD *returned, DWORD *required) {
+    return read_list(key, table, TRUE, (Cursor){bytes, size, 4}, returned, required);
+}
+
+DWORD WINAPI ResUtilGetProperties(HKEY key, const Property *table, void *bytes, DWORD size,
+                                  DWORD *returned, DWORD *required) {
+    return read_list(key, table, FALSE, (Cursor){bytes, size, 4}, returned, required);
+}
+
+DWORD WINAPI ResUtilGetPrivateProperties(HKEY key, void *bytes, DWORD size, DWORD *returned,
+                                         DWORD *required) {
+    return ResUtilGetAllProperties(key, &(Property){0}, bytes, size, returned, required);
+}
+
+DWORD WINAPI ResUtilGetPropertyFormats(const Property *table, void *bytes, DWORD size,
+                                       DWORD *returned, DWORD *required) {
+    Cursor out = {bytes, size, 4};
+    DWORD count = 0;
+    for (; table[count].name; count++)
+        put_property(&out, table[count].name, value_of(FORMAT_WORD, &table[count].format, 2));
+    return finish_list(out, count, returned, required);
+}
+
+DWORD WINAPI ResUtilPropertyListFromParameterBlock(const Property *table, void *bytes, DWORD *size,
+                                                   const void *block, DWORD *returned,
+                                                   DWORD *required) {
+    Cursor out = {bytes, *size, 4};
+    DWORD count = 0, error = check_table(table);
+    for (; !error && table[count].name; count++)
+        put_property(&out, table[count].name, load(block, &table[count]));
+    return error ? error : finish_list(out, count, returned, required);
 }

@@ -36,7 +36,7 @@ typedef DWORD(WINAPI *WorkerRoutine)(Worker *worker, void *argument);
 
 enum {
     FORMAT_BINARY = 1, FORMAT_DWORD, FORMAT_SZ, FORMAT_EXPAND_SZ, FORMAT_MULTI_SZ,
-    FORMAT_ULARGE_INTEGER, FORMAT_LONG
+    FORMAT_ULARGE_INTEGER, FORMAT_LONG, FORMAT_WORD = 11
 };
 enum { READ_ONLY = 1, REQUIRED = 2, SIGNED = 4, IN_MEMORY = 8 };
 
@@ -90,3 +90,11 @@ DWORD WINAPI ResUtilGetAllProperties(HKEY, const Property *, void *, DWORD, DWOR
 DWORD WINAPI ResUtilVerifyPropertyTable(const Property *, void *, BOOL, const void *, DWORD,
                                         void *);
 DWORD WINAPI ResUtilVerifyPrivatePropertyList(const void *, DWORD);
+DWORD WINAPI ResUtilGetProperties(HKEY, const Property *, void *, DWORD, DWORD *, DWORD *);
+DWORD WINAPI ResUtilGetPrivateProperties(HKEY, void *, DWORD, DWORD *, DWORD *);
+DWORD WINAPI ResUtilGetPropertyFormats(const Property *, void *, DWORD, DWORD *, DWORD *);
+DWORD WINAPI ResUtilPropertyListFromParameterBlock(const Property *, void *, DWORD *, const void *,
+                                                   DWORD *, DWORD *);
+DWORD WINAPI ResUtilSetPropertyTable(HKEY, const Property *, void *, BOOL, const void *, DWORD,
+                                     void *);
+DWORD WINAPI ResUtilSetPrivatePropertyList(HKEY, const void *, DWORD);

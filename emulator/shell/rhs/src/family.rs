@@ -92,6 +92,12 @@ impl Processes {
         std::iter::successors(first, |it| self.0.get(&it.parent)).take(self.0.len())
     }
 
+    /// The name of a process, cut to 15 bytes as the kernel keeps it.
+    pub(crate) fn name(&self, pid: Pid) -> Option<String> {
+        let process = self.0.get(&pid.as_raw_pid())?;
+        Some(String::from_utf8_lossy(&process.name).into_owned())
+    }
+
     fn is_named(&self, pid: Pid, name: &CStr) -> bool {
         let process = self.0.get(&pid.as_raw_pid());
         process.is_some_and(|it| it.name == name.to_bytes())

@@ -41,6 +41,8 @@ pub(crate) enum Work {
     Ended(u64),
     /// The next health check of a pending Online is due.
     Probe(u64),
+    /// The next look at the processes that a DLL has left running is due.
+    LookAtLeftovers,
     /// The plug-in of so many starts has said something.
     Heard(u64, Heard),
     /// What it stands for stops working until it is started again.
@@ -155,6 +157,7 @@ impl Instance {
                 }
                 Work::Ended(_) => {}
                 Work::Probe(probe) => self.probe(probe),
+                Work::LookAtLeftovers => self.look_at_leftovers(),
                 Work::Heard(run, heard) if run == self.runs => self.heard(heard),
                 Work::Heard(..) => {}
                 Work::Break => self.fail(),

@@ -22,6 +22,7 @@ mod plug_in;
 mod program;
 pub mod registry;
 pub mod server;
+pub mod started;
 
 pub use host::{Options, run};
 pub use namespace::enter;

@@ -165,7 +165,9 @@ impl Monitor {
                     ERROR_LEVEL,
                     format!("exception {code:#010x} ends the resource monitor"),
                 ),
-                Ok(Message::Request { ticket, request }) => {
+                Ok(Message::Request {
+                    ticket, request, ..
+                }) => {
                     let request = Box::new(request);
                     shared.report(&HostReport::DllRequest {
                         resource,

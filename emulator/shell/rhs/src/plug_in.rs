@@ -17,6 +17,7 @@ use crate::host::Shared;
 use crate::instance::Work;
 use crate::monitor::{self, Monitor};
 use crate::program::{Program, Start};
+use crate::started::Started;
 
 /// The number of calls that nobody waits for.
 const OWN_CALL: u64 = 0;
@@ -28,6 +29,8 @@ pub(crate) struct PlugIn {
     to: Channel,
     /// It is open, and neither online nor on its way there.
     pub(crate) is_standing_by: bool,
+    /// What a DLL has started; absent before its first Online.
+    pub(crate) started: Option<Started>,
     /// Calls that it has not answered.
     calls: BTreeMap<CallId, EntryPoint>,
 }
@@ -76,6 +79,7 @@ impl PlugIn {
             program,
             to,
             is_standing_by: true,
+            started: None,
             calls: BTreeMap::new(),
         }
     }
@@ -83,6 +87,10 @@ impl PlugIn {
     /// Calls an entry point; the answer comes as work.
     pub(crate) fn call(&mut self, call: CallId, entry: EntryPoint) {
         self.is_standing_by &= !matches!(entry, EntryPoint::Online(_));
+        if !self.is_standing_by && self.started.is_none() && matches!(self.to, Channel::Monitor(_))
+        {
+            self.started = Some(Started::from_now(self.program.mark()));
+        }
         self.send(call.0, &entry);
         self.calls.insert(call, entry);
     }

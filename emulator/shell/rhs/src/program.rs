@@ -109,6 +109,11 @@ pub(crate) struct Program {
 }
 
 impl Program {
+    /// The value of [`family::PROGRAM`] in its processes.
+    pub(crate) fn mark(&self) -> &str {
+        &self.mark
+    }
+
     /// Starts a program; `ended` is called when it ends, for whatever reason.
     pub(crate) fn start(
         start: &Start<'_>,

@@ -15,8 +15,7 @@ use middle::database::{Hive, HiveChange};
 use crate::rcm::model::{Model, ResourceSettings};
 use crate::restype::{ResourceKind, ResourceParameters, Runner};
 
-pub(crate) use values::property_list;
-pub use values::text;
+pub use values::{property_list, text};
 
 /// ERROR_NO_MORE_ITEMS
 const NO_MORE_ITEMS: u32 = 259;

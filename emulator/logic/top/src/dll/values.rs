@@ -45,7 +45,8 @@ pub(super) fn decode(kind: u32, data: &[u8]) -> Option<Value> {
 }
 
 /// A property list with one property.
-pub(crate) fn property_list(name: &str, value: &Value) -> Vec<u8> {
+#[must_use]
+pub fn property_list(name: &str, value: &Value) -> Vec<u8> {
     let format = match value {
         Value::Binary(_) => 1,
         Value::Dword(_) => 2,

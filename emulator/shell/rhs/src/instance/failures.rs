@@ -40,7 +40,7 @@ impl Instance {
         code.unwrap_or(code::FILE_NOT_FOUND)
     }
 
-    fn report(&self, failure: Failure) {
+    pub(super) fn report(&self, failure: Failure) {
         eprintln!("{} {}", self.spec.name, failure.what);
         self.hold.report(failure);
     }

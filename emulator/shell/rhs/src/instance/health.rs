@@ -1,6 +1,5 @@
 //! Health checks that are commands: `looks-alive` and `is-alive` of generic resources.
 
-use std::thread;
 use std::time::{Duration, Instant};
 
 use base::code;
@@ -58,11 +57,7 @@ impl Instance {
             self.awaited = None;
             self.shared.finished(self.resource, EntryResult::Success);
         } else {
-            let to_myself = self.to_myself.clone();
-            thread::spawn(move || {
-                thread::sleep(PROBE_EVERY);
-                let _closed = to_myself.send(Work::Probe(probe));
-            });
+            self.later(PROBE_EVERY, Work::Probe(probe));
         }
     }
 

@@ -2,7 +2,7 @@
 //! Terminate can overlap them.
 
 use std::thread;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use base::{CallId, EntryName, code};
 use top::rcm::{EntryPoint, EntryResult};
@@ -18,13 +18,18 @@ impl Instance {
         if is_last {
             thread::sleep(delay);
         } else if !delay.is_zero() {
-            let instance = self.to_myself.clone();
-            thread::spawn(move || {
-                thread::sleep(delay);
-                let _closed = instance.send(Work::GoOn);
-            });
+            self.later(delay, Work::GoOn);
         }
         self.go_on();
+    }
+
+    /// Gives this resource's thread some work after a delay.
+    pub(super) fn later(&self, delay: Duration, work: Work) {
+        let instance = self.to_myself.clone();
+        thread::spawn(move || {
+            thread::sleep(delay);
+            let _closed = instance.send(work);
+        });
     }
 
     pub(super) fn recover(&mut self) {

@@ -2,7 +2,7 @@
 //! that one overtakes another, and answers come back as work.
 
 use std::sync::mpsc::Receiver;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use base::{
     EntryName, {CallId, code},
@@ -11,7 +11,12 @@ use top::plugin::FromPlugIn;
 use top::rcm::{EntryPoint, EntryResult, HostReport, VirtualServer};
 
 use super::{Instance, TIMEOUT, Work, of_check};
+use crate::outside::Failure;
 use crate::plug_in::{Heard, PlugIn};
+
+/// How long the processes of a DLL may take to end after its resource is offline.
+const ENDING_MAX: Duration = Duration::from_secs(1);
+const LEFTOVERS_EVERY: Duration = Duration::from_millis(200);
 
 impl Instance {
     pub(super) fn call_plug_in(&mut self, call: CallId, entry: EntryPoint) {
@@ -152,7 +157,7 @@ impl Instance {
             },
             EntryPoint::Offline | EntryPoint::Terminate | EntryPoint::Close if done => {
                 if std::mem::take(&mut self.online) {
-                    self.let_go();
+                    self.let_go_unless_running();
                 }
                 self.shared.save(self.resource);
                 if let Some(plug_in) = &mut self.plug_in {
@@ -162,6 +167,32 @@ impl Instance {
             _ => {}
         }
         result
+    }
+
+    /// Releases a resource that has gone offline. One whose DLL has left processes still runs here.
+    fn let_go_unless_running(&mut self) {
+        let left = self.leftovers(ENDING_MAX).join(", ");
+        if !left.is_empty() {
+            self.report(Failure::of(format!(
+                "is offline, and its DLL has left {left} running"
+            )));
+        }
+        self.look_at_leftovers();
+    }
+
+    pub(super) fn look_at_leftovers(&mut self) {
+        if self.online {
+            return;
+        }
+        match self.leftovers(Duration::ZERO).is_empty() {
+            true => self.let_go(),
+            false => self.later(LEFTOVERS_EVERY, Work::LookAtLeftovers),
+        }
+    }
+
+    fn leftovers(&self, wait: Duration) -> Vec<String> {
+        let started = self.plug_in.as_ref().and_then(|it| it.started.as_ref());
+        started.map(|it| it.running_after(wait)).unwrap_or_default()
     }
 
     /// A fault kills a program, but not on the nodes where it only stands by. A DLL stays loaded

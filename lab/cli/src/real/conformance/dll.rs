@@ -1,17 +1,20 @@
 //! `looksalive conformance run` on a resource DLL.
 
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use anyhow::Context;
 use clap::Args;
+use conformance::Html;
 use dllsuite::Subject;
 use resdll::{Tools, Width};
 
 use crate::exit::Exit;
 use crate::output;
 use crate::real::dlls;
-use crate::suite::conformance::printing::{Style, print};
+use crate::suite::conformance::printing::{Style, print, write_page};
 use crate::suite::conformance::{Run, nothing};
 use crate::suite::subject::Kind;
 
@@ -26,6 +29,9 @@ pub(super) struct DllFlags {
     /// A private property of the resource
     #[arg(long = "property", value_name = "NAME=VALUE", value_parser = property)]
     properties: Vec<(String, String)>,
+    /// A private property in which a second resource of the DLL differs from the first
+    #[arg(long = "second-property", value_name = "NAME=VALUE", value_parser = property)]
+    second_properties: Vec<(String, String)>,
     /// A batch file that runs before the DLL is loaded, to install what it needs
     #[arg(long, value_name = "FILE")]
     setup: Option<PathBuf>,
@@ -51,9 +57,14 @@ impl Run {
             files: files.map(std::path::absolute).collect::<Result<_, _>>()?,
             type_name: self.linux.dll.resource_type.clone().unwrap_or(stem),
             properties: self.linux.dll.properties.clone(),
+            second_properties: self.linux.dll.second_properties.clone(),
             timeout: self.suite.timeout.map(Duration::from_secs),
             interrupted: &INTERRUPTED,
         };
+        if let Some(folder) = &self.report {
+            let because = || format!("cannot write the report to {}", folder.display());
+            fs::create_dir_all(folder).with_context(because)?;
+        }
         ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::Relaxed))?;
         // The summary is about clusters.
         let style = Some(self.style())
@@ -67,6 +78,15 @@ impl Run {
         if INTERRUPTED.load(Ordering::Relaxed) {
             return Ok(Exit::Interrupted);
         }
+        if let Some(folder) = &self.report {
+            let mut page = Html(&report).page();
+            let about = [
+                ("DLL", width.to_string()),
+                ("Resource type", subject.type_name),
+            ];
+            page.facts.splice(0..0, about);
+            write_page(folder, &page)?;
+        }
         print(style, &report)
     }
 
@@ -79,7 +99,6 @@ impl Run {
         let refused = [
             ("--dry-run", self.dry_run),
             ("--shard", self.shard.is_some()),
-            ("--report", self.report.is_some()),
             ("--profile", choice.profile.is_some()),
             ("--release", choice.generation.is_some()),
             ("--jobs", suite.jobs.is_some()),
@@ -95,7 +114,13 @@ impl Run {
         if let Some(setup) = self.linux.dll.setup.as_ref().filter(|it| !it.is_file()) {
             return Err(format!("there is no file {} for --setup", setup.display()));
         }
-        Ok((path, resdll::inspect(path)?))
+        let (width, missing) = resdll::examine(path)?;
+        if let Some(missing) = missing {
+            output::error(&format!(
+                "warning: {missing}; a case that calls one is inconclusive"
+            ));
+        }
+        Ok((path, width))
     }
 }
 

@@ -1,27 +1,15 @@
-//! The cases. Each gets a monitor that has not called Startup yet.
+//! The cases on Startup, the states of a resource, and pending operations.
 
 use std::time::{Duration, Instant};
 
-use base::code;
-use conformance::{Mark, Source, Stop};
-use resdll::protocol::{Call, DATA_MAX, PENDING, Returned, VERSION, state};
+use conformance::{Mark, Stop};
+use resdll::protocol::{Call, DATA_MAX, PENDING, VERSION, state};
 
+use super::controls::{GET, RESOURCE, TYPE, control};
+use super::{Case, INFERRED, Outcome, STATED, applies, check, running};
 use crate::monitor::Monitor;
 
-type Outcome = Result<(), Stop>;
-
-pub(crate) struct Case {
-    pub(crate) id: &'static str,
-    pub(crate) title: &'static str,
-    pub(crate) source: &'static [Source],
-    pub(crate) run: fn(&mut Monitor<'_>) -> Outcome,
-}
-
-const STATED: &[Source] = &[("1.4", Mark::Stated)];
-/// The documents say what state the resource is in; that IsAlive shows it is inferred.
-const INFERRED: &[Source] = &[("1.4", Mark::Inferred)];
-
-pub(crate) const CASES: &[Case] = &[
+pub(super) const CASES: &[Case] = &[
     Case {
         id: "dll/unknown-type",
         title: "Startup refuses a type that is not the DLL's",
@@ -80,6 +68,18 @@ pub(crate) const CASES: &[Case] = &[
         run: terminate_during_online,
     },
     Case {
+        id: "dll/terminate-during-offline",
+        title: "Terminate may come while Offline is pending",
+        source: STATED,
+        run: terminate_during_offline,
+    },
+    Case {
+        id: "dll/terminate-during-calls",
+        title: "Terminate may come during LooksAlive, IsAlive and control codes",
+        source: STATED,
+        run: terminate_during_calls,
+    },
+    Case {
         id: "dll/is-alive-after-offline",
         title: "IsAlive is false after Offline",
         source: INFERRED,
@@ -97,47 +97,13 @@ pub(crate) const CASES: &[Case] = &[
         source: INFERRED,
         run: online_again,
     },
-    Case {
-        id: "dll/unknown-control",
-        title: "A control code that the DLL does not know is left to the monitor",
-        source: STATED,
-        run: unknown_control,
-    },
-    Case {
-        id: "dll/small-buffer",
-        title: "Private properties that do not fit the buffer are answered with their size",
-        source: STATED,
-        run: small_buffer,
-    },
 ];
 
-const MORE_DATA: u32 = 234;
 /// The monitor's answer to Open when the function table is wrong.
 const INVALID_DLL: u32 = 1154;
 const REVISION_MISMATCH: u32 = 1306;
 const RESNAME_NOT_FOUND: u32 = 5080;
-const GET_PRIVATE_PROPERTIES: u32 = 0x0100_0081;
 const ADVISED: Duration = Duration::from_millis(300);
-
-fn check(holds: bool, otherwise: impl Into<String>) -> Outcome {
-    holds
-        .then_some(())
-        .ok_or_else(|| Stop::Failed(otherwise.into()))
-}
-
-fn applies(holds: bool, otherwise: &str) -> Outcome {
-    holds
-        .then_some(())
-        .ok_or_else(|| Stop::NotApplicable(otherwise.to_owned()))
-}
-
-/// Opens the resource and brings it online, with IsAlive as the proof.
-fn running(it: &mut Monitor<'_>) -> Outcome {
-    it.open()?;
-    it.switch(Call::Online)?;
-    let is_alive = it.is_alive()?;
-    it.needs(is_alive)
-}
 
 fn startup_refuses(it: &mut Monitor<'_>, type_name: &str, version: u32, wanted: u32) -> Outcome {
     // A DLL that refuses everything proves nothing.
@@ -257,6 +223,30 @@ fn terminate_during_online(it: &mut Monitor<'_>) -> Outcome {
     check(!it.is_alive()?, "IsAlive is true after Terminate")
 }
 
+fn terminate_during_offline(it: &mut Monitor<'_>) -> Outcome {
+    running(it)?;
+    applies(
+        it.call(Call::Offline)?.error == PENDING,
+        "Offline was not pending",
+    )?;
+    it.call(Call::Terminate)?;
+    check(!it.is_alive()?, "IsAlive is true after Terminate")
+}
+
+/// The calls may return anything; a crash or a hang fails the case.
+fn terminate_during_calls(it: &mut Monitor<'_>) -> Outcome {
+    it.open()?;
+    let controls = [RESOURCE, TYPE].map(|of| control(of | GET, &[], DATA_MAX));
+    for call in [Call::LooksAlive, Call::IsAlive]
+        .into_iter()
+        .chain(controls)
+    {
+        it.switch(Call::Online)?;
+        it.terminate_during(call)?;
+    }
+    Ok(())
+}
+
 fn is_dead_after(it: &mut Monitor<'_>, call: Call<'_>) -> Outcome {
     running(it)?;
     it.switch(call)?;
@@ -271,41 +261,4 @@ fn online_again(it: &mut Monitor<'_>) -> Outcome {
         check(works, format!("it did not come online after {call:?}"))?;
     }
     Ok(())
-}
-
-fn control(it: &mut Monitor<'_>, code: u32, room: u32) -> Result<Returned, Stop> {
-    it.call(Call::Control {
-        of_type: code >> 24 == 2,
-        code,
-        input: &[],
-        room,
-    })
-}
-
-fn unknown_control(it: &mut Monitor<'_>) -> Outcome {
-    it.open()?;
-    // Codes that only read, are not assigned, and are outside the range of vendors.
-    for code in [0x010f_fff1, 0x020f_fff1] {
-        let error = control(it, code, DATA_MAX)?.error;
-        check(
-            error == code::INVALID_FUNCTION,
-            format!("code {code:#010x} returned {error}, not 1"),
-        )?;
-    }
-    Ok(())
-}
-
-fn small_buffer(it: &mut Monitor<'_>) -> Outcome {
-    it.open()?;
-    let whole = control(it, GET_PRIVATE_PROPERTIES, DATA_MAX)?;
-    applies(
-        whole.error != code::INVALID_FUNCTION,
-        "the DLL leaves its properties to the monitor",
-    )?;
-    it.needs(whole.error == 0)?;
-    applies(whole.detail > 1, "the DLL has no private properties")?;
-    let Returned { error, detail, .. } = control(it, GET_PRIVATE_PROPERTIES, 1)?;
-    let size = whole.detail;
-    let why = format!("it returned {error} and size {detail}, not {MORE_DATA} and at least {size}");
-    check(error == MORE_DATA && detail >= size, why)
 }
