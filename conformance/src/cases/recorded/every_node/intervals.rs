@@ -88,19 +88,26 @@ fn measure(
     intervals: &[(EntryName, Duration)],
     whose: &str,
 ) {
-    for &(entry, every) in intervals {
-        let check = Check { entry, every };
+    let checks = || {
+        intervals
+            .iter()
+            .map(|&(entry, every)| Check { entry, every })
+    };
+    for check in checks() {
         let left = (began + check.watch()).saturating_sub(trial.seen().at);
         trial.run_until(left, |seen| {
             scripts.iter().all(|it| check.interval(it, seen).is_some())
         });
+    }
+    // A short interval has had many more calls by now than it needs.
+    for check in checks() {
         let seen = trial.seen();
         let results: Vec<_> = scripts
             .iter()
             .map(|it| check.result(it, seen, began))
             .collect();
-        let what = format!("{} interval{whose}", entry.label());
-        trial.on_nodes((&what, &seconds(every)), results);
+        let what = format!("{} interval{whose}", check.entry.label());
+        trial.on_nodes((&what, &seconds(check.every)), results);
     }
 }
 
@@ -121,8 +128,11 @@ impl Check {
         self.every * (self.gaps_needed() + 1) * 3 / 2
     }
 
+    /// The interval may be counted from the return of a call, which may take a second on a node
+    /// that is busy.
     fn is_right(self, interval: Duration) -> bool {
-        interval.abs_diff(self.every) <= self.every / 5
+        let margin = self.every / 5;
+        (self.every - margin..=self.every + margin.max(secs(1))).contains(&interval)
     }
 
     /// Returns the time from Online to the first periodic call, and the gaps between the calls.
@@ -160,6 +170,7 @@ impl Check {
             None => {
                 let calls = match self.pauses(script, seen).len() {
                     0 => "never called".to_owned(),
+                    1 => "called only once".to_owned(),
                     count => format!("called only {count} times"),
                 };
                 let watched = seen.at.saturating_sub(began).as_secs();
