@@ -37,7 +37,7 @@ impl Report {
                     format!("{}, Windows Server {}", self.cluster, self.generation),
                 ),
                 ("Roles", self.roles.len().to_string()),
-                ("Failures", self.failures.len().to_string()),
+                ("Failures tested", self.failures.len().to_string()),
             ],
             body,
         };

@@ -166,7 +166,7 @@ fn send(it: &mut Monitor<'_>, code: u32, input: &[u8]) -> Result<Returned, Stop>
     // Few types have properties of their own, and the others have nothing to answer.
     if !is_supported && (code & TYPE == 0 || code == TYPE | RESOURCE_FORMATS) {
         it.differences.push(format!(
-            "{text}; Microsoft's page requires that it supports it"
+            "Microsoft requires that a DLL supports the code {code:#010x}"
         ));
     }
     applies(is_supported, &text).map(|()| returned)
