@@ -74,13 +74,13 @@ check "the safe profile passes" \
 cat "$folder/said"
 check "nothing is left of the profile" is_clean
 check "both nodes are found to run the resource" \
-    says 1 'prog runs on n1, n2' conformance run never-two-owners
+    says 1 'prog runs on p1, p2' conformance run never-two-owners
 check "nothing is left of the case" is_clean
 check "the simulator has one owner at most" "$program" conformance run never-two-owners
 
 wrap crm_mon 'while nft list ruleset | grep -q la-cut; do sleep 1; done'
 check "also while the status tools of a node block" \
-    says 1 'prog runs on n1, n2' conformance run never-two-owners
+    says 1 'prog runs on p1, p2' conformance run never-two-owners
 rm "$folder/server/crm_mon"
 
 check "eight cases on health checks pass" \
