@@ -6,7 +6,9 @@ pub(crate) fn roll_back() {}
 pub(crate) mod svg {
     use std::time::Duration;
 
+    use crate::missing::lacks;
+
     pub(crate) fn draw(_: &page::Recording, _: Option<Duration>) -> anyhow::Result<String> {
-        anyhow::bail!(super::lacks("the JavaScript engine of --svg"))
+        anyhow::bail!(lacks("the JavaScript engine of --svg"))
     }
 }
