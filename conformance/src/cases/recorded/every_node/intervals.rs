@@ -145,8 +145,8 @@ impl Check {
 
     /// Returns the median interval, once there are enough calls.
     ///
-    /// No source says when the first call comes, so an early one proves nothing. One that comes
-    /// after a whole long interval is enough, and so is a late one.
+    /// No source says when the first call comes, so an early or a late one proves nothing. One
+    /// that comes after just a long interval is enough.
     fn interval(self, script: &Script, seen: &Observation) -> Option<Duration> {
         let pauses = self.pauses(script, seen);
         let (first, between) = pauses.split_first()?;
@@ -154,7 +154,7 @@ impl Check {
         between.sort();
         match between.get(between.len().saturating_sub(1) / 2) {
             Some(median) if between.len() >= self.gaps_needed() as usize => Some(*median),
-            _ => Some(*first).filter(|first| self.every >= LONG && *first >= self.every * 4 / 5),
+            _ => Some(*first).filter(|first| self.every >= LONG && self.is_right(*first)),
         }
     }
 
