@@ -38,7 +38,7 @@ scenario:
   - name: objects are disabled
     fault: { directory: ad, do: disable, account: FS1 }
   - fault: { directory: ad, do: disable, account: CLU1 }
-  - expect: [{ event: 1685, within: 3m }, { event: 1687, within: 3m }]
+  - expect: [{ event: 1686, within: 3m }, { event: 1687, within: 3m }]
   - do: heal
 
   - name: a name gets another address while DNS loses updates
@@ -85,4 +85,4 @@ scenario:
   - name: objects are deleted
     fault: { directory: ad, do: delete, account: FS3 }
   - fault: { directory: ad, do: delete, account: CLU1 }
-  - expect: [{ event: 1684, within: 3m }, { event: 1686, within: 3m }]
+  - expect: [{ event: 1684, within: 3m }, { event: 1685, within: 3m }]

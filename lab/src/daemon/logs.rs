@@ -62,16 +62,13 @@ pub(super) fn cluster(
     let first = entries.partition_point(|entry| entry.at < from);
     let recent = entries.get(first..).unwrap_or_default();
     let start = WallTime(world.wall_start().0);
-    let logs = cluster_log::of_all(&world.plan, recent, start);
+    let logs = match with_sections {
+        true => cluster_log::files_of_all(&world.plan, recent, start),
+        false => cluster_log::of_all(&world.plan, recent, start),
+    };
     let logs = logs
         .into_iter()
-        .zip(&world.plan.members)
-        .map(|((name, rows), member)| {
-            let head =
-                with_sections.then(|| cluster_log::sections(&world.plan, member.id, recent, start));
-            (name, head.unwrap_or_default() + &rows)
-        });
-    let logs = logs.filter(|(node, _)| wanted.is_none_or(|it| it == node));
+        .filter(|(node, _)| wanted.is_none_or(|it| it == node));
     Response::ClusterLog {
         logs: logs.collect(),
     }

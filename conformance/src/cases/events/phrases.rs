@@ -4,8 +4,10 @@ use super::super::{EVENTUALLY, PROGRAM, SINCE_2016, fails_over, secs};
 use crate::case::{Case, Mark};
 use crate::lab::{Lab, Witness};
 
-const PHRASES: [&str; 18] = [
-    "has missed two consecutive heartbeats from 10.10.1.1",
+const PHRASES: [&str; 20] = [
+    "[RCM] Handling downed nodes",
+    "<QuorumConfig tag='",
+    "has missed two-fifth consecutive heartbeats from 10.10.1.1",
     "[NETFTAPI] Signaled NetftRemoteUnreachable event",
     "[IM] got event: Remote endpoint ",
     "[IM] Marking Route from ",

@@ -162,6 +162,8 @@ codes! {
     QUORUM_NOT_ALLOWED = 5928 ERROR_QUORUM_NOT_ALLOWED_IN_THIS_GROUP;
     /// A group has one resource of that type at most.
     GROUP_SINGLETON = 5941 ERROR_CLUSTER_GROUP_SINGLETON_RESOURCE;
+    /// A resource did not come online, because one that it depends on has failed.
+    PROVIDER_FAILED = 5942 ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED;
     /// The group is locked from moving.
     LOCKED = 5960 ERROR_CLUSTER_RESOURCE_LOCKED_STATUS;
     /// The disk is in maintenance mode.

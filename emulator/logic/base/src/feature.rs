@@ -5,7 +5,7 @@
 
 use std::ops::RangeBounds;
 
-use crate::Generation::{self, V2003, V2008, V2008R2, V2012, V2012R2, V2016, V2025};
+use crate::Generation::{self, V2003, V2008, V2008R2, V2012, V2012R2, V2016, V2022, V2025};
 
 macro_rules! features {
     ($($(#[$doc:meta])+ $name:ident: $releases:expr,)+) => {
@@ -53,6 +53,10 @@ features! {
     LogLevels: V2008..,
     /// The cluster log has a head and sections before its rows.
     LogSections: V2016..,
+    /// The cluster log warns after two fifths of the heartbeats that may be missed, not after two.
+    ProportionalHeartbeatWarning: V2016..,
+    /// The cluster log names a silent node in rows with the tag NETWORK.
+    NetworkRows: V2022..,
     /// The cluster has a computer object, and so has each network name; no service account.
     ClusterNameObject: V2008..,
     /// A network name checks its DNS records.

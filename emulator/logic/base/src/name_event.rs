@@ -29,8 +29,8 @@ fn of_name(event: u16) -> Option<&'static str> {
         1589 => "resolves to addresses that are not its own",
         1636 => "has a new password in the domain",
         1683 => "finds no domain controller",
-        1684 | 1686 => "has no computer object any more",
-        1685 | 1687 => "has a disabled computer object",
+        1684 | 1685 => "has no computer object any more",
+        1686 | 1687 => "has a disabled computer object",
         _ => return None,
     })
 }

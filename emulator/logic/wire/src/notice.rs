@@ -61,6 +61,7 @@ codec!(enum ServiceEvent {
 codec!(enum Diagnostic {
     0 = LogReplayed { records }, 1 = CheckpointWritten, 2 = QuorumLogRead { tag, adopted },
     3 = GossipHeard { epoch, from }, 4 = RequestRepaired { request, to },
+    5 = HeartbeatsMissed { network, peer, missed }, 6 = Voters { tag, voters, witness_votes },
 });
 codec!(enum Notice {
     0 = ServiceStarted { incarnation },

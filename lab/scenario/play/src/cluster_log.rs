@@ -6,21 +6,21 @@
 //! is a process, with a thread per component or resource. Times are the lab's, not the nodes' own
 //! drifting clocks. Not done here: sizes and levels that a cluster may be told.
 
+mod events;
 mod phrases;
+mod routes;
 mod sections;
+mod subject;
 
 use std::collections::BTreeMap;
 
-use base::{
-    DiskId, Feature, GroupId, HostId, NetworkId, NodeId, Notice, ResourceId, Timestamp, WallTime,
-};
-use phrases::Phrases;
+use base::{DiskId, GroupId, HostId, NetworkId, NodeId, Notice, ResourceId, Timestamp, WallTime};
+use phrases::{Phrases, SERVICE_TERMINATED};
 use plan::Plan;
-pub use sections::sections;
-use top::eventlog::{ClusterLogRow, Component, Naming, notice_text, speaker};
-use top::rcm::ResourceParameters;
+use sections::sections;
+use top::eventlog::{ClusterLogLevel, ClusterLogRow, Component, Naming, notice_text, speaker};
 
-use crate::log::{Entry, What};
+use crate::log::{Entry, What, WorldEvent};
 
 /// Numbers of processes and threads begin here; like all of Windows Server's they are multiples of
 /// four.
@@ -36,12 +36,24 @@ pub fn of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(String, S
         for entry in entries {
             match &entry.what {
                 What::Notice(by, notice) if *by == node => log.add(entry.at, notice),
+                What::World(WorldEvent::ServiceKilled(on)) if *on == node => {
+                    log.add_termination(entry.at);
+                }
+                What::World(WorldEvent::StopAsked(on)) if *on == node => log.add_stop(entry.at),
                 What::Notice(..) | What::World(_) => {}
             }
         }
         (plan.names.of_node(node), log.text)
     };
     plan.members.iter().map(|it| of_node(it.id)).collect()
+}
+
+/// Returns the same with the sections that Get-ClusterLog writes before the rows.
+#[must_use]
+pub fn files_of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(String, String)> {
+    let logs = of_all(plan, entries, start).into_iter().zip(&plan.members);
+    logs.map(|((name, rows), member)| (name, sections(plan, member.id, entries, start) + &rows))
+        .collect()
 }
 
 /// The name and the bytes of the file that Get-ClusterLog makes of a node's log: UTF-16LE with a
@@ -84,18 +96,13 @@ impl<'a> NodeLog<'a> {
     fn add(&mut self, at: Timestamp, notice: &Notice) {
         self.follow(notice);
         let (component, level) = speaker(notice);
-        let subject = self.subject(notice);
+        let subject = subject::of(self.plan, notice);
         let words = match subject.filter(|_| component == Component::Res) {
             Some(subject) => self.own_words(notice, subject),
             None => notice_text(notice, &self.plan.names),
         };
-        let has_phrases = self.plan.generation.has(Feature::LogLevels);
-        let phrases = has_phrases.then(|| self.phrases.of(notice));
-        for (component, text) in phrases
-            .into_iter()
-            .flatten()
-            .chain([(Some(component), words)])
-        {
+        let phrases = self.phrases.of(notice).into_iter();
+        for (component, text) in phrases.chain([(Some(component), words)]) {
             let of_host = matches!(component, Some(Component::Rhs | Component::Res));
             let thread = match subject.filter(|_| of_host) {
                 Some(resource) => RESOURCES + 4 * u32::from(resource.0),
@@ -113,9 +120,37 @@ impl<'a> NodeLog<'a> {
                 component,
                 text,
             };
-            self.text.push_str(&row.line(self.plan.generation));
-            self.text.push('\n');
+            self.push(&row);
         }
+    }
+
+    /// Adds the row with which a resource host reports that the service's process has died.
+    fn add_termination(&mut self, at: Timestamp) {
+        self.push(&ClusterLogRow {
+            process: self.hosts.values().copied().max().unwrap_or(self.service),
+            thread: COMPONENTS + 4 * Component::Rhs as u32,
+            at: self.wall(at),
+            level: ClusterLogLevel::Warning,
+            component: Some(Component::Rhs),
+            text: SERVICE_TERMINATED.to_owned(),
+        });
+    }
+
+    /// Adds the row with which the service begins to stop, before it hands over its roles.
+    fn add_stop(&mut self, at: Timestamp) {
+        self.push(&ClusterLogRow {
+            process: self.service,
+            thread: COMPONENTS + 4 * Component::Cs as u32,
+            at: self.wall(at),
+            level: ClusterLogLevel::Info,
+            component: Some(Component::Cs),
+            text: "Service Stopping...".to_owned(),
+        });
+    }
+
+    fn push(&mut self, row: &ClusterLogRow) {
+        self.text.push_str(&row.line(self.plan.generation));
+        self.text.push('\n');
     }
 
     /// Keeps count of processes and of what runs in them.
@@ -150,49 +185,6 @@ impl<'a> NodeLog<'a> {
 
     fn wall(&self, at: Timestamp) -> WallTime {
         WallTime(self.start.0 + at.as_millis())
-    }
-
-    /// The resource that a resource host or a resource DLL speaks of.
-    fn subject(&self, notice: &Notice) -> Option<ResourceId> {
-        match notice {
-            Notice::ResourceState { resource, .. }
-            | Notice::EntryPointCalled { resource, .. }
-            | Notice::EntryPointReturned { resource, .. }
-            | Notice::EntryPointTimedOut { resource, .. }
-            | Notice::PendingTimedOut { resource, .. }
-            | Notice::ShareTolerated { resource, .. }
-            | Notice::LooksAliveAsked { resource }
-            | Notice::IsAliveAsked { resource, .. }
-            | Notice::LooksAliveFailed { resource }
-            | Notice::IsAliveFailed { resource }
-            | Notice::AddressInUse { resource }
-            | Notice::ShareNotCreated { resource, .. }
-            | Notice::ShareNotFound { resource }
-            | Notice::FailureSignalled { resource }
-            | Notice::NetworkName { resource, .. }
-            | Notice::DllLogged { resource, .. }
-            | Notice::OfProduct { resource, .. }
-            | Notice::OfResource { resource, .. } => Some(*resource),
-            Notice::DiskAppeared { disk, .. }
-            | Notice::DiskChallenged { disk }
-            | Notice::DiskHeld { disk }
-            | Notice::DiskArbitrationLost { disk }
-            | Notice::DiskWithoutReservations { disk }
-            | Notice::DiskLost { disk }
-            | Notice::VolumeFailed { disk, .. }
-            | Notice::DiskReleased { disk } => self.resource_of(*disk),
-            _ => None,
-        }
-    }
-
-    fn resource_of(&self, disk: DiskId) -> Option<ResourceId> {
-        let stands_for = |it: &ResourceParameters| match it {
-            ResourceParameters::PhysicalDisk { disk: known, .. } => *known == disk,
-            _ => false,
-        };
-        let mut known = self.plan.model.resources.iter();
-        let found = known.find(|(_, it)| stands_for(&it.parameters));
-        found.map(|(id, _)| *id)
     }
 
     /// What a resource DLL says of its resource: `Generic Service <web>: Online succeeded`.

@@ -49,3 +49,30 @@ fn gossip_is_logged_and_a_request_is_repaired_only_if_a_reply_is_missing() {
     );
     assert!(slow.contains("INFO  [MRR] request id "), "{slow}");
 }
+
+/// Returns the second of the day at which the last row with these words was written.
+fn second_of(log: &str, words: &str) -> f64 {
+    let row = log.lines().rfind(|it| it.contains(words)).expect(words);
+    let time = row[30..42].split(':');
+    time.fold(0.0, |sum, it| {
+        sum * 60.0 + it.trim().parse::<f64>().unwrap()
+    })
+}
+
+#[test]
+fn the_warning_comes_at_two_fifths_of_the_heartbeats_and_before_2016_at_two() {
+    let releases = [
+        ("2012r2", "has missed two consecutive", 3.0),
+        ("2016", "has missed two-fifth consecutive", 6.0),
+        (
+            "2022",
+            "[NETWORK] Missed 40% of the heart beats with node n3",
+            12.0,
+        ),
+    ];
+    for (release, warning, seconds) in releases {
+        let log = log(release, "{ fault: { node: n3, do: power-off }, run: 1m }");
+        let took = second_of(&log, "as down") - second_of(&log, warning);
+        assert!((took - seconds).abs() < 0.01, "{release}: {took}");
+    }
+}

@@ -1,6 +1,6 @@
 //! Steps inside the managers that only the cluster log shows.
 
-use crate::{NodeSet, PaxosTag};
+use crate::{NetworkId, NodeId, NodeSet, PaxosTag};
 
 /// A step that changes no state of a cluster object. Its wording in the log is ours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,4 +15,17 @@ pub enum Diagnostic {
     GossipHeard { epoch: u64, from: NodeSet },
     /// Not all have replied to a request in time, so it is multicast to them again.
     RequestRepaired { request: u64, to: NodeSet },
+    /// `peer` has left `missed` heartbeats in a row unanswered on a route that is still up.
+    HeartbeatsMissed {
+        network: NetworkId,
+        peer: NodeId,
+        missed: u32,
+    },
+    /// Votes were counted with the configuration of `tag`, in which `voters` have a vote, and the
+    /// witness has one if `witness_votes`.
+    Voters {
+        tag: PaxosTag,
+        voters: NodeSet,
+        witness_votes: bool,
+    },
 }

@@ -46,6 +46,8 @@ pub struct Peer {
     pub threshold: u32,
     /// Missed ones until communication over a route is told as lost, where that comes first.
     pub interface_threshold: Option<u32>,
+    /// Missed heartbeats after which the cluster log gets a warning.
+    pub warning_threshold: u32,
 }
 
 /// A cluster network that this node shares with others.
@@ -117,6 +119,12 @@ pub enum Output {
         network: NetworkId,
         peer: NodeId,
         last_heard: Timestamp,
+        missed: u32,
+    },
+    /// To the cluster log: a route that is up has reached [`Peer::warning_threshold`].
+    Missed {
+        network: NetworkId,
+        peer: NodeId,
         missed: u32,
     },
     /// To the event log: a route has missed its first few heartbeats, or is answered after that.

@@ -45,6 +45,7 @@ struct Rhythm {
     delay: Duration,
     threshold: u32,
     interface_threshold: Option<u32>,
+    warning_threshold: u32,
     peers: NodeSet,
     next: Timestamp,
 }
@@ -118,6 +119,7 @@ impl Netft {
                     delay: peer.delay,
                     threshold: peer.threshold,
                     interface_threshold: peer.interface_threshold,
+                    warning_threshold: peer.warning_threshold,
                     peers: NodeSet::one(peer.node),
                     next: cx.now.mono,
                 }),
@@ -368,6 +370,7 @@ impl Netft {
             peers,
             threshold,
             interface_threshold,
+            warning_threshold,
             ..
         } = self.rhythms[index];
         for slot in 0..self.links.len() {
@@ -378,15 +381,22 @@ impl Netft {
             if !self.links[slot].up || asked.is_empty() {
                 continue;
             }
+            let network = self.links[slot].network;
             for peer in asked.iter() {
                 let route = self.links[slot].route_mut(peer);
+                if route.up && route.missed == warning_threshold {
+                    out.push(Output::Missed {
+                        network,
+                        peer,
+                        missed: route.missed,
+                    });
+                }
                 if route.miss(threshold) {
                     route.losses += 1;
                     self.give_up(slot, peer, out);
                 }
             }
             let heartbeat = self.request(cx);
-            let network = self.links[slot].network;
             out.push(Output::Send {
                 network,
                 to: asked,

@@ -32,6 +32,7 @@ impl Bench {
             incarnation: Incarnation(1),
             peers: vec![Peer {
                 interface_threshold: None,
+                warning_threshold: 2,
                 node: node(2),
                 delay: Duration::from_secs(1),
                 threshold: 5,

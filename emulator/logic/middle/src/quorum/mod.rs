@@ -31,8 +31,8 @@ mod weights;
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::{
-    Feature, Incarnation, Manager, NodeId, NodeSet, Notice, Outbox, PaxosTag, QuorumState,
-    ServiceEvent, Timers, Timestamp,
+    Diagnostic, Feature, Incarnation, Manager, NodeId, NodeSet, Notice, Outbox, PaxosTag,
+    QuorumState, ServiceEvent, Timers, Timestamp,
 };
 
 pub use crate::settings::votes::{Configuration, Tally, Vote};
@@ -329,6 +329,13 @@ impl Quorum {
         let has_more = held && present.total == tally.total && present.have > tally.have;
         let logged = if has_more { present } else { tally };
         self.tally = Some(tally);
+        let (voters, witness_votes) = Configuration::of(&cx.facts.settings).voters();
+        let step = Diagnostic::Voters {
+            tag: cx.facts.tag,
+            voters,
+            witness_votes,
+        };
+        out.push(Output::Notice(Notice::Diagnostic { step }));
         out.push(Output::Notice(self.counted(logged, held)));
         if held {
             self.state = State::Held;

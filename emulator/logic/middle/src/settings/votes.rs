@@ -115,6 +115,12 @@ impl Configuration {
         Self { pending, ..self }
     }
 
+    /// Returns the nodes with a committed vote, and whether the witness has one.
+    #[must_use]
+    pub fn voters(&self) -> (NodeSet, bool) {
+        (self.committed.nodes, self.committed.witness.is_some())
+    }
+
     /// The same if only `nodes` had votes.
     #[must_use]
     pub fn among(mut self, nodes: NodeSet) -> Self {

@@ -153,6 +153,10 @@ impl Topology {
         // netft gives up one period after the last request that it counts.
         let early = u32::from(settings.generation.has(Feature::HeartbeatDueAtOnce));
         let counted = |threshold: u32| threshold.saturating_sub(early).max(1);
+        // Reference section 17.
+        let is_proportional = settings
+            .generation
+            .has(Feature::ProportionalHeartbeatWarning);
         let peer = |node: NodeId| {
             let beat = settings.heartbeat(cx.facts.me, node);
             Peer {
@@ -160,6 +164,10 @@ impl Topology {
                 delay: beat.delay,
                 threshold: counted(beat.threshold),
                 interface_threshold: interface_threshold.map(counted),
+                warning_threshold: match is_proportional {
+                    true => (beat.threshold.saturating_mul(2) / 5).max(1),
+                    false => 2,
+                },
             }
         };
         let used = settings.networks.iter().filter(|(network, known)| {

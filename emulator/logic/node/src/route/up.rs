@@ -5,7 +5,7 @@
 //! | netft Send | shell |
 //! | netft Stranger | host, rcm |
 //! | netft RouteUp, RouteDown | event log, topology |
-//! | netft Communication | event log |
+//! | netft Communication, Missed | event log |
 //! | netft Contact | topology |
 //! | netft PeerFound | event log, membership, rcm |
 //! | netft PeerLost | event log, membership, rcm |
@@ -99,6 +99,18 @@ impl Node {
                     missed,
                 });
                 self.route_changed(network, peer, false);
+            }
+            netft::Output::Missed {
+                network,
+                peer,
+                missed,
+            } => {
+                let step = Diagnostic::HeartbeatsMissed {
+                    network,
+                    peer,
+                    missed,
+                };
+                self.notice(Notice::Diagnostic { step });
             }
             netft::Output::Communication { network, peer, up } => {
                 self.notice(Notice::Communication { network, peer, up });

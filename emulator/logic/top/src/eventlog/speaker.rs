@@ -77,6 +77,10 @@ pub enum Component {
     Lm,
     /// Multicast request-reply.
     Mrr,
+    /// The start and the end of the service's process.
+    Cs,
+    /// A summary of the connections to other nodes, from 2022 on.
+    Network,
 }
 
 impl Component {
@@ -107,13 +111,15 @@ impl Component {
             Self::Rcm => "RCM",
             Self::Rhs => "RHS",
             Self::Res => "RES",
+            Self::Cs => "CS",
+            Self::Network => "NETWORK",
         })
     }
 
     /// Of the tags up to 2003 only these but LM are sourced, so each component has the nearest.
     fn short_tag(self) -> Option<&'static str> {
         Some(match self {
-            Self::Core => "EP",
+            Self::Core | Self::Cs => "EP",
             Self::Jpm => "JOIN",
             Self::Gum => "GUM",
             Self::Dm => "DM",
@@ -128,6 +134,7 @@ impl Component {
             | Self::Nm
             | Self::Im
             | Self::Netftapi
+            | Self::Network
             | Self::Ndp => "NM",
             Self::Res => return None,
         })
@@ -175,6 +182,8 @@ fn spoken(notice: &Notice) -> (Component, ClusterLogLevel) {
         Notice::Diagnostic { step } => match step {
             Diagnostic::GossipHeard { .. } => (Rgp, Info),
             Diagnostic::RequestRepaired { .. } => (Component::Mrr, Info),
+            Diagnostic::HeartbeatsMissed { .. } => (Im, Info),
+            Diagnostic::Voters { .. } => (Quorum, Info),
             _ => (Component::Lm, Info),
         },
         Notice::ViewClosed { .. } | Notice::CausallyDelivered { .. } => (Gem, Debug),

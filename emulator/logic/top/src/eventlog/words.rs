@@ -433,5 +433,21 @@ fn diagnostic_text(step: Diagnostic, names: &dyn Naming) -> String {
             "request id {request} is repaired by multicast to {}",
             list(to)
         ),
+        Diagnostic::HeartbeatsMissed {
+            network,
+            peer,
+            missed,
+        } => {
+            let (peer, network) = (names.node(peer), names.network(network));
+            format!("{peer} has not answered {missed} heartbeats over {network}")
+        }
+        Diagnostic::Voters {
+            voters,
+            witness_votes,
+            ..
+        } => {
+            let witness = if witness_votes { ", the witness" } else { "" };
+            format!("voters: {}{witness}", list(voters))
+        }
     }
 }

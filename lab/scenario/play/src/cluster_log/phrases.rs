@@ -1,17 +1,19 @@
-//! The rows that administrators and their tools search a cluster log for, from 2008 on.
+//! The rows that administrators and their tools search a cluster log for.
 //!
 //! Facts: reference sections 1.2, 4.2, 9, 13 and 17. Only the key phrases are those of Windows; the
 //! rest of each row is ours, and so are the rows on route history and on the end of the service.
 
 use base::{
-    GroupId, HaltReason, NetworkId, NodeId, NodeSet, Notice, ProductEvent, RegroupStage,
-    ResourceId, ResourceState, StateChangeCause, Timestamp, WallTime, WitnessVerdict, code,
+    Diagnostic, Feature, GroupId, HaltReason, NodeId, NodeSet, Notice, ProductEvent, RegroupStage,
+    ResourceId, ResourceState, StateChangeCause, WallTime, WitnessVerdict, code,
 };
 use plan::Plan;
-use top::eventlog::Component::{self, Core, Im, Ndp, Netftapi, Node, Quorum, Rcm, Res, Rgp, Rhs};
+use top::eventlog::Component::{self, Core, Node, Quorum, Rcm, Res, Rgp, Rhs};
 
-/// The port of heartbeats.
-const PORT: u16 = 3343;
+use super::routes::Routes;
+
+/// What resource hosts log when the cluster service has ended, for whatever reason.
+pub(super) const SERVICE_TERMINATED: &str = "Cluster service has terminated";
 
 /// Who speaks, if the row has a tag, and what is said.
 pub(super) type Row = (Option<Component>, String);
@@ -19,7 +21,7 @@ pub(super) type Row = (Option<Component>, String);
 /// Words the notices of one node, in their order.
 pub(super) struct Phrases<'a> {
     plan: &'a Plan,
-    start: WallTime,
+    routes: Routes<'a>,
     me: NodeId,
     view: (u64, NodeSet),
     failovers: std::collections::BTreeMap<GroupId, u32>,
@@ -29,7 +31,7 @@ impl<'a> Phrases<'a> {
     pub(super) fn new(plan: &'a Plan, start: WallTime, me: NodeId) -> Self {
         Self {
             plan,
-            start,
+            routes: Routes { plan, start, me },
             me,
             view: (0, NodeSet::EMPTY),
             failovers: std::collections::BTreeMap::new(),
@@ -37,7 +39,11 @@ impl<'a> Phrases<'a> {
     }
 
     pub(super) fn of(&mut self, notice: &Notice) -> Vec<Row> {
-        let mut rows = self.of_network(notice);
+        let mut rows = self.routes.rows(notice);
+        // Up to 2003 only the rows of routes have a source.
+        if !self.plan.generation.has(Feature::LogLevels) {
+            return Vec::from_iter(rows.into_iter().map(|(by, text)| (Some(by), text)));
+        }
         rows.extend(self.of_membership(notice));
         rows.extend(self.of_resource(notice));
         rows.extend(self.of_group(notice));
@@ -57,104 +63,6 @@ impl<'a> Phrases<'a> {
         rows
     }
 
-    fn of_network(&self, notice: &Notice) -> Vec<(Component, String)> {
-        let (me, names) = (self.me.number(), &self.plan.names);
-        match *notice {
-            Notice::RouteDown {
-                network,
-                peer,
-                last_heard,
-                missed,
-            } => self.route_lost(network, peer, last_heard, missed),
-            Notice::RouteUp { network, peer } => {
-                let (local, remote) = (
-                    self.endpoint(self.me, network),
-                    self.endpoint(peer, network),
-                );
-                let (peer, network) = (names.of_node(peer), names.of_network(network));
-                vec![
-                    (
-                        Netftapi,
-                        format!("remote {peer} is reachable over {network}"),
-                    ),
-                    (Im, format!("Marking Route from {local} to {remote} as up")),
-                ]
-            }
-            Notice::InterfaceChanged { network, up: false } => {
-                let local = self.endpoint(self.me, network);
-                vec![(
-                    Netftapi,
-                    format!("Signaled NetftLocalRemove event for {local}"),
-                )]
-            }
-            Notice::PeerLost { peer, .. } => {
-                let peer = peer.number();
-                let route = format!("local fe80::{me:x}:~0~ to remote fe80::{peer:x}:~0~");
-                vec![
-                    (
-                        Ndp,
-                        format!("All routes for route (virtual) {route} are down"),
-                    ),
-                    (
-                        Node,
-                        format!("Node {me}: Connection to Node {peer} is broken"),
-                    ),
-                    (Rgp, format!("node {me}: Node Disconnected {peer}")),
-                ]
-            }
-            Notice::ConnectionRestored { peer } => {
-                vec![(
-                    Node,
-                    format!("Node {me}: reconnected to Node {}", peer.number()),
-                )]
-            }
-            _ => Vec::new(),
-        }
-    }
-
-    fn route_lost(
-        &self,
-        network: NetworkId,
-        peer: NodeId,
-        heard: Timestamp,
-        missed: u32,
-    ) -> Vec<(Component, String)> {
-        let (local, remote) = (
-            self.endpoint(self.me, network),
-            self.endpoint(peer, network),
-        );
-        let (peer, network) = (
-            self.plan.names.of_node(peer),
-            self.plan.names.of_network(network),
-        );
-        let heard = WallTime(self.start.0 + heard.as_millis());
-        let history = format!("last reply at {heard}, then {missed} heartbeats without one");
-        let missing = "has missed two consecutive heartbeats from";
-        vec![
-            (
-                Im,
-                format!("got event: LocalEndpoint {local} {missing} {remote}"),
-            ),
-            (
-                Netftapi,
-                format!("Signaled NetftRemoteUnreachable event, from {local} to {remote}"),
-            ),
-            (
-                Netftapi,
-                format!("remote {peer} is unreachable over {network}: {history}"),
-            ),
-            (
-                Im,
-                format!("got event: Remote endpoint {remote} unreachable from {local}"),
-            ),
-            (Im, format!("Route history: {history}")),
-            (
-                Im,
-                format!("Marking Route from {local} to {remote} as down"),
-            ),
-        ]
-    }
-
     fn of_membership(&mut self, notice: &Notice) -> Vec<(Component, String)> {
         let (me, members) = (self.me.number(), numbers(self.view.1));
         match *notice {
@@ -170,12 +78,47 @@ impl<'a> Phrases<'a> {
                 (Quorum, format!("Node {me}: death timer is started")),
             ],
             Notice::WitnessArbitrated { verdict } => vec![(Quorum, witness(me, verdict))],
-            Notice::Halted { reason } => {
-                let lost = (Quorum, format!("Node {me}: Lost quorum {members}"));
-                let lost = (reason == HaltReason::QuorumLost).then_some(lost);
-                let ended = (Rhs, "Cluster service has terminated".to_owned());
+            Notice::Diagnostic {
+                step:
+                    Diagnostic::Voters {
+                        tag,
+                        voters,
+                        witness_votes,
+                    },
+            } => {
+                // Member 0 is the witness.
+                let has_witness = self.plan.settings.witness != middle::settings::Witness::None;
+                let list = |nodes, with_witness: bool| match with_witness {
+                    true => numbers(nodes).replacen('(', "(0 ", 1).replace(" )", ")"),
+                    false => numbers(nodes),
+                };
+                let set = list(self.plan.all(), has_witness);
+                let weights = list(voters, witness_votes);
+                let config = format!("<QuorumConfig tag='{tag}' set='{set}' weights='{weights}'/>");
+                vec![(Quorum, format!("Node {me}: votes are counted by {config}"))]
+            }
+            Notice::ServiceStarted { .. } => {
                 self.view = (0, NodeSet::EMPTY);
-                lost.into_iter().chain([ended]).collect()
+                Vec::new()
+            }
+            Notice::Joined { formed: false } => {
+                vec![(Node, format!("Node {me}: stage: 'Join Succeeded'"))]
+            }
+            Notice::Halted { reason } => {
+                let mut rows = match reason {
+                    HaltReason::QuorumLost => {
+                        vec![(Quorum, format!("Node {me}: Lost quorum {members}"))]
+                    }
+                    HaltReason::Stopped => {
+                        let name = self.plan.names.of_node(self.me);
+                        let reason = "reason ServiceStopReason::ServiceShutdown";
+                        let graceful = format!("Graceful shutdown reported by node {name}");
+                        vec![(Core, format!("{graceful}, {reason}"))]
+                    }
+                    _ => Vec::new(),
+                };
+                rows.push((Rhs, SERVICE_TERMINATED.to_owned()));
+                rows
             }
             _ => Vec::new(),
         }
@@ -187,15 +130,18 @@ impl<'a> Phrases<'a> {
             numbers(new.1.difference(old.1)),
             numbers(old.1.difference(new.1)),
         );
+        let downed = (!old.1.difference(new.1).is_empty())
+            .then(|| (Rcm, format!("Handling downed nodes {downers}")));
         let [new, old] = [new, old].map(|(epoch, members)| format!("{epoch}{}", numbers(members)));
         let change = format!("joiners={joiners} downers={downers} newView={new} oldView={old}");
-        vec![
+        let rows = [
             (Rgp, format!("node {me}: emit view {new}")),
             (
                 Core,
                 format!("Node {me}: New View is <ViewChanged {change}/>"),
             ),
-        ]
+        ];
+        rows.into_iter().chain(downed).collect()
     }
 
     fn of_resource(&self, notice: &Notice) -> Vec<(Component, String)> {
@@ -244,20 +190,23 @@ impl<'a> Phrases<'a> {
             ],
             ProductEvent::DiagnosticsLost => &["Failure detected, diagnostics heartbeat is lost"],
             ProductEvent::ServiceDown => &["SQL server service is not alive"],
-            ProductEvent::ComponentFailed => &["Failure detected, a component reports an error"],
+            ProductEvent::ComponentFailed => {
+                &["Failure detected, the state of a monitored component is error"]
+            }
+            ProductEvent::NotFailoverReady => &["One or more databases are not synchronized"],
             _ => return Vec::new(),
         };
-        let known = self
-            .plan
-            .model
-            .resources
-            .get(&resource)
-            .filter(|it| it.kind().is_replicated());
-        let Some(speaker) = known.map(|it| format!("{} <{}>: [hadrag]", it.type_name(), it.name))
-        else {
+        let Some(known) = self.plan.model.resources.get(&resource) else {
             return Vec::new();
         };
-        let all = phrases.iter().chain(&["Resource Alive result 0."]);
+        let dll = match known.kind().is_replicated() {
+            true => "hadrag",
+            false => "sqsrvres",
+        };
+        let speaker = format!("{} <{}>: [{dll}]", known.type_name(), known.name);
+        let is_alive =
+            (event != ProductEvent::NotFailoverReady).then_some(&"Resource Alive result 0.");
+        let all = phrases.iter().chain(is_alive);
         all.map(|it| (Res, format!("{speaker} {it}"))).collect()
     }
 
@@ -269,7 +218,9 @@ impl<'a> Phrases<'a> {
                 from: Some(from),
                 to,
                 cause,
-            } if from != to => self.moved(group, (from, to), cause),
+            } if from != to && cause != StateChangeCause::Unknown => {
+                self.moved(group, (from, to), cause)
+            }
             Notice::FailoversExhausted { group } => {
                 let count = self.failovers.get(&group).copied().unwrap_or_default();
                 vec![(
@@ -295,6 +246,8 @@ impl<'a> Phrases<'a> {
         // After the loss of a node Windows names the new owner twice.
         let (kind, from) = match cause {
             StateChangeCause::Move => ("Manual", from),
+            // No source has the word for this one.
+            StateChangeCause::Shutdown => ("Shutdown", from),
             _ if !self.view.1.contains(from) => ("NodeDown", to),
             _ => ("Failover", from),
         };
@@ -325,22 +278,6 @@ impl<'a> Phrases<'a> {
             |it| it.name.clone(),
         )
     }
-
-    /// A node's address on a network, or else its first one, with the port of heartbeats.
-    fn endpoint(&self, node: NodeId, network: NetworkId) -> String {
-        let adapters = self
-            .plan
-            .member(node)
-            .map_or(&[][..], |it| &it.machine.adapters);
-        let adapter = adapters
-            .iter()
-            .find(|it| it.0 == network)
-            .or(adapters.first());
-        format!(
-            "{}:~{PORT}~",
-            adapter.map_or(String::new(), |it| it.1.to_string())
-        )
-    }
 }
 
 fn witness(me: u8, verdict: WitnessVerdict) -> String {
@@ -352,11 +289,7 @@ fn witness(me: u8, verdict: WitnessVerdict) -> String {
 }
 
 fn transition(name: &str, from: ResourceState, to: ResourceState) -> Vec<(Component, String)> {
-    let [old, new] = [from, to].map(|state| match state {
-        ResourceState::OnlinePending => "OnlineCallIssued",
-        ResourceState::OfflinePending => "WaitingToGoOffline",
-        other => other.label(),
-    });
+    let [old, new] = [from, to].map(state_word);
     let by_host = match (from, to) {
         (_, ResourceState::Online) => Some(format!("Resource {name} has come online")),
         (ResourceState::OnlinePending, ResourceState::Failed) => {
@@ -372,6 +305,15 @@ fn transition(name: &str, from: ResourceState, to: ResourceState) -> Vec<(Compon
     ];
     let own = own.into_iter().chain(failure).map(|it| (Rcm, it));
     by_host.map(|it| (Rhs, it)).into_iter().chain(own).collect()
+}
+
+/// Returns the name that the log has for a resource's state.
+pub(super) fn state_word(state: ResourceState) -> &'static str {
+    match state {
+        ResourceState::OnlinePending => "OnlineCallIssued",
+        ResourceState::OfflinePending => "WaitingToGoOffline",
+        other => other.label(),
+    }
 }
 
 /// `(1 2)`

@@ -1,14 +1,16 @@
 //! What stands before the rows in the file that Get-ClusterLog writes, from 2016 on.
 //!
 //! Facts: reference section 17. The head, the names of the sections and their order are those of
-//! Windows. The columns of its tables are not published, so these are ours.
+//! Windows, and so are the names of the columns. Its tables have more of them, and GUIDs as ids.
 
 use std::fmt::Write as _;
 
-use base::{Feature, NodeId, WallTime};
+use base::{Feature, NodeId, Notice, WallTime};
 use plan::Plan;
-use top::eventlog::{ClusterLogLevel, ClusterLogRow, Level, level, notice_text};
+use top::eventlog::{ClusterLogLevel, ClusterLogRow, Level, level};
 
+use super::events;
+use super::routes::Routes;
 use crate::log::{Entry, What};
 
 /// The sections between the tables and the rows that have nothing to list here.
@@ -19,8 +21,8 @@ const EMPTY_TABLES: [&str; 5] = [
     "Certificates",
     "Performance",
 ];
-const EMPTY_LOGS: [&str; 4] = [
-    "Microsoft-Windows-FailoverClustering/Operational logs",
+const OPERATIONAL: &str = "Microsoft-Windows-FailoverClustering/Operational logs";
+const EMPTY_LOGS: [&str; 3] = [
     "Microsoft-Windows-ClusterAwareUpdating-Management/Admin logs",
     "Microsoft-Windows-ClusterAwareUpdating/Admin logs",
     "Microsoft-Windows-FailoverClustering/DiagnosticVerbose",
@@ -28,8 +30,7 @@ const EMPTY_LOGS: [&str; 4] = [
 
 /// The sections before the rows of a node, in a lab that began at `start`; empty for releases
 /// whose logs have none.
-#[must_use]
-pub fn sections(plan: &Plan, node: NodeId, entries: &[Entry], start: WallTime) -> String {
+pub(super) fn sections(plan: &Plan, node: NodeId, entries: &[Entry], start: WallTime) -> String {
     if !plan.generation.has(Feature::LogSections) {
         return String::new();
     }
@@ -37,7 +38,22 @@ pub fn sections(plan: &Plan, node: NodeId, entries: &[Entry], start: WallTime) -
     let mut all = vec![("Cluster", head(plan, node, now))];
     all.extend(tables(plan));
     all.extend(EMPTY_TABLES.map(|it| (it, Vec::new())));
-    all.push(("System", events(plan, node, entries, start)));
+    let routes = Routes {
+        plan,
+        start,
+        me: node,
+    };
+    let system = |notice: &Notice| {
+        let event = notice.event_id();
+        Vec::from_iter(event.map(|id| (level(id), events::system(&routes, id, notice))))
+    };
+    let operational = |notice: &Notice| {
+        let texts = events::operational(&routes, notice).into_iter();
+        texts.map(|text| (Level::Information, text)).collect()
+    };
+    all.push(("System", event_rows(&routes, "System", entries, system)));
+    let rows = event_rows(&routes, "Operational", entries, operational);
+    all.push((OPERATIONAL, rows));
     all.extend(EMPTY_LOGS.map(|it| (it, Vec::new())));
     let mut text = String::new();
     for (name, lines) in all {
@@ -61,53 +77,41 @@ fn head(plan: &Plan, node: NodeId, now: WallTime) -> Vec<String> {
 
 fn tables(plan: &Plan) -> [(&'static str, Vec<String>); 8] {
     let (names, model) = (&plan.names, &plan.model);
-    let resources = model.resources.values();
-    let resources = resources.map(|it| {
-        [
-            it.name.clone(),
-            it.type_name().to_owned(),
-            names.of_group(it.group),
-        ]
+    let resources = model.resources.iter().map(|(id, it)| {
+        let (kind, group) = (it.type_name().to_owned(), names.of_group(it.group));
+        [id.0.to_string(), it.name.clone(), kind, group]
     });
-    let nodes = plan
-        .all()
-        .iter()
-        .map(|it| [names.of_node(it), it.number().to_string()]);
-    let networks = plan
-        .settings
-        .networks
-        .keys()
-        .map(|it| [names.of_network(*it)]);
+    let groups = model.groups.keys().map(|id| {
+        let resources = Vec::from_iter(model.of_group(*id).map(|it| it.0.0.to_string()));
+        [id.0.to_string(), names.of_group(*id), resources.join(" ")]
+    });
+    let nodes = plan.all().iter().map(|it| {
+        let number = it.number().to_string();
+        [names.of_node(it), number.clone(), number]
+    });
+    let networks = plan.settings.networks.keys();
+    let networks = networks.map(|it| [names.of_network(*it), it.0.to_string()]);
     let interfaces = plan.members.iter().flat_map(|member| {
-        let adapters = member.machine.adapters.iter();
-        adapters.map(|(on, address)| {
-            [
-                names.of_node(member.id),
-                names.of_network(*on),
-                address.to_string(),
-            ]
+        member.machine.adapters.iter().map(|(on, address)| {
+            let name = format!("{} - {}", names.of_node(member.id), names.of_network(*on));
+            let node = member.id.number().to_string();
+            [name, node, on.0.to_string(), address.to_string()]
         })
     });
     [
         (
             "Resources",
-            table("ObjectName,resourceType,group", resources),
+            table("ObjectId,ObjectName,resourceType,OwnerGroup", resources),
         ),
-        (
-            "Groups",
-            table(
-                "ObjectName",
-                model.groups.keys().map(|it| [names.of_group(*it)]),
-            ),
-        ),
+        ("Groups", table("ObjectId,ObjectName,resources", groups)),
         ("Group Sets", Vec::new()),
         ("Resource Types", Vec::new()),
         ("Affinity Rules", Vec::new()),
-        ("Nodes", table("ObjectName,id", nodes)),
-        ("Networks", table("ObjectName", networks)),
+        ("Nodes", table("Name,Id,NodeNumber", nodes)),
+        ("Networks", table("Name,Id", networks)),
         (
             "Network Interfaces",
-            table("node,network,address", interfaces),
+            table("Name,NodeId,NetworkId,Address", interfaces),
         ),
     ]
 }
@@ -121,27 +125,36 @@ fn table<const N: usize>(columns: &str, rows: impl Iterator<Item = [String; N]>)
     [columns.to_owned()].into_iter().chain(rows).collect()
 }
 
-/// They have no number here, and critical ones the level DBG.
-fn events(plan: &Plan, node: NodeId, entries: &[Entry], start: WallTime) -> Vec<String> {
-    let line = |entry: &Entry| {
-        let What::Notice(by, notice) = &entry.what else {
-            return None;
+/// Returns the rows of an event section, which begin with its `label`. Critical events have the
+/// level DBG there.
+fn event_rows(
+    routes: &Routes<'_>,
+    label: &str,
+    entries: &[Entry],
+    events: impl Fn(&Notice) -> Vec<(Level, String)>,
+) -> Vec<String> {
+    let mut rows = Vec::new();
+    for entry in entries {
+        let events = match &entry.what {
+            What::Notice(by, notice) if *by == routes.me => events(notice),
+            _ => continue,
         };
-        let level = match level(notice.event_id().filter(|_| *by == node)?) {
-            Level::Critical => ClusterLogLevel::Debug,
-            Level::Error => ClusterLogLevel::Error,
-            Level::Warning => ClusterLogLevel::Warning,
-            Level::Information => ClusterLogLevel::Info,
-        };
-        let row = ClusterLogRow {
-            process: super::PROCESSES,
-            thread: super::COMPONENTS,
-            at: WallTime(start.0 + entry.at.as_millis()),
-            level,
-            component: None,
-            text: notice_text(notice, &plan.names),
-        };
-        Some(format!("[System] {}", row.line(plan.generation)))
-    };
-    entries.iter().filter_map(line).collect()
+        rows.extend(events.into_iter().map(|(level, text)| {
+            let row = ClusterLogRow {
+                process: super::PROCESSES,
+                thread: super::COMPONENTS,
+                at: WallTime(routes.start.0 + entry.at.as_millis()),
+                level: match level {
+                    Level::Critical => ClusterLogLevel::Debug,
+                    Level::Error => ClusterLogLevel::Error,
+                    Level::Warning => ClusterLogLevel::Warning,
+                    Level::Information => ClusterLogLevel::Info,
+                },
+                component: None,
+                text,
+            };
+            format!("[{label}] {}", row.line(routes.plan.generation))
+        }));
+    }
+    rows
 }

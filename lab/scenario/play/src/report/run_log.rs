@@ -56,11 +56,10 @@ impl RunLog {
         cluster_log::of_all(&self.plan, &self.entries, self.start)
     }
 
-    /// What Get-ClusterLog writes before each of [`Self::cluster_logs`].
+    /// Returns [`Self::cluster_logs`] with the sections that Get-ClusterLog writes before the rows.
     #[must_use]
-    pub fn cluster_log_sections(&self) -> Vec<String> {
-        let of = |node| cluster_log::sections(&self.plan, node, &self.entries, self.start);
-        self.plan.members.iter().map(|it| of(it.id)).collect()
+    pub fn cluster_log_files(&self) -> Vec<(String, String)> {
+        cluster_log::files_of_all(&self.plan, &self.entries, self.start)
     }
 }
 

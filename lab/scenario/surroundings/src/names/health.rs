@@ -3,7 +3,7 @@
 //!
 //! Facts: MS-CMRP (CHECK_AD_STATE), reference sections 2 and 9 (checks
 //! of computer objects from 2016 on, events 1683 to 1688). Nothing of this fails the resource.
-//! Which of the numbers 1684 to 1688 stands for which finding is inferred: `docs/network-names.md`.
+//! Which event of each pair is about the cluster's own name is inferred: `docs/network-names.md`.
 
 use base::Feature;
 use directory::computer::status;
@@ -17,9 +17,9 @@ use super::{Asker, Names};
 /// No domain controller is reached.
 const NO_CONTROLLER: u16 = 1683;
 /// The object of a virtual server, or of the cluster's own name, is missing.
-const MISSING: [u16; 2] = [1684, 1686];
+const MISSING: [u16; 2] = [1684, 1685];
 /// It is disabled.
-const DISABLED: [u16; 2] = [1685, 1687];
+const DISABLED: [u16; 2] = [1686, 1687];
 /// The name resolves to addresses that are not its own.
 const FOREIGN_ADDRESSES: u16 = 1589;
 

@@ -387,7 +387,7 @@ fn a_password_is_renewed_when_it_is_thirty_days_old() {
 fn a_look_at_a_name_tells_once_what_is_wrong_with_its_object() {
     for (fault, number) in [
         (DirectoryFault::Account(FS1, AccountFault::Deleted), 1684),
-        (DirectoryFault::Account(FS1, AccountFault::Disabled), 1685),
+        (DirectoryFault::Account(FS1, AccountFault::Disabled), 1686),
         (DirectoryFault::ControllerDown, 1683),
     ] {
         let mut lab = Lab::both_online(Generation::V2016);

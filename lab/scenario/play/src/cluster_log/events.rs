@@ -1,0 +1,171 @@
+//! The rows of the sections System and Operational, which have an event's text but not its number.
+//!
+//! Facts: reference section 17. A row has the key phrase by which tools tell its event, with the
+//! names quoted as Windows does. The rest of its wording is ours.
+
+use base::{Diagnostic, GroupState, HaltReason, Notice, ResourceId, StateChangeCause};
+use plan::Plan;
+use top::eventlog::notice_text;
+
+use super::phrases::state_word;
+use super::routes::Routes;
+use super::subject;
+
+/// Events of the System log. `{resource}`, `{type}`, `{role}`, `{node}` and `{network}` are those
+/// of the notice, and `{words}` is its text in the timeline.
+#[rustfmt::skip]
+const SYSTEM: &[(u16, &str)] = &[
+    (1034, "resource '{resource}': the associated disk could not be found"),
+    (1035, "resource '{resource}': access to one or more volumes failed"),
+    (1037, "the volume of resource '{resource}' may be corrupt"),
+    (1038, "the reservation of disk '{resource}' has been unexpectedly lost"),
+    (1039, "application '{resource}' could not be brought online"),
+    (1040, "service '{resource}' could not be brought online: it cannot be opened"),
+    (1041, "service '{resource}' could not be brought online: it does not start"),
+    (1049, "resource '{resource}' cannot be brought online: a duplicate IP address"),
+    (1057, "the cluster database could not be loaded"),
+    (1069, "resource '{resource}' of type '{type}' in clustered role '{role}' failed"),
+    (1070, "this node failed to join failover cluster: a member refuses it"),
+    (1073, "the service was halted to prevent an inconsistency"),
+    (1080, "the service failed to update the cluster database"),
+    (1126, "the interface for cluster node '{node}' on network '{network}' is unreachable"),
+    (1127, "the interface for cluster node '{node}' on network '{network}' failed"),
+    (1129, "network '{network}' is partitioned"),
+    (1130, "network '{network}' is down"),
+    (1135, "node '{node}' was removed from the active membership"),
+    (1146, "a resource host (RHS) process was terminated"),
+    (1177, "the service ends because quorum was lost"),
+    (1194, "resource '{resource}' failed to create its associated computer object; {words}"),
+    (1205, "the service failed to bring clustered role '{role}' completely online"),
+    (1207, "the object of resource '{resource}' could not be updated in domain; {words}"),
+    (1230, "resource '{resource}' was left to exceed its time-out threshold; {words}"),
+    (1231, "resource '{resource}' has an error logging on to the domain; {words}"),
+    (1254, "role '{role}' has exceeded its failover threshold"),
+    (1558, "there is a problem with the witness resource"),
+    (1562, "the witness failed a periodic health check on file share"),
+    (1564, "the witness failed to arbitrate for the file share"),
+    (1592, "this node lost communication with cluster node '{node}', which is back"),
+    (1672, "node '{node}' has been quarantined."),
+    (1673, "node '{node}' has entered the isolated state"),
+    (4869, "the watchdog has lost contact with the 'ClusSvc.exe' process"),
+    (4870, "the watchdog has lost contact with the 'ClusSvc.exe' process, and takes action"),
+    (5120, "Shared Volume '{resource}' has entered a paused state"),
+    (5142, "Shared Volume '{resource}' is no longer accessible"),
+];
+
+/// Returns the text of event `id`, which `routes.me` has logged for this notice.
+pub(super) fn system(routes: &Routes<'_>, id: u16, notice: &Notice) -> String {
+    let plan = routes.plan;
+    let words = notice_text(notice, &plan.names);
+    let Some((_, template)) = SYSTEM.iter().find(|it| it.0 == id) else {
+        return words;
+    };
+    let resource = match notice {
+        Notice::SharedVolume { disk, .. } => subject::of_disk(plan, *disk),
+        _ => subject::of(plan, notice),
+    };
+    let [resource, kind, mut role] = describe(plan, resource);
+    let (mut node, mut network) = (routes.me, None);
+    match *notice {
+        Notice::GroupIncomplete { group } | Notice::FailoversExhausted { group } => {
+            role = plan.names.of_group(group);
+        }
+        Notice::InterfaceState {
+            node: of,
+            network: on,
+            ..
+        } => (node, network) = (of, Some(on)),
+        Notice::InterfaceChanged { network: on, .. } | Notice::NetworkState { network: on, .. } => {
+            network = Some(on);
+        }
+        Notice::NodeRemoved { node: of }
+        | Notice::NodeIsolated { node: of }
+        | Notice::NodeQuarantined { node: of }
+        | Notice::ConnectionRestored { peer: of } => node = of,
+        _ => {}
+    }
+    let network = network.map(|it| plan.names.of_network(it));
+    let values = [
+        ("{resource}", resource),
+        ("{type}", kind),
+        ("{role}", role),
+        ("{node}", plan.names.of_node(node)),
+        ("{network}", network.unwrap_or_default()),
+        ("{words}", words),
+    ];
+    let fill = |text: String, (name, value): &(&str, String)| text.replace(name, value);
+    values.iter().fold((*template).to_owned(), fill)
+}
+
+/// Returns the rows of the Operational log for a notice of `routes.me`.
+pub(super) fn operational(routes: &Routes<'_>, notice: &Notice) -> Vec<String> {
+    let (plan, names) = (routes.plan, &routes.plan.names);
+    let route = |network, peer| {
+        let [local, remote] = routes.ends(network, peer);
+        format!("UDP connection from local endpoint {local} to remote endpoint {remote}")
+    };
+    let row = match *notice {
+        Notice::Diagnostic {
+            step: Diagnostic::HeartbeatsMissed { network, peer, .. },
+        } => {
+            let [local, remote] = routes.ends(network, peer);
+            let ends = format!("Local endpoint: {local} Remote endpoint: {remote}");
+            format!("NetFT has missed more than 40 percent of its heartbeats. {ends}")
+        }
+        Notice::RouteDown { network, peer, .. } => format!("lost the {}", route(network, peer)),
+        Notice::RouteUp { network, peer } => format!("established a {}", route(network, peer)),
+        Notice::Joined { formed: true } => "successfully formed the cluster".to_owned(),
+        Notice::Joined { formed: false } => "successfully joined the cluster".to_owned(),
+        Notice::Halted {
+            reason: HaltReason::Stopped,
+        } => "the Cluster service was successfully stopped".to_owned(),
+        Notice::ResourceState {
+            resource, from, to, ..
+        } => {
+            let [resource, _, role] = describe(plan, Some(resource));
+            let change = format!(
+                "from state {} to state {}",
+                state_word(from),
+                state_word(to)
+            );
+            format!("resource '{resource}' in clustered role '{role}' has transitioned {change}")
+        }
+        Notice::GroupState { group, state } => {
+            let state = match state {
+                GroupState::Online => "online",
+                GroupState::Offline => "offline",
+                _ => return Vec::new(),
+            };
+            let role = names.of_group(group);
+            format!("successfully brought the clustered role '{role}' {state}")
+        }
+        Notice::GroupMoved {
+            group,
+            from: Some(from),
+            to,
+            cause,
+        } if from != to => {
+            let (role, from, to) = (
+                names.of_group(group),
+                names.of_node(from),
+                names.of_node(to),
+            );
+            let nodes = format!("from cluster node '{from}' to cluster node '{to}'");
+            let failover = (cause == StateChangeCause::Failover)
+                .then(|| format!("attempting to fail over the clustered role '{role}'"));
+            let moving = format!("role '{role}' is moving {nodes}");
+            return failover.into_iter().chain([moving]).collect();
+        }
+        _ => return Vec::new(),
+    };
+    vec![row]
+}
+
+/// Returns the name, the type and the role of a resource; empty texts if the plan lacks it.
+fn describe(plan: &Plan, resource: Option<ResourceId>) -> [String; 3] {
+    let known = resource.and_then(|it| plan.model.resources.get(&it));
+    known.map_or_else(Default::default, |it| {
+        let role = plan.names.of_group(it.group);
+        [it.name.clone(), it.type_name().to_owned(), role]
+    })
+}
