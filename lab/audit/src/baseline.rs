@@ -86,7 +86,7 @@ impl Baseline {
             1
         };
         let options = Options {
-            keep: false,
+            keep: subject.keeps_log,
             by_bytes: false,
             ..Options::new(seed)
         };

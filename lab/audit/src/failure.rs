@@ -185,6 +185,12 @@ impl Failure {
         }
     }
 
+    /// Returns the node if the failure is a drain and nothing else.
+    pub(crate) fn drained(&self) -> Option<&String> {
+        let only = self.parts.first();
+        only.filter(|_| self.kind() == FailureKind::Drain)?.node()
+    }
+
     pub(crate) fn has(&self, kinds: &[FailureKind]) -> bool {
         self.parts.iter().any(|it| kinds.contains(&it.kind))
     }

@@ -196,7 +196,11 @@ fn add(damages: &mut Vec<Damage>, (cause, is_unavoidable): (&str, bool), role: O
 }
 
 /// The cluster with remedies, if it takes them and all its roles still run.
-fn changed(subject: &Subject, baseline: &Baseline, remedies: &[&Remedy]) -> Option<Baseline> {
+pub(crate) fn changed(
+    subject: &Subject,
+    baseline: &Baseline,
+    remedies: &[&Remedy],
+) -> Option<Baseline> {
     let mut changed = Baseline::form(subject, remedies)
         .ok()
         .filter(|it| it.stands_for(baseline))?;

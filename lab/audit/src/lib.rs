@@ -4,12 +4,15 @@
 //! played on a clone of it; failures of nodes that are alike are played once. The cause of an
 //! outage is named after the change that prevents it, which is found by playing that too. Before
 //! a pass, facts that are in doubt are played with their worst value.
+//!
+//! A [`Rehearsal`] plays one incident from real logs in the same way, for `looksalive why`.
 
 mod baseline;
 mod causes;
 mod failure;
 mod findings;
 mod html;
+mod rehearsal;
 mod remedy;
 mod report;
 mod subject;
@@ -25,6 +28,7 @@ use findings::Diagnosis;
 use symmetry::Symmetry;
 
 pub use failure::FailureKind;
+pub use rehearsal::{Fault, Incident, Prevention, Rehearsal, ResourceFault};
 pub use report::{Finding, Fix, Outage, Played, Report, Verdict};
 pub use subject::Subject;
 pub use text::OTHER_FINDINGS;

@@ -18,6 +18,8 @@ pub struct Subject {
     pub(crate) text: String,
     /// What was listed, and what the lab makes of that.
     real: Option<Real>,
+    /// Whether the simulator keeps the whole log of its runs.
+    pub(crate) keeps_log: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -49,7 +51,11 @@ impl Subject {
             generation,
             model,
         });
-        Ok(Self { text, real })
+        Ok(Self {
+            text,
+            real,
+            keeps_log: false,
+        })
     }
 
     /// The cluster with the worst value of these unknowns; `None` if no lab can be that bad.
@@ -81,7 +87,11 @@ impl Subject {
                 .text
             }
         };
-        Ok(Self { text, real: None })
+        Ok(Self {
+            text,
+            real: None,
+            keeps_log: false,
+        })
     }
 
     /// A lab file whose scenario brings the cluster into the state that is audited.
@@ -106,7 +116,8 @@ impl Subject {
     }
 
     /// What the real cluster calls a node, network, site or group of the lab.
-    pub(crate) fn name<'a>(&'a self, name: &'a str) -> &'a str {
+    #[must_use]
+    pub fn name<'a>(&'a self, name: &'a str) -> &'a str {
         self.model().map_or(name, |it| it.real_name(name))
     }
 }

@@ -3,6 +3,7 @@
 mod cluster;
 mod replicas;
 mod roles;
+mod timers;
 
 use std::collections::BTreeSet;
 
@@ -13,6 +14,8 @@ use import::some_of;
 
 use crate::baseline::Baseline;
 use crate::subject::Subject;
+
+pub(crate) use timers::Timer;
 
 /// The cause that the model Disk Only is.
 pub(crate) const DISK_ONLY: &str = "quorum rests on the disk alone";
@@ -148,7 +151,7 @@ fn string(text: &str) -> String {
 }
 
 /// The steps follow the cluster's own, and the cluster gets time to act on them.
-fn remedy(
+pub(crate) fn remedy(
     cause: &str,
     lines: impl IntoIterator<Item = String>,
     steps: impl IntoIterator<Item = String>,
@@ -188,6 +191,6 @@ fn is(properties: &Properties, name: &str, number: u64) -> bool {
     properties.get(name) == Some(&Value::Number(number))
 }
 
-fn path(resource: &ResourceInfo) -> String {
+pub(crate) fn path(resource: &ResourceInfo) -> String {
     quote(&format!("{}/{}", resource.group, resource.name))
 }

@@ -15,9 +15,9 @@ use crate::Error;
 use crate::baseline::Baseline;
 use crate::failure::{Failure, FailureKind};
 use crate::subject::extended;
-use steps::{Step, Variant};
+use steps::Variant;
 
-pub(crate) use steps::list;
+pub(crate) use steps::{Step, list, witness_fault};
 
 /// How exactly outages are measured.
 const RESOLUTION: Duration = Duration::from_millis(100);
@@ -98,7 +98,7 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
         let outcome = Outcome {
             variant: at,
             condition: variant.condition,
-            ..Trial::new(baseline).play(failure, &variant.steps)?
+            ..Trial::new(baseline).play(failure.drained(), &variant.steps)?
         };
         overlaps.extend(outcome.overlap.clone());
         best = best.into_iter().chain([outcome.damage()]).min();
@@ -114,6 +114,12 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
         .filter(|_| best < Some(worst.damage()));
     worst.overlap = longest(overlaps);
     Ok(worst)
+}
+
+/// Plays these steps; returns what they did, and the cluster afterwards.
+pub(crate) fn of_steps(baseline: &Baseline, steps: &[Step]) -> Result<(Outcome, Session), Error> {
+    let mut trial = Trial::new(baseline);
+    Ok((trial.play(None, steps)?, trial.session))
 }
 
 fn variants(baseline: &Baseline, failure: &Failure) -> Vec<Variant> {
@@ -140,6 +146,26 @@ pub(crate) fn lab_file(
         .nth(variant)
         .unwrap_or_default()
         .steps;
+    let drain = failure
+        .parts
+        .first()
+        .filter(|_| failure.kind() == FailureKind::Drain);
+    lab_of_steps(
+        baseline,
+        &failure.words(None),
+        &steps,
+        drain.map(|it| &it.nodes),
+    )
+}
+
+/// Returns a lab file that plays `steps`, and then expects all to be well and no role to be on the
+/// `drained` nodes.
+pub(crate) fn lab_of_steps(
+    baseline: &Baseline,
+    about: &str,
+    steps: &[Step],
+    drained: Option<&Vec<String>>,
+) -> Result<String, Error> {
     let mut scenario: String = steps
         .iter()
         .chain([&Step::Run(horizon(baseline) - STABLE)])
@@ -163,22 +189,20 @@ pub(crate) fn lab_file(
             )
         }));
     }
-    for drain in failure.parts.iter().filter(|it| {
-        it.kind == FailureKind::Drain && failure.parts.len() == 1 && !baseline.roles.is_empty()
-    }) {
+    if let Some(drained) = drained.filter(|_| !baseline.roles.is_empty()) {
         let others = baseline
             .lab
             .cluster
             .members
             .iter()
-            .filter(|it| !drain.nodes.contains(it));
+            .filter(|it| !drained.contains(it));
         scenario += &format!(
             "      - {{ group: {}, node: {} }}\n",
             list(baseline.roles.values().map(|it| &it.name)),
             list(others)
         );
     }
-    let about = file::edit::quote(&failure.words(None));
+    let about = file::edit::quote(about);
     Ok(extended(
         &baseline.lab.text,
         &[format!("about: {about}\n+scenario:\n{scenario}")],
@@ -221,7 +245,7 @@ impl<'a> Trial<'a> {
         self.session.world().now()
     }
 
-    fn play(mut self, failure: &Failure, steps: &[Step]) -> Result<Outcome, Error> {
+    fn play(&mut self, drained: Option<&String>, steps: &[Step]) -> Result<Outcome, Error> {
         steps
             .iter()
             .try_for_each(|it| self.step(it))
@@ -236,7 +260,7 @@ impl<'a> Trial<'a> {
                 end
             });
         }
-        Ok(self.conclude(failure))
+        Ok(self.conclude(drained))
     }
 
     fn is_well(&self) -> bool {
@@ -312,7 +336,7 @@ impl<'a> Trial<'a> {
         }
     }
 
-    fn conclude(mut self, failure: &Failure) -> Outcome {
+    fn conclude(&mut self, drained: Option<&String>) -> Outcome {
         let (now, world) = (self.now(), self.session.world());
         let flapping = self
             .back
@@ -323,11 +347,7 @@ impl<'a> Trial<'a> {
             let downtime = self.outcome.roles.entry(*id).or_default();
             (downtime.total, downtime.stays_down) = (downtime.total + now.since(*since), true);
         }
-        let drained = failure
-            .parts
-            .first()
-            .filter(|_| failure.kind() == FailureKind::Drain);
-        if let Some(node) = drained.and_then(|it| world.plan.names.node(it.node()?)) {
+        if let Some(node) = drained.and_then(|it| world.plan.names.node(it)) {
             let (roles, observer) = (self.baseline.roles.keys().copied(), self.session.observer());
             self.outcome.undrained = roles
                 .filter(|it| {
@@ -353,6 +373,6 @@ impl<'a> Trial<'a> {
             .violations()
             .first()
             .map(|it| format!("{}: {}", it.checker, it.what));
-        self.outcome
+        std::mem::take(&mut self.outcome)
     }
 }

@@ -22,14 +22,14 @@ const WITHOUT_POWER: Duration = Duration::from_secs(30);
 
 /// A step, with its YAML.
 #[derive(Clone, Debug)]
-pub(super) enum Step {
+pub(crate) enum Step {
     Fault(String),
     Do(String),
     Run(Duration),
 }
 
 impl Step {
-    pub(super) fn line(&self) -> String {
+    pub(crate) fn line(&self) -> String {
         match self {
             Self::Fault(fault) => format!("  - fault: {fault}\n"),
             Self::Do(action) => format!("  - {action}\n"),
@@ -86,6 +86,14 @@ pub(super) fn variants(baseline: &Baseline, failure: &Failure, rest: Duration) -
         .collect()
 }
 
+/// Returns the step that takes the witness away, if the cluster has one.
+pub(crate) fn witness_fault(snapshot: &Snapshot) -> Option<Step> {
+    Some(Step::Fault(match &snapshot.witness()?.disk {
+        Some(disk) => format!("{{ lun: {disk}, do: offline }}"),
+        None => "{ witness: all, do: unreachable }".to_owned(),
+    }))
+}
+
 impl Scene<'_> {
     fn members(&self) -> impl Iterator<Item = &admin::snapshot::NodeInfo> + Clone {
         self.snapshot.nodes.iter().filter(|it| it.state.is_member())
@@ -129,17 +137,10 @@ impl Scene<'_> {
                 format!("{{ resource: {path}, do: fail, on: {nodes} }}")
             }
             FailureKind::Witness | FailureKind::Pair => {
-                return self.witness_fault().into_iter().collect();
+                return witness_fault(self.snapshot).into_iter().collect();
             }
         };
         vec![Step::Fault(fault)]
-    }
-
-    fn witness_fault(&self) -> Option<Step> {
-        Some(Step::Fault(match &self.snapshot.witness()?.disk {
-            Some(disk) => format!("{{ lun: {disk}, do: offline }}"),
-            None => "{ witness: all, do: unreachable }".to_owned(),
-        }))
     }
 
     /// The faults of the witness share and the array, if they are on nodes that are lost.
@@ -151,9 +152,7 @@ impl Scene<'_> {
             .filter(|_| is_lost(&self.baseline.array));
         let arrays =
             arrays.map(|it| Step::Fault(format!("{{ array: {}, do: power-off }}", quote(it))));
-        let witness = self
-            .witness_fault()
-            .filter(|_| is_lost(&self.baseline.witness));
+        let witness = witness_fault(self.snapshot).filter(|_| is_lost(&self.baseline.witness));
         arrays.chain(witness).collect()
     }
 

@@ -1,0 +1,112 @@
+//! What logs say of an incident, as far as a lab can play it.
+
+use std::fmt;
+use std::time::Duration;
+
+use import::some_of;
+
+/// What may have happened. Nodes have the names of the real cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// These nodes lose power.
+    PowerOff(Vec<String>),
+    /// These nodes stand still.
+    Freeze(Vec<String>),
+    /// These nodes cannot reach the others.
+    Partition(Vec<String>),
+    /// The first adapter of these nodes loses its link.
+    AdapterDown(Vec<String>),
+    /// The cluster service of these nodes is stopped.
+    StopService(Vec<String>),
+    /// The process of the cluster service ends on these nodes.
+    KillService(Vec<String>),
+    /// The witness cannot be reached.
+    Witness,
+    /// Something happens to a resource: the named one, or else the first that it can happen to.
+    Resource(Option<String>, ResourceFault),
+    /// An administrator moves a role: the named one, or else the first.
+    Move(Option<String>),
+}
+
+/// What happens to a resource.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ResourceFault {
+    /// It stops working until it is restarted.
+    Fails,
+    /// It stops working, and does not come online again.
+    StaysBroken,
+    /// Its health check does not return.
+    Hangs,
+    /// Its disk goes offline.
+    DiskOffline,
+    /// The reservation of its disk is taken by another node.
+    ReservationTaken,
+    /// Nothing of SQL Server runs.
+    SqlStalls,
+    /// SQL Server sends no health reports.
+    SqlUnresponsive,
+    /// SQL Server reports an error.
+    SqlError,
+    /// The SQL Server service is down.
+    SqlDown,
+}
+
+/// An incident to play.
+#[derive(Clone, Debug)]
+pub struct Incident {
+    /// What happens.
+    pub fault: Fault,
+    /// How long the fault lasts; `None` if it stays.
+    pub lasts: Option<Duration>,
+    /// The roles that were on the first node of the fault.
+    pub roles: Vec<String>,
+}
+
+impl Fault {
+    /// Returns the nodes that it happens to; none for a fault of a resource or the witness.
+    #[must_use]
+    pub fn nodes(&self) -> &[String] {
+        match self {
+            Self::PowerOff(nodes)
+            | Self::Freeze(nodes)
+            | Self::Partition(nodes)
+            | Self::AdapterDown(nodes)
+            | Self::StopService(nodes)
+            | Self::KillService(nodes) => nodes,
+            Self::Witness | Self::Resource(..) | Self::Move(_) => &[],
+        }
+    }
+}
+
+impl fmt::Display for Incident {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let nodes = some_of(self.fault.nodes());
+        match &self.fault {
+            Fault::PowerOff(_) => write!(f, "power-off of {nodes}"),
+            Fault::Freeze(_) => write!(f, "pause of {nodes}"),
+            Fault::Partition(_) => write!(f, "network cut of {nodes}"),
+            Fault::AdapterDown(_) => write!(f, "adapter failure on {nodes}"),
+            Fault::StopService(_) => write!(f, "stop of the cluster service on {nodes}"),
+            Fault::KillService(_) => write!(f, "crash of the cluster service on {nodes}"),
+            Fault::Witness => write!(f, "loss of the witness"),
+            Fault::Move(role) => write!(f, "move of {}", role.as_deref().unwrap_or("a role")),
+            Fault::Resource(name, fault) => {
+                let what = match fault {
+                    ResourceFault::Fails => "resource failure",
+                    ResourceFault::StaysBroken => "lasting resource failure",
+                    ResourceFault::Hangs => "resource hang",
+                    ResourceFault::DiskOffline => "loss of the disk",
+                    ResourceFault::ReservationTaken => "loss of the reservation",
+                    ResourceFault::SqlStalls => "stall of SQL Server",
+                    ResourceFault::SqlUnresponsive => "silence of SQL Server",
+                    ResourceFault::SqlError => "error in SQL Server",
+                    ResourceFault::SqlDown => "end of SQL Server",
+                };
+                write!(f, "{what}")?;
+                name.iter().try_for_each(|name| write!(f, " in {name}"))
+            }
+        }?;
+        self.lasts
+            .map_or(Ok(()), |lasts| write!(f, " for {} s", lasts.as_secs()))
+    }
+}

@@ -1,0 +1,200 @@
+//! Plays one incident of a real cluster, and searches for the changes that would have prevented it.
+
+mod incident;
+mod steps;
+
+use base::{Notice, ResourceState, WallTime};
+use play::{Backend, cluster_log};
+
+use crate::Error;
+use crate::baseline::Baseline;
+use crate::findings::changed;
+use crate::remedy::{Remedy, Search, Timer};
+use crate::subject::{Subject, extended};
+use crate::trial::{self, Outcome, Step};
+
+pub use incident::{Fault, Incident, ResourceFault};
+
+/// By how much timeouts are multiplied, until a pause is survived.
+const FACTORS: [u64; 4] = [2, 3, 4, 6];
+
+/// A change with which the simulated incident does less harm.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+pub struct Prevention {
+    /// What the change does, and what it costs.
+    pub text: String,
+    /// The commands that make it; empty if none does.
+    pub powershell: String,
+}
+
+/// One way in which an incident was played.
+#[derive(Debug)]
+pub struct Rehearsal {
+    /// A lab file that plays it, and then expects the cluster and its roles to run.
+    pub lab: String,
+    /// The cluster log of each node, under its name in the lab.
+    pub logs: Vec<(String, String)>,
+    /// When the fault began, on the clock of the logs.
+    pub began: WallTime,
+    /// The cluster with its roles placed.
+    subject: Subject,
+    baseline: Baseline,
+    incident: Incident,
+    steps: Vec<Step>,
+    outcome: Outcome,
+    has_failed_over: bool,
+}
+
+impl Rehearsal {
+    /// Plays an incident in each variant that logs leave open: which side has the witness or the
+    /// deciding vote.
+    ///
+    /// # Errors
+    /// The cluster does not form, or lacks what the fault is about.
+    pub fn all(subject: &Subject, incident: &Incident) -> Result<Vec<Self>, Error> {
+        let baseline = Baseline::form(subject, &[])?;
+        let scene = steps::Scene::of(subject, &baseline, incident)?;
+        let (steps, mut all) = (scene.fault()?, Vec::new());
+        for placement in scene.placements()? {
+            let lines: String = placement
+                .iter()
+                .map(|step| format!("  - {step}\n"))
+                .collect();
+            let mut subject = subject.clone();
+            subject.text = extended(
+                &subject.text,
+                &[format!("+scenario:\n{lines}  - run: 1m\n")],
+            )?
+            .text;
+            subject.keeps_log = true;
+            all.push(Self::play(subject, incident, &steps)?);
+        }
+        Ok(all)
+    }
+
+    fn play(subject: Subject, incident: &Incident, steps: &[Step]) -> Result<Self, Error> {
+        let baseline = Baseline::form(&subject, &[])?;
+        if let Some(trouble) = baseline.troubles.first() {
+            return Err(Error::Lab(format!(
+                "the roles cannot be placed as they were: {trouble}"
+            )));
+        }
+        let before = baseline.session().world().now();
+        let (outcome, session) = trial::of_steps(&baseline, steps)?;
+        let world: &dyn Backend = session.world();
+        let (plan, entries, start) = (&world.plan, world.log.entries(), world.wall_start());
+        Ok(Self {
+            lab: trial::lab_of_steps(&baseline, &incident.to_string(), steps, None)?,
+            logs: cluster_log::files_of_all(plan, entries, start),
+            began: WallTime(start.0 + before.as_millis()),
+            has_failed_over: has_failed_over(&baseline, &session),
+            incident: incident.clone(),
+            steps: steps.to_vec(),
+            subject,
+            baseline,
+            outcome,
+        })
+    }
+
+    /// Returns the changes that keep the cluster and its roles running, and the smallest longer
+    /// timeouts with which a fault that ends by itself causes no failover. Each has been played.
+    #[must_use]
+    pub fn preventions(&self) -> Vec<Prevention> {
+        let Some(search) = Search::of((&self.subject, &self.baseline)) else {
+            return Vec::new();
+        };
+        let mut all = Vec::from_iter(self.longer_timeouts(&search));
+        let down = self.outcome.down().count();
+        if self.outcome.stops || down > 0 {
+            let helps = |remedy: &Remedy| {
+                self.with(&[remedy]).is_some_and(|(outcome, _)| {
+                    !outcome.stops && (self.outcome.stops || outcome.down().count() < down)
+                })
+            };
+            let what = if self.outcome.stops {
+                "The cluster stops"
+            } else {
+                "A role stays down"
+            };
+            all.extend(
+                search
+                    .all()
+                    .into_iter()
+                    .filter(helps)
+                    .map(|remedy| Prevention {
+                        text: format!(
+                            "{what} because {}. With that changed, it does not.",
+                            remedy.cause
+                        ),
+                        powershell: commands(&[&remedy]),
+                    }),
+            );
+        }
+        all
+    }
+
+    fn longer_timeouts(&self, search: &Search<'_>) -> Option<Prevention> {
+        use Timer::{HealthCheck, Heartbeats, Lease};
+        let seconds = self
+            .incident
+            .lasts
+            .filter(|_| self.has_failed_over)?
+            .as_secs();
+        let (what, choices): (_, &[&[Timer]]) = match self.incident.fault {
+            Fault::Freeze(_) => ("pause", &[&[Heartbeats], &[Heartbeats, Lease]]),
+            Fault::Partition(_) => ("interruption", &[&[Heartbeats]]),
+            Fault::Resource(_, ResourceFault::SqlStalls) => {
+                ("stall", &[&[Lease], &[Lease, HealthCheck]])
+            }
+            Fault::Resource(_, ResourceFault::SqlUnresponsive) => ("silence", &[&[HealthCheck]]),
+            _ => return None,
+        };
+        let candidates = FACTORS.iter().flat_map(|factor| {
+            choices
+                .iter()
+                .filter_map(|timers| search.longer(timers, *factor))
+        });
+        candidates.into_iter().find_map(|longer| {
+            let remedies = Vec::from_iter(longer.iter().map(|it| &it.remedy));
+            self.with(&remedies)
+                .filter(|(_, has_failed_over)| !has_failed_over)?;
+            let settings =
+                Vec::from_iter(longer.iter().map(|it| it.setting.as_str())).join(" and ");
+            let prices = Vec::from_iter(longer.iter().map(|it| it.price.as_str())).join(", and ");
+            Some(Prevention {
+                text: format!("With {settings} this {what} of {seconds} s is survived; {prices}."),
+                powershell: commands(&remedies),
+            })
+        })
+    }
+
+    /// Plays the incident with remedies; returns its outcome, and whether anything failed over.
+    fn with(&self, remedies: &[&Remedy]) -> Option<(Outcome, bool)> {
+        let baseline = changed(&self.subject, &self.baseline, remedies)?;
+        let (outcome, session) = trial::of_steps(&baseline, &self.steps).ok()?;
+        let has_failed_over = has_failed_over(&baseline, &session);
+        outcome
+            .violation
+            .is_none()
+            .then_some((outcome, has_failed_over))
+    }
+}
+
+/// Returns whether a node has lost another, or a resource has failed, since the baseline.
+fn has_failed_over(baseline: &Baseline, after: &sim::Session) -> bool {
+    let before = baseline.session().world().log.entries().len();
+    after
+        .world()
+        .log
+        .notices(before)
+        .any(|(_, _, notice)| match notice {
+            Notice::PeerLost { .. } | Notice::Halted { .. } => true,
+            Notice::ResourceState { to, .. } => *to == ResourceState::Failed,
+            _ => false,
+        })
+}
+
+fn commands(remedies: &[&Remedy]) -> String {
+    let commands = remedies.iter().flat_map(|remedy| &remedy.fix);
+    Vec::from_iter(commands.map(|command| command.line.as_str())).join("\n")
+}

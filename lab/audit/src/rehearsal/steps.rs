@@ -1,0 +1,230 @@
+//! An incident as steps of a lab file.
+
+use std::time::Duration;
+
+use admin::snapshot::{NodeInfo, ResourceInfo};
+use admin::{ResourceState, Snapshot};
+use base::restype::Runner;
+use file::edit::quote;
+use import::kind_of;
+
+use super::{Fault, Incident, ResourceFault};
+use crate::Error;
+use crate::baseline::Baseline;
+use crate::remedy::path;
+use crate::subject::Subject;
+use crate::trial::{Step, list, witness_fault};
+
+/// How long a hang takes to show with the default DeadlockTimeout.
+const DEADLOCK: Duration = Duration::from_secs(330);
+
+/// An incident, and the cluster that it happens to.
+pub(super) struct Scene<'a> {
+    subject: &'a Subject,
+    baseline: &'a Baseline,
+    snapshot: &'a Snapshot,
+    incident: &'a Incident,
+}
+
+fn lacks(what: &str) -> Error {
+    Error::Lab(format!("the lab has no {what}"))
+}
+
+impl<'a> Scene<'a> {
+    pub(super) fn of(
+        subject: &'a Subject,
+        baseline: &'a Baseline,
+        incident: &'a Incident,
+    ) -> Result<Self, Error> {
+        Ok(Self {
+            subject,
+            baseline,
+            snapshot: baseline.snapshot.as_ref().ok_or_else(|| lacks("quorum"))?,
+            incident,
+        })
+    }
+
+    /// Returns the steps of the fault.
+    pub(super) fn fault(&self) -> Result<Vec<Step>, Error> {
+        let (inside, outside) = self.sides()?;
+        let nodes = list(inside.iter().map(|node| &node.name));
+        let of_nodes = |does: &str| vec![format!("{{ node: {nodes}, do: {does} }}")];
+        let faults = match &self.incident.fault {
+            Fault::PowerOff(_) => of_nodes("power-off"),
+            Fault::Freeze(_) => of_nodes("freeze"),
+            Fault::StopService(_) => of_nodes("stop-service"),
+            Fault::KillService(_) => of_nodes("kill-service"),
+            Fault::Partition(_) if outside.is_empty() => return Err(lacks("other node")),
+            Fault::Partition(_) => {
+                let others = list(outside.iter().map(|node| &node.name));
+                vec![format!(
+                    "{{ partition: {{ between: [{nodes}, {others}] }} }}"
+                )]
+            }
+            Fault::AdapterDown(_) => {
+                let adapter = |node: &&NodeInfo| {
+                    let first = self
+                        .snapshot
+                        .interfaces
+                        .iter()
+                        .find(|it| it.node == node.name)?;
+                    Some(format!(
+                        "{{ nic: {}/{}, do: down }}",
+                        first.node,
+                        quote(&first.network)
+                    ))
+                };
+                inside.iter().filter_map(adapter).collect()
+            }
+            Fault::Witness => {
+                return Ok(vec![witness_fault(self.snapshot).ok_or(lacks("witness"))?]);
+            }
+            Fault::Resource(name, fault) => vec![self.of_resource(name.as_deref(), *fault)?],
+            Fault::Move(name) => {
+                let mut roles = self.baseline.roles.values().map(|role| &role.name);
+                let role = roles.find(|role| name.as_ref().is_none_or(|it| self.is(role, it)));
+                let role = quote(role.ok_or_else(|| lacks("such role"))?);
+                return Ok(vec![Step::Do(format!("{{ do: move, role: {role} }}"))]);
+            }
+        };
+        let end = self
+            .incident
+            .lasts
+            .map(|lasts| [Step::Run(lasts), Step::Do("do: heal".into())]);
+        let hangs = matches!(
+            self.incident.fault,
+            Fault::Resource(_, ResourceFault::Hangs)
+        );
+        let after = end
+            .into_iter()
+            .flatten()
+            .chain(hangs.then_some(Step::Run(DEADLOCK)));
+        Ok(faults.into_iter().map(Step::Fault).chain(after).collect())
+    }
+
+    /// Returns the steps that put the roles on the node of the fault, once for each side that may
+    /// have had the witness or the deciding vote.
+    pub(super) fn placements(&self) -> Result<Vec<Vec<String>>, Error> {
+        let (inside, outside) = self.sides()?;
+        let (Some(first), Some(other)) = (inside.first(), outside.first()) else {
+            return Ok(vec![Vec::new()]);
+        };
+        let groups = self.snapshot.groups.iter();
+        let (core, roles): (Vec<_>, Vec<_>) = groups.partition(|group| group.core);
+        let moved = roles.iter().filter(|role| {
+            role.owner.as_ref() != Some(&first.name)
+                && self
+                    .incident
+                    .roles
+                    .iter()
+                    .any(|real| self.is(&role.name, real))
+        });
+        let moves = Vec::from_iter(moved.map(|role| {
+            let mut own = self
+                .snapshot
+                .resources
+                .iter()
+                .filter(|it| it.group == role.name);
+            let does = if own.any(|it| kind_of(it).is_replicated()) {
+                "failover"
+            } else {
+                "move"
+            };
+            format!(
+                "{{ do: {does}, role: {}, to: {} }}",
+                quote(&role.name),
+                first.name
+            )
+        }));
+        let properties = &self.snapshot.cluster.properties;
+        let favour = |(winner, loser): (&&NodeInfo, &&NodeInfo)| {
+            if self.snapshot.witness().is_some() {
+                let group = core
+                    .first()
+                    .filter(|it| it.owner.as_ref() != Some(&winner.name))?;
+                return Some(format!(
+                    "{{ do: move, role: {}, to: {} }}",
+                    quote(&group.name),
+                    winner.name
+                ));
+            }
+            let tie_breaker = "LowerQuorumPriorityNodeID";
+            (properties.get(tie_breaker)?.number()? == 0).then(|| {
+                format!(
+                    "{{ do: set, property: {tie_breaker}, value: {} }}",
+                    loser.id
+                )
+            })
+        };
+        let mut sides = [(other, first), (first, other)].map(favour).to_vec();
+        sides.dedup();
+        Ok(Vec::from_iter(sides.into_iter().map(|side| {
+            [moves.clone(), Vec::from_iter(side)].concat()
+        })))
+    }
+
+    /// Returns whether the lab's `name` is that of the real cluster.
+    fn is(&self, name: &str, real: &str) -> bool {
+        self.subject.name(name).eq_ignore_ascii_case(real)
+    }
+
+    /// Returns the nodes of the fault, and the other members.
+    fn sides(&self) -> Result<(Vec<&'a NodeInfo>, Vec<&'a NodeInfo>), Error> {
+        let find = |real: &String| {
+            let mut nodes = self.snapshot.nodes.iter();
+            let by_number = |node: &NodeInfo| *real == format!("node {}", node.id);
+            let found = nodes.find(|node| self.is(&node.name, real) || by_number(node));
+            found.ok_or_else(|| lacks(&format!("node that the logs call {real}")))
+        };
+        let inside = self.incident.fault.nodes().iter().map(find);
+        let inside: Vec<&NodeInfo> = inside.collect::<Result<_, _>>()?;
+        let members = self
+            .snapshot
+            .nodes
+            .iter()
+            .filter(|node| node.state.is_member());
+        let outside = members.filter(|node| inside.iter().all(|it| it.name != node.name));
+        let outside = outside.collect();
+        Ok((inside, outside))
+    }
+
+    fn of_resource(&self, real: Option<&str>, fault: ResourceFault) -> Result<String, Error> {
+        use ResourceFault as F;
+        let fits = |resource: &&ResourceInfo| match fault {
+            F::DiskOffline | F::ReservationTaken => resource.disk.is_some(),
+            F::Fails | F::StaysBroken | F::Hangs => real.is_some() || !resource.core,
+            _ => matches!(kind_of(resource).runner(), Runner::SqlServer { .. }),
+        };
+        let is_named = |resource: &&ResourceInfo| {
+            let name = self.subject.resource_name(resource);
+            resource.state == ResourceState::Online
+                && real.is_none_or(|real| name.eq_ignore_ascii_case(real))
+        };
+        let found = self.snapshot.resources.iter().filter(fits).find(is_named);
+        let found =
+            found.ok_or_else(|| lacks(&format!("resource {}", real.unwrap_or("of that type"))))?;
+        let (path, disk) = (path(found), found.disk.as_deref().unwrap_or_default());
+        let does = match fault {
+            F::DiskOffline => return Ok(format!("{{ lun: {disk}, do: offline }}")),
+            F::ReservationTaken => {
+                let mut nodes = self.snapshot.nodes.iter().map(|node| &node.name);
+                let other = nodes.find(|node| found.owner.as_ref() != Some(node));
+                let other = other.ok_or_else(|| lacks("other node"))?;
+                return Ok(format!(
+                    "{{ lun: {disk}, do: preempt-reservation, by: {other} }}"
+                ));
+            }
+            F::Fails => "fail".to_owned(),
+            F::StaysBroken => format!(
+                "fail, on: {}",
+                list(self.snapshot.nodes.iter().map(|it| &it.name))
+            ),
+            F::Hangs => "hang".to_owned(),
+            F::SqlStalls => "stall".to_owned(),
+            F::SqlUnresponsive => "unresponsive".to_owned(),
+            F::SqlError => "health-error, component: system".to_owned(),
+            F::SqlDown => "service-down".to_owned(),
+        };
+        Ok(format!("{{ resource: {path}, do: {does} }}"))
+    }
+}
