@@ -50,7 +50,7 @@ pub use register::{Clause, Register, Scope, Status};
 pub use report::{Html, Report, Row, Summary, TestedCluster};
 pub use selection::Selection;
 pub use shape::{Corosync, Shape, Stack};
-pub use sources::document;
+pub use sources::{address, document};
 pub use subject::{
     BackendSubject, Check, Database, Factory, Health, Of, Refusal, Shaped, Simulator, Subject,
     Told, Violation,

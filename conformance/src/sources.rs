@@ -12,11 +12,6 @@ pub(crate) const API: &str =
 pub fn document(section: &str, topic: &str) -> Option<(String, bool)> {
     let start = format!("| {section} |");
     let row = SOURCES.lines().find(|it| it.starts_with(&start))?;
-    let address = |title: &str| {
-        let definition = format!("[{title}]: ");
-        let address = SOURCES.lines().find_map(|it| it.strip_prefix(&definition));
-        address.map(str::to_owned)
-    };
     let titles = row.split('[').skip(1).filter_map(|it| it.split(']').next());
     let titled = titles.filter_map(|title| Some((title, address(title)?)));
     let pages = row.split('`').skip(1).step_by(2);
@@ -24,4 +19,12 @@ pub fn document(section: &str, topic: &str) -> Option<(String, bool)> {
     let topic = topic.to_lowercase();
     let all = all.map(|(title, address)| (address, title.to_lowercase().ends_with(&topic)));
     all.min_by_key(|it| !it.1)
+}
+
+/// Returns the address of the document that docs/sources.md links under this title.
+#[must_use]
+pub fn address(title: &str) -> Option<String> {
+    let definition = format!("[{title}]: ");
+    let address = SOURCES.lines().find_map(|it| it.strip_prefix(&definition));
+    address.map(str::to_owned)
 }

@@ -96,6 +96,22 @@ def the_lab_file_is_edited(suite, address):
     check("CLU-STRETCH" in page.value("#yaml"), "the dropped lab is not in the editor")
 
 
+def logs_are_explained(suite, page):
+    path = "fixtures/logs/silent-node.txt"
+    page.button("Read logs")
+    page.type("#logs textarea", "nothing of use")
+    page.click("#logs button", "Read")
+    page.sees("#logs [role=status]", "no row has the form")
+    check(not page.violations(), page.violations())
+    drop(page, saved_by_powershell(suite, path))
+    report = json.loads(suite.looksalive("why", path, "--format", "json"))
+    page.sees("#incidents", report["incidents"][0]["summary"])
+    page.picture("why")
+    check(not page.violations(), page.violations())
+    page.click("#incidents button", "Replay: power-off of sql2")
+    page.sees("h1", "incident")
+
+
 def a_listing_is_audited(suite, address):
     page = suite.open(address + "#audit")
     page.page.ask("Network.enable")
@@ -121,6 +137,7 @@ def a_listing_is_audited(suite, address):
     page.sees("#audit", "✓ passed")
     page.sees("#audit > p.small", "The pass rests on the usual value")
     check(page.count("#audit h3") == 0, "a sound cluster has a finding")
+    logs_are_explained(suite, page)
     return page
 
 

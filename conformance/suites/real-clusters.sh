@@ -87,6 +87,7 @@ check "the cluster becomes a lab" import
 check "it has what only the second node knows" grep -q 'memory: 4' "$folder/real.lab.yaml"
 check "the lab loses each node" timeout 120 "$program" run "$folder/real.lab.yaml"
 check "the audit passes" says 0 '^passed' audit
+check "the logs of each node are gathered" says 0 '"name": "n2/n2_cluster.log"' why --format json
 subject clu7 'n1: n1, n2: gone'
 check "without the second node it does not" says 2 'n2: ssh failed' audit
 check "nothing but reading was sent" only_reads

@@ -4,6 +4,7 @@ pub mod accounts;
 pub mod commands;
 pub mod dns;
 pub mod kept;
+pub mod logs;
 
 pub use commands::{BLOCKS, NAME, PORTS, target};
 

@@ -42,6 +42,7 @@ def commands():
         *(f"audit {it}" for it in listings + files("fixtures/audit/*.lab.yaml")),
         "run", "run two-node-disk-witness", "run two-site-stretch --format json", "lessons",
         "import fixtures/listings/japanese.txt", "import --commands", "explain 1135", "schema",
+        "why fixtures/logs/silent-node.txt",
         "swarm --seeds 4 --for 5m --format json", "replay --seed 3 --for 5m",
         "shrink --seed 3 --for 5m", "conformance run quorum/ --release 2022 --format json",
     ]

@@ -2,9 +2,7 @@
 
 mod files;
 
-use std::io::{self, IsTerminal};
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
 
 use ::audit::{FailureKind, Options, Subject, Verdict};
 use anyhow::Context;
@@ -15,11 +13,9 @@ use clap::builder::PossibleValuesParser;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::import::{Refusal, Sources};
+use crate::progress::with_progress;
 use crate::variables::Variables;
 use crate::{check, output};
-
-/// How long an audit runs before it shows progress.
-const SILENCE: Duration = Duration::from_secs(1);
 
 /// Play every failure on a copy of a cluster: what takes it down, and what fixes it
 ///
@@ -195,17 +191,4 @@ fn lab_of(path: Option<&PathBuf>, input: &import::Input) -> Option<file::model::
     );
     output::error_text(&file::render::render(&checked, output::colour_on_error()));
     checked.lab
-}
-
-/// Shows on a terminal how far long work has come.
-fn with_progress<T>(work: impl FnOnce(::audit::Progress<'_>) -> T) -> T {
-    let start = Instant::now();
-    let show = |line: &str| {
-        if start.elapsed() > SILENCE && io::stderr().is_terminal() {
-            output::error_text(&format!("\r{line:60}\r"));
-        }
-    };
-    let result = work(&|what, done, all| show(&format!("{what}: {done} of {all}")));
-    show("");
-    result
 }

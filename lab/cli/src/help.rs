@@ -10,7 +10,7 @@ const FIRST_DAY: [(&str, &[&str]); 2] = [
     ),
     (
         "Test a real cluster or array",
-        &["audit", "import", "conformance", "doctor"],
+        &["why", "audit", "import", "conformance", "doctor"],
     ),
 ];
 
@@ -96,7 +96,7 @@ mod tests {
         let described = first_day
             .lines()
             .filter_map(|it| it.strip_prefix("  ")?.split(' ').next());
-        assert_eq!(described.clone().count(), 10);
+        assert_eq!(described.clone().count(), 11);
         let others = others
             .lines()
             .map_while(|it| Some(it.split_once(':')?.1.trim()));

@@ -1,6 +1,6 @@
 //! `looksalive import`: the lab file of a real cluster, from what PowerShell lists of it.
 
-mod collect;
+pub(crate) mod collect;
 mod sources;
 
 use base::Generation;

@@ -22,6 +22,7 @@ mod mistyped;
 mod new;
 mod open;
 mod output;
+mod progress;
 #[cfg(live)]
 mod real;
 mod replay;
@@ -39,6 +40,7 @@ mod suite;
 mod swarm;
 mod units;
 mod variables;
+mod why;
 
 #[cfg(not(live))]
 use std::ffi::OsString;
@@ -84,6 +86,7 @@ enum Command {
     Lessons(lessons::Lessons),
     Import(import::Import),
     Audit(audit::Audit),
+    Why(why::Why),
     Swarm(swarm::Swarm),
     Replay(replay::Replay),
     Shrink(shrink::Shrink),
@@ -144,6 +147,7 @@ fn run() -> Exit {
         Command::Lessons(command) => command.run(),
         Command::Import(command) => command.run(),
         Command::Audit(command) => command.run(),
+        Command::Why(command) => command.run(),
         Command::Swarm(command) => command.run(),
         Command::Replay(command) => command.run(),
         Command::Shrink(command) => command.run(),
@@ -167,6 +171,7 @@ impl Command {
         let ends = match self {
             Self::Run(_)
             | Self::Audit(_)
+            | Self::Why(_)
             | Self::Open(_)
             | Self::Lessons(_)
             | Self::Swarm(_)

@@ -16,6 +16,8 @@ mod replay;
 mod variables;
 #[path = "commands/verdicts.rs"]
 mod verdicts;
+#[path = "commands/why.rs"]
+mod why;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};

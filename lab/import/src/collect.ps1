@@ -1,6 +1,7 @@
 # Describes a failover cluster for `looksalive audit` and `looksalive import`. Run or paste it on a
 # node, in Windows PowerShell 3.0 or later. It only reads the cluster, and writes cluster.json.
-# It writes no command lines, descriptions, accounts or keys.
+# It writes no command lines, descriptions, accounts or keys. After `$LooksaliveHours = 24` it also
+# writes the logs of that time into cluster-logs.zip, for `looksalive why`; logs may name accounts.
 & {
     $ErrorActionPreference = 'Stop'
     $ProgressPreference = 'SilentlyContinue'

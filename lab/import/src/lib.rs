@@ -9,6 +9,7 @@
 
 mod compare;
 mod coverage;
+mod gathering;
 mod inventory;
 mod kind;
 mod model;
@@ -23,6 +24,7 @@ mod write;
 
 use admin::Snapshot;
 
+pub use gathering::{collector_with_logs, gathered_logs, logs_script};
 pub use model::{Location, Model, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
 pub use parts::{Part, merge, needs_nodes, why_no_cluster};
@@ -34,8 +36,12 @@ pub use unknown::{Fact, Unknown};
 pub use write::SETUP_STEP;
 
 /// A script for Windows PowerShell 3.0 or later that writes all that is read here into one JSON
-/// file. It changes nothing on the cluster.
-pub const COLLECTOR: &str = include_str!("collect.ps1");
+/// file, and on request gathers logs. It changes nothing on the cluster.
+pub const COLLECTOR: &str = concat!(
+    include_str!("collect.ps1"),
+    include_str!("logs.ps1"),
+    include_str!("save_logs.ps1")
+);
 
 /// A cluster as it was listed.
 #[derive(Clone, Debug)]

@@ -10,8 +10,6 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use crate::COLLECTOR;
-
 /// A part of the collector.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Part {
@@ -29,7 +27,9 @@ impl Part {
             Self::Cluster => "cluster",
             Self::Node => "node",
         };
-        let (script, _saving) = COLLECTOR.rsplit_once('|').unwrap_or_default();
+        let (script, _saving) = include_str!("collect.ps1")
+            .rsplit_once('|')
+            .unwrap_or_default();
         format!("$LooksalivePart = '{name}'\n{script}")
     }
 }

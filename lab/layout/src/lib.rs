@@ -136,6 +136,16 @@ pub fn list(heading: &str, lines: &[String]) -> String {
     }
 }
 
+/// Returns a lab file that the reader can unfold and copy. It is not printed.
+#[must_use]
+pub fn lab_file(text: &str) -> String {
+    let summary = "<summary>The lab file that replays it</summary>";
+    format!(
+        "<details class=lab>{summary}<pre>{}</pre></details>\n",
+        Text(text)
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

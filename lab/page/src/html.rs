@@ -28,10 +28,10 @@ macro_rules! modules {
 #[rustfmt::skip]
 const MODULES: &[(&str, &str)] = modules![
     "actions", "audit", "axis", "backend", "builder", "cables", "cards", "cuts", "dialogs",
-    "editing", "editor", "header", "health", "keys", "lanes", "latency", "layout", "lesson", "link",
-    "live", "lost", "main", "map", "mechanism", "menu", "notebook", "picture", "player",
-    "properties", "question", "recording", "report", "runs", "scrubber", "shapes", "sheet", "store",
-    "story", "summary", "tables", "text", "timeline", "ui", "votes",
+    "editing", "editor", "files", "header", "health", "keys", "lanes", "latency", "layout",
+    "lesson", "link", "live", "lost", "main", "map", "mechanism", "menu", "notebook", "picture",
+    "player", "properties", "question", "recording", "report", "runs", "scrubber", "shapes",
+    "sheet", "store", "story", "summary", "tables", "text", "timeline", "ui", "votes", "why",
 ];
 
 macro_rules! vendored {

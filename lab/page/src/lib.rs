@@ -12,6 +12,7 @@ mod copy;
 pub mod course;
 mod highlights;
 pub mod html;
+pub mod incidents;
 mod length;
 pub mod listing;
 pub mod live;
@@ -42,6 +43,8 @@ pub enum Route {
     Edit,
     /// A [`listing::Request`].
     Audit,
+    /// An [`incidents::Request`].
+    Why,
 }
 
 impl Route {
@@ -52,6 +55,7 @@ impl Route {
             "/api/play" => Some(Self::Play),
             "/api/edit" => Some(Self::Edit),
             "/api/audit" => Some(Self::Audit),
+            "/api/why" => Some(Self::Why),
             _ => None,
         }
     }
@@ -61,7 +65,7 @@ impl Route {
     pub fn bytes_max(self) -> usize {
         match self {
             Self::Play | Self::Edit => RUN_REQUEST_BYTES_MAX,
-            Self::Audit => 32 << 20,
+            Self::Audit | Self::Why => 32 << 20,
         }
     }
 
@@ -77,6 +81,10 @@ impl Route {
             Self::Audit => json(
                 self.read(request)
                     .and_then(|it| listing::Request::audit(&it)),
+            ),
+            Self::Why => json(
+                self.read(request)
+                    .and_then(|it| incidents::Request::explain(&it)),
             ),
         }
     }

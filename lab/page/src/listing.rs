@@ -18,7 +18,7 @@ pub struct Request {
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct File {
+pub(crate) struct File {
     name: String,
     /// Its bytes, because PowerShell writes UTF-16 and code pages as well as UTF-8.
     base64: String,
@@ -60,7 +60,7 @@ impl Request {
 }
 
 impl File {
-    fn input(&self) -> Result<Input, String> {
+    pub(crate) fn input(&self) -> Result<Input, String> {
         let (name, bytes) = (self.name.clone(), STANDARD.decode(&self.base64));
         let bytes = bytes.map_err(|why| format!("{name} is not valid base64: {why}"))?;
         Ok(Input { name, bytes })

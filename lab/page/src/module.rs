@@ -50,6 +50,12 @@ pub extern "C" fn audit() {
     answer(Route::Audit);
 }
 
+/// Answers the request as [`Route::Why`].
+#[unsafe(no_mangle)]
+pub extern "C" fn why() {
+    answer(Route::Why);
+}
+
 /// Where the answer begins.
 #[unsafe(no_mangle)]
 pub extern "C" fn answer_at() -> *const u8 {

@@ -5,14 +5,13 @@ import { useState } from "preact/hooks";
 import { request } from "./backend.mjs";
 import { Download, closeDialog, openDialog, showError } from "./dialogs.mjs";
 import { editLab } from "./editing.mjs";
+import { encoded, filesOf } from "./files.mjs";
 import { go } from "./player.mjs";
 import { openLab } from "./runs.mjs";
 import { busy, data, state } from "./store.mjs";
-import { toBase64 } from "./text.mjs";
 import { Verdict, html, submitted } from "./ui.mjs";
+import { explainFiles } from "./why.mjs";
 
-/** What fits into a request of 32 MiB as base64. */
-const BYTES_MAX = 23 << 20;
 const RELEASES = ["2008", "2008r2", "2012", "2012r2", "2016", "2019", "2022", "2025"];
 const COMMANDS = `Get-Cluster | fl *; Get-ClusterQuorum | fl *; Get-ClusterNode | fl *; Get-ClusterNetwork | fl *
 Get-ClusterNetworkInterface | fl *; Get-ClusterGroup | fl *; Get-ClusterResource | fl *
@@ -30,20 +29,17 @@ async function showAsListed(audit) {
  */
 const auditFiles = (files, generation) => busy("Auditing: every failure is simulated …", async () => {
   if (!files.length) return "Paste a listing, or choose its files.";
-  if (files.reduce((sum, it) => sum + it.size, 0) > BYTES_MAX) {
-    return `The page takes listings of at most ${BYTES_MAX >> 20} MiB; \`looksalive audit\` takes larger ones.`;
-  }
-  const read = async (/** @type {File} */ it) => ({ name: it.name, base64: toBase64(new Uint8Array(await it.arrayBuffer())) });
-  const encoded = await Promise.all(files.map(read)).catch(() => undefined);
-  if (!encoded) return "This cannot be read. Drop the files themselves, not their folder.";
-  const audit = await request("audit", { files: encoded, generation: generation || undefined });
+  const read = await encoded(files, "`looksalive audit`");
+  if (typeof read === "string") return read;
+  const audit = await request("audit", { files: read, generation: generation || undefined });
   if ("error" in audit) return audit.error;
   closeDialog();
   await showAsListed(audit);
 });
 
 /**
- * Audits the files that are dropped on the page; a lab file is opened in the builder instead.
+ * Opens the files that are dropped on the page: a lab file in the builder, logs as their incidents,
+ * and anything else as listings to audit.
  * @param {DragEvent} event
  */
 export async function openDropped(event) {
@@ -52,16 +48,15 @@ export async function openDropped(event) {
   event.preventDefault();
   const text = files.length === 1 && /\.ya?ml$/i.test(files[0].name) && await files[0].text();
   if (text) return editLab(text);
-  const error = await auditFiles(files);
+  const error = await explainFiles(files) && await auditFiles(files);
   if (error) showError(error);
 }
 
 function AuditForm() {
   const [said, say] = useState("");
   const start = submitted(async ({ pasted, generation }, form) => {
-    const chosen = /** @type {HTMLInputElement} */ (form.elements.namedItem("files")).files ?? [];
     say("Every failure is simulated …");
-    say(await auditFiles([...(pasted.trim() ? [new File([pasted], "pasted text")] : []), ...chosen], generation) ?? "");
+    say(await auditFiles(filesOf(pasted, form), generation) ?? "");
   });
   return html`<form id="listing" onSubmit=${start}>
     <p>Run this in PowerShell on a node and paste what it prints, or drop files with such output on the page.

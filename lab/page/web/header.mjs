@@ -13,6 +13,7 @@ import { openLab } from "./runs.mjs";
 import { sheet } from "./sheet.mjs";
 import { course, data, state } from "./store.mjs";
 import { OneLine, find, html } from "./ui.mjs";
+import { openLogsForm } from "./why.mjs";
 
 const LABS = data.teach ? "Lessons" : "Labs";
 
@@ -50,6 +51,7 @@ const tools = (run) => [
   [canSimulate && run && !state.draft, "Build", openBuilder],
   [run && state.draft, "Close the builder", closeBuilder],
   [canSimulate, "Audit a cluster", openAuditForm],
+  [canSimulate, "Read logs", openLogsForm],
   [run?.report, "Link to this moment", async () => exportText("Link to this moment", await currentLink())],
   [run?.copy, "Copy as lab file", () => exportText("This run as a lab file", run?.copy ?? "", `${run?.lab.name}.lab.yaml`)],
   [run, "Save as SVG", () => run && saveDrawings(run)],

@@ -7,6 +7,7 @@ import { openBuilder, startEmpty } from "./editing.mjs";
 import { openLab, simulate } from "./runs.mjs";
 import { data, state, update } from "./store.mjs";
 import { fromBase64, toBase64 } from "./text.mjs";
+import { openLogsForm } from "./why.mjs";
 
 /**
  * Version 2 refers to the questions of a lesson by their index, so that lessons can be reworded.
@@ -94,6 +95,7 @@ export async function followLink() {
   const first = data.film?.lab ?? data.labs.find((it) => it.name === data.open) ?? data.labs[0];
   if (!state.run && !state.draft) await openLab(first.text);
   if (hash === "#audit" && canSimulate) openAuditForm();
+  if (hash === "#why" && canSimulate) openLogsForm();
   if (place?.name && !data.labs.some((it) => it.name === place.name)) {
     update({ note: `The link leads to the lab ${place.name}, which this page does not have.` });
   }

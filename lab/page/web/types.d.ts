@@ -410,11 +410,24 @@ export interface Audit {
   report: { cluster: string; verdict: string; findings: Finding[] };
 }
 
+export interface Incident {
+  summary: string;
+  details: string[];
+  checks: string[];
+  replays: { fault: string; lab: string; remedies: { text: string }[] }[];
+}
+export interface Explained {
+  report: { incidents: Incident[]; notes: string[] };
+  headings: [string, string[]][];
+  text: string;
+}
+
 /** The answer to each route. */
 export interface Answers {
   play: Recording;
   edit: Draft;
   audit: Audit;
+  why: Explained;
   live: Omit<Recording, "asks">;
 }
 export type Failure = { error: string };

@@ -9,8 +9,10 @@ use crate::cluster_name::ClusterName;
 use crate::import::{Inputs, Refusal};
 use crate::output;
 
-/// Returns the listings of a cluster. Only commands that read are sent.
-pub(super) fn collect(name: &ClusterName) -> anyhow::Result<Result<Inputs, Refusal>> {
+/// Connects to the nodes of a cluster; returns the sessions, and the name that it should have.
+pub(crate) fn connect(
+    name: &ClusterName,
+) -> anyhow::Result<Result<(Reader, Option<String>), Refusal>> {
     let Some(cluster) = name.find()? else {
         return Ok(Err(Refusal::BAD_SUBJECT_FILE));
     };
@@ -19,16 +21,25 @@ pub(super) fn collect(name: &ClusterName) -> anyhow::Result<Result<Inputs, Refus
         return Ok(Err(Refusal::of(why.to_owned())));
     }
     output::error("asking the nodes of the cluster");
-    let files = vec![listings(&mut Reader::connect(&cluster))?];
+    Ok(Ok((Reader::connect(&cluster), cluster.name)))
+}
+
+/// Returns the listings of a cluster. Only commands that read are sent.
+pub(super) fn collect(name: &ClusterName) -> anyhow::Result<Result<Inputs, Refusal>> {
+    let (mut reader, wanted) = match connect(name)? {
+        Ok(connected) => connected,
+        Err(refusal) => return Ok(Err(refusal)),
+    };
+    let files = vec![listings(&mut reader)?];
     let expected = match name {
-        ClusterName::File(path) => cluster.name.map(|it| (path.clone(), it)),
+        ClusterName::File(path) => wanted.map(|it| (path.clone(), it)),
         _ => None,
     };
     Ok(Ok(Inputs { files, expected }))
 }
 
 /// Returns the collector's document, under the name of the node that listed the cluster.
-fn listings(reader: &mut Reader) -> anyhow::Result<Input> {
+pub(crate) fn listings(reader: &mut Reader) -> anyhow::Result<Input> {
     let silent = reader.silent.iter();
     let mut problems: Vec<String> = silent.map(|(node, why)| format!("{node}: {why}")).collect();
     let nodes = reader.nodes.clone();

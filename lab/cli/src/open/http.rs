@@ -217,7 +217,10 @@ fn body(head: &httparse::Request<'_, '_>, mut stream: impl Read) -> Result<Vec<u
             .and_then(Route::of)
             .map_or(RUN_REQUEST_BYTES_MAX, Route::bytes_max)
     {
-        return Err(Refusal(413, "a request has at most 2 MiB, an audit 32 MiB"));
+        return Err(Refusal(
+            413,
+            "a request has at most 2 MiB, listings and logs 32 MiB",
+        ));
     }
     let mut body = vec![0; length];
     stream.read_exact(&mut body).map_err(|_| MALFORMED)?;

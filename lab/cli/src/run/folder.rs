@@ -117,11 +117,8 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
 }
 
 fn windows_files(log: &RunLog) -> Vec<(String, Vec<u8>)> {
-    let logs = log
-        .cluster_logs()
-        .into_iter()
-        .zip(log.cluster_log_sections());
-    logs.map(|((node, rows), head)| windows_file(&node, &format!("{head}{rows}")))
+    let logs = log.cluster_log_files().into_iter();
+    logs.map(|(node, text)| windows_file(&node, &text))
         .collect()
 }
 

@@ -1,31 +1,35 @@
 //! `looksalive explain`: an event, an error number or a property, from the tables that the emulator
 //! and the conformance suite go by.
 
+mod events;
 mod meanings;
+mod topics;
 
 use base::code;
 use clap::Args;
 use conformance::{Fact, REFERENCE, Reference};
 use play::words::{PropertyText, properties};
 use serde::Serialize;
+use why::Status;
 
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::{built_in, output};
+use topics::Topic;
 
 /// Cases and facts that the text shows of one topic; JSON has all.
 const SHOWN_MAX: usize = 6;
 /// Each built-in lab with the events that it logs, fewest first. A test of `sim` writes it.
 const EVENTS_BY_LAB: &str = include_str!("../../../../fixtures/events-by-lab.txt");
 
-/// Explain an event, an error number or a property
+/// Explain events, error numbers, properties, or a pasted message
 ///
-/// Says what it means, when a lab logs it, its source, and what reproduces it. Exits with 1 if
-/// nothing is known of it.
+/// Says what each means, its likely causes, what to check, its source, and what reproduces it.
+/// Exits with 1 if nothing is known of any.
 #[derive(Debug, Args)]
 pub(crate) struct Explain {
-    /// Such as 1135, 0x1394, ERROR_GROUP_NOT_AVAILABLE or SameSubnetThreshold; a leading `event` or
-    /// `error` leaves out the other meaning of a number
+    /// Such as 1135, 0x1394, c000020c, ERROR_GROUP_NOT_AVAILABLE or SameSubnetThreshold; a leading
+    /// `event` or `error` leaves out the other meaning of a number. Or a message, in quotes
     #[arg(required = true)]
     topic: Vec<String>,
     /// How to print it
@@ -35,12 +39,15 @@ pub(crate) struct Explain {
 
 #[derive(Debug, Default, Serialize)]
 struct Explanation {
-    /// `event`, `error` or `property`.
+    /// `event`, `error`, `status`, `property` or `row`.
     kind: &'static str,
     name: String,
     /// The level of an event, or the symbol of an error.
     label: Option<String>,
     meaning: Vec<String>,
+    /// What usually leads to it.
+    causes: Vec<String>,
+    checks: Vec<String>,
     properties: Vec<PropertyText>,
     /// When this cluster logs it, where the tables say so.
     when: Option<String>,
@@ -64,30 +71,44 @@ impl Explanation {
 
 impl Explain {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let topic = self.topic.join(" ");
-        let found = explain(&topic, &Reference::parse(REFERENCE)?);
+        let (reference, mut found, mut unknown) =
+            (Reference::parse(REFERENCE)?, Vec::new(), Vec::new());
+        for topic in topics::of(&self.topic.join(" ")) {
+            let explained = explain(&topic, &reference);
+            if let (Topic::Word(_, word), true) = (topic, explained.is_empty()) {
+                unknown.push(word);
+            }
+            found.extend(explained);
+        }
         match self.format {
             Format::Json => output::print(&output::json(&found)?)?,
             Format::Text => output::print(&found.iter().map(text).collect::<Vec<_>>().join("\n"))?,
         }
-        if !found.is_empty() {
-            return Ok(Exit::Good);
+        if let Some(first) = unknown.first() {
+            let names = properties().into_iter().map(|it| it.name);
+            let hint = match file::nearest(first, names.chain(code::ALL.iter().map(|it| it.1))) {
+                Some(near) => format!("did you mean `{near}`?"),
+                None => "try 1135 or SameSubnetThreshold".to_owned(),
+            };
+            let words =
+                import::some_of(&Vec::from_iter(unknown.iter().map(|it| format!("`{it}`"))));
+            output::error(&format!(
+                "{words} is no event, error or property that is known here; {hint}"
+            ));
         }
-        let names = properties().into_iter().map(|it| it.name);
-        let hint = match file::nearest(&topic, names.chain(code::ALL.iter().map(|it| it.1))) {
-            Some(near) => format!("did you mean `{near}`?"),
-            None => "try 1135 or SameSubnetThreshold".to_owned(),
-        };
-        output::error(&format!(
-            "`{topic}` is no event, error or property that is known here; {hint}"
-        ));
-        Ok(Exit::Failed)
+        Ok(if found.is_empty() {
+            Exit::Failed
+        } else {
+            Exit::Good
+        })
     }
 }
 
-fn explain(topic: &str, reference: &Reference) -> Vec<Explanation> {
-    let topic = topic.to_lowercase();
-    let (kind, word) = topic.trim().rsplit_once(' ').unwrap_or(("", topic.trim()));
+fn explain(topic: &Topic, reference: &Reference) -> Vec<Explanation> {
+    let (kind, word) = match topic {
+        Topic::Word(kind, word) => (*kind, word.as_str()),
+        Topic::Row(words) => return vec![of_row(words)],
+    };
     let decimal = word.parse::<u32>().ok();
     // An HRESULT of the facility Win32 carries the error in its low half.
     let hexadecimal = word
@@ -101,12 +122,55 @@ fn explain(topic: &str, reference: &Reference) -> Vec<Explanation> {
     let all = [
         decimal.and_then(|it| event(it.try_into().ok()?, reference)),
         error.map(|it| of_error(*it, reference)),
+        decimal.and_then(of_sql_error),
+        Status::find(word).map(of_status),
         property(word, reference),
     ];
     let found = all.into_iter().flatten();
     found
-        .filter(|it| !matches!(kind, "event" | "event id" | "error") || kind.starts_with(it.kind))
+        .filter(|it| kind.is_none_or(|kind| kind == it.kind || it.kind == "status"))
         .collect()
+}
+
+fn of_row(words: &str) -> Explanation {
+    Explanation {
+        kind: "row",
+        name: "of a log".to_owned(),
+        meaning: vec![words.to_owned()],
+        checks: vec!["the rows around it: looksalive why FILE".to_owned()],
+        ..Explanation::default()
+    }
+}
+
+fn of_status(status: &Status) -> Explanation {
+    Explanation {
+        kind: "status",
+        name: format!("{:08x}", status.code),
+        label: Some(status.name.to_owned()),
+        meaning: vec![format!(
+            "In event 5120: I/O to a shared volume was paused after {}",
+            status.meaning
+        )],
+        checks: vec![status.check.to_owned()],
+        sources: Vec::from_iter(conformance::address("auto-pause")),
+        ..Explanation::default()
+    }
+}
+
+fn of_sql_error(number: u32) -> Option<Explanation> {
+    let (_, meaning, causes, check) = events::SQL_ERRORS.iter().find(|it| it.0 == number)?;
+    Some(Explanation {
+        kind: "error",
+        name: number.to_string(),
+        label: Some("of SQL Server".to_owned()),
+        meaning: vec![(*meaning).to_owned()],
+        causes: vec![(*causes).to_owned()],
+        checks: vec![(*check).to_owned()],
+        sources: vec![format!(
+            "SELECT text FROM sys.messages WHERE message_id = {number}"
+        )],
+        ..Explanation::default()
+    })
 }
 
 fn has_word(text: &str, word: &str) -> bool {
@@ -180,6 +244,28 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
         (found.meaning, found.sources) = ([about.meaning, found.meaning].concat(), about.sources);
         found.cases.extend(about.cases);
     }
+    if let Some(meaning) = events::meaning(id) {
+        // The rows of the list of events only name their subject.
+        let is_of_list = |text: &String| text.starts_with(|it: char| it.is_ascii_digit());
+        let lacking = found
+            .meaning
+            .iter()
+            .filter(|it| is_of_list(it) && it.contains("(not emulated: "));
+        let lacking = lacking
+            .filter_map(|it| Some(it[it.find("(not emulated: ")?..].to_owned()))
+            .next();
+        found.meaning.retain(|text| !is_of_list(text));
+        found
+            .meaning
+            .splice(..0, [meaning.to_owned()].into_iter().chain(lacking));
+    }
+    found
+        .sources
+        .splice(..0, events::source(id).and_then(conformance::address));
+    found.sources.dedup();
+    let (causes, checks) = events::advice(id).unzip();
+    found.causes.extend(causes.map(str::to_owned));
+    found.checks.extend(checks.map(str::to_owned));
     let when = conformance::when_logged(id).map(str::to_owned);
     found.when = when.or(base::event_label(id));
     let is_logged = !found.meaning.is_empty() || found.when.is_some();
@@ -233,6 +319,8 @@ fn property(word: &str, reference: &Reference) -> Option<Explanation> {
     let mut found = from_rows(name, rows);
     if let Some((_, section, meaning)) = meanings::of(name) {
         found.meaning.insert(0, (*meaning).to_owned());
+        // A row may be of a section whose main document is about something else.
+        found.sources.clear();
         found.cite_if_unsourced(section);
     }
     Some(Explanation {
@@ -259,6 +347,8 @@ fn text(found: &Explanation) -> String {
         }
     };
     part("means", found.meaning.clone());
+    part("likely", found.causes.clone());
+    part("check", found.checks.clone());
     for it in &found.properties {
         let key = it.key.map(|key| format!("; in lab files also `{key}`"));
         let stored = if it.is_only_stored {

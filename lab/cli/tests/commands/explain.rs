@@ -11,33 +11,81 @@ fn explained(topic: &str) -> Json {
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
+/// Topics, and parts of their explanations.
+const EXPECTED: &[(&str, [&str; 3])] = &[
+    (
+        "1135",
+        ["(Critical)", "https://", "conformance run events/1135"],
+    ),
+    (
+        "0x800713ae",
+        ["error 5038", "ERROR_RESOURCE_FAILED", "https://"],
+    ),
+    (
+        "samesubnetthreshold",
+        [
+            "2019 to 2025: 3 to 120 or 0xFFFFFFFF, default 20",
+            "same-subnet.missed",
+            "https://",
+        ],
+    ),
+    (
+        "event 1069",
+        ["(Error)", "resource failed", "looksalive run "],
+    ),
+    ("5050", ["NODE_DOWN", "not an active member", "https://"]),
+    ("HostRecordTTL", ["may cache", "default 1200", "https://"]),
+    (
+        "1205",
+        [
+            "means      A role did not come completely",
+            "likely",
+            "check",
+        ],
+    ),
+    ("1146", ["(RHS)", "1230", "https://"]),
+    ("5120", ["often the network", "c000020c", "event-id-5120"]),
+    (
+        "0xC000020C",
+        ["STATUS_CONNECTION_DISCONNECTED", "owner", "check"],
+    ),
+    (
+        "19407",
+        [
+            "means      SQL Server: the lease",
+            "paging",
+            "lease-timeout-diagnostics",
+        ],
+    ),
+    (
+        "RegisterAllProvidersIP",
+        ["DNS", "default 0", "mscs/registerallprovidersip"],
+    ),
+    (
+        "983 35250, 41005",
+        ["error 983", "error 35250", "error 41005"],
+    ),
+    (
+        "events 1135 1177 5942",
+        ["event 1135", "event 1177", "likely"],
+    ),
+    (
+        "5942 1686",
+        ["PROVIDER_FAILED", "event 1686", "is disabled"],
+    ),
+    (
+        "Cluster Shared Volume 'V' ('D') has entered a paused state because of '(c00000b5)'.",
+        ["event 5120", "status c00000b5", "timeout"],
+    ),
+    (
+        "WARN [RHS] Resource db IsAlive has indicated failure.",
+        ["row of a log", "health check: db", "looksalive why"],
+    ),
+];
+
 #[test]
 fn an_event_an_error_and_a_property_are_explained() {
-    let expected = [
-        (
-            "1135",
-            ["(Critical)", "https://", "conformance run events/1135"],
-        ),
-        (
-            "0x800713ae",
-            ["error 5038", "ERROR_RESOURCE_FAILED", "https://"],
-        ),
-        (
-            "samesubnetthreshold",
-            [
-                "2019 to 2025: 3 to 120 or 0xFFFFFFFF, default 20",
-                "same-subnet.missed",
-                "https://",
-            ],
-        ),
-        (
-            "event 1069",
-            ["(Error)", "resource failed", "looksalive run "],
-        ),
-        ("5050", ["NODE_DOWN", "not an active member", "https://"]),
-        ("HostRecordTTL", ["may cache", "default 1200", "https://"]),
-    ];
-    for (topic, parts) in expected {
+    for (topic, parts) in EXPECTED {
         let printed = text(&looksalive(&["explain", topic]).stdout);
         assert!(parts.iter().all(|it| printed.contains(it)), "{printed}");
     }
@@ -82,6 +130,8 @@ fn every_logged_event_is_explained_and_has_a_lab_or_case() {
             "{id}"
         );
         assert!(has("labs") || has("cases"), "{id}");
+        let is_harmless = found["label"] == "Information" || id == 1011;
+        assert!(is_harmless || has("causes") && has("checks"), "{id}");
     }
 }
 

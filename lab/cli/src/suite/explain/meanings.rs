@@ -53,7 +53,7 @@ const MEANINGS: &[Row] = &[
     ("CrossSubnetThreshold", "6.1", "Missed heartbeats after which a route across subnets is down"),
     ("CrossSiteDelay", "6.1", "Milliseconds between heartbeats across sites"),
     ("CrossSiteThreshold", "6.1", "Missed heartbeats after which a route across sites is down"),
-    ("Role", "6.1",
+    ("Role", "1.3",
         "Who uses a network: not the cluster (0), only the cluster (1), or clients too (3)"),
     ("Metric", "6.1", "The cost of a network; traffic between nodes takes the cheapest that works"),
     ("SecurityLevel", "6.1", "Whether messages between nodes are clear, signed or encrypted"),

@@ -1,0 +1,71 @@
+//! Splits what the user has typed or pasted into topics.
+
+use std::io::Cursor;
+
+use logs::{Kind, Options, Reader};
+use why::Status;
+
+/// Words between a kind and its number, as in `event id 1135`.
+const FILLERS: [&str; 5] = ["id", "code", "number", "status", "property"];
+
+/// One thing to explain.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Topic {
+    /// A number or a name in lower case, with `event` or `error` if that stood before it.
+    Word(Option<&'static str>, String),
+    /// A row of a log that is no event, in our words.
+    Row(String),
+}
+
+/// Returns the events, statuses and rows in a pasted message, or else each word.
+pub(super) fn of(text: &str) -> Vec<Topic> {
+    let mut topics = of_message(text);
+    if topics.is_empty() {
+        topics = of_words(text);
+    }
+    let mut seen = Vec::new();
+    topics.retain(|topic| {
+        !seen.contains(topic) && {
+            seen.push(topic.clone());
+            true
+        }
+    });
+    topics
+}
+
+fn of_message(text: &str) -> Vec<Topic> {
+    let mut reader = Reader::default();
+    // Reading from memory does not fail.
+    let _read = reader.read("", Cursor::new(text));
+    let facts = reader.finish(Options::default()).facts.into_iter();
+    let topics = facts.flat_map(|fact| {
+        let status = fact.detail.as_deref().and_then(Status::find);
+        let own = match fact.event {
+            Some(id) => Some(Topic::Word(Some("event"), id.to_string())),
+            None => (fact.kind != Kind::OtherError).then(|| Topic::Row(fact.words())),
+        };
+        own.into_iter()
+            .chain(status.map(|it| Topic::Word(None, it.name.to_lowercase())))
+    });
+    topics.take(64).collect()
+}
+
+fn of_words(text: &str) -> Vec<Topic> {
+    let (text, mut kind, mut topics) = (text.to_lowercase(), None, Vec::new());
+    let words = text.split(|it: char| it.is_whitespace() || ",;:()'\"".contains(it));
+    for word in words
+        .map(|word| word.trim_end_matches('.'))
+        .filter(|word| !word.is_empty())
+    {
+        match word {
+            "event" | "events" => kind = Some("event"),
+            "error" | "errors" | "msg" => kind = Some("error"),
+            _ if FILLERS.contains(&word) => {}
+            _ => {
+                kind = kind.filter(|_| word.starts_with(|it: char| it.is_ascii_digit()));
+                topics.push(Topic::Word(kind, word.to_owned()));
+            }
+        }
+    }
+    topics
+}

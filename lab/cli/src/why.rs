@@ -1,0 +1,151 @@
+//! `looksalive why`: what has happened to a cluster, from its logs.
+
+mod sources;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::Context;
+use clap::{Args, ValueEnum};
+use logs::{Options, Reader};
+use why::Report;
+
+use crate::cluster_name::ClusterFlags;
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::output;
+use crate::progress::with_progress;
+
+/// Find what happened to a cluster in its logs, and what would have prevented it
+///
+/// Reads cluster.log, events (copied, exported, printed or .evtx) and SQL Server's ERRORLOG, of any
+/// number of nodes. Each incident gets its cause, a timeline and a replay in the simulator; with
+/// cluster.json among the files the replay is of your cluster. Exits with 0 when it has read the
+/// input, and with 2 when it has understood nothing.
+#[derive(Debug, Args)]
+pub(crate) struct Why {
+    /// Files, folders or zips, or `-` for standard input. Without one, standard input; on a Windows
+    /// node, its cluster is asked if nothing comes from there
+    #[arg(conflicts_with = "real_cluster")]
+    files: Vec<PathBuf>,
+
+    #[command(flatten)]
+    cluster: ClusterFlags,
+
+    /// How far back the logs of a cluster are gathered, such as 90m or 2d
+    #[arg(long, value_name = "TIME", default_value = "24h", value_parser = crate::units::duration)]
+    last: Duration,
+
+    /// Print the read-only PowerShell script that gathers logs and listings on a node
+    #[arg(long, conflicts_with_all = ["files", "real_cluster"])]
+    commands: bool,
+
+    /// The zone of local times, such as -8 or +05:30, where the input leaves it open
+    #[arg(long, value_name = "OFFSET", allow_hyphen_values = true, value_parser = utc_offset)]
+    utc_offset: Option<i32>,
+
+    /// How to read a date such as 1/12/2012, where the input leaves it open
+    #[arg(long, value_enum, value_name = "ORDER")]
+    dates: Option<DateOrder>,
+
+    /// Do not replay the incidents
+    #[arg(long)]
+    no_replay: bool,
+
+    /// Write the report as one web page to this file
+    #[arg(long, value_name = "FILE")]
+    html: Option<PathBuf>,
+
+    /// Write why.json and the lab file of each replay into this folder
+    #[arg(long, value_name = "FOLDER")]
+    report: Option<PathBuf>,
+
+    /// How to print the report
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum DateOrder {
+    /// Day, month, year
+    Dmy,
+    /// Month, day, year
+    Mdy,
+}
+
+fn utc_offset(text: &str) -> Result<i32, String> {
+    logs::parse_utc_offset(text).ok_or_else(|| "write it as -8, +1 or +05:30".to_owned())
+}
+
+impl Why {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        if self.commands {
+            output::print(&import::collector_with_logs(self.last))?;
+            return Ok(Exit::Good);
+        }
+        let mut reader = Reader::default();
+        if let Err(refusal) = self.read(&mut reader)? {
+            refusal.tell();
+            return Ok(Exit::Usage);
+        }
+        let mut logs = reader.finish(Options {
+            utc_offset: self.utc_offset,
+            is_day_first: self.dates.map(|order| order == DateOrder::Dmy),
+        });
+        let cluster = why::listed_cluster(&mut logs);
+        let mut report = Report::of(&logs);
+        if !self.no_replay {
+            with_progress(|progress| report.replay(&logs, cluster.as_ref(), progress));
+        }
+        let json = serde_json::to_string_pretty(&report)? + "\n";
+        output::print(&match self.format {
+            Format::Text => format!("{report}{}", self.hint(&report)),
+            Format::Json => json.clone(),
+        })?;
+        if let Some(path) = &self.html {
+            fs::write(path, report.html())
+                .with_context(|| format!("cannot write {}", path.display()))?;
+        }
+        if let Some(folder) = &self.report {
+            write(folder, &report, &json)
+                .with_context(|| format!("cannot write to {}", folder.display()))?;
+        }
+        if logs.is_empty() {
+            output::error(why::NOTHING_UNDERSTOOD);
+            return Ok(Exit::Inconclusive);
+        }
+        Ok(Exit::Good)
+    }
+
+    fn hint(&self, report: &Report) -> String {
+        match (labs(report).next(), &self.report) {
+            (None, _) => String::new(),
+            (Some((name, _)), Some(folder)) => {
+                format!(
+                    "Watch a replay: looksalive open {}\n",
+                    folder.join(name).display()
+                )
+            }
+            (Some(_), None) => "`--report FOLDER` writes the lab file of each replay.\n".to_owned(),
+        }
+    }
+}
+
+/// Returns the name and the text of the lab file of each replay.
+fn labs(report: &Report) -> impl Iterator<Item = (String, &String)> {
+    (1..)
+        .zip(&report.incidents)
+        .flat_map(|(incident, it): (usize, _)| {
+            let replays = (1..).zip(&it.replays);
+            replays.map(move |(replay, it): (usize, _)| {
+                (format!("incident-{incident}-{replay}.lab.yaml"), &it.lab)
+            })
+        })
+}
+
+fn write(folder: &Path, report: &Report, json: &str) -> std::io::Result<()> {
+    fs::create_dir_all(folder)?;
+    fs::write(folder.join("why.json"), json)?;
+    labs(report).try_for_each(|(name, lab)| fs::write(folder.join(name), lab))
+}

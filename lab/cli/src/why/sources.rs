@@ -1,0 +1,186 @@
+//! Where logs come from: files, folders, standard input, or the nodes of a real cluster.
+
+use std::fs::{self, File};
+use std::io::{self, BufRead, Cursor, IsTerminal, Read, Seek, SeekFrom, stdin};
+use std::path::{Path, PathBuf};
+
+use audit::Progress;
+use logs::Reader;
+
+use super::Why;
+use crate::cluster_name::ClusterName;
+use crate::import::{Refusal, collect};
+use crate::output;
+use crate::progress::with_progress;
+
+/// The endings of the files in a folder that are read. So are those without one, and `ERRORLOG.1`.
+const ENDINGS: [&str; 9] = [
+    "log", "txt", "csv", "tsv", "xml", "json", "evtx", "zip", "yaml",
+];
+/// The most files that are read of the folders.
+const FILES_MAX: usize = 10_000;
+/// The largest zip that is taken from a pipe or from a node.
+const ZIP_BYTES_MAX: usize = 128 << 20;
+
+impl Why {
+    /// Reads all that the arguments name.
+    pub(super) fn read(&self, reader: &mut Reader) -> anyhow::Result<Result<(), Refusal>> {
+        // A scheduled task has no console, and no input either.
+        let has_no_input =
+            || stdin().is_terminal() || stdin().lock().fill_buf().is_ok_and(<[u8]>::is_empty);
+        let this_node = ClusterName::by_default().filter(|_| self.files.is_empty());
+        if let Some(name) = self
+            .cluster
+            .name()
+            .or_else(|| this_node.filter(|_| has_no_input()))
+        {
+            return self.ask(&name, reader);
+        }
+        if self.files.is_empty() && stdin().is_terminal() {
+            output::error(
+                "paste the rows, and end with Ctrl-D; or name files: looksalive why --help",
+            );
+        }
+        let standard = [PathBuf::from("-")];
+        let paths = if self.files.is_empty() {
+            &standard
+        } else {
+            self.files.as_slice()
+        };
+        let read = paths.iter().try_for_each(|path| {
+            let result = with_progress(|progress| read_path(path, reader, progress));
+            result.map_err(|why| Refusal::of(format!("cannot read {}: {why}", path.display())))
+        });
+        Ok(read)
+    }
+
+    /// Gathers the logs of each node, and the listings if a node has quorum.
+    fn ask(&self, name: &ClusterName, reader: &mut Reader) -> anyhow::Result<Result<(), Refusal>> {
+        let (mut nodes, _) = match collect::connect(name)? {
+            Ok(connected) => connected,
+            Err(refusal) => return Ok(Err(refusal)),
+        };
+        for (node, why) in &nodes.silent {
+            reader.skip(&format!("The log of {node}"), why);
+        }
+        let (names, script) = (nodes.nodes.clone(), import::logs_script(self.last));
+        for (node, printed) in nodes.run(&names, &script, ZIP_BYTES_MAX) {
+            let gathered = printed.and_then(|json| import::gathered_logs(&json));
+            match gathered {
+                Ok((zip, problems)) => {
+                    reader.read(&node, Cursor::new(zip))?;
+                    problems
+                        .iter()
+                        .for_each(|why| reader.skip(&format!("A log of {node}"), why));
+                }
+                Err(why) => reader.skip(&format!("The log of {node}"), &why),
+            }
+        }
+        match collect::listings(&mut nodes) {
+            Ok(listings) => reader.read("cluster.json", Cursor::new(listings.bytes))?,
+            Err(why) => reader.skip("The configuration", &why.to_string().replace('\n', " ")),
+        }
+        Ok(Ok(()))
+    }
+}
+
+fn read_path(path: &Path, reader: &mut Reader, progress: Progress<'_>) -> io::Result<()> {
+    if path.as_os_str() == "-" {
+        return reader.read_stream("standard input", stdin().lock(), ZIP_BYTES_MAX as u64);
+    }
+    if !path.is_dir() {
+        return read_file(path, reader, progress);
+    }
+    let (logs, others): (Vec<_>, Vec<_>) = files_below(path)?
+        .into_iter()
+        .partition(|it| may_be_log(it));
+    for log in logs {
+        // One locked file of a package is no reason to say nothing.
+        if let Err(why) = read_file(&log, reader, progress) {
+            reader.skip(&log.display().to_string(), &why.to_string());
+        }
+    }
+    if !others.is_empty() {
+        let names = Vec::from_iter(others.iter().map(|it| it.display().to_string()));
+        reader.skip(
+            &import::some_of(&names),
+            "its ending is not that of a log; name it to have it read",
+        );
+    }
+    Ok(())
+}
+
+fn read_file(path: &Path, reader: &mut Reader, progress: Progress<'_>) -> io::Result<()> {
+    let (file, name) = (File::open(path)?, path.display().to_string());
+    let metadata = file.metadata()?;
+    if !metadata.is_file() {
+        return reader.read_stream(&name, file, ZIP_BYTES_MAX as u64);
+    }
+    let mebibytes = |bytes: u64| usize::try_from(bytes >> 20).unwrap_or(usize::MAX);
+    let show = |bytes| progress("reading MiB", mebibytes(bytes), mebibytes(metadata.len()));
+    reader.read(
+        &name,
+        Watched {
+            file,
+            bytes: 0,
+            show,
+        },
+    )
+}
+
+fn may_be_log(path: &Path) -> bool {
+    let ending = path
+        .extension()
+        .unwrap_or_default()
+        .to_string_lossy()
+        .to_lowercase();
+    ENDINGS.contains(&ending.as_str())
+        || ending.bytes().all(|it| it.is_ascii_digit())
+        || ending.ends_with("errorlog")
+}
+
+/// Returns the files in a folder and those below it. Links to folders are not followed.
+fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let (mut files, mut folders) = (Vec::new(), vec![folder.to_owned()]);
+    while let Some(folder) = folders.pop() {
+        for entry in fs::read_dir(folder)? {
+            let entry = entry?;
+            if entry.file_type()?.is_dir() {
+                folders.push(entry.path());
+            } else if entry.path().is_file() {
+                files.push(entry.path());
+            }
+            if files.len() + folders.len() > FILES_MAX {
+                return Err(io::Error::other(format!(
+                    "it has more than {FILES_MAX} files; name the logs"
+                )));
+            }
+        }
+    }
+    files.sort();
+    Ok(files)
+}
+
+/// A file that reports each further 16 MiB that have been read of it.
+struct Watched<F> {
+    file: File,
+    bytes: u64,
+    show: F,
+}
+
+impl<F: Fn(u64)> Read for Watched<F> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let (count, before) = (self.file.read(buffer)?, self.bytes);
+        self.bytes += count as u64;
+        if self.bytes >> 24 != before >> 24 {
+            (self.show)(self.bytes);
+        }
+        Ok(count)
+    }
+}
+
+impl<F> Seek for Watched<F> {
+    fn seek(&mut self, position: SeekFrom) -> io::Result<u64> {
+        self.file.seek(position)
+    }
+}

@@ -1,0 +1,305 @@
+//! Puts the times of all facts on one clock.
+//!
+//! Cluster.log is in UTC unless its head says otherwise, and printed events are in a local time
+//! that they do not name. Where no head gives the offset, it is the multiple of a quarter of an
+//! hour at which most rows coincide with rows of the same kind whose time is known.
+
+use std::collections::BTreeMap;
+
+use crate::record::Form;
+use crate::stamp::{DAY, DateForm};
+use crate::store::{Input, Store, Unaligned};
+use crate::{Fact, Kind, Time};
+
+const MINUTE: i64 = 60_000;
+/// The step of time zones.
+const QUARTER: i64 = 15 * MINUTE;
+/// The largest offset from UTC, in quarters of an hour.
+const QUARTERS_MAX: i64 = 56;
+/// Two rows on one happening are at most so many milliseconds apart, beside their resolution.
+const SAME_HAPPENING: i64 = 5_000;
+/// The same for two rows of different kinds on one incident.
+const SAME_INCIDENT: i64 = 90_000;
+/// The most rows of a clock that are compared with the others.
+const SAMPLE_MAX: usize = 200;
+
+/// What the user says about times that the input leaves open.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Options {
+    /// Local time minus UTC, in minutes.
+    pub utc_offset: Option<i32>,
+    /// Whether a date such as 1/12/2012 begins with the day.
+    pub is_day_first: Option<bool>,
+}
+
+/// The clocks that rows may have, in the order in which they are aligned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Clock {
+    /// UTC, or so many minutes from it.
+    Known(i32),
+    /// A cluster log without its head.
+    ProbablyUtc,
+    Local,
+    LocalWithoutYear,
+    WithoutDate,
+}
+
+impl Clock {
+    fn of(row: &Unaligned, input: &Input, options: Options) -> Self {
+        let offset = options.utc_offset.or(input.utc_offset);
+        match (row.date, row.form, input.is_local) {
+            (DateForm::NoDate, ..) => Self::WithoutDate,
+            (DateForm::NoYear, ..) => Self::LocalWithoutYear,
+            (_, Form::Xml, _) | (_, Form::ClusterLog, Some(false)) => Self::Known(0),
+            (_, Form::ClusterLog, None) => Self::ProbablyUtc,
+            _ => offset.map_or(Self::Local, Self::Known),
+        }
+    }
+}
+
+/// Returns the class of the rows that several logs have on one happening.
+fn class(fact: &Fact) -> Option<u8> {
+    match fact.kind {
+        Kind::QuorumLost => Some(0),
+        Kind::NodeLost | Kind::NodeRemoved | Kind::RouteLost => Some(1),
+        Kind::ReplicaState | Kind::HealthCheckFailed | Kind::ResourceFailed => Some(2),
+        Kind::WindowsServiceCrashed | Kind::MoveRequested | Kind::RoleMoved => Some(3),
+        kind => kind.is_trouble().then_some(3),
+    }
+}
+
+/// The rows whose time is settled, as sorted times by class.
+#[derive(Default)]
+struct Settled([Vec<i64>; 4]);
+
+impl Settled {
+    fn add(&mut self, rows: &[&mut Unaligned]) {
+        for row in rows {
+            if let Some(class) = class(&row.fact) {
+                self.0[usize::from(class)].push(row.fact.at.0);
+            }
+        }
+        self.0.iter_mut().for_each(|times| times.sort_unstable());
+    }
+
+    fn latest(&self) -> Option<Time> {
+        self.0
+            .iter()
+            .flat_map(|it| it.last())
+            .max()
+            .map(|it| Time(*it))
+    }
+
+    /// Returns how well a row at `at` fits: 100 beside one of its class, 1 beside any other.
+    fn score(&self, fact: &Fact, at: i64) -> u32 {
+        let is_near = |times: &Vec<i64>, within: i64| {
+            let next = times.get(times.partition_point(|time| *time < at - within));
+            next.is_some_and(|time| *time <= at + within)
+        };
+        let within = SAME_HAPPENING + i64::from(fact.resolution.unwrap_or(0));
+        match class(fact).map(usize::from) {
+            Some(class) if class < 3 && is_near(&self.0[class], within) => 100,
+            _ => u32::from(self.0.iter().any(|times| is_near(times, SAME_INCIDENT))),
+        }
+    }
+}
+
+/// One way to read the times of a clock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Reading {
+    /// What is subtracted, in milliseconds.
+    offset: i64,
+    is_day_first: bool,
+}
+
+impl Reading {
+    fn time(self, row: &Unaligned) -> Time {
+        let is_swapped = self.is_day_first && is_ambiguous(row);
+        let at = if is_swapped {
+            row.fact.at.swapped()
+        } else {
+            row.fact.at
+        };
+        Time(at.0 - self.offset)
+    }
+}
+
+fn is_ambiguous(row: &Unaligned) -> bool {
+    matches!(row.date, DateForm::Ambiguous | DateForm::AmbiguousAmPm)
+}
+
+/// Aligns the facts of `store`, and returns them in order of time and whether that is UTC.
+pub(crate) fn align(store: &mut Store, options: Options) -> (Vec<Fact>, bool) {
+    let mut rows = std::mem::take(&mut store.facts);
+    let mut clocks: BTreeMap<Clock, Vec<&mut Unaligned>> = BTreeMap::new();
+    for row in rows.iter_mut().filter(|row| row.fact.resolution.is_some()) {
+        let input = &store.inputs[row.fact.file];
+        if let Some(is_day_first) = input.is_day_first.or(options.is_day_first) {
+            let offset = 0;
+            row.fact.at = Reading {
+                offset,
+                is_day_first,
+            }
+            .time(row);
+            row.date = if is_ambiguous(row) {
+                DateForm::Plain
+            } else {
+                row.date
+            };
+        }
+        clocks
+            .entry(Clock::of(row, input, options))
+            .or_default()
+            .push(row);
+    }
+    let is_utc = matches!(clocks.keys().next(), Some(Clock::Known(_)));
+    let stated = options
+        .utc_offset
+        .or(store.inputs.iter().find_map(|it| it.utc_offset));
+    let mut aligner = Aligner {
+        settled: Settled::default(),
+        local: i64::from(stated.unwrap_or(0)) * MINUTE,
+        is_local_known: stated.is_some(),
+        notes: &mut store.notes,
+    };
+    for (clock, mut rows) in clocks {
+        aligner.settle(clock, &mut rows);
+    }
+    for input in store
+        .inputs
+        .iter_mut()
+        .filter(|it| it.is_local == Some(true))
+    {
+        let offset = options.utc_offset.or(input.utc_offset).unwrap_or(0);
+        input.file.last_row = input
+            .file
+            .last_row
+            .map(|at| at.plus(-60 * i64::from(offset)));
+    }
+    let mut facts = Vec::from_iter(rows.into_iter().map(|row| row.fact));
+    lend_times(&mut facts);
+    facts.sort_by_cached_key(|fact| fact.at);
+    (facts, is_utc)
+}
+
+struct Aligner<'a> {
+    settled: Settled,
+    /// Local time minus UTC in milliseconds, as far as it is known.
+    local: i64,
+    is_local_known: bool,
+    notes: &'a mut Vec<String>,
+}
+
+impl Aligner<'_> {
+    fn settle(&mut self, clock: Clock, rows: &mut [&mut Unaligned]) {
+        if let (Clock::LocalWithoutYear, Some(latest)) = (clock, self.settled.latest()) {
+            rows.iter_mut()
+                .for_each(|row| row.fact.at = row.fact.at.in_year_of(latest));
+        }
+        let sample = rows.iter().rev().filter(|row| class(&row.fact).is_some());
+        let sample = Vec::from_iter(sample.take(SAMPLE_MAX).map(|row| &**row));
+        let has_ambiguous_dates = rows.iter().any(|row| is_ambiguous(row));
+        let readings = self.readings(clock, &sample, has_ambiguous_dates);
+        let score = |reading: &Reading| {
+            let each = sample.iter();
+            each.map(|row| self.settled.score(&row.fact, reading.time(row).0))
+                .sum()
+        };
+        let scores: Vec<u32> = readings.iter().map(score).collect();
+        let top = scores.iter().copied().max().unwrap_or(0);
+        let best = readings[scores.iter().position(|score| *score == top).unwrap_or(0)];
+        let is_unique = top > 0 && scores.iter().filter(|score| **score == top).count() == 1;
+        if !sample.is_empty() && self.settled.latest().is_some() {
+            self.note_zone(clock, best.offset, is_unique);
+        }
+        if has_ambiguous_dates && !is_unique {
+            let order = if best.is_day_first { "day" } else { "month" };
+            self.notes.push(format!(
+                "Dates such as 1/12 are ambiguous, and were read with the {order} first; \
+                 --dates settles it."
+            ));
+        }
+        if clock == Clock::Local && top > 0 {
+            (self.local, self.is_local_known) = (best.offset, true);
+        }
+        rows.iter_mut().for_each(|row| row.fact.at = best.time(row));
+        self.settled.add(rows);
+    }
+
+    /// Returns the possible readings, the most plausible first.
+    fn readings(&self, clock: Clock, sample: &[&Unaligned], is_ambiguous: bool) -> Vec<Reading> {
+        let zones = (1..=QUARTERS_MAX).flat_map(|quarters| [-quarters, quarters]);
+        let zones = [0]
+            .into_iter()
+            .chain(zones)
+            .map(|quarters| quarters * QUARTER);
+        let offsets: Vec<i64> = match clock {
+            Clock::Known(minutes) => vec![i64::from(minutes) * MINUTE],
+            Clock::ProbablyUtc => zones.collect(),
+            Clock::Local | Clock::LocalWithoutYear => {
+                let others = zones.filter(|offset| *offset != self.local);
+                [self.local].into_iter().chain(others).collect()
+            }
+            Clock::WithoutDate => {
+                let latest = self.settled.latest().map_or(0, |time| time.0);
+                let own = sample.first().map_or(0, |row| row.fact.at.0);
+                let days = (own - latest + DAY / 2).div_euclid(DAY) * DAY;
+                let days = if latest == 0 { 0 } else { days };
+                zones.map(|offset| days + offset).collect()
+            }
+        };
+        let has_am_pm = sample.iter().any(|row| row.date == DateForm::AmbiguousAmPm);
+        let orders = match (is_ambiguous, has_am_pm) {
+            (false, _) => &[false][..],
+            (true, true) => &[false, true],
+            (true, false) => &[true, false],
+        };
+        let readings = orders.iter().flat_map(|&is_day_first| {
+            offsets.iter().map(move |&offset| Reading {
+                offset,
+                is_day_first,
+            })
+        });
+        readings.collect()
+    }
+
+    fn note_zone(&mut self, clock: Clock, offset: i64, is_unique: bool) {
+        let (sign, minutes) = (if offset < 0 { '-' } else { '+' }, offset.abs() / MINUTE);
+        let offset_text = format!("{sign}{:02}:{:02}", minutes / 60, minutes % 60);
+        let is_stated = self.is_local_known && offset == self.local;
+        self.notes.push(match (clock, is_unique) {
+            (Clock::Known(_), _) => return,
+            (Clock::ProbablyUtc, _) if offset == 0 => return,
+            (Clock::Local | Clock::LocalWithoutYear, _) if is_stated => return,
+            (Clock::WithoutDate, true) => {
+                "Rows without a date were placed where they coincide with the others.".to_owned()
+            }
+            (Clock::WithoutDate, false) => {
+                "Rows without a date may be of another day or time zone than the others.".to_owned()
+            }
+            (_, true) if offset == 0 => return,
+            (_, true) => format!(
+                "Local times were taken to be UTC{offset_text}, at which their rows coincide with \
+                 the others; --utc-offset overrides that."
+            ),
+            (_, false) => format!(
+                "The zone of the local times is ambiguous, and was taken to be UTC{offset_text}; \
+                 --utc-offset settles it."
+            ),
+        });
+    }
+}
+
+/// Gives a fact without a time that of the fact before it in its file, or else after it.
+fn lend_times(facts: &mut [Fact]) {
+    for file in facts.chunk_by_mut(|a, b| a.file == b.file) {
+        let timed = file.iter().find(|fact| fact.resolution.is_some());
+        let mut last = timed.map(|fact| fact.at).unwrap_or_default();
+        for fact in file {
+            match fact.resolution {
+                Some(_) => last = fact.at,
+                None => fact.at = last,
+            }
+        }
+    }
+}

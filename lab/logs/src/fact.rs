@@ -1,0 +1,140 @@
+//! The result of reading logs.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+
+use chrono::{DateTime, Datelike};
+use serde::{Serialize, Serializer};
+
+use crate::stamp::{DAY, YEAR_UNKNOWN};
+use crate::{Kind, Source};
+
+/// A name or a short value from a row.
+pub type Name = Arc<str>;
+
+/// Milliseconds since 1970. Rows without a date are in January 1970 and those without a year in
+/// 1972; both are displayed without the part that they lack.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Time(pub i64);
+
+impl Time {
+    /// Returns the seconds from `earlier` to this time, negative if that is later.
+    #[must_use]
+    pub fn since(self, earlier: Self) -> f64 {
+        (self.0 - earlier.0) as f64 / 1_000.0
+    }
+
+    /// Returns the time so many seconds later.
+    #[must_use]
+    pub fn plus(self, seconds: i64) -> Self {
+        Self(self.0 + seconds * 1_000)
+    }
+}
+
+impl fmt::Display for Time {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let time = DateTime::from_timestamp_millis(self.0).unwrap_or_default();
+        let format = match time.year() {
+            _ if self.0 < 365 * DAY => "%H:%M:%S%.3f",
+            YEAR_UNKNOWN => "%m-%d %H:%M:%S%.3f",
+            _ => "%Y-%m-%d %H:%M:%S%.3f",
+        };
+        write!(f, "{}", time.format(format))
+    }
+}
+
+impl Serialize for Time {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+/// One row that was recognised. [`Kind`] says what its values mean.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fact {
+    /// What the row says.
+    pub kind: Kind,
+    /// Where the row's phrase or number is published.
+    pub source: Source,
+    /// The number of its event, if it is one.
+    pub event: Option<u16>,
+    /// When it was written. A row without a time has that of its neighbour in the file.
+    pub at: Time,
+    /// The step of the row's own clock in milliseconds, such as 60,000; `None` without a time.
+    pub resolution: Option<u16>,
+    /// The index of its file in [`Logs::files`].
+    pub file: usize,
+    /// Its first line, or the number of its record in an `.evtx` file.
+    pub line: u32,
+    /// The node that wrote it.
+    pub node: Option<Name>,
+    /// The node, resource or other object that it is about.
+    pub subject: Option<Name>,
+    /// A second object, such as the local end of a route.
+    pub object: Option<Name>,
+    /// The role that it is about, also where only other rows tie its resource to a role.
+    pub role: Option<Name>,
+    /// A state, status or count.
+    pub detail: Option<Name>,
+}
+
+/// What was read of one file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct File {
+    /// Its name; `ARCHIVE/NAME` inside a zip.
+    pub name: String,
+    /// The node that wrote it, if the file says so.
+    pub node: Option<String>,
+    /// Whether it is a cluster log as Get-ClusterLog wrote it, so that a missing row means
+    /// something.
+    pub is_whole: bool,
+    /// Its rows and events.
+    pub rows: u64,
+    /// The rows that were not understood.
+    pub not_understood: u64,
+    /// Those of them that have the level of an error or a warning.
+    pub errors_not_understood: u64,
+    /// Those of them that have no form of a log.
+    pub other_text: u64,
+    /// The time of its last row of a cluster log.
+    #[serde(skip)]
+    pub last_row: Option<Time>,
+}
+
+/// All that was read.
+#[derive(Clone, Debug, Default)]
+pub struct Logs {
+    /// The facts, oldest first. Those of the same time keep the order of the input.
+    pub facts: Vec<Fact>,
+    /// The files, in the order in which they were read.
+    pub files: Vec<File>,
+    /// How times were aligned, what is ambiguous, and what could not be read or kept.
+    pub notes: Vec<String>,
+    /// Whether the times are known to be UTC.
+    pub is_utc: bool,
+    /// The build number of Windows, from the head of a cluster log.
+    pub build: Option<u32>,
+    /// The nodes that the tables and the rows name.
+    pub nodes: Vec<Name>,
+    /// The type of each resource for which a row or a table gives it.
+    pub types: BTreeMap<Name, Name>,
+    /// The files that are no logs, such as listings, each with its index in `files`; 32 MiB in all.
+    pub others: Vec<(usize, Vec<u8>)>,
+}
+
+impl Logs {
+    /// Returns whether no row had a known phrase or the form of a log.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.files.iter().all(|file| file.rows == file.other_text)
+    }
+
+    /// Returns the facts from `first` to `last`, both included.
+    #[must_use]
+    pub fn between(&self, first: Time, last: Time) -> &[Fact] {
+        let start = self.facts.partition_point(|fact| fact.at < first);
+        let end = self.facts.partition_point(|fact| fact.at <= last);
+        &self.facts[start..end.max(start)]
+    }
+}

@@ -1,0 +1,30 @@
+//! Reads the logs of a Windows cluster into one list of [`Fact`]s on one clock.
+//!
+//! Start at [`Reader`]. It decodes each file into lines (`lines`), groups the lines into records of
+//! the forms that Windows and its tools print (`text`), and looks each record up in a table of
+//! event numbers and key phrases (`table`). [`Reader::finish`] then puts all times on one clock
+//! (`align`) and gives each node one name (`names`). Nothing here draws a conclusion; the crate
+//! `why` does.
+
+mod align;
+#[cfg(feature = "binary")]
+mod binary;
+mod fact;
+mod kind;
+mod lines;
+mod names;
+mod pattern;
+mod reader;
+mod record;
+mod stamp;
+mod store;
+mod table;
+mod text;
+
+pub use align::Options;
+pub use fact::{Fact, File, Logs, Name, Time};
+pub use kind::Kind;
+pub use reader::{Reader, is_log};
+pub use stamp::parse_utc_offset;
+pub use store::FACTS_MAX;
+pub use table::Source;

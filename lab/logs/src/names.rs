@@ -1,0 +1,211 @@
+//! Gives each node one name, and each resource its role.
+//!
+//! Rows call a node by its name, its number or an address. Tables, heads and rows that have two of
+//! these tie them together. A node whose name is not known is called `node 2`, or by its address.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+use crate::store::{Input, Store};
+use crate::{Fact, Kind, Name};
+
+/// Rows about the loss of one node follow each other within so many milliseconds.
+const SAME_LOSS: i64 = 1_000;
+/// The most entries of each map.
+const ENTRIES_MAX: usize = 100_000;
+
+/// What is known of the names in the rows.
+#[derive(Debug, Default)]
+pub(crate) struct Names {
+    /// From an address to a number or a name, and from a number to a name.
+    aliases: BTreeMap<String, String>,
+    /// Each node's name as it was first spelt, by its lower case.
+    nodes: BTreeMap<String, Name>,
+    roles: BTreeMap<Name, Name>,
+    pub(crate) types: BTreeMap<Name, Name>,
+}
+
+/// How well a text tells a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Address,
+    Number,
+    Name,
+}
+
+/// Removes the port from an endpoint, the domain from a name, and the number from `name(2)`.
+fn classify(text: &str) -> (Rank, &str) {
+    let text = text.split(":~").next().unwrap_or(text);
+    let text = text.strip_suffix(":3343").unwrap_or(text);
+    let address = text.split('%').next().unwrap_or(text);
+    // Authors hide parts of an address, as in XX.X.1.13.
+    let is_masked = text.matches('.').count() == 3 && text.split('.').all(|it| it.len() < 4);
+    if is_masked || address.parse::<IpAddr>().is_ok() {
+        (Rank::Address, address)
+    } else if text.bytes().all(|byte| byte.is_ascii_digit()) {
+        (Rank::Number, text)
+    } else {
+        (Rank::Name, text.split(['.', '(']).next().unwrap_or(text))
+    }
+}
+
+fn insert<K: Ord, V>(map: &mut BTreeMap<K, V>, key: Option<K>, value: Option<V>) {
+    if let (Some(key), Some(value), true) = (key, value, map.len() < ENTRIES_MAX) {
+        map.entry(key).or_insert(value);
+    }
+}
+
+impl Names {
+    /// Notes that two texts mean the same node. The first claim about an alias stands.
+    pub(crate) fn learn_node(&mut self, one: &str, other: &str) {
+        let (one, other) = (classify(one), classify(other));
+        let (alias, better) = (one.min(other), one.max(other));
+        if alias.0 < better.0 && !better.1.is_empty() {
+            self.node(better.1);
+            let (alias, better) = (alias.1.to_owned(), better.1.to_owned());
+            insert(&mut self.aliases, Some(alias), Some(better));
+        }
+    }
+
+    pub(crate) fn learn_role(&mut self, resource: Option<Name>, role: Option<Name>) {
+        insert(&mut self.roles, resource, role);
+    }
+
+    pub(crate) fn learn_type(&mut self, resource: Option<Name>, kind: Option<Name>) {
+        insert(&mut self.types, resource, kind);
+    }
+
+    /// Returns the best name of the node that a row calls `text`.
+    fn node(&mut self, text: &str) -> Name {
+        let (mut rank, mut text) = classify(text);
+        while let Some(better) = self.aliases.get(text) {
+            match classify(better) {
+                better if better.0 > rank => (rank, text) = better,
+                _ => break,
+            }
+        }
+        match rank {
+            Rank::Address => text.into(),
+            Rank::Number => format!("node {text}").into(),
+            Rank::Name => {
+                let known = self.nodes.entry(text.to_lowercase());
+                Name::clone(known.or_insert_with(|| text.into()))
+            }
+        }
+    }
+
+    fn learn_from(&mut self, fact: &Fact, input: &Input) {
+        let writer = writer(fact, input);
+        match (fact.kind, &fact.object, writer) {
+            (
+                Kind::HeartbeatsMissed | Kind::RouteLost | Kind::RouteUp,
+                Some(local),
+                Some(writer),
+            ) => {
+                self.learn_node(local, writer);
+            }
+            (Kind::RoleMoved, Some(from), _) => {
+                for node in fact.subject.iter().chain([from]) {
+                    let number = node.split(['(', ')']).nth(1);
+                    self.learn_node(node, number.unwrap_or(node));
+                }
+            }
+            (Kind::ResourceFailed, ..) => {
+                self.learn_type(fact.subject.clone(), fact.detail.clone())
+            }
+            _ => {}
+        }
+        if matches!(fact.kind, Kind::ResourceFailed | Kind::ResourceState) {
+            self.learn_role(fact.subject.clone(), fact.role.clone());
+        }
+    }
+
+    /// Ties the addresses, the number and the name in the rows of one file about one lost node.
+    fn learn_from_loss(&mut self, rows: &[&Fact]) {
+        let lost = rows.iter().filter_map(|fact| fact.subject.as_deref());
+        let lost = BTreeSet::from_iter(lost.flat_map(str::split_whitespace).map(classify));
+        let count = |rank| lost.iter().filter(|(of, _)| *of == rank).count();
+        let has_one_writer = rows.iter().all(|fact| {
+            let (first, own) = (&rows[0].node, &fact.node);
+            first == own
+                || first
+                    .iter()
+                    .zip(own)
+                    .all(|(a, b)| classify(a).0 != classify(b).0)
+        });
+        if count(Rank::Number) <= 1 && count(Rank::Name) <= 1 && has_one_writer {
+            for (one, other) in lost.iter().zip(std::iter::repeat(lost.last())) {
+                self.learn_node(one.1, other.map_or(one.1, |best| best.1));
+            }
+        }
+    }
+}
+
+fn writer<'a>(fact: &'a Fact, input: &'a Input) -> Option<&'a str> {
+    let of_file = input.file.node.as_deref().or(input.number.as_deref());
+    fact.node.as_deref().or(of_file.filter(|_| !input.is_mixed))
+}
+
+/// Replaces numbers and addresses in `facts`, which are in order of time, by the names of the
+/// nodes, and fills in writers and roles. Returns the names of all nodes.
+pub(crate) fn resolve(facts: &mut [Fact], store: &mut Store) -> Vec<Name> {
+    let (names, inputs) = (&mut store.names, &mut store.inputs);
+    for input in inputs.iter().filter(|input| !input.is_mixed) {
+        if let (Some(number), Some(name)) = (&input.number, &input.file.node) {
+            names.learn_node(number, name);
+        }
+    }
+    for fact in facts.iter() {
+        names.learn_from(fact, &inputs[fact.file]);
+    }
+    // A service that stops says so first without its name, and then with it.
+    let stops = Vec::from_iter(facts.iter().filter(|fact| fact.kind == Kind::StopRequested));
+    for [first, second] in stops.array_windows() {
+        let is_same = first.file == second.file && second.at.0 - first.at.0 <= SAME_LOSS;
+        if let (None, Some(writer), Some(name)) = (&first.subject, &first.node, &second.subject)
+            && is_same
+        {
+            names.learn_node(writer, name);
+        }
+    }
+    let is_loss = |fact: &&Fact| {
+        matches!(
+            fact.kind,
+            Kind::RouteLost | Kind::NodeLost | Kind::NodeRemoved
+        ) && fact.resolution.is_some()
+    };
+    let mut losses = Vec::from_iter(facts.iter().filter(is_loss));
+    losses.sort_by_key(|fact| fact.file);
+    for rows in losses.chunk_by(|a, b| a.file == b.file && b.at.0 - a.at.0 <= SAME_LOSS) {
+        names.learn_from_loss(rows);
+    }
+    let mut known: BTreeMap<String, Name> = BTreeMap::new();
+    let mut resolved = |names: &mut Names, text: &str| match known.get(text) {
+        Some(name) => Name::clone(name),
+        None => {
+            // A view lists the numbers of all nodes that it has lost.
+            let all = Vec::from_iter(text.split_whitespace().map(|node| names.node(node)));
+            let name = Name::from(all.join(", "));
+            insert(&mut known, Some(text.to_owned()), Some(Name::clone(&name)));
+            name
+        }
+    };
+    for fact in facts {
+        fact.node = writer(fact, &inputs[fact.file]).map(|node| resolved(names, node));
+        if fact.kind.is_about_node() {
+            for value in [&mut fact.subject, &mut fact.object] {
+                *value = value.as_deref().map(|node| resolved(names, node));
+            }
+        } else if fact.role.is_none() {
+            let role = fact.subject.as_ref().and_then(|it| names.roles.get(it));
+            fact.role = role.cloned();
+        }
+    }
+    for file in inputs.iter_mut().map(|input| &mut input.file) {
+        file.node = file
+            .node
+            .as_deref()
+            .map(|node| names.node(node).to_string());
+    }
+    names.nodes.values().cloned().collect()
+}

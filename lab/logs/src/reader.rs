@@ -1,0 +1,172 @@
+//! Reads files one after the other, and joins what they say.
+
+use std::io::{self, Read, Seek};
+
+use crate::store::{FACTS_MAX, Store};
+use crate::text::TextReader;
+use crate::{File, Logs, Options, align, lines, names};
+
+const ZIP: &[u8] = b"PK\x03\x04";
+const EVTX: &[u8] = b"ElfFile\0";
+/// The most bytes of [`Logs::others`].
+const OTHERS_BYTES_MAX: usize = 32 << 20;
+/// The bytes that [`is_log`] looks at.
+const START: usize = 256 << 10;
+
+/// Collects the facts of any number of files. Its memory is bounded whatever their size.
+#[derive(Debug, Default)]
+pub struct Reader {
+    pub(crate) store: Store,
+    others: Vec<(usize, Vec<u8>)>,
+}
+
+impl Reader {
+    /// Reads a file of any supported form. `name` appears in the results, and a name such as
+    /// `NODE_cluster.log` tells the node.
+    ///
+    /// # Errors
+    /// Reading fails. Damaged contents are no error; they are counted, or named in the notes.
+    pub fn read(&mut self, name: &str, mut input: impl Read + Seek) -> io::Result<()> {
+        let start = start_of(&mut input)?;
+        if start.starts_with(ZIP) {
+            input.rewind()?;
+            return self.read_zip(name, input);
+        }
+        self.read_entry(name, &mut start.as_slice().chain(input))
+    }
+
+    /// Reads from a pipe. A zip is read into memory first, up to `zip_bytes_max`.
+    ///
+    /// # Errors
+    /// As [`Self::read`].
+    pub fn read_stream(
+        &mut self,
+        name: &str,
+        mut input: impl Read,
+        zip_bytes_max: u64,
+    ) -> io::Result<()> {
+        let mut start = start_of(&mut input)?;
+        if !start.starts_with(ZIP) {
+            return self.read_entry(name, &mut start.as_slice().chain(input));
+        }
+        input.take(zip_bytes_max).read_to_end(&mut start)?;
+        if start.len() as u64 > zip_bytes_max {
+            let limit = zip_bytes_max >> 20;
+            let why = format!("a zip from a pipe has at most {limit} MiB; name its file instead");
+            return Err(io::Error::other(why));
+        }
+        self.read_zip(name, io::Cursor::new(start))
+    }
+
+    /// Reads text or an `.evtx` file.
+    pub(crate) fn read_entry(&mut self, name: &str, mut input: &mut dyn Read) -> io::Result<()> {
+        self.store.open(name);
+        let start = start_of(&mut input)?;
+        let (is_evtx, is_zip) = (start.starts_with(EVTX), start.starts_with(ZIP));
+        let mut input = start.as_slice().chain(input);
+        if is_zip {
+            self.skip(name, "it is a zip inside a zip; unpack it");
+        } else if is_evtx {
+            self.read_evtx(name, &mut input)?;
+        } else {
+            self.read_text(&mut input)?;
+        }
+        Ok(())
+    }
+
+    fn read_text(&mut self, input: &mut dyn Read) -> io::Result<()> {
+        let room = OTHERS_BYTES_MAX - self.others.iter().map(|(_, it)| it.len()).sum::<usize>();
+        let mut start = Vec::new();
+        input.take(room as u64 + 1).read_to_end(&mut start)?;
+        let mut text = TextReader::new(&mut self.store);
+        let mut whole = start.as_slice().chain(input);
+        lines::for_each(&mut whole, &mut |number, line| text.read(number, line))?;
+        text.flush();
+        let index = self.store.inputs.len() - 1;
+        let file = &self.store.input().file;
+        if file.rows == file.not_understood
+            && !is_mostly_rows(file)
+            && (1..=room).contains(&start.len())
+        {
+            self.others.push((index, start));
+        }
+        Ok(())
+    }
+
+    /// Notes that a file was not read, and why.
+    pub fn skip(&mut self, name: &str, why: &str) {
+        self.store
+            .notes
+            .push(format!("{name} was not read: {why}."));
+    }
+
+    /// Aligns the times and the names of all that was read.
+    #[must_use]
+    pub fn finish(self, options: Options) -> Logs {
+        let mut store = self.store;
+        let (mut facts, is_utc) = align::align(&mut store, options);
+        let nodes = names::resolve(&mut facts, &mut store);
+        if store.dropped > 0 {
+            store.notes.push(format!(
+                "{} recognised rows were dropped, routine and old ones first: at most {FACTS_MAX} \
+                 are kept. Take the logs of a shorter time (Get-ClusterLog -TimeSpan).",
+                store.dropped
+            ));
+            store
+                .inputs
+                .iter_mut()
+                .for_each(|it| it.file.is_whole = false);
+        }
+        Logs {
+            facts,
+            files: store.inputs.into_iter().map(|input| input.file).collect(),
+            notes: store.notes,
+            is_utc,
+            build: store.build,
+            nodes,
+            types: store.names.types,
+            others: self.others,
+        }
+    }
+}
+
+#[cfg(not(feature = "binary"))]
+impl Reader {
+    const LACKS: &str =
+        "this build reads only text; `cargo build --release` makes the whole program";
+
+    fn read_zip(&mut self, name: &str, _: impl Read + Seek) -> io::Result<()> {
+        self.skip(name, Self::LACKS);
+        Ok(())
+    }
+
+    fn read_evtx(&mut self, name: &str, _: &mut dyn Read) -> io::Result<()> {
+        self.skip(name, Self::LACKS);
+        Ok(())
+    }
+}
+
+/// Returns whether a file that begins with these bytes is a log or a list of events: it is an
+/// `.evtx` file, or most of its text has the form of rows.
+#[must_use]
+pub fn is_log(bytes: &[u8]) -> bool {
+    let (mut reader, mut start) = (Reader::default(), &bytes[..bytes.len().min(START)]);
+    let is_read = bytes.starts_with(EVTX) || reader.read_entry("", &mut start).is_ok();
+    is_read
+        && reader
+            .store
+            .inputs
+            .iter()
+            .all(|input| is_mostly_rows(&input.file))
+}
+
+fn is_mostly_rows(file: &File) -> bool {
+    file.is_whole || file.other_text * 2 < file.rows
+}
+
+/// Reads the first bytes of a file, which tell its form.
+fn start_of(input: &mut impl Read) -> io::Result<Vec<u8>> {
+    let mut start = Vec::new();
+    input.take(EVTX.len() as u64).read_to_end(&mut start)?;
+    Ok(start)
+}

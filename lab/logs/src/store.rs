@@ -1,0 +1,241 @@
+//! Keeps the facts of all files within a bound on memory, and what is known of each file.
+
+use std::collections::BTreeSet;
+
+use crate::names::Names;
+use crate::record::{Form, Record};
+use crate::stamp::DateForm;
+use crate::{Fact, File, Kind, Name, Source, Time};
+
+/// The most facts that are kept. Beyond it, the oldest of those that show no trouble are dropped.
+pub const FACTS_MAX: usize = 500_000;
+/// The most bytes of different names and values that are kept.
+const NAME_BYTES_MAX: usize = 16 << 20;
+/// What a name costs beside its letters.
+const NAME_OVERHEAD: usize = 64;
+/// Longer values are cut.
+const VALUE_MAX: usize = 160;
+/// The most rows whose text is kept although they were not understood.
+const ERRORS_MAX: usize = 20_000;
+/// The tags of the rows that the cluster service writes itself, and no resource host.
+const SERVICE_TAGS: [&str; 7] = [
+    "[CORE]", "[RGP]", "[NODE]", "[GUM]", "[RCM]", "[DM]", "[NM]",
+];
+
+/// A fact with what is needed to align its time.
+#[derive(Debug)]
+pub(crate) struct Unaligned {
+    pub(crate) fact: Fact,
+    pub(crate) form: Form,
+    pub(crate) date: DateForm,
+}
+
+/// A file, and what its head says of its clock.
+#[derive(Debug, Default)]
+pub(crate) struct Input {
+    pub(crate) file: File,
+    /// Local time minus UTC on its machine, in minutes.
+    pub(crate) utc_offset: Option<i32>,
+    /// Whether the rows of its cluster log are in local time.
+    pub(crate) is_local: Option<bool>,
+    /// Whether a date that is not ambiguous had its day first.
+    pub(crate) is_day_first: Option<bool>,
+    /// The number of the node that wrote the last row with one.
+    pub(crate) number: Option<Name>,
+    /// Whether rows of several nodes were pasted into it.
+    pub(crate) is_mixed: bool,
+    /// The process and the time of the last row of the cluster service.
+    service: Option<(u32, Time)>,
+    /// The last time without a date, with the days that have been added to it.
+    undated: Time,
+}
+
+/// All that has been read so far.
+#[derive(Debug, Default)]
+pub(crate) struct Store {
+    pub(crate) facts: Vec<Unaligned>,
+    pub(crate) inputs: Vec<Input>,
+    pub(crate) names: Names,
+    pub(crate) notes: Vec<String>,
+    pub(crate) build: Option<u32>,
+    /// The facts that were recognised and not kept.
+    pub(crate) dropped: usize,
+    values: BTreeSet<Name>,
+    value_bytes: usize,
+    errors: usize,
+}
+
+impl Store {
+    /// Begins a file, to which the following records belong.
+    pub(crate) fn open(&mut self, name: &str) {
+        let own = name.rsplit(['/', '\\']).next().unwrap_or(name);
+        let length = own.to_ascii_lowercase().find("_cluster.log");
+        let mut input = Input::default();
+        input.file.name = name.to_owned();
+        input.file.node = length.map(|length| own[..length].to_owned());
+        self.inputs.push(input);
+    }
+
+    /// Returns the file that was opened last.
+    pub(crate) fn input(&mut self) -> &mut Input {
+        self.inputs.last_mut().expect("a file has been opened")
+    }
+
+    /// Returns the one copy of a value; `None` once there are too many different ones.
+    pub(crate) fn intern(&mut self, value: &str) -> Option<Name> {
+        let value = &value[..value.floor_char_boundary(VALUE_MAX)];
+        if let Some(known) = self.values.get(value) {
+            return Some(Name::clone(known));
+        }
+        self.value_bytes += value.len() + NAME_OVERHEAD;
+        let new = (self.value_bytes <= NAME_BYTES_MAX).then(|| Name::from(value))?;
+        self.values.insert(Name::clone(&new));
+        Some(new)
+    }
+
+    /// Counts a record of `rows` rows, and keeps the fact that it states.
+    pub(crate) fn add(&mut self, mut record: Record, rows: u64) {
+        self.follow_clock(&mut record);
+        if record.form == Form::ClusterLog {
+            self.follow_writer(&record);
+        }
+        if let Some((kind, resource)) = record.resource()
+            && !self.names.types.contains_key(resource)
+        {
+            let (resource, kind) = (self.intern(resource), self.intern(kind));
+            self.names.learn_type(resource, kind);
+        }
+        let Some((rule, values)) = record.recognise() else {
+            return self.add_unknown(&record, rows);
+        };
+        self.input().file.rows += 1;
+        if rule.kind == Kind::Routine {
+            return;
+        }
+        let kept = values.map(|value| self.intern(value?));
+        if kept.iter().flatten().count() < values.iter().flatten().count() {
+            return self.dropped += 1;
+        }
+        let event = record.event.or(rule.event.map(|(_, id)| id));
+        self.keep(&record, (rule.kind, rule.source, event), kept);
+    }
+
+    fn add_unknown(&mut self, record: &Record, rows: u64) {
+        let file = &mut self.input().file;
+        file.rows += rows;
+        file.not_understood += rows;
+        file.other_text += if record.form == Form::Text { rows } else { 0 };
+        file.errors_not_understood += u64::from(record.is_error);
+        if record.is_error && self.errors < ERRORS_MAX {
+            self.errors += 1;
+            let text = self.intern(&record.text);
+            let what = (Kind::OtherError, Source::Unverified, record.event);
+            self.keep(record, what, [None, None, None, text]);
+        }
+    }
+
+    /// Notes the order of dates, and lets times without a date go on after midnight.
+    fn follow_clock(&mut self, record: &mut Record) {
+        let (input, Some(stamp)) = (self.input(), &mut record.stamp) else {
+            return;
+        };
+        match stamp.date {
+            DateForm::DayFirst => input.is_day_first = Some(true),
+            DateForm::MonthFirst => input.is_day_first = Some(false),
+            DateForm::NoDate => {
+                let days = (input.undated.0 - stamp.at.0 + crate::stamp::DAY / 2).max(0);
+                stamp.at.0 += (days / crate::stamp::DAY).min(30) * crate::stamp::DAY;
+                input.undated = stamp.at;
+            }
+            _ => {}
+        }
+        if record.form == Form::ClusterLog {
+            input.file.last_row = input.file.last_row.max(Some(stamp.at));
+        }
+    }
+
+    /// Notes which node writes the rows, and when its cluster service has become a new process.
+    fn follow_writer(&mut self, record: &Record) {
+        let number = writer_number(&record.text);
+        if number.is_some() && number != self.input().number.as_deref() {
+            let number = number.and_then(|number| self.intern(number));
+            let input = self.input();
+            input.is_mixed |= std::mem::replace(&mut input.number, number).is_some();
+        }
+        let is_of_service = SERVICE_TAGS.iter().any(|tag| record.text.starts_with(tag));
+        let input = self.input();
+        let (true, Some(process), Some(stamp)) = (is_of_service, record.process, record.stamp)
+        else {
+            return;
+        };
+        let before = input.service.replace((process, stamp.at));
+        let is_one_node = input.file.node.is_some() && !input.is_mixed;
+        if let Some((_, last)) = before.filter(|(old, last)| *old != process && *last <= stamp.at)
+            && is_one_node
+        {
+            let silence = self.intern(&(stamp.at.0 - last.0).to_string());
+            let what = (Kind::ServiceRestarted, Source::ProcessId, None);
+            self.keep(record, what, [None, None, None, silence]);
+        }
+    }
+
+    fn keep(
+        &mut self,
+        record: &Record,
+        (kind, source, event): (Kind, Source, Option<u16>),
+        [subject, object, role, detail]: [Option<Name>; 4],
+    ) {
+        if self.facts.len() >= FACTS_MAX {
+            self.make_room();
+        }
+        let node = match &record.computer {
+            Some(computer) => self.intern(computer),
+            None if record.form == Form::ClusterLog => self.input().number.clone(),
+            None => None,
+        };
+        let fact = Fact {
+            kind,
+            source,
+            event,
+            at: record.stamp.map(|stamp| stamp.at).unwrap_or_default(),
+            resolution: record.stamp.map(|stamp| stamp.resolution),
+            file: self.inputs.len() - 1,
+            line: record.line,
+            node,
+            subject,
+            object,
+            role,
+            detail,
+        };
+        self.facts.push(Unaligned {
+            fact,
+            form: record.form,
+            date: record.stamp.map_or(DateForm::Plain, |stamp| stamp.date),
+        });
+    }
+
+    /// Drops a quarter of the facts: those without trouble first, and the oldest first.
+    fn make_room(&mut self) {
+        let rank = |kept: &Unaligned| (kept.fact.kind.is_trouble(), kept.fact.at);
+        let mut ranks = Vec::from_iter(self.facts.iter().map(rank));
+        let count = FACTS_MAX / 4;
+        let (below, limit, _) = ranks.select_nth_unstable(count);
+        let mut ties = below.iter().filter(|rank| *rank == limit).count();
+        self.facts.retain(|kept| match rank(kept).cmp(limit) {
+            std::cmp::Ordering::Equal if ties > 0 => {
+                ties -= 1;
+                false
+            }
+            order => order.is_ge(),
+        });
+        self.dropped += count;
+    }
+}
+
+/// Returns the number in a row such as `[QUORUM] Node 2: …`, which is that of its writer.
+fn writer_number(text: &str) -> Option<&str> {
+    let rest = text.strip_prefix('[')?.split_once(' ')?.1;
+    let rest = rest.strip_prefix("Node ").or(rest.strip_prefix("node "))?;
+    let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
+    ((1..3).contains(&digits) && rest[digits..].starts_with(':')).then(|| &rest[..digits])
+}

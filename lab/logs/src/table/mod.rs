@@ -1,0 +1,173 @@
+//! The table by which rows are recognised: event numbers and short key phrases, each with a source.
+
+mod cluster_log;
+mod events;
+mod sql;
+
+use std::sync::LazyLock;
+
+use aho_corasick::{AhoCorasick, AhoCorasickKind};
+
+use crate::Kind;
+use crate::pattern::{Pattern, Values};
+
+pub(crate) use events::EVENTS;
+
+/// Where a phrase or a number is published. `docs/sources.md` has the addresses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// Microsoft's list of cluster events, compared with the definitions that Windows has.
+    EventList,
+    /// A System log of real Windows.
+    SystemLog,
+    /// Microsoft's article on network thresholds.
+    Thresholds,
+    /// Microsoft's guides to unexpected failovers and to resources that stay offline.
+    ClusterGuide,
+    /// Microsoft's guides to the failover of availability groups.
+    SqlGuide,
+    /// The Windows 2000 Resource Kit, or an article of the Knowledge Base on 2003.
+    OldRelease,
+    /// The searches of Microsoft's tool AGDiag.
+    AgDiag,
+    /// Rows that an administrator has published.
+    PublishedLog,
+    /// The process ids of the log, which change when the service starts again.
+    ProcessId,
+    /// No publication was found. Such a row proves no cause.
+    Unverified,
+}
+
+/// The program that has logged an event. Different providers use the same numbers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Provider {
+    /// The input does not say.
+    #[default]
+    Unnamed,
+    /// Get-EventLog has cut its name.
+    Cut,
+    Cluster,
+    ServiceControl,
+    Power,
+    EventLog,
+    User32,
+    Disk,
+    SqlServer,
+    Other,
+}
+
+impl Provider {
+    /// Returns the provider whose name is in `text`, or else [`Self::Other`].
+    pub(crate) fn of(text: &str) -> Self {
+        const NAMES: [(&str, Provider); 9] = [
+            ("failovercluste", Provider::Cluster),
+            ("clussvc", Provider::Cluster),
+            ("service control", Provider::ServiceControl),
+            ("kernel-power", Provider::Power),
+            ("eventlog", Provider::EventLog),
+            ("user32", Provider::User32),
+            ("mssql", Provider::SqlServer),
+            ("microsoft-windows...", Provider::Cut),
+            ("microsoft-windows…", Provider::Cut),
+        ];
+        let text = text.to_ascii_lowercase();
+        let is_disk = text.split([' ', ',', ';', '\t']).any(|word| word == "disk");
+        match NAMES.iter().find(|(name, _)| text.contains(name)) {
+            Some((_, provider)) => *provider,
+            None if is_disk => Self::Disk,
+            None => Self::Other,
+        }
+    }
+}
+
+/// One entry of the table.
+#[derive(Debug)]
+pub(crate) struct Rule {
+    pub(crate) kind: Kind,
+    pub(crate) source: Source,
+    /// The key phrase, in the syntax of [`Pattern`]; empty if only the number is known.
+    phrase: &'static str,
+    pub(crate) event: Option<(Provider, u16)>,
+    /// The letters of the placeholders for the event's values, in their order; `-` skips one.
+    /// `None` if the number alone does not decide the kind.
+    pub(crate) values: Option<&'static str>,
+    /// Values that the fact has unless the row gives others.
+    pub(crate) fixed: Values<'static>,
+}
+
+const fn row(kind: Kind, source: Source, phrase: &'static str) -> Rule {
+    Rule {
+        kind,
+        source,
+        phrase,
+        event: None,
+        values: None,
+        fixed: [None; 4],
+    }
+}
+
+impl Rule {
+    /// Sets the object to a reason in this project's words.
+    const fn because(mut self, reason: &'static str) -> Self {
+        self.fixed[1] = Some(reason);
+        self
+    }
+
+    const fn detail(mut self, detail: &'static str) -> Self {
+        self.fixed[3] = Some(detail);
+        self
+    }
+}
+
+/// All phrases, and an automaton that finds their keys in one pass over a row.
+struct Phrases {
+    rules: Vec<(&'static Rule, Pattern)>,
+    keys: AhoCorasick,
+}
+
+static PHRASES: LazyLock<Phrases> = LazyLock::new(|| {
+    let all = [cluster_log::ROWS, sql::ROWS, EVENTS].into_iter().flatten();
+    let all = all.filter(|rule| !rule.phrase.is_empty());
+    let rules = Vec::from_iter(all.map(|rule| (rule, Pattern::new(rule.phrase))));
+    let keys = AhoCorasick::builder()
+        .ascii_case_insensitive(true)
+        .kind(Some(AhoCorasickKind::DFA))
+        .build(rules.iter().map(|(_, pattern)| pattern.key()))
+        .expect("the table is small");
+    Phrases { rules, keys }
+});
+
+/// Returns the first rule in the table that `is_allowed` and whose phrase is in `text`.
+pub(crate) fn find(
+    text: &str,
+    is_allowed: impl Fn(&Rule) -> bool,
+) -> Option<(&'static Rule, Values<'_>)> {
+    let found = PHRASES.keys.find_overlapping_iter(text);
+    let mut candidates = Vec::from_iter(found.map(|it| it.pattern().as_usize()));
+    if candidates.is_empty() {
+        return None;
+    }
+    candidates.sort_unstable();
+    candidates.dedup();
+    let lower = text.to_ascii_lowercase();
+    let candidates = candidates.into_iter().map(|index| &PHRASES.rules[index]);
+    candidates
+        .filter(|(rule, _)| is_allowed(rule))
+        .find_map(|(rule, pattern)| Some((*rule, pattern.find(text, &lower)?)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_phrase_is_hidden_by_an_earlier_one() {
+        for (rule, _) in &PHRASES.rules {
+            let fill = |text: String, name: &str| text.replace(name, "x");
+            let names = ["{s}", "{o}", "{r}", "{d}", "{*}"].into_iter();
+            let text = names.fold(rule.phrase.to_owned(), fill);
+            let found = find(&text, |_| true).map(|(found, _)| (found.kind, found.fixed));
+            assert_eq!(found, Some((rule.kind, rule.fixed)), "{text}");
+        }
+    }
+}

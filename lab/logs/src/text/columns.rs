@@ -1,0 +1,61 @@
+//! Events as CSV or with tabs: from Event Viewer, Export-Csv and SQL Server's Log File Viewer.
+
+use super::fields::Field;
+use crate::record::{Form, Record};
+
+/// The columns of a file, from its line of names.
+pub(super) struct Columns {
+    separator: u8,
+    fields: Vec<Field>,
+}
+
+/// Splits a record, which may span lines, into its cells.
+pub(super) fn cells(text: &str, separator: u8) -> Vec<String> {
+    let mut reader = csv::ReaderBuilder::new();
+    let reader = reader
+        .has_headers(false)
+        .delimiter(separator)
+        .buffer_capacity(1_024);
+    let first = reader.from_reader(text.as_bytes()).into_records().next();
+    let first = first.and_then(Result::ok).unwrap_or_default();
+    first.iter().map(|cell| cell.trim().to_owned()).collect()
+}
+
+impl Columns {
+    /// Returns the columns if `line` names a time, and an event's number or a message.
+    pub(super) fn of(line: &str) -> Option<Self> {
+        if line.bytes().any(|byte| byte.is_ascii_digit()) {
+            return None;
+        }
+        let count = |separator: &u8| line.bytes().filter(|byte| byte == separator).count();
+        let separator = [b',', b';', b'\t'].into_iter().max_by_key(count)?;
+        let names = (count(&separator) > 0).then(|| cells(line, separator))?;
+        let fields = names
+            .iter()
+            .map(|name| Field::named(name).unwrap_or(Field::Other));
+        let mut fields = Vec::from_iter(fields);
+        let has = |wanted: &[Field]| wanted.iter().any(|field| fields.contains(field));
+        let has_contents = has(&[Field::Number, Field::Instance, Field::Message]);
+        let is_of_events = has(&[Field::Date, Field::Time]) && has_contents;
+        // Event Viewer does not name the column of the message.
+        if !has(&[Field::Message]) {
+            fields.push(Field::Message);
+        }
+        is_of_events.then_some(Self { separator, fields })
+    }
+
+    /// Returns the event in a record, unless that has neither a time nor a number in its place.
+    pub(super) fn record(&self, text: &str) -> Option<Record> {
+        let (mut record, mut date) = (Record::default(), String::new());
+        // Log File Viewer and Event Viewer leave separators in the last column unquoted.
+        let fields = self
+            .fields
+            .iter()
+            .chain(self.fields.last().into_iter().cycle());
+        for (field, cell) in fields.zip(cells(text, self.separator)) {
+            field.store(&cell, &mut record, &mut date);
+        }
+        record.form = Form::Printed;
+        (record.stamp.is_some() || record.event.is_some()).then_some(record)
+    }
+}

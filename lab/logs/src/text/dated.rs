@@ -1,0 +1,91 @@
+//! A line that has a time near its start: a row of ERRORLOG, or of a table of events as
+//! Get-WinEvent, Get-EventLog and Event Viewer print them.
+
+use super::fields::Field;
+use crate::record::{Form, Record, event_number, is_error_level};
+use crate::stamp::Stamp;
+use crate::table::Provider;
+
+const GAPS: [char; 6] = [' ', '\t', ',', ';', '|', '"'];
+/// The most words before the time: an index, or a level.
+const WORDS_BEFORE_MAX: usize = 2;
+/// The most words between the time and the event's number.
+const WORDS_AFTER_MAX: usize = 8;
+
+/// Returns the first words of `text`, each with its offset.
+fn words(text: &str, count: usize) -> impl Iterator<Item = (usize, &str)> {
+    let mut offset = 0;
+    let all = text.split(GAPS).map(move |word| {
+        offset += word.len() + 1;
+        (offset - word.len() - 1, word)
+    });
+    all.filter(|(_, word)| !word.is_empty()).take(count)
+}
+
+/// Returns whether a word is the column Source of ERRORLOG.
+pub(super) fn is_sql_process(word: &str) -> bool {
+    word.starts_with("spid") || matches!(word, "Server" | "Logon" | "Backup")
+}
+
+/// Returns whether a line is the head of a printed table, or the rule below it.
+pub(super) fn is_table_head(line: &str) -> bool {
+    let names = words(line, 3).filter(|(_, word)| Field::named(word).is_some());
+    names.count() == 3 || line.starts_with("#TYPE") || line.chars().all(|it| "-= |".contains(it))
+}
+
+/// Parses a line. `heading` is the provider that Get-WinEvent has printed above its table.
+pub(super) fn parse(line: &str, heading: Provider) -> Option<Record> {
+    let mut starts = words(line, WORDS_BEFORE_MAX + 1);
+    let (start, (stamp, rest)) =
+        starts.find_map(|(at, _)| Some((at, Stamp::dated(&line[at..])?)))?;
+    let after = Vec::from_iter(words(rest, WORDS_AFTER_MAX));
+    let number = after
+        .iter()
+        .position(|(_, word)| event_number(word).is_some());
+    let before = words(&line[..start], WORDS_BEFORE_MAX);
+    let near = after
+        .iter()
+        .copied()
+        .take(number.map_or(1, |index| index + 2));
+    let level = before
+        .chain(near)
+        .find_map(|(_, word)| is_error_level(word));
+    let mut record = Record {
+        form: Form::Printed,
+        stamp: Some(stamp),
+        is_error: level == Some(true),
+        ..Record::default()
+    };
+    let mut message = rest;
+    let is_sql = after.first().is_some_and(|(_, word)| is_sql_process(word));
+    if let Some(index) = number.filter(|_| !is_sql) {
+        let end = |index: usize| {
+            after
+                .get(index)
+                .map_or(rest.len(), |(at, it)| at + it.len())
+        };
+        let named = [
+            Provider::of(&rest[..end(index)]),
+            Provider::of(&rest[..end(index + 1)]),
+        ];
+        let known = named.into_iter().find(|it| *it != Provider::Other);
+        if level.is_some() || known.is_some() || index == 0 {
+            // Words between a level and a number are the name of a source that is not known here.
+            let is_named =
+                index > usize::from(start == 0 || !line.starts_with(char::is_alphabetic));
+            let unknown = if is_named { Provider::Other } else { heading };
+            record.provider = known.unwrap_or(unknown);
+            record.event = event_number(after[index].1);
+            let mut hosts = after[..index].iter().map(|(_, word)| *word);
+            record.computer = hosts.find(|word| is_host(word)).map(str::to_owned);
+            message = &rest[end(index)..];
+        }
+    }
+    record.is_error |= is_sql && rest.contains(" Error: ");
+    record.extend(message.trim_start_matches(GAPS));
+    Some(record)
+}
+
+fn is_host(word: &str) -> bool {
+    word.contains('.') && !word.ends_with('.') && Provider::of(word) == Provider::Other
+}

@@ -1,0 +1,99 @@
+//! The names of an event's fields, as labels of a list and as columns of a CSV file.
+
+use crate::record::{Record, event_number, is_error_level};
+use crate::stamp::Stamp;
+use crate::table::Provider;
+
+/// A field of an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Field {
+    /// The name of the log, with which Event Viewer begins an event.
+    Log,
+    Source,
+    Number,
+    /// The number with flags in its high half.
+    Instance,
+    Date,
+    /// The time of day, where the date has none.
+    Time,
+    Level,
+    Computer,
+    Message,
+    /// One that no fact depends on.
+    Other,
+}
+
+/// In lower case and without spaces: English, German, French, Spanish, Japanese and others.
+#[rustfmt::skip]
+const NAMES: &[(Field, &[&str])] = &[
+    (Field::Log, &["logname", "protokollname", "nomdujournal", "nombrederegistro", "ログ名",
+        "ログの名前", "日志名称", "имяжурнала"]),
+    (Field::Source, &["source", "eventsource", "providername", "quelle", "origen", "fonte",
+        "origine", "ソース", "来源", "источник", "원본"]),
+    (Field::Number, &["eventid", "id", "ereignis-id", "iddel'événement", "iddel'évènement",
+        "id.delevento", "idevento", "identificaçãodoevento", "イベントid", "事件id", "кодсобытия",
+        "이벤트id"]),
+    (Field::Instance, &["instanceid"]),
+    (Field::Date, &["date", "dateandtime", "logged", "timecreated", "timegenerated", "logdate",
+        "datum", "datumunduhrzeit", "dateetheure", "fecha", "fechayhora", "data", "日付",
+        "日付と時刻", "日期", "дата", "날짜"]),
+    (Field::Time, &["time"]),
+    (Field::Level, &["level", "eventtype", "entrytype", "leveldisplayname", "ebene", "niveau",
+        "nivel", "レベル", "级别", "уровень"]),
+    (Field::Computer, &["computer", "machinename", "ordinateur", "equipo", "コンピューター",
+        "计算机", "компьютер"]),
+    (Field::Message, &["description", "message", "text", "beschreibung", "descripción", "説明",
+        "描述", "описание"]),
+    (Field::Other, &["taskcategory", "eventcategory", "category", "categorynumber", "task",
+        "keywords", "keyword", "opcode", "user", "username", "index", "timewritten", "version",
+        "qualifiers", "recordid", "providerid", "processid", "threadid", "userid", "activityid",
+        "relatedactivityid", "containerlog", "matchedqueryids", "bookmark", "opcodedisplayname",
+        "taskdisplayname", "keywordsdisplaynames", "properties", "replacementstrings", "site",
+        "container", "aufgabenkategorie", "schlüsselwörter", "benutzer", "タスクのカテゴリ",
+        "キーワード", "ユーザー"]),
+];
+
+impl Field {
+    pub(super) fn named(name: &str) -> Option<Self> {
+        if name.len() > 48 {
+            return None;
+        }
+        let name = name.to_lowercase().replace([' ', '*', '\t'], "");
+        let found = NAMES
+            .iter()
+            .find(|(_, names)| names.contains(&name.as_str()));
+        found.map(|(field, _)| *field)
+    }
+
+    /// Stores a value of this field in `record`. `date` keeps a date until its time follows.
+    pub(super) fn store(self, value: &str, record: &mut Record, date: &mut String) {
+        let stamp = |text: &str| Stamp::dated(text).map(|(stamp, _)| stamp);
+        match self {
+            Self::Source if !value.is_empty() => {
+                // Log File Viewer has the process of SQL Server as the source of its rows.
+                if !super::dated::is_sql_process(value) {
+                    record.provider = Provider::of(value);
+                }
+            }
+            Self::Number => record.event = event_number(value),
+            Self::Instance => record.event = record.event.or(event_number(value)),
+            Self::Date => {
+                record.stamp = stamp(value).or(record.stamp);
+                value.clone_into(date);
+            }
+            Self::Time => record.stamp = stamp(value).or(stamp(&format!("{date} {value}"))),
+            Self::Level => record.is_error |= is_error_level(value) == Some(true),
+            Self::Computer => {
+                record.computer = Some(value.to_owned()).filter(|name| !name.is_empty());
+            }
+            Self::Message => record.extend(value),
+            Self::Source | Self::Log | Self::Other => {}
+        }
+    }
+}
+
+/// Splits a line such as `Event ID:   1135` into its field and its value.
+pub(super) fn labelled(line: &str) -> Option<(Field, &str)> {
+    let (label, value) = line.split_once([':', '：'])?;
+    Some((Field::named(label)?, value.trim_matches([' ', '\t', '*'])))
+}

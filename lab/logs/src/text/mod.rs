@@ -1,0 +1,308 @@
+//! Groups the lines of a text into records. One text may mix all forms, as a ticket does.
+
+mod columns;
+mod dated;
+mod fields;
+mod head;
+mod row;
+pub(crate) mod xml;
+
+use std::borrow::Cow;
+
+use columns::Columns;
+use fields::Field;
+use head::Head;
+
+use crate::record::{Form, Record, TEXT_MAX};
+use crate::store::Store;
+use crate::table::{self, Provider};
+
+/// The longest event as XML or CSV. The rest of a longer one is read as other text.
+const EVENT_MAX: usize = 128 << 10;
+
+/// A record that the next line may continue.
+#[derive(Default)]
+struct Open {
+    record: Record,
+    lines: u64,
+    /// The labels that it has had, if it is a list of fields.
+    fields: Vec<Field>,
+    date: String,
+}
+
+/// An event whose end has to be found before it can be parsed, with its first line.
+enum Unparsed {
+    Xml(u32, String),
+    Csv(u32, String),
+}
+
+/// Reads the lines of one file into the store.
+pub(crate) struct TextReader<'a> {
+    store: &'a mut Store,
+    head: Head,
+    open: Option<Open>,
+    unparsed: Option<Unparsed>,
+    columns: Option<Columns>,
+    /// The provider that Get-WinEvent has printed above its table.
+    heading: Provider,
+    follows_blank: bool,
+    /// Whether the next XML belongs to the open record, as in an event copied from Event Viewer.
+    awaits_xml: bool,
+    last_line: u32,
+}
+
+impl<'a> TextReader<'a> {
+    pub(crate) fn new(store: &'a mut Store) -> Self {
+        Self {
+            store,
+            head: Head::default(),
+            open: None,
+            unparsed: None,
+            columns: None,
+            heading: Provider::Unnamed,
+            follows_blank: false,
+            awaits_xml: false,
+            last_line: 0,
+        }
+    }
+
+    /// Reads a line, or the next piece of a long one if `number` is the same as before.
+    pub(crate) fn read(&mut self, number: u32, line: &str) {
+        let is_new = std::mem::replace(&mut self.last_line, number) != number;
+        let line = plain(line);
+        let rest = self.continue_unparsed(&line, is_new);
+        let mut rest = rest.trim_ascii_start().trim_start_matches(['>', ' ', '`']);
+        while let Some(start) = xml_start(rest) {
+            self.unparsed = Some(Unparsed::Xml(number, String::new()));
+            rest = self.continue_unparsed(&rest[start..], false);
+        }
+        let rest = rest.trim_ascii_end();
+        if !rest.is_empty() {
+            self.read_line(number, rest);
+        }
+        self.follows_blank = rest.is_empty();
+    }
+
+    /// Adds the last record to the store.
+    pub(crate) fn flush(&mut self) {
+        self.parse_unparsed();
+        self.close();
+    }
+
+    fn read_line(&mut self, number: u32, line: &str) {
+        if let Some(record) = row::parse(line) {
+            self.begin(number, record);
+        } else if self.head.enters_section(line) || self.head.read(line, self.store) {
+            self.close();
+        } else if line.starts_with("Event Xml:") || line.ends_with("XML:") {
+            self.awaits_xml = true;
+        } else if is_frame(line) {
+            self.close();
+        } else if let Some((field, value)) = fields::labelled(line).filter(|_| !self.is_in_row()) {
+            self.add_field(number, field, value);
+        } else if let Some(columns) = Columns::of(line) {
+            self.close();
+            self.columns = Some(columns);
+        } else if self.columns.is_some() && line.matches('"').count() % 2 == 1 {
+            self.close();
+            self.unparsed = Some(Unparsed::Csv(number, line.to_owned()));
+        } else if let Some(record) = self.columns.as_ref().and_then(|it| it.record(line)) {
+            self.begin(number, record);
+        } else if dated::is_table_head(line) {
+            self.close();
+        } else if let Some(record) = self.dated(line) {
+            self.begin(number, record);
+        } else {
+            self.add_text(number, line);
+        }
+    }
+
+    /// Returns whether a line continues a row of cluster.log, whose events have labels in their
+    /// text.
+    fn is_in_row(&self) -> bool {
+        let open = self.open.as_ref().filter(|_| !self.follows_blank);
+        open.is_some_and(|open| open.record.form == Form::ClusterLog) && self.head_is_whole()
+    }
+
+    fn head_is_whole(&self) -> bool {
+        self.store
+            .inputs
+            .last()
+            .is_some_and(|input| input.file.is_whole)
+    }
+
+    fn dated(&mut self, line: &str) -> Option<Record> {
+        let is_heading = |open: &&Open| open.fields == [Field::Source];
+        let heading = self.open.as_ref().filter(is_heading);
+        dated::parse(
+            line,
+            heading.map_or(self.heading, |open| open.record.provider),
+        )
+    }
+
+    fn begin(&mut self, line: u32, record: Record) {
+        self.close();
+        self.open = Some(Open {
+            record: Record { line, ..record },
+            lines: 1,
+            ..Open::default()
+        });
+    }
+
+    fn close(&mut self) {
+        self.awaits_xml = false;
+        let Some(mut open) = self.open.take() else {
+            return;
+        };
+        if open.fields == [Field::Source] {
+            self.heading = open.record.provider;
+            return;
+        }
+        // A listing of nodes has a field `Id` too.
+        let is_event = open.record.stamp.is_some() || open.record.provider != Provider::Unnamed;
+        if is_event && open.record.form == Form::Text && open.record.event.is_some() {
+            open.record.form = Form::Printed;
+        }
+        if open.record.form == Form::Printed && open.record.event.is_none() {
+            head::read_errorlog(&open.record.text, self.store);
+        }
+        let is_text = open.record.form == Form::Text;
+        self.store
+            .add(open.record, if is_text { open.lines } else { 1 });
+    }
+
+    /// A field that the open event has already, or that Event Viewer begins with, starts the next.
+    fn add_field(&mut self, number: u32, field: Field, value: &str) {
+        let belongs = self.open.as_ref().is_some_and(|open| {
+            let is_in_message = open.fields.last() == Some(&Field::Message) && self.follows_blank;
+            let is_repeated = field != Field::Other && open.fields.contains(&field);
+            let may_repeat = field == Field::Level && !is_in_message
+                || field == Field::Date
+                    && open.record.stamp.is_none()
+                    && open.fields.contains(&Field::Computer);
+            let begins = is_in_message && field != Field::Other;
+            !open.fields.is_empty() && !begins && (!is_repeated || may_repeat)
+        });
+        if !belongs {
+            self.begin(number, Record::default());
+        }
+        if let Some(open) = &mut self.open {
+            field.store(value, &mut open.record, &mut open.date);
+            open.lines += u64::from(belongs);
+            if open.fields.len() < 64 {
+                open.fields.push(field);
+            }
+        }
+    }
+
+    /// Adds a line without a form to the open record, unless it is a message of its own.
+    fn add_text(&mut self, number: u32, line: &str) {
+        let has_phrase = |text: &str| table::find(text, |_| true).is_some();
+        let continues = self.open.as_ref().is_some_and(|open| {
+            let is_message = open.fields.contains(&Field::Message);
+            let is_row = open.fields.is_empty() && open.record.form != Form::Text;
+            let has_room = open.record.text.len() < TEXT_MAX;
+            match (self.follows_blank, is_message, is_row) {
+                (false, true, _) | (false, _, true) => true,
+                (true, true, _) => open.record.text.is_empty() || !has_phrase(line),
+                (true, _, true) => self.head_is_whole(),
+                (true, ..) => !open.fields.is_empty(),
+                (false, ..) => has_room && !(has_phrase(line) && has_phrase(&open.record.text)),
+            }
+        });
+        if !continues {
+            self.begin(number, Record::default());
+        }
+        if let Some(open) = &mut self.open {
+            open.record.extend(line);
+            open.lines += u64::from(continues);
+        }
+    }
+
+    /// Gives `line` to the event whose end is awaited; returns what is left of it.
+    fn continue_unparsed<'l>(&mut self, line: &'l str, is_new: bool) -> &'l str {
+        const END: &str = "</Event>";
+        let (rest, is_complete, length) = match &mut self.unparsed {
+            None => return line,
+            Some(Unparsed::Xml(_, text)) => {
+                text.extend(is_new.then_some(' '));
+                // The end tag may have begun in the previous piece of a long line.
+                let begun = (1..END.len()).find(|count| {
+                    text.ends_with(&END[..*count]) && line.starts_with(&END[*count..])
+                });
+                let end = begun.map(|count| END.len() - count);
+                let end = end.or_else(|| Some(line.find(END)? + END.len()));
+                let (own, rest) = line.split_at(end.unwrap_or(line.len()));
+                text.push_str(own);
+                (rest, end.is_some(), text.len())
+            }
+            Some(Unparsed::Csv(_, text)) => {
+                text.push(' ');
+                text.push_str(line);
+                ("", line.matches('"').count() % 2 == 1, text.len())
+            }
+        };
+        if is_complete || length > EVENT_MAX {
+            self.parse_unparsed();
+        }
+        rest
+    }
+
+    fn parse_unparsed(&mut self) {
+        match self.unparsed.take() {
+            Some(Unparsed::Xml(line, text)) => {
+                let mut record = xml::parse(&text, line);
+                let is_same =
+                    |open: &mut Open| self.awaits_xml && open.record.event == record.event;
+                if let Some(open) = self.open.take_if(is_same) {
+                    (record.line, record.text) = (open.record.line, open.record.text);
+                }
+                self.close();
+                self.store.add(record, 1);
+            }
+            Some(Unparsed::Csv(line, text)) => {
+                let record = self.columns.as_ref().and_then(|it| it.record(&text));
+                let record = record.unwrap_or_else(|| {
+                    let mut record = Record::default();
+                    record.extend(&text);
+                    record
+                });
+                self.store.add(Record { line, ..record }, 1);
+            }
+            None => {}
+        }
+    }
+}
+
+/// Returns where an event begins, if only markup stands before it.
+fn xml_start(line: &str) -> Option<usize> {
+    // A browser puts a dash before each element that can be folded.
+    let has_markup = line.trim_start_matches(['-', ' ']).starts_with('<');
+    let mut starts = line
+        .match_indices("<Event")
+        .take(if has_markup { 2 } else { 0 });
+    let is_event = |at: &usize| matches!(line.as_bytes().get(at + 6), Some(b' ' | b'>') | None);
+    starts.find(|(at, _)| is_event(at)).map(|(at, _)| at)
+}
+
+/// Returns whether a line only encloses or numbers events.
+fn is_frame(line: &str) -> bool {
+    ["<?xml", "<Events", "</Events", "Event["]
+        .iter()
+        .any(|start| line.starts_with(start))
+}
+
+/// Undoes what editors, web pages and Event Viewer add: marks, typographic quotes, special spaces.
+fn plain(line: &str) -> Cow<'_, str> {
+    if line.is_ascii() {
+        return line.into();
+    }
+    let letters = line.chars().filter_map(|letter| match letter {
+        '\u{feff}' | '\u{200b}'..='\u{200f}' => None,
+        '\u{2018}' | '\u{2019}' => Some('\''),
+        '\u{201c}' | '\u{201d}' => Some('"'),
+        '\u{a0}' | '\u{202f}' | '\u{3000}' => Some(' '),
+        other => Some(other),
+    });
+    letters.collect()
+}

@@ -1,0 +1,59 @@
+//! Logs of a real cluster, pasted or dropped on the page: their incidents.
+
+use std::io::Cursor;
+
+use logs::{Options, Reader};
+use serde::{Deserialize, Serialize};
+use why::Report;
+
+use crate::listing::File;
+
+/// What is to be read.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Request {
+    /// Logs in any form that `looksalive why` reads, and listings of the cluster.
+    files: Vec<File>,
+}
+
+/// The incidents in logs.
+#[derive(Debug, Serialize)]
+pub struct Explained {
+    /// The document of `why --format json`.
+    report: Report,
+    /// The heading of each incident, and its outages as sentences.
+    headings: Vec<(String, Vec<String>)>,
+    /// What `why` prints.
+    text: String,
+}
+
+impl Request {
+    /// Finds and replays the incidents, as `looksalive why` does by default.
+    ///
+    /// # Errors
+    /// No file has a row of a log; the text is ready to print.
+    pub fn explain(&self) -> Result<Explained, String> {
+        let mut reader = Reader::default();
+        for file in &self.files {
+            let input = file.input()?;
+            let read = reader.read(&input.name, Cursor::new(input.bytes));
+            read.map_err(|why| format!("cannot read {}: {why}", input.name))?;
+        }
+        let mut logs = reader.finish(Options::default());
+        let cluster = why::listed_cluster(&mut logs);
+        if logs.is_empty() {
+            return Err(why::NOTHING_UNDERSTOOD.to_owned());
+        }
+        let mut report = Report::of(&logs);
+        report.replay(&logs, cluster.as_ref(), &|_, _, _| {});
+        let heading = |incident: &why::Incident| {
+            let outages = incident.outages.iter().map(ToString::to_string);
+            (incident.heading(), outages.collect())
+        };
+        Ok(Explained {
+            headings: report.incidents.iter().map(heading).collect(),
+            text: report.to_string(),
+            report,
+        })
+    }
+}

@@ -1,0 +1,69 @@
+// Logs of a real cluster, pasted or dropped: what has happened, and replays of it.
+
+/** @import { Explained, Incident } from "./types.js" */
+import { useState } from "preact/hooks";
+import { request } from "./backend.mjs";
+import { Download, closeDialog, openDialog } from "./dialogs.mjs";
+import { encoded, filesOf } from "./files.mjs";
+import { openLab } from "./runs.mjs";
+import { busy, data } from "./store.mjs";
+import { html, submitted } from "./ui.mjs";
+
+/** The last result, which the reader can come back to after a replay. @type {Explained | undefined} */
+let last;
+
+/** @param {{ incident: Incident, heading: string, outages: string[] }} props */
+function IncidentItem({ incident: { summary, details, checks, replays }, heading, outages }) {
+  const replay = (/** @type {string} */ lab) => (closeDialog(), openLab(lab, { teach: false }));
+  return html`<li><h3>${heading}</h3><p><b>${summary}</b></p>
+    ${[...details, ...outages].map((it) => html`<p>${it}</p>`)}
+    ${checks.map((it) => html`<p class="small">Check next: ${it}</p>`)}
+    ${replays.flatMap((it) => it.remedies).map((it) => html`<p class="small">Tested in the simulator: ${it.text}</p>`)}
+    <div class="options">${replays.map(({ fault, lab }) =>
+      html`<button onClick=${() => replay(lab)}>Replay: ${fault}</button>`)}</div></li>`;
+}
+
+/** @param {Explained} explained */
+function showIncidents({ report, headings, text }) {
+  openDialog("What happened", html`<section id="incidents">
+    <ol>${report.incidents.map((incident, at) =>
+      html`<${IncidentItem} incident=${incident} heading=${headings[at][0]} outages=${headings[at][1]} />`)}</ol>
+    ${report.notes.map((it) => html`<p class="small">${it}</p>`)}
+    <details><summary>The whole report, with timelines and what was assumed</summary><pre tabindex="0">${text}</pre></details>
+    <div class="options"><${Download} text=${text} file="why.txt" /></div>
+  </section>`);
+}
+
+/**
+ * Shows the incidents in logs; returns why not.
+ * @type {(files: File[]) => Promise<string | undefined>}
+ */
+export const explainFiles = (files) => busy("Reading the logs …", async () => {
+  if (!files.length) return "Paste rows of a log, or choose its files.";
+  const read = await encoded(files, "`looksalive why`");
+  if (typeof read === "string") return read;
+  const explained = await request("why", { files: read });
+  if ("error" in explained) return explained.error;
+  last = explained;
+  showIncidents(explained);
+});
+
+function LogsForm() {
+  const [status, setStatus] = useState("");
+  const start = submitted(async ({ pasted }, form) => {
+    setStatus("Reading the logs …");
+    setStatus(await explainFiles(filesOf(pasted, form)) ?? "");
+  });
+  return html`<form id="logs" onSubmit=${start}>
+    <p>Paste rows of cluster.log, events or SQL Server's ERRORLOG, or drop their files or a zip on the page.
+      ${data.api ? " Only the looksalive on this computer reads them." : " They are read inside this page, and nothing is sent anywhere."}</p>
+    <pre class="code">Get-ClusterLog -TimeSpan 60 -Destination .</pre>
+    <textarea name="pasted" rows="10" wrap="off" aria-label="Rows of a log" />
+    <div class="options"><input name="files" type="file" multiple aria-label="Files with logs" />
+      <button class="main">Read</button>
+      ${last && html`<button type="button" onClick=${() => last && showIncidents(last)}>Show the last result</button>`}</div>
+    <pre role="status">${status}</pre>
+  </form>`;
+}
+
+export const openLogsForm = () => openDialog("Why did it happen?", html`<${LogsForm} />`);

@@ -1,0 +1,42 @@
+//! Finds the description of the cluster among the files that are no logs.
+
+use audit::Subject;
+use import::Input;
+use logs::Logs;
+
+/// Returns the cluster if the files without rows are its listings or its lab file. These then no
+/// longer count as rows that were not understood. Otherwise a note says why they are neither.
+pub fn listed_cluster(logs: &mut Logs) -> Option<Subject> {
+    let (indices, bytes): (Vec<usize>, Vec<Vec<u8>>) =
+        std::mem::take(&mut logs.others).into_iter().unzip();
+    let names = indices.iter().map(|index| logs.files[*index].name.clone());
+    let inputs = Vec::from_iter(names.zip(bytes).map(|(name, bytes)| Input { name, bytes }));
+    let found = match inputs.as_slice() {
+        [] => return None,
+        [input] if !import::is_listing(input) => {
+            let lab = file::check(&input.name, &input.bytes).lab;
+            let lab = lab.ok_or_else(|| "`looksalive check` says what is wrong with it".to_owned());
+            lab.and_then(|lab| Subject::of_lab(&lab).map_err(|why| why.to_string()))
+        }
+        _ => {
+            let subject =
+                import::read(&inputs).and_then(|listed| Subject::of_listing(listed, None));
+            subject.map_err(|why| why.to_string().replace('\n', " "))
+        }
+    };
+    let names = import::some_of(&Vec::from_iter(inputs.into_iter().map(|input| input.name)));
+    logs.notes.push(match &found {
+        Ok(_) => {
+            format!("The cluster is as {names} describes it, which may be later than the logs.")
+        }
+        Err(why) => format!("{names} has no rows of a log, and describes no cluster either: {why}"),
+    });
+    for index in indices.into_iter().filter(|_| found.is_ok()) {
+        let name = std::mem::take(&mut logs.files[index].name);
+        logs.files[index] = logs::File {
+            name,
+            ..logs::File::default()
+        };
+    }
+    found.ok()
+}

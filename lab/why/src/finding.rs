@@ -1,0 +1,155 @@
+//! What one rule concludes from one burst of rows, and the words that rules share.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use audit::Fault;
+use logs::{Fact, Kind, Name, Source, Time};
+
+use crate::{Cause, Certainty, Class};
+
+/// Rows of one kind belong to one burst while they are at most so many seconds apart. A node that
+/// is one vote short waits 90 s before it gives up.
+pub(crate) const BURST_GAP: i64 = 100;
+/// The most names in one sentence.
+const NAMES_MAX: usize = 6;
+
+/// A conclusion, which is an incident unless it follows from an earlier one.
+#[derive(Clone, Debug)]
+pub(crate) struct Finding<'a> {
+    pub(crate) class: Class,
+    pub(crate) cause: Cause,
+    pub(crate) certainty: Certainty,
+    /// Other causes that fit.
+    pub(crate) others: Vec<Cause>,
+    /// The rows that it rests on; at least one.
+    pub(crate) facts: Vec<&'a Fact>,
+    /// When it began, which for a silent node is before its first row.
+    pub(crate) start: Time,
+    pub(crate) summary: String,
+    pub(crate) details: Vec<String>,
+    pub(crate) checks: Vec<String>,
+    /// The faults that a lab plays for it, each with how long it lasts if the rows show that.
+    pub(crate) faults: Vec<(Fault, Option<Duration>)>,
+}
+
+impl<'a> Finding<'a> {
+    pub(crate) fn new(
+        facts: &[&'a Fact],
+        (class, cause, certainty): (Class, Cause, Certainty),
+        summary: String,
+    ) -> Self {
+        let is_sourced = facts.iter().any(|fact| fact.source != Source::Unverified);
+        Self {
+            class,
+            cause,
+            certainty: if is_sourced {
+                certainty
+            } else {
+                certainty.min(Certainty::Likely)
+            },
+            others: Vec::new(),
+            facts: facts.to_vec(),
+            start: facts.first().map(|fact| fact.at).unwrap_or_default(),
+            summary,
+            details: Vec::new(),
+            checks: Vec::new(),
+            faults: Vec::new(),
+        }
+    }
+
+    /// Returns a finding whose cause the rows do not show.
+    pub(crate) fn unknown(facts: &[&'a Fact], class: Class, summary: String) -> Self {
+        Self::new(facts, (class, Cause::Unknown, Certainty::Unknown), summary)
+    }
+
+    pub(crate) fn check(mut self, check: impl Into<String>) -> Self {
+        self.checks.push(check.into());
+        self
+    }
+
+    pub(crate) fn detail(mut self, detail: Option<String>) -> Self {
+        self.details.extend(detail);
+        self
+    }
+
+    pub(crate) fn or(mut self, others: &[Cause]) -> Self {
+        self.others.extend(others);
+        self
+    }
+
+    pub(crate) fn played_as(mut self, fault: Fault, lasts: Option<Duration>) -> Self {
+        self.faults.push((fault, lasts));
+        self
+    }
+
+    pub(crate) fn last(&self) -> Time {
+        let times = self.facts.iter().map(|fact| fact.at);
+        times.max().unwrap_or(self.start)
+    }
+
+    /// Returns whether one of its rows has a time of its own.
+    pub(crate) fn is_timed(&self) -> bool {
+        self.facts.iter().any(|fact| fact.resolution.is_some())
+    }
+}
+
+/// Looks up facts in a list that is in order of time.
+pub(crate) trait Facts<'a>: IntoIterator<Item = &'a Fact> + Sized {
+    /// Returns those of these kinds.
+    fn of(self, kinds: &[Kind]) -> impl Iterator<Item = &'a Fact> {
+        self.into_iter().filter(|fact| kinds.contains(&fact.kind))
+    }
+
+    /// Returns the first of this kind.
+    fn first_of(self, kind: Kind) -> Option<&'a Fact> {
+        self.into_iter().find(|fact| fact.kind == kind)
+    }
+}
+
+impl<'a, T: IntoIterator<Item = &'a Fact>> Facts<'a> for T {}
+
+/// Returns names as `a, b and c` without repeats; `None` if there are none.
+pub(crate) fn and<'n>(names: impl IntoIterator<Item = &'n str>) -> Option<String> {
+    let mut seen = BTreeSet::new();
+    let mut names = Vec::from_iter(names.into_iter().filter(|name| seen.insert(*name)));
+    let more = (names.len() > NAMES_MAX).then(|| format!("{} more", names.len() - NAMES_MAX + 1));
+    if let Some(more) = &more {
+        names.truncate(NAMES_MAX - 1);
+        names.push(more);
+    }
+    Some(match names.split_last()? {
+        (only, []) => (*only).to_owned(),
+        (last, others) => format!("{} and {last}", others.join(", ")),
+    })
+}
+
+/// Returns one value of each of these facts as `a, b and c`.
+pub(crate) fn values<'a>(
+    facts: impl IntoIterator<Item = &'a Fact>,
+    value: fn(&Fact) -> &Option<Name>,
+) -> Option<String> {
+    and(facts.into_iter().filter_map(|fact| value(fact).as_deref()))
+}
+
+/// Begins a sentence with a capital, unless it begins with a name from the rows.
+pub(crate) fn sentence(text: &str) -> String {
+    let is_ours = ["this node", "node ", "a node", "another node"]
+        .iter()
+        .any(|it| text.starts_with(it));
+    match text.split_at_checked(1).filter(|_| is_ours) {
+        Some((first, rest)) => first.to_uppercase() + rest,
+        None => text.to_owned(),
+    }
+}
+
+/// Returns seconds as `16 ms`, `4.3 s`, `2 min 43 s` or `3 h 5 min`.
+pub(crate) fn span(seconds: f64) -> String {
+    let whole = Duration::try_from_secs_f64(seconds.round()).map_or(0, |it| it.as_secs());
+    match whole {
+        _ if seconds < 1.0 => format!("{:.0} ms", seconds.max(0.0) * 1_000.0),
+        ..60 => format!("{seconds:.1} s"),
+        60..3_600 => format!("{} min {} s", whole / 60, whole % 60),
+        _ => format!("{} h {} min", whole / 3_600, whole % 3_600 / 60),
+    }
+}

@@ -1,0 +1,104 @@
+//! A report as one web page, in the layout of the other reports.
+
+use layout::{Cell, Page, Text, Tone, list, table};
+
+use crate::{Cause, Certainty, Incident, Milestone, Outage, Replay, Report, Row};
+
+fn cells<const N: usize>(texts: [String; N]) -> Vec<Cell> {
+    texts.iter().map(|text| Cell::plain(text)).collect()
+}
+
+fn paragraphs<'a>(texts: impl IntoIterator<Item = &'a String>) -> String {
+    texts
+        .into_iter()
+        .map(|text| format!("<p>{}</p>\n", Text(text)))
+        .collect()
+}
+
+/// Returns a list under a heading inside an incident, or nothing if it is empty.
+fn part(heading: &str, lines: &[String]) -> String {
+    list(heading, lines).replacen("h2>", "h3>", 2)
+}
+
+impl Report {
+    /// Returns the page. The lab of each replay is inside it.
+    #[must_use]
+    pub fn html(&self) -> String {
+        let first = self.incidents.first();
+        let (verdict, tone) = match first.map(|it| (it.cause, it.certainty)) {
+            None => ("nothing understood".to_owned(), Tone::Doubtful),
+            Some((Cause::NoFault, _)) => ("no fault found".to_owned(), Tone::Good),
+            Some(_) if self.incidents.len() > 1 => {
+                (format!("{} incidents", self.incidents.len()), Tone::Bad)
+            }
+            Some((_, Certainty::Unknown)) => ("cause unknown".to_owned(), Tone::Doubtful),
+            Some((cause, certainty)) => (format!("{cause} ({certainty})"), Tone::Bad),
+        };
+        let numbered = (1..).zip(&self.incidents);
+        let mut body: String = numbered
+            .map(|(number, incident)| incident.html(number))
+            .collect();
+        body += &list("Notes", &self.notes);
+        body += "<h2>Files</h2>";
+        let files = self.files.iter().map(|file| {
+            let node = file.node.clone().unwrap_or_default();
+            cells([
+                file.name.clone(),
+                node,
+                file.rows.to_string(),
+                file.not_understood.to_string(),
+            ])
+        });
+        body += &table(["File", "Node", "Rows", "Not understood"], files);
+        let page = Page {
+            title: "What happened to the cluster".to_owned(),
+            verdict: (verdict, tone),
+            lead: first.map(|incident| incident.summary.clone()),
+            facts: vec![("Input", self.reading())],
+            body,
+        };
+        page.to_string()
+    }
+}
+
+impl Incident {
+    fn html(&self, number: usize) -> String {
+        let mut html = format!("<h2>Incident {number}: {}</h2>", Text(&self.heading()));
+        html += &paragraphs([&self.summary].into_iter().chain(&self.details));
+        html += &part(
+            "Down",
+            &Vec::from_iter(self.outages.iter().map(Outage::to_string)),
+        );
+        html += &part("Check next", &self.checks);
+        html += "<h3>Timeline</h3>";
+        html += &table(
+            ["Time", "Node", "What", "Row"],
+            self.timeline.iter().map(Row::cells).map(cells),
+        );
+        html.extend(
+            (self.rows_omitted > 0).then(|| format!("<p>And {} more rows.</p>", self.rows_omitted)),
+        );
+        html.extend(self.replays.iter().map(Replay::html));
+        html + &part("Assumed", &self.assumptions)
+    }
+}
+
+impl Replay {
+    fn html(&self) -> String {
+        let mut html = format!("<h3>{}</h3>", Text(&self.heading()));
+        let milestones = self.milestones.iter().map(Milestone::cells).map(cells);
+        html += &table(["Milestone", "Logs", "Simulator"], milestones);
+        html += &paragraphs(&self.differences);
+        for remedy in &self.remedies {
+            html += &format!(
+                "<p><b>Remedy, tested in the simulator:</b> {}</p>",
+                Text(&remedy.text)
+            );
+            html.extend(
+                (!remedy.powershell.is_empty())
+                    .then(|| format!("<pre>{}</pre>", Text(&remedy.powershell))),
+            );
+        }
+        html + &layout::lab_file(&self.lab)
+    }
+}

@@ -1,0 +1,31 @@
+//! Says what has happened to a cluster, from the facts in its logs.
+//!
+//! Start at [`Report::of`]. The rules in `nodes` and `resources` each turn a burst of related rows
+//! into a finding. `incidents` then decides which findings follow from an earlier one; each that
+//! does not is an incident, and gets its `timeline` and its `outages`. [`Report::replay`] plays the
+//! incidents in the simulator and compares the two.
+//!
+//! A cause is proven only by rows that are there, never by rows that are missing, because people
+//! bring extracts.
+
+mod cluster;
+mod finding;
+mod html;
+mod incidents;
+mod nodes;
+mod outages;
+mod replay;
+mod report;
+mod resources;
+mod status;
+mod text;
+mod timeline;
+
+pub use cluster::listed_cluster;
+pub use replay::{Milestone, Replay};
+pub use report::{Cause, Certainty, Class, Incident, Outage, Report, Row};
+pub use status::{STATUSES, Status};
+
+/// What to tell somebody whose input has no row of a log.
+pub const NOTHING_UNDERSTOOD: &str = "no row has the form of a cluster log, an event or SQL \
+    Server's ERRORLOG. Get-ClusterLog -TimeSpan 60 -Destination . writes the logs of all nodes";

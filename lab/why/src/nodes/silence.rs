@@ -1,0 +1,484 @@
+//! Why a node fell silent. The others cannot tell a lost power supply from a lost network, so each
+//! rule looks for a row that does, most of them in the silent node's own logs.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use audit::Fault;
+use logs::{Fact, Kind, Time};
+
+use super::burst::{Burst, LOSSES, ROUTES, subjects};
+use crate::finding::{Facts, Finding, and, span, values};
+use crate::{Cause, Certainty, Class};
+
+/// Two nodes miss each other's heartbeats at the same time if their warnings are at most so many
+/// seconds apart. Their clocks may differ by a second or two.
+const SAME_TIME: i64 = 5;
+/// A machine takes at least so many seconds to start again.
+const BOOT: f64 = 90.0;
+/// From this many nodes on, a loss at one moment is more often one of the network than of power.
+const MANY: usize = 3;
+
+const NETWORK_CHECK: &str = "Check the switches, firewalls (UDP and TCP 3343), and the adapters' \
+    drivers and discarded packets at that time.";
+
+/// Returns the finding of the first rule that applies.
+pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let rules = [
+        halted,
+        quorum_first,
+        adapter,
+        mutual,
+        crash,
+        terminated,
+        paused,
+        stopped_writing,
+    ];
+    let finding = rules.iter().find_map(|rule| rule(burst));
+    let mut finding = finding
+        .or_else(|| alive(burst))
+        .unwrap_or_else(|| undecided(burst));
+    finding.start = burst.start;
+    finding.details.extend(burst.details());
+    finding.facts.extend(burst.earlier_absence());
+    finding
+}
+
+/// Returns the class of a burst that began in the network.
+fn class(burst: &Burst<'_>) -> Class {
+    match burst.loss.or(burst.all().first_of(Kind::QuorumLost)) {
+        Some(_) => Class::NodeLost,
+        None => Class::Network,
+    }
+}
+
+fn lasting(seconds: Option<f64>) -> Option<Duration> {
+    Duration::try_from_secs_f64(seconds?.round().max(1.0)).ok()
+}
+
+fn writer(fact: &Fact) -> &str {
+    fact.node.as_deref().unwrap_or("a node")
+}
+
+/// Returns the row of this kind if it is among the first rows of the burst.
+fn begins_with<'a>(burst: &Burst<'a>, kind: Kind) -> Option<&'a Fact> {
+    let first = burst.all().next()?.at;
+    let before = burst.all().take_while(|fact| fact.at == first);
+    let has_symptom = before
+        .clone()
+        .any(|it| LOSSES.contains(&it.kind) || ROUTES.contains(&it.kind));
+    before
+        .first_of(kind)
+        .filter(|_| !has_symptom || kind == Kind::ServiceHalted)
+}
+
+fn halted<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let halt = begins_with(burst, Kind::ServiceHalted)?;
+    let reasons = values(burst.all().of(&[Kind::ServiceHalted]), |fact| &fact.object)?;
+    let summary = format!(
+        "The cluster service on {} ended by itself: {reasons}.",
+        writer(halt)
+    );
+    let finding = Finding::unknown(&burst.facts, Class::ServiceEnded, summary);
+    Some(service_advice(finding, halt))
+}
+
+fn terminated<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let end = begins_with(burst, Kind::ServiceTerminated)?;
+    let summary = format!(
+        "The cluster service on {} ended while Windows ran on; the rows do not show why.",
+        writer(end)
+    );
+    Some(service_advice(
+        Finding::unknown(&burst.facts, Class::ServiceEnded, summary),
+        end,
+    ))
+}
+
+fn service_advice<'a>(finding: Finding<'a>, end: &Fact) -> Finding<'a> {
+    let node = writer(end);
+    finding
+        .check(format!(
+            "Read the last errors in the cluster log of {node} before that time, and events 7024, \
+             7031 and 1000 in its System and Application logs."
+        ))
+        .played_as(
+            Fault::KillService(Vec::from_iter(end.node.as_deref().map(str::to_owned))),
+            None,
+        )
+}
+
+/// Quorum is lost before any node is: through the witness, or in rows that are missing.
+fn quorum_first<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let lost = begins_with(burst, Kind::QuorumLost)?;
+    let is_precise = lost.resolution.is_some_and(|step| step < 1_000);
+    let soon = |fact: &&Fact| fact.node == lost.node && fact.at <= lost.at.plus(SAME_TIME);
+    if burst.loss.is_some_and(|loss| !is_precise || soon(&loss)) {
+        return None;
+    }
+    let summary = "Quorum was lost, and the rows do not show which votes went first.".to_owned();
+    let finding = Finding::unknown(&burst.facts, Class::Quorum, summary);
+    Some(finding.or(&[Cause::NetworkLost, Cause::NodeDown, Cause::ClusterServiceStopped]).check(
+        "Add the cluster logs of all nodes, from two minutes before that time (Get-ClusterLog).",
+    ))
+}
+
+/// Finds an address that was removed just before its node's first lost route, and the seconds
+/// between them. Other removals do not count: the address of a role moves with the role.
+fn removed_address<'a>(burst: &Burst<'a>) -> Option<(&'a Fact, f64)> {
+    let removals = burst.around().of(&[Kind::AddressRemoved]);
+    removals.take(64).find_map(|removal| {
+        let first = burst.all().find(|fact| fact.node == removal.node)?;
+        let gap = first.at.since(removal.at);
+        (first.kind == Kind::RouteLost && (-0.05..2.0).contains(&gap)).then_some((removal, gap))
+    })
+}
+
+fn adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let failures = burst.all().of(&[Kind::InterfaceFailed]);
+    let failures = Vec::from_iter(failures.filter(|it| it.at <= burst.start.plus(60)));
+    let removal = removed_address(burst);
+    let nodes = failures.iter().flat_map(|fact| subjects(fact));
+    let nodes = Vec::from_iter(nodes.chain(removal.and_then(|(fact, _)| fact.node.as_deref())));
+    let names = and(nodes.iter().copied()).unwrap_or_else(|| "this node".to_owned());
+    // The cluster also calls an adapter failed that only reaches nobody, or whose node is off.
+    let has_lost_link =
+        |fact: &&Fact| removal.is_some_and(|(removal, _)| removal.node == fact.subject);
+    if removal.is_none() && mutual(burst).is_some() {
+        return None;
+    }
+    let (certainty, summary) = match (failures.first(), removal) {
+        (Some(_), _) => {
+            let network = values(failures.iter().copied(), |fact| &fact.detail);
+            let network = network.map(|it| format!(" on {it}")).unwrap_or_default();
+            let is_proven = failures.iter().any(has_lost_link);
+            let certainty = if is_proven {
+                Certainty::Proven
+            } else {
+                Certainty::Likely
+            };
+            (
+                certainty,
+                format!("The network adapter of {names}{network} failed."),
+            )
+        }
+        (None, Some((_, gap))) => {
+            let (gap, peer) = (span(gap), burst.silent_words());
+            let peer = if nodes.iter().any(|it| burst.silent.contains(it)) {
+                "the others"
+            } else {
+                &peer
+            };
+            let what =
+                format!("An address of {names} vanished {gap} before its route to {peer} did");
+            (
+                Certainty::Likely,
+                format!("{what}, so the fault is in its own adapter or link."),
+            )
+        }
+        (None, None) => return None,
+    };
+    let what = (class(burst), Cause::InterfaceFailed, certainty);
+    let mut finding = Finding::new(&burst.facts, what, summary);
+    finding.facts.extend(removal.map(|(fact, _)| fact));
+    let mut nodes = Vec::from_iter(nodes.into_iter().map(str::to_owned));
+    nodes.sort();
+    nodes.dedup();
+    let shared =
+        (nodes.len() > 1).then(|| "Several adapters failed, which points to a switch.".into());
+    let check = format!(
+        "In the System log of {names}, look for events of the adapter's driver at that time: a \
+         lost link, a reset, or an update."
+    );
+    let lasts = lasting(burst.absence());
+    Some(
+        finding
+            .detail(shared)
+            .check(check)
+            .played_as(Fault::AdapterDown(nodes), lasts),
+    )
+}
+
+/// Two nodes that each miss the other's heartbeats are both running.
+fn mutual<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let mut missed: BTreeMap<(&str, &str), Time> = BTreeMap::new();
+    let warnings = burst.all().of(&[Kind::HeartbeatsMissed]);
+    let (one, other) = warnings
+        .filter(|fact| fact.resolution.is_some())
+        .find_map(|fact| {
+            let local = fact.object.as_deref().or(fact.node.as_deref())?;
+            let remote = fact.subject.as_deref().filter(|remote| *remote != local)?;
+            missed.insert((local, remote), fact.at);
+            let is_of_loss = burst
+                .loss
+                .is_none_or(|loss| fact.at <= loss.at.plus(SAME_TIME))
+                && [local, remote]
+                    .iter()
+                    .any(|node| burst.silent.contains(node));
+            let back = missed.get(&(remote, local)).filter(|_| is_of_loss)?;
+            (fact.at <= back.plus(SAME_TIME)).then_some((remote, local))
+        })?;
+    let summary = format!(
+        "The network between {one} and {other} failed: both were running, and each missed the \
+         other's heartbeats."
+    );
+    let finding = Finding::new(
+        &burst.facts,
+        (class(burst), Cause::NetworkLost, Certainty::Proven),
+        summary,
+    );
+    Some(finding.check(NETWORK_CHECK).played_as(
+        Fault::Partition(burst.silent_nodes()),
+        lasting(burst.absence()),
+    ))
+}
+
+fn crash<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let is_alone = burst.all().all(|fact| fact.kind == Kind::UncleanShutdown);
+    let mut rows = burst.all().of(&[Kind::UncleanShutdown]);
+    let row = rows.find(|it| is_alone || it.node.is_none() || burst.is_by_silent(it))?;
+    // A node that has logged the loss itself was running then, and stopped only later.
+    let is_earlier = |fact: &Fact| fact.kind != Kind::UncleanShutdown && fact.at < row.at;
+    if row.node.is_some()
+        && burst
+            .all()
+            .any(|fact| fact.node == row.node && is_earlier(fact))
+    {
+        return None;
+    }
+    let certainty = if is_alone || row.node.is_some() {
+        Certainty::Proven
+    } else {
+        Certainty::Likely
+    };
+    let node = if is_alone {
+        writer(row).to_owned()
+    } else {
+        burst.silent_words()
+    };
+    let summary = format!(
+        "{node} lost power, crashed or was reset: Windows reports an unclean shutdown at its next \
+         start."
+    );
+    let finding = Finding::new(
+        &burst.facts,
+        (Class::NodeLost, Cause::NodeDown, certainty),
+        summary,
+    );
+    let nodes = if is_alone {
+        Vec::from_iter(row.node.as_deref().map(str::to_owned))
+    } else {
+        burst.silent_nodes()
+    };
+    Some(
+        finding
+            .check(hardware_check(&node))
+            .played_as(Fault::PowerOff(nodes), lasting(burst.absence())),
+    )
+}
+
+fn hardware_check(node: &str) -> String {
+    format!(
+        "In the System log of {node}, events 41 and 6008 confirm it, and 1001 names a bug check. \
+         Otherwise read the log of its management controller or hypervisor."
+    )
+}
+
+/// Returns the last row of the cluster log of the first silent node, if that log is whole.
+fn own_log_end(burst: &Burst<'_>) -> Option<Time> {
+    let node = burst.silent.first()?;
+    let own = burst
+        .logs
+        .files
+        .iter()
+        .filter(|it| it.is_whole && it.node.as_deref() == Some(node));
+    own.filter_map(|file| file.last_row).max()
+}
+
+/// The silent node notices nothing until later, and is still the same process then.
+fn paused<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    own_log_end(burst)?;
+    let warned = burst.all().of(&ROUTES).next()?;
+    let mut own = burst
+        .later()
+        .filter(|fact| burst.is_by_silent(fact) && fact.at > burst.start.plus(2));
+    let first = own.next().filter(|fact| fact.at > warned.at.plus(2))?;
+    let mut same_moment = own
+        .take_while(|fact| fact.at <= first.at.plus(SAME_TIME))
+        .chain([first]);
+    if same_moment.any(|it| matches!(it.kind, Kind::ServiceRestarted | Kind::HeartbeatsMissed)) {
+        return None;
+    }
+    let (node, took) = (burst.silent_words(), first.at.since(burst.start));
+    let summary = format!(
+        "{node} seems to have stood still for {}: it logged nothing while the others missed it, \
+         and then went on in the same process.",
+        span(took)
+    );
+    let check = format!(
+        "Look for a snapshot, a backup or a live migration of {node} at its hypervisor, and for \
+         exhausted processors or memory."
+    );
+    let finding = Finding::unknown(&burst.facts, class(burst), summary).check(check);
+    Some(finding.played_as(Fault::Freeze(burst.silent_nodes()), lasting(Some(took))))
+}
+
+/// The silent node's log breaks off, and goes on with a new process or not at all.
+fn stopped_writing<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let loss = burst.loss?;
+    let restart = burst
+        .later()
+        .find(|it| it.kind == Kind::ServiceRestarted && burst.is_by_silent(it));
+    let last_row = match restart {
+        Some(restart) => Time(restart.at.0 - restart.detail.as_ref()?.parse::<i64>().ok()?),
+        None => own_log_end(burst)?,
+    };
+    let warned = burst.all().of(&ROUTES).next().unwrap_or(loss);
+    if last_row >= warned.at {
+        return None;
+    }
+    let node = burst.silent_words();
+    let then = if restart.is_some() {
+        ", and goes on with a new process"
+    } else {
+        ""
+    };
+    let summary = format!(
+        "{node} has probably lost power or crashed: its log breaks off without a word before the \
+         others miss it{then}."
+    );
+    let what = (Class::NodeLost, Cause::NodeDown, Certainty::Likely);
+    let mut finding = Finding::new(&burst.facts, what, summary).check(hardware_check(&node));
+    finding.facts.extend(restart);
+    Some(finding.played_as(
+        Fault::PowerOff(burst.silent_nodes()),
+        lasting(burst.absence()),
+    ))
+}
+
+/// Something shows that the silent node was running, or that the network was at fault.
+fn alive<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let has = |kinds: &[Kind]| burst.all().of(kinds).next().is_some();
+    let is_call = |fact: &&Fact| fact.at > burst.start && burst.is_about_silent(fact);
+    let lost = burst
+        .silent
+        .len()
+        .max(burst.members_left().unwrap_or(0).saturating_sub(1));
+    let signs = [
+        (
+            has(&[Kind::WitnessNewer]),
+            "the other side went on to take the witness",
+        ),
+        (
+            burst
+                .all()
+                .any(|fact| burst.is_by_silent(fact) && fact.at <= burst.noticed().plus(SAME_TIME)),
+            "both sides logged the loss",
+        ),
+        (
+            burst
+                .around()
+                .of(&[Kind::PeerConnects])
+                .any(|fact| is_call(&fact)),
+            "a connection from there came in at about the same time",
+        ),
+        (
+            has(&[Kind::Reconnected]),
+            "the connection came back by itself",
+        ),
+        (
+            has(&[
+                Kind::NetworkPartitioned,
+                Kind::NetworkDown,
+                Kind::ConnectivityLost,
+            ]),
+            "the cluster reports a failed network",
+        ),
+        (
+            has(&[Kind::InterfaceUnreachable]) && burst.loss.is_none(),
+            "an adapter was unreachable",
+        ),
+        (lost >= MANY, "many nodes were lost at once"),
+    ];
+    let (_, sign) = signs.into_iter().find(|(is_there, _)| *is_there)?;
+    let summary = match burst.silent.is_empty() {
+        true => format!("The nodes have probably lost their network: {sign}."),
+        false => {
+            let (observers, silent) = (burst.observers(), burst.silent_words());
+            format!(
+                "{observers} stopped hearing {silent}, probably because of the network: {sign}."
+            )
+        }
+    };
+    let what = (class(burst), Cause::NetworkLost, Certainty::Likely);
+    let finding = Finding::new(&burst.facts, what, summary).or(&[Cause::InterfaceFailed]);
+    let lasts = lasting(
+        burst
+            .absence()
+            .filter(|seconds| *seconds > burst.noticed().since(burst.start)),
+    );
+    Some(
+        finding
+            .check(NETWORK_CHECK)
+            .check(deciding_log(burst))
+            .played_as(Fault::Partition(burst.silent_nodes()), lasts),
+    )
+}
+
+fn deciding_log(burst: &Burst<'_>) -> String {
+    format!(
+        "The cluster log and the System log of {} decide it: missed heartbeats there mean the \
+         network, events 41 and 6008 a loss of power, and a gap without a restart a pause.",
+        burst.silent_words()
+    )
+}
+
+fn undecided<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let (observers, silent, absence) = (burst.observers(), burst.silent_words(), burst.absence());
+    let has_routes = burst.all().of(&ROUTES).next().is_some();
+    let (causes, summary): (&[Cause], _) = match (class(burst), has_routes) {
+        (Class::Network, _) => (
+            &[Cause::NetworkLost],
+            format!(
+                "{observers} missed heartbeats of {silent}, and no row shows a node removed: the \
+                 network dropped them, or the node stood still."
+            ),
+        ),
+        (_, true) => (
+            match absence.is_some_and(|seconds| seconds >= BOOT) {
+                true => &[Cause::NodeDown, Cause::NetworkLost],
+                false => &[Cause::NetworkLost, Cause::NodeDown],
+            },
+            format!(
+                "{observers} stopped hearing {silent}, which may have lost its power or its \
+                 network, or stood still; these rows cannot tell."
+            ),
+        ),
+        (_, false) => (
+            &[
+                Cause::Unknown,
+                Cause::NetworkLost,
+                Cause::NodeDown,
+                Cause::ClusterServiceStopped,
+            ],
+            format!(
+                "{silent} left the cluster. It may have lost its power or its network, or its \
+                 cluster service ended; these rows cannot tell."
+            ),
+        ),
+    };
+    let finding = Finding::new(
+        &burst.facts,
+        (class(burst), causes[0], Certainty::Unknown),
+        summary,
+    );
+    let finding = finding.or(&causes[1..]).check(deciding_log(burst));
+    if finding.class == Class::Network {
+        return finding;
+    }
+    let (nodes, lasts) = (burst.silent_nodes(), lasting(absence));
+    finding
+        .played_as(Fault::PowerOff(nodes.clone()), lasts)
+        .played_as(Fault::Partition(nodes.clone()), lasts)
+        .played_as(Fault::Freeze(nodes), lasts)
+}

@@ -1,0 +1,136 @@
+//! Which roles an incident took down, and for how long.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use logs::{Fact, Kind, Logs, Name, Time};
+
+use crate::finding::Finding;
+use crate::resources::is_sql_server;
+use crate::{Class, Outage};
+
+/// The most rows after an incident that are searched for the return of its roles.
+const SEARCH_MAX: usize = 50_000;
+/// A role that goes down later than so many seconds after the last row is not part of it.
+const AFTERMATH: i64 = 60;
+
+/// What a row says of a role, or of one of its resources.
+enum Change<'a> {
+    Down(Option<&'a Name>),
+    /// Its node was lost, so it has been down since the incident began.
+    Orphaned,
+    Up(Option<&'a Name>),
+}
+
+fn change(fact: &Fact) -> Option<Change<'_>> {
+    let (resource, from) = (fact.subject.as_ref(), fact.object.as_deref());
+    let state = fact.detail.as_deref().unwrap_or_default();
+    let is_sql = resource.is_some_and(|service| is_sql_server(service));
+    Some(match (fact.kind, state) {
+        (Kind::RoleMoved, "NodeDown") | (Kind::RoleState, "Orphaned") => Change::Orphaned,
+        (Kind::RoleState, "Online" | "moved") | (Kind::ReplicaState, "PRIMARY_NORMAL") => {
+            Change::Up(None)
+        }
+        (Kind::WindowsService, "running") if is_sql => Change::Up(None),
+        (Kind::ResourceOnline, _) | (Kind::ResourceState, "Online") => Change::Up(resource),
+        (Kind::ResourceState, _) if from == Some("Online") => Change::Down(resource),
+        (Kind::ReplicaState, _) if from == Some("PRIMARY_NORMAL") => Change::Down(None),
+        (Kind::WindowsService, "stopped") | (Kind::WindowsServiceCrashed, _) if is_sql => {
+            Change::Down(None)
+        }
+        (Kind::ResourceTerminated | Kind::HealthCheckFailed | Kind::ResourceFailed, _) => {
+            Change::Down(resource)
+        }
+        (Kind::LeaseExpired | Kind::OnlineFailed | Kind::HostRestarted, _) => {
+            Change::Down(resource)
+        }
+        (Kind::ThresholdReached, _) => Change::Down(None),
+        _ => return None,
+    })
+}
+
+/// The state of one role during an incident.
+struct Role<'a> {
+    from: Option<Time>,
+    /// Its resources that are down; `None` is the role as a whole.
+    down: BTreeSet<Option<&'a Name>>,
+    /// The row with which it was last back.
+    back: Option<&'a Fact>,
+}
+
+impl<'a> Role<'a> {
+    fn apply(&mut self, change: &Change<'a>, fact: &'a Fact) {
+        // A node that comes back ends its own copy of a role that has long run elsewhere.
+        let is_stale = self
+            .back
+            .is_some_and(|back| back.node.is_some() && back.node != fact.node);
+        match *change {
+            Change::Down(_) | Change::Orphaned if is_stale => {}
+            Change::Down(part) => drop(self.down.insert(part)),
+            Change::Orphaned => drop(self.down.insert(None)),
+            Change::Up(part) => {
+                let was_down = !self.down.is_empty();
+                // Before 2016 no row says that a whole role is online, so its last resource counts.
+                self.down
+                    .retain(|down| part.is_some() && down.is_some() && *down != part);
+                let is_part_of_return = self
+                    .back
+                    .is_some_and(|back| fact.at <= back.at.plus(AFTERMATH));
+                if self.down.is_empty() && (was_down || is_part_of_return && !is_stale) {
+                    self.back = Some(fact);
+                }
+            }
+        }
+    }
+}
+
+/// Returns the outages that begin between the `first` and the `last` row of an incident. One that
+/// has not ended when the `next` incident begins has no end.
+pub(crate) fn of(
+    logs: &Logs,
+    root: &Finding<'_>,
+    (first, last): (Time, Time),
+    next: Option<Time>,
+) -> Vec<Outage> {
+    let mut roles: BTreeMap<&Name, Role<'_>> = BTreeMap::new();
+    let end = next.map_or(Time(i64::MAX), |next| Time(next.0 - 1));
+    let mut silence = (root.class == Class::NodeLost).then_some(root.start);
+    for fact in logs.between(first, end).iter().take(SEARCH_MAX) {
+        let (Some(change), Some(name)) =
+            (change(fact), fact.role.as_ref().or(fact.subject.as_ref()))
+        else {
+            continue;
+        };
+        let is_up = matches!(change, Change::Up(_));
+        if !is_up && fact.at > last.plus(AFTERMATH) {
+            silence = None;
+            continue;
+        }
+        if !is_up {
+            let role = roles.entry(name).or_insert_with(|| Role {
+                from: fact.resolution.map(|_| fact.at),
+                down: BTreeSet::new(),
+                back: None,
+            });
+            let since = silence.filter(|_| matches!(change, Change::Orphaned));
+            role.from = role
+                .from
+                .map(|from| since.map_or(from, |since| from.min(since)));
+        }
+        if let Some(role) = roles.get_mut(name) {
+            role.apply(&change, fact);
+        }
+    }
+    let outage = |(name, role): (&Name, Role<'_>)| {
+        let back = role
+            .back
+            .filter(|back| role.down.is_empty() && back.resolution.is_some());
+        let to = back.map(|back| back.at);
+        Outage {
+            role: name.to_string(),
+            from: role.from,
+            to,
+            seconds: to.zip(role.from).map(|(to, from)| to.since(from)),
+        }
+    };
+    roles.into_iter().map(outage).collect()
+}

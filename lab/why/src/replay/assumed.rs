@@ -1,0 +1,341 @@
+//! The smallest cluster that fits the rows of an incident, for logs that come without listings.
+
+use std::collections::BTreeSet;
+
+use audit::{Fault, ResourceFault, Subject};
+use base::Generation;
+use logs::{Fact, Kind, Logs, Source};
+
+use crate::finding::Facts;
+use crate::nodes::heartbeat_threshold;
+use crate::resources::is_witness;
+
+/// The most nodes of an assumed cluster.
+const NODES_MAX: usize = 16;
+/// The one role of an assumed cluster, and its resources.
+const ROLE: &str = "app";
+const DISK: &str = "disk";
+const WITNESS: &str = "File Share Witness";
+
+/// Selectors, words of YAML and names of the lab, which no node may have.
+const TAKEN: [&str; 14] = [
+    "all",
+    "any",
+    "minority",
+    "majority",
+    "coordinator",
+    "null",
+    "true",
+    "false",
+    "none",
+    "cluster",
+    "fsw",
+    "san",
+    "lan",
+    ROLE,
+];
+
+/// An assumed cluster, and the incident in its names.
+pub(super) struct Assumed {
+    pub(super) subject: Subject,
+    pub(super) incident: audit::Incident,
+    /// What is assumed, for people.
+    pub(super) words: String,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Witness {
+    None,
+    Share,
+    Disk,
+}
+
+/// What the rows say of the cluster.
+struct Shape {
+    /// The nodes of the fault first.
+    nodes: Vec<String>,
+    /// How many of them the fault is about.
+    affected: usize,
+    witness: Witness,
+    release: Generation,
+    threshold: Option<u64>,
+    has_sql: bool,
+    /// The name of the role's main resource.
+    main: String,
+    /// Whether the role starts on a node that the fault is not about.
+    is_role_elsewhere: bool,
+}
+
+impl Assumed {
+    pub(super) fn of(
+        logs: &Logs,
+        real: &[Fact],
+        incident: &audit::Incident,
+    ) -> Result<Self, String> {
+        let shape = Shape::of(logs, real, &incident.fault)?;
+        let checked = file::check("assumed.lab.yaml", shape.lab_file().as_bytes());
+        let error = checked
+            .diagnostics
+            .iter()
+            .find(|it| it.severity == file::Severity::Error);
+        let error = error.map(|it| it.message.clone()).unwrap_or_default();
+        let subject = Subject::of_lab(&checked.lab.ok_or(error)?).map_err(|why| why.to_string())?;
+        let nodes = shape.nodes[..shape.affected].to_vec();
+        let fault = match &incident.fault {
+            Fault::PowerOff(_) => Fault::PowerOff(nodes),
+            Fault::Freeze(_) => Fault::Freeze(nodes),
+            Fault::Partition(_) => Fault::Partition(nodes),
+            Fault::AdapterDown(_) => Fault::AdapterDown(nodes),
+            Fault::StopService(_) => Fault::StopService(nodes),
+            Fault::KillService(_) => Fault::KillService(nodes),
+            Fault::Witness => Fault::Witness,
+            Fault::Move(_) => Fault::Move(None),
+            Fault::Resource(real, fault) => {
+                let name = match real.as_deref() {
+                    _ if is_of_disk(*fault) => DISK,
+                    Some(real) if real.ends_with(" Witness") && shape.witness == Witness::Share => {
+                        WITNESS
+                    }
+                    _ => &shape.main,
+                };
+                Fault::Resource(Some(name.to_owned()), *fault)
+            }
+        };
+        Ok(Self {
+            subject,
+            words: shape.words(),
+            incident: audit::Incident {
+                fault,
+                lasts: incident.lasts,
+                roles: Vec::new(),
+            },
+        })
+    }
+}
+
+fn is_of_disk(fault: ResourceFault) -> bool {
+    matches!(
+        fault,
+        ResourceFault::DiskOffline | ResourceFault::ReservationTaken
+    )
+}
+
+/// Returns the release by its build, or else by the wording of the rows.
+fn release(logs: &Logs, real: &[Fact]) -> Generation {
+    let by_build = logs
+        .build
+        .and_then(|build| Generation::ALL.into_iter().rfind(|it| it.build() <= build));
+    let warning = real
+        .of(&[Kind::HeartbeatsMissed])
+        .find_map(|fact| fact.detail.as_deref());
+    let is_old = real
+        .of(&[Kind::RouteLost])
+        .any(|fact| fact.source == Source::OldRelease);
+    by_build.unwrap_or(match warning {
+        _ if is_old => Generation::V2003,
+        Some("two") => Generation::V2012R2,
+        Some("two-fifth") => Generation::V2016,
+        _ => Generation::V2022,
+    })
+}
+
+/// Returns the real name of the fault's resource, for the commands of remedies, if a lab may have
+/// it.
+fn main_resource(fault: &Fault) -> String {
+    let is_plain = |name: &&String| {
+        let is_free = !name.eq_ignore_ascii_case(DISK)
+            && !name.ends_with(" Witness")
+            && !name.starts_with("Cluster ");
+        is_free
+            && name.len() < 64
+            && name.starts_with(|it: char| it.is_ascii_alphabetic())
+            && name
+                .chars()
+                .all(|it| it.is_ascii_alphanumeric() || " _-()".contains(it))
+    };
+    match fault {
+        Fault::Resource(name, _) => name.as_ref().filter(is_plain).cloned(),
+        _ => None,
+    }
+    .unwrap_or_else(|| "YOUR_RESOURCE".to_owned())
+}
+
+impl Shape {
+    fn of(logs: &Logs, real: &[Fact], fault: &Fault) -> Result<Self, String> {
+        let has = |kinds: &[Kind]| real.of(kinds).next().is_some();
+        let is_of_nodes = !matches!(fault, Fault::Witness | Fault::Move(_) | Fault::Resource(..));
+        let left = real
+            .of(&[Kind::QuorumLost])
+            .find_map(|it| Some(it.detail.as_ref()?.split(' ').count()));
+        let named = fault.nodes().len().max(1);
+        let is_other = |fact: &&Fact| {
+            !fault
+                .nodes()
+                .iter()
+                .any(|it| fact.node.as_deref() == Some(it))
+        };
+        // The side that has lost quorum was no majority.
+        let has_lost = real.of(&[Kind::QuorumLost]).any(|fact| is_other(&fact));
+        let (affected, others) = match left.filter(|_| has_lost && is_of_nodes) {
+            Some(left) => (named.max(left), left),
+            None => (named, logs.nodes.len().saturating_sub(named).max(1)),
+        };
+        if affected + others > NODES_MAX {
+            return Err(format!(
+                "a cluster of more than {NODES_MAX} nodes needs its listings"
+            ));
+        }
+        let is_share = |kind: &logs::Name| kind.ends_with(" Witness");
+        let witness = match () {
+            () if logs.types.values().any(is_share)
+                || real.iter().any(|it| is_witness(logs, it)) =>
+            {
+                Witness::Share
+            }
+            () if has(&[Kind::WitnessWon]) => Witness::Disk,
+            () if has(&[Kind::WitnessNewer, Kind::OneVoteShort]) => Witness::Share,
+            () if has_lost => Witness::None,
+            () => Witness::Share,
+        };
+        let is_generic = |fault| {
+            use ResourceFault::{Fails, Hangs, StaysBroken};
+            is_of_disk(fault) || matches!(fault, Fails | StaysBroken | Hangs)
+        };
+        let is_sql = matches!(fault, Fault::Resource(_, fault) if !is_generic(*fault));
+        Ok(Self {
+            nodes: node_names(logs, fault, (affected, others)),
+            affected,
+            witness,
+            release: release(logs, real),
+            threshold: heartbeat_threshold(real).filter(|it| (3..=120).contains(it)),
+            has_sql: is_sql || is_of_nodes && has(&[Kind::ReplicaState, Kind::LeaseExpired]),
+            main: main_resource(fault),
+            is_role_elsewhere: real
+                .of(&[Kind::ResourceTerminated, Kind::ReplicaState])
+                .any(|fact| {
+                    is_of_nodes
+                        && is_other(&fact)
+                        && fact
+                            .object
+                            .as_deref()
+                            .is_none_or(|it| it == "PRIMARY_NORMAL")
+                }),
+        })
+    }
+
+    fn lab_file(&self) -> String {
+        let nodes = self
+            .nodes
+            .iter()
+            .map(|node| format!("  {node}: {{ networks: [lan] }}\n"));
+        let (endpoints, witness) = match self.witness {
+            Witness::None => ("", "none"),
+            Witness::Share => (
+                "endpoints:\n  fsw: { kind: smb-share, network: lan, address: 10.0.0.250 }\n",
+                "{ share: fsw }",
+            ),
+            Witness::Disk => ("", "{ disk: san/quorum }"),
+        };
+        let threshold = self
+            .threshold
+            .map(|it| format!("  SameSubnetThreshold: {it}\n"));
+        let (hit, other) = (&self.nodes[0], &self.nodes[self.affected]);
+        let (first, second) = if self.is_role_elsewhere {
+            (other, hit)
+        } else {
+            (hit, other)
+        };
+        let main = file::edit::quote(&self.main);
+        let resources = match self.has_sql {
+            true => {
+                let mode = "{ commit: synchronous, failover: automatic }";
+                format!(
+                    "        {main}:\n          type: SQL Server Availability Group\n          \
+                     replicas:\n            {first}: {mode}\n            {second}: {mode}\n"
+                )
+            }
+            false => format!(
+                "        {DISK}: {{ type: Physical Disk, lun: san/data }}\n        \
+                 {main}: {{ type: Generic Application, command: sleep 86400, depends: {DISK} }}\n"
+            ),
+        };
+        format!(
+            "lab: 4\nname: incident\nnetworks:\n  lan: {{ subnet: 10.0.0.0/24 }}\nnodes:\n{}\
+             storage:\n  san: {{ kind: iscsi, luns: {{ quorum: 1GiB, data: 10GiB }} }}\n{endpoints}\
+             cluster:\n  name: CLUSTER\n  address: 10.0.0.100\n  release: {}\n  witness: \
+             {witness}\n\
+             {}  roles:\n    {ROLE}:\n      PreferredOwners: [{first}]\n      resources:\n\
+             {resources}",
+            nodes.collect::<String>(),
+            self.release.label(),
+            threshold.unwrap_or_default(),
+        )
+    }
+
+    fn words(&self) -> String {
+        let witness = match self.witness {
+            Witness::None => "no witness",
+            Witness::Share => "a witness share",
+            Witness::Disk => "a witness disk",
+        };
+        let role = if self.has_sql {
+            "one availability group"
+        } else {
+            "one role with a disk"
+        };
+        let timers = match self.threshold {
+            Some(threshold) => {
+                format!("SameSubnetThreshold {threshold} as the rows imply, and default settings")
+            }
+            None => "default settings".to_owned(),
+        };
+        let hit = (self.affected > 1).then(|| format!(", of which {} are hit", self.affected));
+        let hit = hit.unwrap_or_default();
+        format!(
+            "Without listings the lab assumes Server {}, {} nodes on one network{hit}, {witness}, \
+             {role}, {timers}. Differences and remedies depend on that; add the collector's \
+             cluster.json.",
+            self.release.label(),
+            self.nodes.len(),
+        )
+    }
+}
+
+/// Returns names for the `affected` nodes and then the `others`: the real ones where a lab may
+/// have them.
+fn node_names(logs: &Logs, fault: &Fault, (affected, others): (usize, usize)) -> Vec<String> {
+    let is_valid = |name: &&str| {
+        let is_plain = name
+            .chars()
+            .all(|it| it.is_ascii_alphanumeric() || it == '-');
+        let is_word = TAKEN.iter().any(|word| word.eq_ignore_ascii_case(name));
+        is_plain
+            && !is_word
+            && name.len() <= 15
+            && name.starts_with(|it: char| it.is_ascii_alphabetic())
+    };
+    let own = fault.nodes().iter().map(String::as_str);
+    let rest = logs
+        .nodes
+        .iter()
+        .map(|name| &**name)
+        .filter(|name| !own.clone().any(|it| it == *name));
+    let mut used = BTreeSet::new();
+    let mut pick = |real: Vec<&str>, count: usize, stem: &str| {
+        let made_up = (1..).map(|number| format!("{stem}{number}"));
+        let all = real
+            .into_iter()
+            .filter(is_valid)
+            .map(str::to_owned)
+            .chain(made_up);
+        Vec::from_iter(
+            all.filter(|name| used.insert(name.to_lowercase()))
+                .take(count),
+        )
+    };
+    [
+        pick(own.clone().collect(), affected, "hit"),
+        pick(rest.collect(), others, "other"),
+    ]
+    .concat()
+}

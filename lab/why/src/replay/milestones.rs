@@ -1,0 +1,141 @@
+//! The milestones of an incident, which are taken from real and from simulated rows alike.
+
+use logs::{Fact, Kind};
+use serde::Serialize;
+
+use crate::finding::span;
+use crate::resources::fails_while_online;
+
+/// By how many seconds a milestone may differ, beside a tenth of its time. Heartbeats and clocks
+/// of different nodes each account for a second.
+const TOLERANCE: f64 = 2.5;
+
+/// Something that happens in an incident, in seconds after the first one that both sides have.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Milestone {
+    /// What happens.
+    pub what: &'static str,
+    /// Whether the logs have it.
+    pub is_in_logs: bool,
+    /// When the logs have it; `None` also if its row has no time.
+    pub real: Option<f64>,
+    /// When the simulator has it.
+    pub simulated: Option<f64>,
+}
+
+/// What a milestone is, how its row is known, and whether the cluster's own timers decide its time.
+type Definition = (&'static str, fn(&Fact) -> bool, bool);
+
+const MILESTONES: [Definition; 10] = [
+    (
+        "heartbeats are missed",
+        |it| it.kind == Kind::HeartbeatsMissed,
+        true,
+    ),
+    (
+        "a route or a node is lost",
+        |it| matches!(it.kind, Kind::RouteLost | Kind::NodeLost),
+        true,
+    ),
+    ("a node is removed", |it| it.kind == Kind::NodeRemoved, true),
+    ("the witness is won", |it| it.kind == Kind::WitnessWon, true),
+    ("quorum is lost", |it| it.kind == Kind::QuorumLost, true),
+    ("a call times out", |it| it.kind == Kind::Deadlock, true),
+    ("SQL Server fails its check", is_sql_failure, true),
+    ("a resource fails", is_failure, false),
+    (
+        "a role gets a new owner",
+        |it| it.kind == Kind::RoleMoved,
+        false,
+    ),
+    ("a role is online", is_online, false),
+];
+
+fn is_sql_failure(fact: &Fact) -> bool {
+    use Kind::{HealthReportMissing, LeaseExpired, SqlComponentError, SqlNotRunning};
+    [
+        LeaseExpired,
+        HealthReportMissing,
+        SqlNotRunning,
+        SqlComponentError,
+    ]
+    .contains(&fact.kind)
+}
+
+fn is_failure(fact: &Fact) -> bool {
+    matches!(fact.kind, Kind::HealthCheckFailed | Kind::ResourceFailed) || fails_while_online(fact)
+}
+
+fn is_online(fact: &Fact) -> bool {
+    let is_state = matches!(fact.detail.as_deref(), Some("Online" | "PRIMARY_NORMAL"));
+    is_state && matches!(fact.kind, Kind::RoleState | Kind::ReplicaState)
+}
+
+/// Returns whether the real rows include those of the nodes of the fault (`is_lost`), or else of
+/// the other nodes. The simulated logs of a side that is missing there are not compared.
+pub(super) fn has_side(real: &[Fact], incident: &audit::Incident, is_lost: bool) -> bool {
+    let nodes = incident.fault.nodes();
+    let is_of_lost = |fact: &Fact| {
+        fact.node
+            .as_deref()
+            .is_some_and(|it| nodes.iter().any(|node| node == it))
+    };
+    nodes.is_empty() || real.iter().any(|fact| is_of_lost(fact) == is_lost)
+}
+
+/// Returns the milestones of both, and their differences. A milestone that the real rows lack is
+/// a difference only if they are from a log that `is_whole`.
+pub(super) fn compare(
+    real: &[Fact],
+    simulated: &[Fact],
+    is_whole: bool,
+) -> (Vec<Milestone>, Vec<String>) {
+    let found = MILESTONES
+        .map(|(_, is_it, _)| [real, simulated].map(|facts| facts.iter().find(|it| is_it(it))));
+    let timed = |fact: &&Fact| fact.resolution.is_some();
+    let anchor = found
+        .iter()
+        .find_map(|[real, simulated]| real.filter(timed).zip(*simulated));
+    let (mut milestones, mut differences) = (Vec::new(), Vec::new());
+    for ((what, _, is_timed), [in_logs, played]) in MILESTONES.into_iter().zip(found) {
+        let since = |fact: Option<&Fact>, first: Option<&Fact>| Some(fact?.at.since(first?.at));
+        let milestone = Milestone {
+            what,
+            is_in_logs: in_logs.is_some(),
+            real: since(
+                in_logs.filter(timed),
+                anchor.map(|it| it.0).or(real.first()),
+            ),
+            simulated: since(played, anchor.map(|it| it.1).or(simulated.first())),
+        };
+        let steps = in_logs
+            .into_iter()
+            .chain(anchor.map(|it| it.0))
+            .filter_map(|it| it.resolution);
+        let tolerance = TOLERANCE + f64::from(steps.max().unwrap_or(0)) / 1_000.0;
+        differences.extend(match (in_logs, milestone.real, milestone.simulated) {
+            (None, _, None) => continue,
+            (Some(_), _, None) => Some(format!("In the logs {what}, and in the simulator not.")),
+            (None, ..) => {
+                is_whole.then(|| format!("In the simulator {what}, and in the logs not."))
+            }
+            (_, Some(real), Some(simulated)) if is_timed && anchor.is_some() => {
+                let (gap, side) = (
+                    (real - simulated).abs(),
+                    if real > simulated { "later" } else { "earlier" },
+                );
+                (gap > tolerance + real.abs() / 10.0).then(|| {
+                    format!(
+                        "In the logs {what} {} {side} than in the simulator.",
+                        span(gap)
+                    )
+                })
+            }
+            _ => None,
+        });
+        milestones.push(milestone);
+    }
+    let time = |milestone: &Milestone| milestone.real.or(milestone.simulated).unwrap_or(0.0);
+    milestones.sort_by(|one, other| time(one).total_cmp(&time(other)));
+    (milestones, differences)
+}

@@ -1,0 +1,168 @@
+//! Plays incidents in the simulator, and compares the real logs with the simulated ones.
+
+mod assumed;
+mod milestones;
+
+use std::io::Cursor;
+use std::time::Duration;
+
+use audit::{Fault, Prevention, Progress, Rehearsal, ResourceFault, Subject};
+use logs::{Fact, Kind, Logs, Options, Reader, Time};
+use serde::Serialize;
+
+use crate::finding::Facts;
+use crate::{Incident, Report};
+use assumed::Assumed;
+
+pub use milestones::Milestone;
+
+/// The most incidents that are replayed.
+const REPLAYED_MAX: usize = 5;
+/// How much longer than its timeout a pause is taken to be if the rows do not show its end.
+const PAUSE_MARGIN: u64 = 5;
+/// The longest fault that is played with its end.
+const LASTS_MAX: Duration = Duration::from_secs(900);
+
+/// What a replay needs to know of an incident.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Setting {
+    /// The faults that fit, each with how long it lasted if the rows show that.
+    pub(crate) faults: Vec<(Fault, Option<Duration>)>,
+    /// The times of its first and its last row.
+    pub(crate) window: (Time, Time),
+}
+
+/// One fault that fits an incident, as the simulator plays it.
+#[derive(Clone, Debug, Serialize)]
+pub struct Replay {
+    /// The fault.
+    pub fault: String,
+    /// What happened when, in the logs and in the simulator.
+    pub milestones: Vec<Milestone>,
+    /// Where the two differ.
+    pub differences: Vec<String>,
+    /// The changes with which the simulated incident does less harm.
+    pub remedies: Vec<Prevention>,
+    /// The lab file that plays it.
+    pub lab: String,
+}
+
+impl Report {
+    /// Replays the newest incidents with a fault on the listed `cluster`, or without one on a
+    /// cluster that is assumed from the rows.
+    pub fn replay(&mut self, logs: &Logs, cluster: Option<&Subject>, progress: Progress<'_>) {
+        let incidents = self.incidents.iter_mut();
+        let mut playable = Vec::from_iter(incidents.filter(|it| !it.setting.faults.is_empty()));
+        playable.sort_by_key(|it| (it.class == crate::Class::None, std::cmp::Reverse(it.start)));
+        let count = playable.len().min(REPLAYED_MAX);
+        for (index, incident) in playable.into_iter().enumerate() {
+            if index < count {
+                progress("replaying incidents", index, count);
+                incident.replay(logs, cluster);
+            } else {
+                let why = format!("Not replayed: only the newest {REPLAYED_MAX} incidents are.");
+                incident.assumptions.push(why);
+            }
+        }
+    }
+}
+
+impl Incident {
+    fn replay(&mut self, logs: &Logs, cluster: Option<&Subject>) {
+        let real = logs.between(self.setting.window.0, self.setting.window.1);
+        let moved = real
+            .of(&[Kind::RoleMoved])
+            .filter(|it| it.detail.as_deref() == Some("NodeDown"));
+        let roles = Vec::from_iter(moved.filter_map(|it| it.role.as_deref().map(str::to_owned)));
+        for (fault, lasts) in self.setting.faults.clone() {
+            let lasts = lasts
+                .filter(|it| *it <= LASTS_MAX)
+                .or_else(|| self.assume_pause(&fault, real));
+            let incident = audit::Incident {
+                fault,
+                lasts,
+                roles: roles.clone(),
+            };
+            let played = match cluster {
+                Some(cluster) => play(cluster, &incident, (logs, real)),
+                None => Assumed::of(logs, real, &incident).and_then(|assumed| {
+                    self.assume(assumed.words);
+                    play(&assumed.subject, &assumed.incident, (logs, real))
+                }),
+            };
+            match played {
+                Ok(replay) => self.replays.push(Replay {
+                    fault: incident.to_string(),
+                    ..replay
+                }),
+                Err(why) => self.assume(format!("The {incident} was not replayed: {why}.")),
+            }
+        }
+    }
+
+    fn assume(&mut self, words: String) {
+        self.assumptions
+            .extend((!self.assumptions.contains(&words)).then_some(words));
+    }
+
+    /// Returns a length for a fault that ends by itself, and notes that it is assumed.
+    fn assume_pause(&mut self, fault: &Fault, real: &[Fact]) -> Option<Duration> {
+        let timeout = match fault {
+            Fault::Freeze(_) => crate::nodes::heartbeat_threshold(real).unwrap_or(20),
+            Fault::Resource(_, ResourceFault::SqlStalls) => 10,
+            Fault::Resource(_, ResourceFault::SqlUnresponsive) => 40,
+            _ => return None,
+        };
+        let seconds = timeout.min(LASTS_MAX.as_secs()) + PAUSE_MARGIN;
+        self.assume(format!(
+            "The rows do not show how long a pause lasted; {seconds} s are played."
+        ));
+        Some(Duration::from_secs(seconds))
+    }
+}
+
+/// Plays all variants of an incident, and returns the one that is closest to the `real` rows.
+fn play(
+    cluster: &Subject,
+    incident: &audit::Incident,
+    (logs, real): (&Logs, &[Fact]),
+) -> Result<Replay, String> {
+    let rehearsals = Rehearsal::all(cluster, incident).map_err(|why| why.to_string())?;
+    let compared = rehearsals.into_iter().map(|rehearsal| {
+        let mut reader = Reader::default();
+        let is_given = |node: &str| {
+            let is_lost = incident
+                .fault
+                .nodes()
+                .iter()
+                .any(|it| it.eq_ignore_ascii_case(node));
+            milestones::has_side(real, incident, is_lost)
+        };
+        for (node, log) in rehearsal
+            .logs
+            .iter()
+            .filter(|(node, _)| is_given(cluster.name(node)))
+        {
+            // Reading from memory does not fail.
+            let _read = reader.read(&format!("{node}_cluster.log"), Cursor::new(log));
+        }
+        let simulated = reader.finish(Options::default());
+        let since = simulated.between(Time(rehearsal.began.0.cast_signed()), Time(i64::MAX));
+        let is_whole = real.iter().any(|fact| logs.files[fact.file].is_whole);
+        (milestones::compare(real, since, is_whole), rehearsal)
+    });
+    let best = compared.min_by_key(|((milestones, differences), _)| {
+        let missing = milestones
+            .iter()
+            .filter(|milestone| milestone.simulated.is_none());
+        (missing.count(), differences.len())
+    });
+    let ((milestones, differences), rehearsal) = best.ok_or("the lab has no variant of it")?;
+    Ok(Replay {
+        fault: String::new(),
+        milestones,
+        differences,
+        remedies: rehearsal.preventions(),
+        lab: rehearsal.lab,
+    })
+}

@@ -1,0 +1,222 @@
+//! The result of `looksalive why`, which is also its JSON.
+
+use std::fmt;
+
+use logs::{File, Logs, Time};
+use serde::Serialize;
+
+use crate::replay::{Replay, Setting};
+use crate::{incidents, nodes, resources};
+
+/// The most incidents of a report. Older ones are counted in a note.
+const INCIDENTS_MAX: usize = 200;
+
+macro_rules! words {
+    ($(#[$doc:meta])* $type:ident { $($(#[$each:meta])* $name:ident = $word:literal,)+ }) => {
+        $(#[$doc])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+        pub enum $type {
+            $($(#[$each])* #[serde(rename = $word)] $name,)+
+        }
+
+        impl fmt::Display for $type {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(match self {
+                    $(Self::$name => $word,)+
+                })
+            }
+        }
+    };
+}
+
+words! {
+    /// Why an incident happened.
+    Cause {
+        /// Running nodes stopped hearing each other.
+        NetworkLost = "network-lost",
+        /// An adapter or its routes failed.
+        InterfaceFailed = "interface-failed",
+        /// A node lost power or crashed.
+        NodeDown = "node-down",
+        /// The cluster service was told to stop.
+        ClusterServiceStopped = "cluster-service-stopped",
+        /// The lease of an availability group ran out.
+        LeaseTimeout = "lease-timeout",
+        /// SQL Server did not answer its health check in time.
+        HealthCheckTimeout = "health-check-timeout",
+        /// The SQL Server service was not running.
+        SqlServiceStopped = "sql-service-stopped",
+        /// SQL Server reported itself unhealthy.
+        SqlInternalError = "sql-internal-error",
+        /// A database or a node lost a device.
+        StorageLost = "storage-lost",
+        /// A call into a resource never returned.
+        ResourceDeadlock = "resource-deadlock",
+        /// A disk's reservation was lost or could not be taken.
+        DiskReservation = "disk-reservation",
+        /// I/O to a shared volume was paused.
+        CsvPaused = "csv-paused",
+        /// A network name could not use or update its computer account.
+        NameAccount = "name-account",
+        /// A resource did not come online.
+        OnlineFailed = "online-failed",
+        /// The cluster turned a node away.
+        JoinRefused = "join-refused",
+        /// A role had failed too often to be moved.
+        FailoverThreshold = "failover-threshold",
+        /// Nothing is wrong.
+        NoFault = "no-fault",
+        /// The rows do not show why.
+        Unknown = "unknown",
+    }
+}
+
+words! {
+    /// How well the rows support a cause.
+    Certainty {
+        /// Other causes leave the same rows.
+        Unknown = "unknown",
+        /// It is the best reading of the rows.
+        Likely = "likely",
+        /// Rows state it.
+        Proven = "proven",
+    }
+}
+
+words! {
+    /// What failed first. It is known also where the cause is not.
+    Class {
+        /// A node fell silent or left the membership.
+        NodeLost = "node-lost",
+        /// A node's cluster service stopped or ended.
+        ServiceEnded = "service-ended",
+        /// An adapter or a route failed, or heartbeats were missed, and no node was lost.
+        Network = "network",
+        /// A disk or a shared volume.
+        Storage = "storage",
+        /// A call into a resource.
+        Deadlock = "deadlock",
+        /// The health of SQL Server.
+        SqlHealth = "sql-health",
+        /// The computer account of a network name.
+        Name = "name",
+        /// The witness.
+        Witness = "witness",
+        /// A resource that was online.
+        Resource = "resource",
+        /// A resource on its way online.
+        Online = "online",
+        /// Quorum, without a lost node in the rows.
+        Quorum = "quorum",
+        /// A node's attempt to join.
+        Join = "join",
+        /// A role or a resource, and the rows do not say how.
+        Failure = "failure",
+        /// A role or SQL Server went offline without a failure in the rows.
+        Offline = "offline",
+        /// The failovers that a role may have.
+        Threshold = "threshold",
+        /// Nothing: a requested move, a join, or no change at all.
+        None = "none",
+    }
+}
+
+/// A row of a timeline.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Row {
+    /// When it was written; `None` if it has no time.
+    pub time: Option<Time>,
+    /// The node that wrote it.
+    pub node: Option<String>,
+    /// What it says.
+    pub fact: logs::Kind,
+    /// The same for people.
+    pub text: String,
+    /// The number of its event.
+    pub event: Option<u16>,
+    /// Its file.
+    pub file: String,
+    /// Its line, or its record in an `.evtx` file.
+    pub line: u32,
+}
+
+/// The time in which a role did not serve.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Outage {
+    /// The role, or the resource where the rows do not tie it to one.
+    pub role: String,
+    /// When it went down; `None` for rows without times.
+    pub from: Option<Time>,
+    /// When it was back; `None` if the rows do not show that.
+    pub to: Option<Time>,
+    /// The time between the two.
+    pub seconds: Option<f64>,
+}
+
+/// Something that happened to the cluster, with all that followed from it.
+#[derive(Clone, Debug, Serialize)]
+pub struct Incident {
+    /// The best reading. With the certainty `unknown` it is only the first of `possible`.
+    pub cause: Cause,
+    /// How well the rows support it.
+    pub certainty: Certainty,
+    /// The causes that fit the rows.
+    pub possible: Vec<Cause>,
+    /// What failed first.
+    pub class: Class,
+    /// When it began; `None` for rows without times.
+    pub start: Option<Time>,
+    /// How often it happened. Repeats of an incident without an outage are one entry.
+    pub count: usize,
+    /// The cause in one sentence.
+    pub summary: String,
+    /// What else the rows show, and what followed.
+    pub details: Vec<String>,
+    /// The roles that were down.
+    pub outages: Vec<Outage>,
+    /// What to check next.
+    pub checks: Vec<String>,
+    /// The rows of all nodes, in order.
+    pub timeline: Vec<Row>,
+    /// How many more rows there are.
+    pub rows_omitted: usize,
+    /// The faults that fit, each played in the simulator.
+    pub replays: Vec<Replay>,
+    /// What the replays take for granted, or why there are none.
+    pub assumptions: Vec<String>,
+    #[serde(skip)]
+    pub(crate) setting: Setting,
+}
+
+/// What logs say.
+#[derive(Clone, Debug, Serialize)]
+pub struct Report {
+    /// The incidents with an outage or a fault first, each kind oldest first.
+    pub incidents: Vec<Incident>,
+    /// What was read.
+    pub files: Vec<File>,
+    /// Whether the times are UTC, and not as the input has them.
+    pub is_utc: bool,
+    /// What is ambiguous in the input, and what was left out.
+    pub notes: Vec<String>,
+}
+
+impl Report {
+    /// Finds the incidents in logs. There is at least one unless nothing was understood.
+    #[must_use]
+    pub fn of(logs: &Logs) -> Self {
+        let mut findings = nodes::findings(logs);
+        findings.extend(resources::findings(logs));
+        let (incidents, omitted) = incidents::of(logs, findings, INCIDENTS_MAX);
+        let mut notes = logs.notes.clone();
+        notes.extend((omitted > 0).then(|| {
+            format!("{omitted} older incidents are left out; take the logs of a shorter time.")
+        }));
+        Self {
+            incidents,
+            files: logs.files.clone(),
+            is_utc: logs.is_utc,
+            notes,
+        }
+    }
+}

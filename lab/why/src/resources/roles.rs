@@ -1,0 +1,305 @@
+//! Deadlocks, failed resources, names, joins, and roles that move or go offline.
+
+use audit::{Fault, ResourceFault};
+use logs::{Fact, Kind};
+
+use super::Burst;
+use crate::finding::{Facts, Finding, and, values};
+use crate::status::error_words;
+use crate::{Cause, Certainty, Class};
+
+/// Statuses of a failed join that mean that the sponsor was not reached.
+const NOT_REACHED: [&str; 6] = ["53", "1460", "1722", "1726", "1753", "10060"];
+/// The most reasons in one sentence.
+const REASONS_MAX: usize = 3;
+/// The most rows before a failed Online that are searched for the resource's earlier state.
+const HISTORY_MAX: usize = 2_000;
+
+impl Burst<'_> {
+    fn resources(&self) -> String {
+        values(self.all(), |fact| &fact.subject).unwrap_or_else(|| "A resource".to_owned())
+    }
+
+    fn roles(&self) -> String {
+        values(self.all(), |fact| &fact.role).unwrap_or_else(|| "A role".to_owned())
+    }
+
+    /// Returns the reasons and error numbers of the rows as a clause in brackets, or nothing.
+    fn reasons(&self) -> String {
+        let reason = |fact: &Fact| match (&fact.object, fact.detail.as_deref().map(error_words)) {
+            (Some(reason), Some(error)) => Some(format!("{reason}: error {error}")),
+            (reason, error) => error
+                .map(|it| format!("error {it}"))
+                .or(reason.as_deref().map(str::to_owned)),
+        };
+        let rows = self
+            .all()
+            .filter(|fact| fact.kind != Kind::ResourceState)
+            .take(64);
+        let mut reasons: Vec<String> = Vec::new();
+        for reason in rows.filter_map(reason) {
+            reasons.extend(
+                (reasons.len() < REASONS_MAX && !reasons.contains(&reason)).then_some(reason),
+            );
+        }
+        if reasons.is_empty() {
+            String::new()
+        } else {
+            format!(" ({})", reasons.join("; "))
+        }
+    }
+}
+
+fn own_rows(resource: &str) -> String {
+    format!("Read the rows `[RES] … <{resource}>` in the owner's cluster log just before that time")
+}
+
+pub(super) fn deadlock<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let resource = burst.resource().unwrap_or_else(|| "a resource".to_owned());
+    let (certainty, summary) = match burst.all().first_of(Kind::Deadlock) {
+        Some(row) => {
+            let call = row
+                .detail
+                .as_deref()
+                .map_or("A call".to_owned(), |it| format!("The call {it}"));
+            (
+                Certainty::Proven,
+                format!("{call} of {resource} hung, and its resource host (RHS) was ended."),
+            )
+        }
+        None => (
+            Certainty::Likely,
+            format!("{resource} hung, or crashed its resource host (RHS)."),
+        ),
+    };
+    let restarted = burst
+        .around(120)
+        .of(&[Kind::HostRestarted, Kind::ResourceOnline]);
+    let restarted = restarted.filter(|fact| fact.at >= burst.facts[0].at);
+    let has_rows = burst.around(120).first_of(Kind::HostRestarted).is_some();
+    let others = restarted.filter_map(|fact| fact.subject.as_deref());
+    let others = and(others.filter(|name| has_rows && *name != resource));
+    let others =
+        others.map(|it| format!("The restart of the shared resource host took along {it}."));
+    Finding::new(
+        &burst.facts,
+        (Class::Deadlock, Cause::ResourceDeadlock, certainty),
+        summary,
+    )
+    .detail(others)
+    .check(format!(
+        "Find what {resource} waited for; Windows Error Reporting has a dump of rhs.exe."
+    ))
+    .check("SeparateMonitor keeps an important resource out of the shared resource host.")
+    .played_as(
+        Fault::Resource(burst.resource(), ResourceFault::Hangs),
+        None,
+    )
+}
+
+/// These errors are also logged without any outage, and their advice is stock text.
+pub(super) fn name_account<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let name = burst.resource().map_or("A network name".to_owned(), |it| {
+        format!("The network name {it}")
+    });
+    let what = values(burst.all(), |fact| &fact.object).unwrap_or_default();
+    let errors = Vec::from_iter(
+        burst
+            .all()
+            .take(64)
+            .filter_map(|it| it.detail.as_deref().map(error_words)),
+    );
+    let errors = and(errors.iter().map(String::as_str)).map(|it| format!(" ({it})"));
+    let summary = format!("{name} {what}{}.", errors.unwrap_or_default());
+    let withheld = burst.around(60).first_of(Kind::NameHeldElsewhere).map(|_| {
+        "The cluster withheld a reset of the password, because the name seemed to belong to \
+         another machine. A stale DNS record or a hosts file has the same effect."
+            .to_owned()
+    });
+    Finding::new(
+        &burst.facts,
+        (Class::Name, Cause::NameAccount, Certainty::Likely),
+        summary,
+    )
+    .detail(withheld)
+    .check(
+        "In Active Directory, check that the account exists and is enabled, and when its \
+            password was set.",
+    )
+    .check(
+        "Check what the name resolves to on the node, and that the node reaches a domain \
+            controller.",
+    )
+}
+
+pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
+    let (resources, reasons) = (burst.resources(), burst.reasons());
+    if class == Class::Witness {
+        let summary = format!("The witness failed{reasons}; the rows do not show why.");
+        return Finding::unknown(&burst.facts, class, summary)
+            .check(
+                "Check that the nodes reach the witness, and the rights of the cluster's \
+                account on it.",
+            )
+            .played_as(Fault::Witness, None);
+    }
+    let summary =
+        format!("{resources} failed while it was online{reasons}; the rows do not show why.");
+    let comes_back = burst.around(300).first_of(Kind::OnlineFailed).is_none();
+    let fault = if comes_back {
+        ResourceFault::Fails
+    } else {
+        ResourceFault::StaysBroken
+    };
+    Finding::unknown(&burst.facts, class, summary)
+        .check(format!(
+            "{}, and the application's own log.",
+            own_rows(&resources)
+        ))
+        .played_as(Fault::Resource(burst.resource(), fault), None)
+}
+
+pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let (first, resources) = (burst.facts[0], burst.resources());
+    // If the resource was online before and nobody has moved it, something else took it down.
+    let earlier = burst
+        .logs
+        .between(logs::Time(i64::MIN), first.at)
+        .iter()
+        .rev()
+        .take(HISTORY_MAX);
+    let mut earlier = earlier.take_while(|fact| fact.kind != Kind::MoveRequested);
+    let was_online = earlier.any(|fact| {
+        let states = [fact.object.as_deref(), fact.detail.as_deref()];
+        let is_online = fact.kind == Kind::ResourceOnline || states.contains(&Some("Online"));
+        is_online && fact.subject == first.subject
+    });
+    let certainty = if was_online {
+        Certainty::Likely
+    } else {
+        Certainty::Proven
+    };
+    let summary = format!("{resources} did not come online{}.", burst.reasons());
+    let flagged = burst.around(120).first_of(Kind::DiskFlagged).map(|_| {
+        "The cluster marked the disk for chkdsk. It does so whenever it cannot read the volume, so \
+         that is no proof of corruption."
+            .to_owned()
+    });
+    Finding::new(
+        &burst.facts,
+        (Class::Online, Cause::OnlineFailed, certainty),
+        summary,
+    )
+    .detail(flagged)
+    .check(format!(
+        "{}: they have the step that failed.",
+        own_rows(&resources)
+    ))
+}
+
+pub(super) fn join<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let nodes = values(burst.all(), |fact| &fact.node).unwrap_or_else(|| "this node".to_owned());
+    let is_refusal = |fact: &Fact| {
+        let status = fact.detail.as_deref().unwrap_or_default();
+        fact.kind == Kind::JoinRefused && !NOT_REACHED.contains(&status)
+    };
+    let reasons = burst.reasons();
+    if burst.all().any(is_refusal) {
+        let what = (Class::Join, Cause::JoinRefused, Certainty::Proven);
+        return Finding::new(
+            &burst.facts,
+            what,
+            format!("The cluster refused to let {nodes} join{reasons}."),
+        )
+        .check("The cluster log of a running member has its side of the refusal.");
+    }
+    Finding::unknown(
+        &burst.facts,
+        Class::Join,
+        format!("{nodes} could not join or form the cluster{reasons}."),
+    )
+    .or(&[Cause::NetworkLost, Cause::NodeDown])
+    .check("Check that the other nodes and the witness run, and that UDP and TCP 3343 pass.")
+}
+
+pub(super) fn threshold<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let count = burst.all().find_map(|fact| fact.detail.as_deref());
+    let count = count
+        .filter(|it| *it != "0")
+        .map(|it| format!(" (count: {it})"))
+        .unwrap_or_default();
+    let summary = format!(
+        "{} was not moved, because it had failed too often{count}.",
+        burst.roles()
+    );
+    Finding::new(
+        &burst.facts,
+        (
+            Class::Threshold,
+            Cause::FailoverThreshold,
+            Certainty::Proven,
+        ),
+        summary,
+    )
+    .check("Find why it failed each time: event 1069 names the resource.")
+    .check(
+        "Compare FailoverThreshold and FailoverPeriod. The default, shown as 4294967295, \
+            is the number of nodes minus one.",
+    )
+}
+
+pub(super) fn planned<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let summary = format!(
+        "{} went offline because a move was requested, which is no fault.",
+        burst.roles()
+    );
+    let role = burst
+        .all()
+        .find_map(|fact| fact.role.as_deref().map(str::to_owned));
+    // The other types of moves have no published row.
+    let is_stated = burst
+        .all()
+        .any(|it| it.kind == Kind::MoveRequested || it.detail.as_deref() == Some("Manual"));
+    let certainty = if is_stated {
+        Certainty::Proven
+    } else {
+        Certainty::Likely
+    };
+    Finding::new(
+        &burst.facts,
+        (Class::None, Cause::NoFault, certainty),
+        summary,
+    )
+    .check(
+        "The cluster log does not say who asked: an administrator, a drain, a failback or \
+            an update.",
+    )
+    .played_as(Fault::Move(role), None)
+}
+
+const MORE_LOGS: &str =
+    "Add the cluster logs of all nodes and SQL Server's ERRORLOG for that time.";
+
+pub(super) fn offline<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let names = burst
+        .all()
+        .filter_map(|fact| fact.role.as_deref().or(fact.subject.as_deref()));
+    let names = and(names).unwrap_or_else(|| "A role".to_owned());
+    let summary = format!("{names} went offline, for a reason that the rows do not show.");
+    Finding::unknown(&burst.facts, Class::Offline, summary).check(MORE_LOGS)
+}
+
+pub(super) fn failure<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let failed = burst
+        .all()
+        .of(&[Kind::ResourceFailed, Kind::DatabaseUnavailable]);
+    let names = and(failed.filter_map(|it| it.subject.as_deref().or(it.detail.as_deref())));
+    let summary = match names.or_else(|| values(burst.all(), |fact| &fact.role)) {
+        Some(names) => format!("{names} failed; the rows do not show why."),
+        None if burst.facts[0].kind == Kind::HostEnded => {
+            "A resource host (RHS) ended; the rows do not show why.".to_owned()
+        }
+        None => "A resource failed; the rows do not show why.".to_owned(),
+    };
+    Finding::unknown(&burst.facts, Class::Failure, summary).check(MORE_LOGS)
+}

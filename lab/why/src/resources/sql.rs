@@ -1,0 +1,101 @@
+//! The reasons for which the resource DLLs of SQL Server fail their resource.
+
+use audit::{Fault, ResourceFault};
+use logs::Kind;
+
+use super::Burst;
+use crate::finding::{Facts, Finding, values};
+use crate::{Cause, Certainty, Class};
+
+/// From this percentage of processor time on, a lease may have expired for want of a processor.
+const BUSY: u32 = 80;
+
+/// Explains a burst by its first row. A server that has failed once fails other checks as well.
+pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let first = burst.facts[0];
+    let named = burst
+        .all()
+        .chain(burst.around(2).of(&[Kind::HealthCheckFailed]));
+    let resource = named.filter_map(|fact| fact.subject.as_deref()).next();
+    let name = resource.unwrap_or("An availability group");
+    let (cause, fault, reason, check) = match first.kind {
+        Kind::LeaseExpired => (
+            Cause::LeaseTimeout,
+            ResourceFault::SqlStalls,
+            "its lease timed out".to_owned(),
+            "Look for what kept SQL Server from running for half of LeaseTimeout: busy processors, \
+             paging, a memory dump (ERRORLOG), or a pause of the virtual machine.",
+        ),
+        Kind::HealthReportMissing => (
+            Cause::HealthCheckTimeout,
+            ResourceFault::SqlUnresponsive,
+            "SQL Server stopped answering its health check for HealthCheckTimeout".to_owned(),
+            "In ERRORLOG and the SQLDIAG files, look for non-yielding schedulers, dumps and \
+             exhausted worker threads.",
+        ),
+        Kind::SqlNotRunning => (
+            Cause::SqlServiceStopped,
+            ResourceFault::SqlDown,
+            "the SQL Server service was not running".to_owned(),
+            "The end of the previous ERRORLOG, and events 7034 and 7036 in the System log, say \
+             whether it crashed or was stopped.",
+        ),
+        _ => (
+            Cause::SqlInternalError,
+            ResourceFault::SqlError,
+            format!(
+                "SQL Server itself reported an error in its component `{}`",
+                first.detail.as_deref().unwrap_or("system")
+            ),
+            "The SQLDIAG files in SQL Server's Log folder have that component's report; compare it \
+             with FailureConditionLevel.",
+        ),
+    };
+    let summary = format!("{name} failed because {reason}.");
+    Finding::new(
+        &burst.facts,
+        (Class::SqlHealth, cause, Certainty::Proven),
+        summary,
+    )
+    .detail(processor(burst))
+    .check(check)
+    .played_as(Fault::Resource(resource.map(str::to_owned), fault), None)
+}
+
+fn processor(burst: &Burst<'_>) -> Option<String> {
+    let samples = burst.around(5).of(&[Kind::ProcessorSample]);
+    let percent = Vec::from_iter(samples.filter_map(|it| it.detail.as_ref()?.parse::<u32>().ok()));
+    // The rows are read without their fractions, so the upper bound is rounded up.
+    let (low, high) = (
+        percent.iter().min()?,
+        percent.iter().max()?.saturating_add(1),
+    );
+    let verdict = match high > BUSY {
+        true => "which is a likely reason",
+        false => "which does not explain it",
+    };
+    Some(format!(
+        "The processors had been {low} to {} % busy, {verdict}.",
+        high.min(100)
+    ))
+}
+
+/// The cluster also ends SQL Server's process when its resource has failed for another reason.
+pub(super) fn crashed<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let service = values(burst.all().of(&[Kind::WindowsServiceCrashed]), |fact| {
+        &fact.subject
+    });
+    let summary = format!(
+        "The service {} ended unexpectedly.",
+        service.unwrap_or_default()
+    );
+    Finding::new(
+        &burst.facts,
+        (Class::Failure, Cause::SqlServiceStopped, Certainty::Likely),
+        summary,
+    )
+    .check(
+        "Read the end of the previous ERRORLOG, and the cluster log: the cluster may have \
+            ended it.",
+    )
+}

@@ -1,0 +1,93 @@
+//! The rows of one incident from all nodes, without repeats.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use logs::{Fact, Kind, Logs, Time};
+
+use crate::Row;
+use crate::resources::{fails_while_online, is_sql_server};
+
+/// The most rows of a timeline.
+const ROWS_MAX: usize = 60;
+/// The most rows around an incident that are looked at.
+const CANDIDATES_MAX: usize = 20_000;
+/// A node logs one happening in several rows and logs within so many seconds.
+const REPEAT: i64 = 2;
+
+/// Returns whether a row that no finding rests on still helps a reader.
+fn is_of_interest(fact: &Fact) -> bool {
+    let subject = fact.subject.as_deref().unwrap_or_default();
+    match fact.kind {
+        Kind::ResourceState => fails_while_online(fact),
+        Kind::WindowsService | Kind::WindowsServiceCrashed => {
+            is_sql_server(subject)
+                || subject.starts_with("Cluster")
+                || fact.kind != Kind::WindowsService
+        }
+        Kind::RouteDelay | Kind::Votes | Kind::Routine => false,
+        _ => true,
+    }
+}
+
+/// Returns the timeline of the `own` rows of an incident and of those `around` it, and how many
+/// rows were left out. The first row of each kind is kept before all others.
+pub(crate) fn of(logs: &Logs, own: &[&Fact], around: &[Fact]) -> (Vec<Row>, usize) {
+    let others = around
+        .iter()
+        .take(CANDIDATES_MAX)
+        .filter(|fact| is_of_interest(fact));
+    let mut facts = Vec::from_iter(own.iter().copied().take(CANDIDATES_MAX).chain(others));
+    // The addresses follow the order of `logs.facts`.
+    facts.sort_by_key(|fact| std::ptr::from_ref(*fact));
+    let mut seen: BTreeMap<_, Time> = BTreeMap::new();
+    facts.retain(|fact| {
+        let subject = fact.subject.as_ref().or(fact.role.as_ref());
+        let is_by_value = matches!(
+            fact.kind,
+            Kind::OtherError
+                | Kind::VolumePaused
+                | Kind::ReplicaState
+                | Kind::ResourceState
+                | Kind::RoleState
+                | Kind::WindowsService
+        );
+        let key = (
+            &fact.node,
+            fact.kind,
+            subject,
+            fact.detail.as_ref().filter(|_| is_by_value),
+        );
+        seen.insert(key, fact.at)
+            .is_none_or(|before| fact.at > before.plus(REPEAT))
+    });
+    let named = BTreeSet::from_iter(
+        facts
+            .iter()
+            .filter(|it| it.subject.is_some())
+            .map(|it| (&it.node, it.kind)),
+    );
+    facts.retain(|fact| fact.subject.is_some() || !named.contains(&(&fact.node, fact.kind)));
+    let mut counts: BTreeMap<Kind, usize> = BTreeMap::new();
+    let mut ranked = Vec::from_iter(facts.into_iter().enumerate().map(|(index, fact)| {
+        let count = counts.entry(fact.kind).or_default();
+        *count += 1;
+        (
+            *count * if fact.kind.is_trouble() { 1 } else { 2 },
+            index,
+            fact,
+        )
+    }));
+    ranked.sort_by_key(|(rank, index, _)| (*rank, *index));
+    let omitted = ranked.split_off(ROWS_MAX.min(ranked.len())).len();
+    ranked.sort_by_key(|(_, index, _)| *index);
+    let row = |(_, _, fact): (usize, usize, &Fact)| Row {
+        time: fact.resolution.map(|_| fact.at),
+        node: fact.node.as_deref().map(str::to_owned),
+        fact: fact.kind,
+        text: fact.words(),
+        event: fact.event,
+        file: logs.files[fact.file].name.clone(),
+        line: fact.line,
+    };
+    (ranked.into_iter().map(row).collect(), omitted)
+}

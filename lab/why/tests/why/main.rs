@@ -1,0 +1,23 @@
+//! From logs to incidents. The rows are our own, in the forms that Windows writes.
+
+mod damaged;
+mod labs;
+mod replays;
+mod rows;
+
+use std::io::Cursor;
+
+use logs::{Logs, Options, Reader};
+use why::Report;
+
+fn logs_of_files(files: &[(String, Vec<u8>)]) -> Logs {
+    let mut reader = Reader::default();
+    for (name, bytes) in files {
+        reader.read(name, Cursor::new(bytes)).unwrap();
+    }
+    reader.finish(Options::default())
+}
+
+fn report_of_files(files: &[(String, Vec<u8>)]) -> Report {
+    Report::of(&logs_of_files(files))
+}

@@ -1,0 +1,121 @@
+//! Incidents are replayed, compared, and prevented.
+
+use play::cluster_log::windows_file;
+use why::{Replay, Report};
+
+use super::rows::{LOST, WARNING, log};
+use super::{labs::logs_of, logs_of_files};
+
+const LAB: &str = "lab: 4
+name: real
+networks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { 'sql[1-3]': { networks: [lan] } }
+cluster:
+  name: CLU1
+  address: 10.1.1.100
+  roles:
+    app:
+      PreferredOwners: [sql2]
+      resources: { prog: { type: Generic Application, command: sleep 9999 } }
+";
+
+fn replayed(files: &[(String, Vec<u8>)]) -> Report {
+    let mut logs = logs_of_files(files);
+    let cluster = why::listed_cluster(&mut logs);
+    let mut report = Report::of(&logs);
+    report.replay(&logs, cluster.as_ref(), &|_, _, _| {});
+    report
+}
+
+/// Plays `fault` on `real`, and replays its logs on the cluster of `listed`.
+fn replay_of(real: &str, fault: &str, listed: &str) -> Replay {
+    let lab = format!("{real}scenario: [{{ run: 2m }}, {{ fault: {fault} }}, {{ run: 5m }}]");
+    let logs = logs_of(&lab, 5)
+        .into_iter()
+        .map(|(node, log)| windows_file(&node, &log));
+    let mut files = Vec::from_iter(logs);
+    files.push(("real.lab.yaml".to_owned(), listed.as_bytes().to_vec()));
+    let report = replayed(&files);
+    let [replay] = &report.incidents[0].replays[..] else {
+        panic!("{report}")
+    };
+    replay.clone()
+}
+
+#[test]
+fn a_pause_is_replayed_with_its_length_and_a_longer_threshold_survives_it() {
+    let replay = replay_of(LAB, "{ node: sql2, do: freeze, for: 25s }", LAB);
+    assert!(
+        replay.differences.is_empty() && replay.milestones.len() >= 5,
+        "{replay:#?}"
+    );
+    let [remedy] = &replay.remedies[..] else {
+        panic!("{replay:#?}")
+    };
+    assert!(
+        remedy
+            .text
+            .starts_with("With SameSubnetThreshold 40 this pause of 2"),
+        "{remedy:?}"
+    );
+    assert!(
+        remedy
+            .text
+            .ends_with("a real loss is then noticed 20 s later.")
+    );
+    assert!(
+        remedy
+            .powershell
+            .contains("(Get-Cluster).SameSubnetThreshold = 40")
+    );
+}
+
+#[test]
+fn a_cluster_that_does_not_obey_its_listed_threshold_differs() {
+    let tuned = LAB.replace("  roles:", "  SameSubnetThreshold: 10\n  roles:");
+    let replay = replay_of(&tuned, "{ node: sql2, do: power-off }", LAB);
+    let wanted = "In the logs a route or a node is lost 6.0 s earlier than in the simulator.";
+    assert!(
+        replay.differences.iter().any(|it| it == wanted),
+        "{replay:#?}"
+    );
+}
+
+#[test]
+fn the_fixes_of_the_audit_are_tried_on_a_role_that_stays_down() {
+    let pinned = LAB.replace("PreferredOwners: [sql2]", "owners: { possible: [sql2] }");
+    let replay = replay_of(&pinned, "{ node: sql2, do: power-off }", &pinned);
+    assert!(
+        replay
+            .remedies
+            .iter()
+            .any(|it| it.powershell.contains("Set-ClusterOwnerNode")),
+        "{replay:#?}"
+    );
+}
+
+#[test]
+fn each_fault_that_fits_is_played_on_an_assumed_cluster_and_its_lab_runs() {
+    let report = replayed(&[("log".to_owned(), log(&[WARNING, LOST]))]);
+    let incident = &report.incidents[0];
+    let faults = Vec::from_iter(incident.replays.iter().map(|it| it.fault.as_str()));
+    assert_eq!(
+        faults,
+        [
+            "power-off of n2",
+            "network cut of n2",
+            "pause of n2 for 25 s"
+        ],
+        "{report}"
+    );
+    assert!(incident.assumptions[0].contains("SameSubnetThreshold 20 as the rows imply"));
+    for replay in &incident.replays {
+        assert!(replay.differences.is_empty(), "{replay:#?}");
+        let again = logs_of(&replay.lab, 1);
+        assert!(
+            again
+                .iter()
+                .any(|(_, log)| log.contains("Lost connection to node n2"))
+        );
+    }
+}
