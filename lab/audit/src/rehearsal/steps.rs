@@ -15,8 +15,8 @@ use crate::remedy::path;
 use crate::subject::Subject;
 use crate::trial::{Step, list, witness_fault};
 
-/// How long a hang takes to show with the default DeadlockTimeout.
-const DEADLOCK: Duration = Duration::from_secs(330);
+/// How long a hang takes to show with the default IsAlive interval and DeadlockTimeout.
+const DEADLOCK: Duration = Duration::from_secs(390);
 
 /// An incident, and the cluster that it happens to.
 pub(super) struct Scene<'a> {
@@ -219,7 +219,8 @@ impl<'a> Scene<'a> {
                 "fail, on: {}",
                 list(self.snapshot.nodes.iter().map(|it| &it.name))
             ),
-            F::Hangs => "hang".to_owned(),
+            // The next thorough check hangs; the resource works until its host is ended.
+            F::Hangs => "hang, entry: is-alive, for: 370s".to_owned(),
             F::SqlStalls => "stall".to_owned(),
             F::SqlUnresponsive => "unresponsive".to_owned(),
             F::SqlError => "health-error, component: system".to_owned(),
