@@ -41,6 +41,8 @@ done
 "$program" up products.lab.yaml --backend local >/dev/null
 audit || outcome=1
 timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File products.ps1 || outcome=1
+timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File patching.ps1 || outcome=1
+./arguments.sh "$program" "$folder" || outcome=1
 "$program" down >/dev/null 2>&1 || true
 "$program" up weak.lab.yaml --backend local >/dev/null
 timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File fixes.ps1 "$program" || outcome=1

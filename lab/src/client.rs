@@ -33,7 +33,7 @@ fn look(folder: LabFolder) -> Found {
     Found {
         name: name.unwrap_or_default().trim().to_owned(),
         is_running: is_kept(&folder),
-        answers: connect(&folder).is_ok(),
+        answers: connect(&folder, "lab.sock").is_ok(),
         folder,
     }
 }
@@ -110,7 +110,8 @@ pub fn ask(
     mut each: impl FnMut(Response) -> bool,
 ) -> Result<(), LabError> {
     let mut talk = || -> io::Result<()> {
-        let mut stream = connect(folder)?;
+        let of_steps = |why| connect(folder, crate::daemon::steps::SOCKET).map_err(|_| why);
+        let mut stream = connect(folder, "lab.sock").or_else(of_steps)?;
         writeln!(stream, "{}", serde_json::to_string(request)?)?;
         for line in BufReader::new(stream).lines() {
             if !each(serde_json::from_str(&line?).map_err(other_version)?) {
@@ -129,7 +130,7 @@ fn other_version(why: serde_json::Error) -> io::Error {
     ))
 }
 
-fn connect(folder: &LabFolder) -> io::Result<UnixStream> {
-    let path = folder.socket("lab.sock").map_err(io::Error::other)?;
+fn connect(folder: &LabFolder, socket: &str) -> io::Result<UnixStream> {
+    let path = folder.socket(socket).map_err(io::Error::other)?;
     UnixStream::connect(path)
 }

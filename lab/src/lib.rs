@@ -12,6 +12,7 @@ mod capture;
 mod cgroup;
 pub mod chap;
 pub mod client;
+pub mod cluster_exe;
 mod daemon;
 pub mod docker;
 mod error;

@@ -8,6 +8,14 @@ it 'lists states in the columns of Windows' {
         (cluster . group) -ccontains "app                  $owner              Online" -and
         (cluster CLU1 RES) -ccontains "ip                   app                  $owner              Online"
 }
+it 'pauses and resumes a node, lists owners and registers a name' {
+    $null = cluster node n2 /pause
+    $paused = (Get-ClusterNode n2).State
+    $null = cluster node n2 /resume
+    $null = cluster res 'Cluster Name' /registerdns
+    (same "$LASTEXITCODE $paused $((Get-ClusterNode n2).State)" '0 Paused Up') -and
+    (same "$(cluster res prog /listowners | Select-Object -Last 3)" 'n1 n2 n3')
+}
 it 'moves a group, and takes a resource offline and online' {
     $from = (Get-ClusterGroup app).OwnerNode.Name
     $to = $from -eq 'n2' ? 'N3' : 'N2'

@@ -1,10 +1,14 @@
-# An availability group, and a virtual machine on Storage Spaces Direct, for products.ps1.
+# An availability group, and a virtual machine on Storage Spaces Direct, for products.ps1 and
+# patching.ps1.
 lab: 1
 name: products
 networks:
   lan: { subnet: 10.91.1.0/24 }
 nodes:
-  n[1-3]: { networks: [lan], memory: 8GiB }
+  n[1-3]:
+    networks: [lan]
+    memory: 8GiB
+    updates: { KB100: { restart: true }, KB200: { title: Definitions }, KB300: { fails: true } }
 storage:
   pool: { kind: spaces-direct, repair-time: 5s, luns: { data: 64MiB } }
 cluster:

@@ -1,6 +1,8 @@
 //! Checks of a cluster's settings against published advice. `looksalive audit` and `Test-Cluster`
 //! both report them. A check whose data the snapshot lacks says nothing.
 
+mod sql;
+
 use crate::snapshot::{NetworkInfo, ResourceInfo};
 use crate::{
     FaultDomainKind, GroupState, NetworkState, NodeState, Properties, ResourceState, Snapshot,
@@ -246,7 +248,11 @@ pub fn advice(snapshot: &Snapshot) -> Vec<Advice> {
             source,
         })
     };
-    let mut found: Vec<Advice> = CHECKS.into_iter().filter_map(run).collect();
+    let mut found: Vec<Advice> = CHECKS
+        .into_iter()
+        .chain(sql::CHECKS)
+        .filter_map(run)
+        .collect();
     found.sort_by_key(|it| !it.error);
     found
 }

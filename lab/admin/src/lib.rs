@@ -30,13 +30,14 @@ pub use operation::{
 pub use request::Request;
 pub use response::{
     Event, ExpectationResult, LoggedEvent, ObjectEntry, Outcome, ProcessInfo, Refusal, Response,
+    RoleDowntime,
 };
 pub use snapshot::Snapshot;
 pub use states::{
     AccessPoint, EventLevel, GroupState, GuestState, InterfaceState, MachineState, NetworkState,
     NodeState, PoolState, ReplicaRole, ReplicaState, ResourceState, VirtualDiskState, VolumeState,
 };
-pub use status::Status;
+pub use status::{PendingUpdate, Status};
 pub use value::{Properties, Value};
 
 api! {

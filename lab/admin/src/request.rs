@@ -52,6 +52,9 @@ api! {
             #[serde(default)]
             ignore_detached: bool,
         },
+        /// Begins to measure how long each role is not served. Answered by `downtime`, with the
+        /// result of the measurement that the previous such request has begun.
+        Downtime,
         /// The addresses of the lab's machines and network names. Answered by `hosts`.
         Hosts,
         /// The processes of this computer that belong to nodes. Answered by `processes`.
@@ -66,6 +69,9 @@ api! {
         EventLog {
             /// Whose log; absent: the events of all nodes.
             node: Option<String>,
+            /// Also the events that Windows logs of the cluster service and of restarts.
+            #[serde(default)]
+            system: bool,
         },
         /// The cluster log. Answered by `cluster-log`.
         ClusterLog {

@@ -36,6 +36,8 @@ api! {
         EventLog { events: Vec<LoggedEvent> },
         /// The text of the cluster log, by node.
         ClusterLog { logs: BTreeMap<String, String> },
+        /// How long each role was not served.
+        Downtime { roles: Vec<RoleDowntime> },
         /// What names resolve to in the lab.
         Hosts {
             /// The addresses of each name, which is without its domain.
@@ -142,6 +144,19 @@ api! {
         pub level: EventLevel,
         /// The message.
         pub text: String,
+        /// The provider, if it is not the cluster.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub provider: Option<String>,
+    }
+
+    /// The outages of a role, in the lab's time.
+    pub struct RoleDowntime {
+        /// The role.
+        pub role: String,
+        /// The length of each outage in milliseconds, in order.
+        pub outages_ms: Vec<u64>,
+        /// Whether the last outage has not ended.
+        pub is_down: bool,
     }
 }
 

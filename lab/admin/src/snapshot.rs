@@ -98,8 +98,11 @@ api! {
 
     /// A replica of an availability group.
     pub struct ReplicaInfo {
-        /// Its node.
+        /// Its node; in a failover cluster instance the node that runs the instance.
         pub node: String,
+        /// The role of the failover cluster instance that it is in.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub instance: Option<String>,
         /// Whether it commits synchronously.
         pub synchronous: bool,
         /// Whether it fails over automatically.
@@ -229,6 +232,9 @@ api! {
         /// The replicas of an availability group.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub replicas: Option<Vec<ReplicaInfo>>,
+        /// How many synchronized secondaries the primary of an availability group needs to serve.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub required_secondaries: Option<u32>,
         /// The guest of a virtual machine.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub guest: Option<GuestInfo>,
@@ -401,8 +407,14 @@ impl Snapshot {
         // A network name is called after its computer, and so are most virtual machines.
         let answers = |it: &&ResourceInfo| {
             let listed = ["Name", "DnsName", "Address"].map(|name| it.private.get(name));
+            // The setup of SQL Server calls the resource `SQL Network Name (NAME)`.
+            let inner = it
+                .name
+                .strip_suffix(')')
+                .and_then(|name| name.rsplit('(').next());
             listed.iter().flatten().any(|it| is_it(&it.to_string()))
-                || (it.resource_type.ends_with("Network Name") && is_it(&it.name))
+                || (it.resource_type.ends_with("Network Name")
+                    && (is_it(&it.name) || inner.is_some_and(is_it)))
                 || (it.resource_type == "Virtual Machine"
                     && (is_it(&it.group) || is_it(machine_name(&it.name))))
         };

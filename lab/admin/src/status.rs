@@ -91,6 +91,22 @@ api! {
         /// Its bytes of memory, if the lab file says so.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub memory: Option<u64>,
+        /// The updates that the lab file gives it, whether or not a script has installed them.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub updates: Vec<PendingUpdate>,
+    }
+
+    /// An update that Windows Update offers to a node.
+    #[derive(Eq)]
+    pub struct PendingUpdate {
+        /// Its article, such as `KB5031364`.
+        pub article: String,
+        /// Its title.
+        pub title: String,
+        /// Whether it needs a restart of the node.
+        pub restart: bool,
+        /// Whether every attempt to install it fails.
+        pub fails: bool,
     }
 
     /// A network adapter.

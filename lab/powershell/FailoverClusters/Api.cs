@@ -434,6 +434,7 @@ internal sealed class LoggedEvent(JsonNode json)
     internal uint Id => (uint)Json["id"];
     internal EventLevel Level => EventLevelLabels.Read(Json["level"]).Value;
     internal string Text => (string)Json["text"];
+    internal string Provider => (string)Json["provider"];
 }
 
 internal enum MachineState
@@ -606,6 +607,7 @@ internal sealed class NodeStatus(JsonNode json)
     internal uint? Process => (uint?)Json["process"];
     internal NodeState? State => NodeStateLabels.Read(Json["state"]);
     internal string Tag => (string)Json["tag"];
+    internal IReadOnlyList<PendingUpdate> Updates => Wire.List(Json["updates"], it0 => Api.PendingUpdate.Read(it0));
 }
 
 internal sealed class ObjectEntry(JsonNode json)
@@ -1000,6 +1002,16 @@ internal static class OutcomeLabels
     };
 }
 
+internal sealed class PendingUpdate(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static PendingUpdate Read(JsonNode json) => json is null ? null : new(json);
+    internal string Article => (string)Json["article"];
+    internal string Title => (string)Json["title"];
+    internal bool Restart => (bool?)Json["restart"] ?? false;
+    internal bool Fails => (bool?)Json["fails"] ?? false;
+}
+
 internal sealed class PoolInfo(JsonNode json)
 {
     internal JsonNode Json { get; } = json;
@@ -1066,6 +1078,7 @@ internal sealed class ReplicaInfo(JsonNode json)
     internal bool Automatic => (bool?)Json["automatic"] ?? false;
     internal ReplicaRole Role => ReplicaRoleLabels.Read(Json["role"]).Value;
     internal ReplicaState State => ReplicaStateLabels.Read(Json["state"]).Value;
+    internal string Instance => (string)Json["instance"];
 }
 
 internal enum ReplicaRole
@@ -1198,6 +1211,12 @@ internal sealed class Request(JsonNode json)
             ["ignore-detached"] = ignoreDetached,
         });
 
+    internal static Request Downtime() =>
+        new(new JsonObject
+        {
+            ["do"] = "downtime",
+        });
+
     internal static Request Hosts() =>
         new(new JsonObject
         {
@@ -1217,11 +1236,12 @@ internal sealed class Request(JsonNode json)
             ["follow"] = follow,
         });
 
-    internal static Request EventLog(string node = default) =>
+    internal static Request EventLog(string node = default, bool system = default) =>
         new(new JsonObject
         {
             ["do"] = "event-log",
             ["node"] = node,
+            ["system"] = system,
         });
 
     internal static Request ClusterLog(uint? minutes = default, string node = default, bool sections = default) =>
@@ -1266,6 +1286,7 @@ internal sealed class ResourceInfo(JsonNode json)
     internal GuestInfo Guest => Api.GuestInfo.Read(Json["guest"]);
     internal string Owner => (string)Json["owner"];
     internal IReadOnlyList<ReplicaInfo> Replicas => Wire.List(Json["replicas"], it0 => Api.ReplicaInfo.Read(it0));
+    internal uint? RequiredSecondaries => (uint?)Json["required-secondaries"];
 }
 
 internal enum ResourceState
@@ -1328,6 +1349,7 @@ internal sealed class Response(JsonNode json)
     internal Event Event => Api.Event.Read(Json["event"]);
     internal IReadOnlyList<LoggedEvent> Events => Wire.List(Json["events"], it0 => Api.LoggedEvent.Read(it0));
     internal Dictionary<string, string> Logs => Wire.Map(Json["logs"], it0 => (string)it0);
+    internal IReadOnlyList<RoleDowntime> Roles => Wire.List(Json["roles"], it0 => Api.RoleDowntime.Read(it0));
     internal Dictionary<string, IReadOnlyList<string>> Hosts => Wire.Map(Json["hosts"], it0 => Wire.List(it0, it1 => (string)it1));
     internal string Domain => (string)Json["domain"];
     internal IReadOnlyList<ProcessInfo> Processes => Wire.List(Json["processes"], it0 => Api.ProcessInfo.Read(it0));
@@ -1335,6 +1357,15 @@ internal sealed class Response(JsonNode json)
     internal IReadOnlyList<ExpectationResult> Expectations => Wire.List(Json["expectations"], it0 => Api.ExpectationResult.Read(it0));
     internal IReadOnlyList<string> Violations => Wire.List(Json["violations"], it0 => (string)it0);
     internal JsonNode Recording => Json["recording"];
+}
+
+internal sealed class RoleDowntime(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static RoleDowntime Read(JsonNode json) => json is null ? null : new(json);
+    internal string Role => (string)Json["role"];
+    internal IReadOnlyList<ulong> OutagesMs => Wire.List(Json["outages_ms"], it0 => (ulong)it0);
+    internal bool IsDown => (bool?)Json["is_down"] ?? false;
 }
 
 internal sealed class Snapshot(JsonNode json)

@@ -1,4 +1,4 @@
-// CIM classes and instances. The classes are in CimCluster.cs, CimMachine.cs and CimStorage.cs.
+// CIM classes and instances. The classes are in the other files Cim*.cs.
 using System;
 using System.Collections.Generic;
 using System.Collections.Specialized;
@@ -14,6 +14,9 @@ sealed record CimClass(string Name, string Key, Func<Computer, IEnumerable<Row>>
     internal string Namespace { get; init; } = Name.StartsWith("MSCluster") ? "root/MSCluster"
         : Name.StartsWith("MSFT_Net") ? "root/StandardCimv2"
         : Name.StartsWith("MSFT") ? "root/Microsoft/Windows/Storage" : "root/cimv2";
+
+    /// Whether New-CimInstance may return its only instance.
+    internal bool CanCreate { get; init; }
 
     /// The instances that fit what follows WHERE. A property that none of them has is an error:
     /// to find nothing would look like an answer.
@@ -63,7 +66,8 @@ static class Cim
 {
     static readonly CimClass[] Classes = WithNamespaces(
     [
-        .. CimMachine.Classes, .. CimStorage.Classes, .. CimCluster.Classes,
+        .. CimMachine.Classes, .. CimNetwork.Classes, .. CimStorage.Classes, .. CimUpdates.Classes,
+        .. CimCluster.Classes, .. RegistryMethods.Classes,
         .. CimCluster.Associations.Select(it => it.Class),
     ]);
 

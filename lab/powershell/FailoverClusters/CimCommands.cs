@@ -104,6 +104,20 @@ public class GetWmiObjectCommand : GetCimInstanceCommand
     }
 }
 
+[Cmdlet("New", "CimInstance"), Alias("ncim")]
+public class NewCimInstanceCommand : CimCommand
+{
+    [Parameter(Position = 0, Mandatory = true)]
+    public string ClassName { get; set; }
+
+    [Parameter]
+    public string Namespace { get; set; }
+
+    private protected override void Run(Computer computer, string name) => Write(
+        Cim.Class(ClassName, Namespace) is { CanCreate: true } found ? found.Rows(computer)
+            : throw Absent.Because($"way to create instances of {ClassName}"), computer, name);
+}
+
 [Cmdlet("Get", "CimClass"), Alias("gcls")]
 public class GetCimClassCommand : CimCommand
 {
@@ -207,7 +221,9 @@ public abstract class MethodCommand : InstancesCommand
             var method = CimMethods.Find(
                 row?.Class ?? Cim.Class($"{ClassName}", Namespace), MethodName);
             if (!ShouldProcess(row?.Path ?? method.Class, method.Name)) { return; }
-            WriteObject(method.Invoke(computer, row, ArgumentsOf(method)));
+            var result = method.Invoke(computer, row, ArgumentsOf(method));
+            var asked = name == "." ? null : name;
+            WriteObject(new Row(new { PSComputerName = asked }).ToObject(result));
         });
 }
 

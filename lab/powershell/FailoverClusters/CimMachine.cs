@@ -58,7 +58,12 @@ static class CimMachine
             DeviceID = "C:", Name = "C:", DriveType = 3u, FileSystem = "NTFS", VolumeName = "",
             Size = SystemVolume(it).Size, FreeSpace = SystemVolume(it).Free, SystemName = it.Name,
         }),
-        new("Win32_QuickFixEngineering", "HotFixID", _ => []),
+        new("Win32_QuickFixEngineering", "HotFixID", on => NodeUpdate.Of(on)
+            .Where(it => it.InstalledOn != null).Select(it => new Row(new
+            {
+                HotFixID = it.Info.Article, Description = "Update", CSName = on.Name,
+                Source = on.Name, InstalledOn = it.IsInstalled ? it.InstalledOn?.Date : null,
+            }))),
         new("Win32_Service", "Name", on => NodeService.Of(on).Select(it => new Row(new
         {
             it.Name, it.DisplayName, State = $"{it.Status}", Started = it.Runs,
@@ -127,29 +132,6 @@ static class CimMachine
             Type = "Basic", Guid = it.Id, DiskId = DiskPath(it), DiskPath = DiskPath(it),
             AccessPaths = it.MountPoints.Append(it.VolumePath).ToArray(),
         }),
-        Adapters("MSFT_NetAdapter", "Name", (on, it, index) => new
-        {
-            Name = it.Network, InterfaceAlias = it.Network, InterfaceDescription = it.Network,
-            InterfaceIndex = index, ifIndex = index, Status = it.Linked ? "Up" : "Disconnected",
-        }),
-        Adapters("MSFT_NetIPAddress", "IPAddress", (on, it, index) => new
-        {
-            IPAddress = it.Address, InterfaceAlias = it.Network, InterfaceIndex = index,
-            AddressFamily = "IPv4", PrefixLength = Network(on, it)?.Info.PrefixLength,
-            PrefixOrigin = "Manual",
-        }),
-        Adapters("Win32_NetworkAdapter", "Index", (on, it, index) => new
-        {
-            Index = index, InterfaceIndex = index, Name = it.Network, NetConnectionID = it.Network,
-            NetEnabled = it.Linked, NetConnectionStatus = (ushort)(it.Linked ? 2 : 7),
-            PhysicalAdapter = true,
-        }),
-        Adapters("Win32_NetworkAdapterConfiguration", "Index", (on, it, index) => new
-        {
-            Index = index, InterfaceIndex = index, Description = it.Network, IPEnabled = true,
-            DHCPEnabled = false, IPAddress = new[] { it.Address }, DNSHostName = on.Name,
-            IPSubnet = new[] { Network(on, it)?.AddressMask },
-        }),
     ];
 
     static CimClass One(string name, string key, Func<Computer, object> values) =>
@@ -158,14 +140,6 @@ static class CimMachine
     static CimClass Disks(
         string name, string key, Func<Computer, ClusterDiskInfo, object> values) =>
         new(name, key, on => on.Storage.Disks.Select(it => new Row(values(on, it), it)));
-
-    static CimClass Adapters(
-        string name, string key, Func<Computer, AdapterStatus, uint, object> values) =>
-        new(name, key, on => (on.Node?.Adapters ?? [])
-            .Select((it, at) => new Row(values(on, it, (uint)at + 1), it.Address)));
-
-    static ClusterNetwork Network(Computer on, AdapterStatus adapter) =>
-        on.AnyView?.Networks.Find(it => it.Has(adapter.Address));
 
     static uint Processors => (uint)Environment.ProcessorCount;
 

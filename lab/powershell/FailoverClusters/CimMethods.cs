@@ -60,8 +60,18 @@ sealed record CimMethod(string Class, string Name, string Inputs, Func<Call, obj
         }
         var outputs = new Row(Body(new(computer, instance?.Source, arguments)));
         outputs.TryAdd("ReturnValue", 0u);
-        return outputs.ToObject();
+        return outputs.ToObject(new PSObject(new MethodResult(outputs)));
     }
+}
+
+/// The outputs of a method, which are notes of its PSObject. Scripts compare two by their values.
+sealed class MethodResult(Row outputs)
+{
+    public override string ToString() => string.Join("; ", outputs.Select(it =>
+        $"{it.Key}={LanguagePrimitives.ConvertTo<string>(it.Value)}"));
+
+    public override bool Equals(object other) => other is MethodResult && $"{other}" == $"{this}";
+    public override int GetHashCode() => ToString().GetHashCode();
 }
 
 static class CimMethods
@@ -145,6 +155,7 @@ static class CimMethods
             {
                 2 => true, 1 or 8 => false, _ => throw Absent.Because("users to log off"),
             }))),
+        .. CimUpdates.Methods, .. RegistryMethods.All,
     ];
 
     static object Depend(Call it, bool remove) =>

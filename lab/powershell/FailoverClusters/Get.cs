@@ -49,12 +49,18 @@ public class GetClusterGroupCommand : ListCommand
 
     internal override IEnumerable<ClusterObject> All(Snapshot seen) => Input switch
     {
-        ClusterNode node => seen.Groups.Where(it => node.Equals(it.OwnerNode)),
+        ClusterNode node => Shown(seen).Where(it => node.Equals(it.OwnerNode)),
         ManagedResource one => seen.Groups.Where(it => it.Equals(seen.Resource(one.Id).OwnerGroup)),
         ClusterGroup one => seen.Groups.Where(it => it.Id == one.Id),
         _ when VMId != Guid.Empty => Machines.Of(seen, VMId).Select(it => it.OwnerGroup),
-        _ => seen.Groups,
+        _ => Shown(seen),
     };
+
+    /// Windows hides the group of a shared volume. Here its exact name still finds it.
+    IEnumerable<ClusterGroup> Shown(Snapshot seen) => seen.Groups.Where(it =>
+        it.GroupType != GroupType.ClusterSharedVolume
+        || Name?.Cast<string>().Any(it.Answers) == true);
+
     internal override ClusterCmdletException Missing(Snapshot seen, string name) =>
         seen.Missing("group", name, 5013);
 }

@@ -1,4 +1,4 @@
-// The events of the cluster in the event logs of a node.
+// The events of the cluster and of its service in the event logs of a node.
 using System;
 using System.Collections;
 using System.Collections.Generic;
@@ -22,8 +22,8 @@ public sealed class NodeEvent
     internal static IEnumerable<NodeEvent> Of(Computer computer)
     {
         var counts = new Dictionary<string, long>();
-        return [.. computer.Lab.Send(Request.EventLog(computer.Name)).Events.Select(it =>
-            new NodeEvent(it, counts[it.Node] = counts.GetValueOrDefault(it.Node) + 1))];
+        return [.. computer.Lab.Send(Request.EventLog(computer.Name, system: true)).Events
+            .Select(it => new NodeEvent(it, counts[it.Node] = counts.GetValueOrDefault(it.Node) + 1))];
     }
 
     public DateTime TimeCreated =>
@@ -35,15 +35,16 @@ public sealed class NodeEvent
     };
     public string LevelDisplayName => logged.Level.Label();
     public string Message => logged.Text;
-    public string ProviderName => Provider;
-    public string LogName => Level == 4 ? Provider + "/Operational" : "System";
+    public string ProviderName => logged.Provider ?? Provider;
+    public string LogName =>
+        Level == 4 && logged.Provider == null ? Provider + "/Operational" : "System";
     public string MachineName => logged.Node;
     public long RecordId { get; }
 
     public string ToXml() => Xml(TimeCreated.ToUniversalTime()).ToString();
 
     XDocument Xml(object time) => new(new XElement("Event", new XElement(
-        "System", new XElement("Provider", new XAttribute("Name", Provider)),
+        "System", new XElement("Provider", new XAttribute("Name", ProviderName)),
         new XElement("EventID", Id), new XElement("Level", Level),
         new XElement("TimeCreated", new XAttribute("SystemTime", time)),
         new XElement("EventRecordID", RecordId), new XElement("Channel", LogName),

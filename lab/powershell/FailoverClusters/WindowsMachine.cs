@@ -1,4 +1,4 @@
-// Disks and network adapters of a node: each cmdlet lists a class of CimMachine.cs.
+// Disks and hotfixes of a node: each cmdlet lists a class of CimMachine.cs.
 using System.Collections.Generic;
 using System.Linq;
 using System.Management.Automation;
@@ -138,51 +138,6 @@ public class GetVolumeCommand : ListClassCommand
     ];
 }
 
-[Cmdlet("Get", "NetAdapter")]
-public class GetNetAdapterCommand : ListClassCommand
-{
-    [Parameter(Position = 0)]
-    [Alias("InterfaceAlias")]
-    public string[] Name { get; set; }
-
-    [Parameter]
-    [Alias("ifIndex")]
-    public string[] InterfaceIndex { get; set; }
-
-    [Parameter]
-    [NoEffect("all adapters count as physical", Quiet = true)]
-    public SwitchParameter Physical { get; set; }
-
-    private protected override string Class => "MSFT_NetAdapter";
-    private protected override (string, string[])[] Filters =>
-        [("InterfaceAlias", Name), ("InterfaceIndex", InterfaceIndex)];
-}
-
-[Cmdlet("Get", "NetIPAddress")]
-public class GetNetIPAddressCommand : ListClassCommand
-{
-    [Parameter(Position = 0)]
-    public string[] IPAddress { get; set; }
-
-    [Parameter]
-    public string[] InterfaceAlias { get; set; }
-
-    [Parameter]
-    [Alias("ifIndex")]
-    public string[] InterfaceIndex { get; set; }
-
-    [Parameter]
-    public string[] AddressFamily { get; set; }
-
-    private protected override string Class => "MSFT_NetIPAddress";
-    private protected override (string, string[])[] Filters =>
-    [
-        ("IPAddress", IPAddress), ("InterfaceAlias", InterfaceAlias),
-        ("InterfaceIndex", InterfaceIndex), ("AddressFamily", AddressFamily),
-    ];
-}
-
-/// Maintenance scripts list these before they restart a node. A lab has none of them.
 [Cmdlet("Get", "HotFix")]
 public class GetHotFixCommand : CimCommand
 {
@@ -190,53 +145,15 @@ public class GetHotFixCommand : CimCommand
     [Alias("HFID")]
     public string[] Id { get; set; }
 
+    [Parameter]
+    public string[] Description { get; set; }
+
     private protected override void Run(Computer computer, string name)
     {
-        if (Id == null) { return; }
-        throw new ClusterCmdletException(
+        var found = Cim.Class("Win32_QuickFixEngineering").Rows(computer).FindAll(it =>
+            Like($"{it["HotFixID"]}", Id) && Like($"{it["Description"]}", Description));
+        Write(found.Count > 0 || Id == null ? found : throw new ClusterCmdletException(
             $"'{computer.Name}' has no hotfix {string.Join(", ", Id)}.",
-            "GetHotFixNoEntriesFound", ErrorCategory.ObjectNotFound);
-    }
-}
-
-/// Answers from the state of the lab, and sends nothing.
-[Cmdlet("Test", "NetConnection"), Alias("tnc")]
-public class TestNetConnectionCommand : ReportingCommand
-{
-    /// RPC, SMB and WinRM; the cluster service has its own.
-    static readonly int[] Ports = [135, 445, 5985];
-    const int ClusterPort = 3343;
-
-    [Parameter(Position = 0, Mandatory = true, ValueFromPipeline = true)]
-    [Alias("RemoteAddress", "Cn")]
-    public string ComputerName { get; set; }
-
-    [Parameter(Position = 1), ValidateSet("SMB", "WINRM", "RDP", "HTTP")]
-    public string CommonTCPPort { get; set; }
-
-    [Parameter]
-    [Alias("RemotePort")]
-    public int? Port { get; set; }
-
-    [Parameter, ValidateSet("Quiet", "Detailed")]
-    public string InformationLevel { get; set; }
-
-    protected override void Run()
-    {
-        var computer = Computer.Find(ComputerName);
-        var port = Port ?? CommonTCPPort?.ToUpperInvariant() switch
-        {
-            "SMB" => 445, "WINRM" => 5985, "RDP" => 3389, "HTTP" => 80, _ => (int?)null,
-        };
-        var answers = computer?.Answers == true;
-        var listens = answers && port is { } it
-            && (it == ClusterPort ? computer.RunsService : Ports.Contains(it));
-        var succeeded = port == null ? answers : listens;
-        if (!succeeded) { WriteWarning($"No machine of a lab answers at {ComputerName} {port}"); }
-        WriteObject(Lab.Same(InformationLevel, "Quiet") ? succeeded : new Row(new
-        {
-            ComputerName, RemoteAddress = WindowsPrograms.Address(ComputerName),
-            RemotePort = port ?? 0, PingSucceeded = answers, TcpTestSucceeded = listens,
-        }).ToObject());
+            "GetHotFixNoEntriesFound", ErrorCategory.ObjectNotFound), computer, name);
     }
 }

@@ -6,7 +6,8 @@ namespace Microsoft.FailoverClusters.PowerShell;
 
 public sealed record NodeReplica(
     string Name, string AvailabilityGroup, string Role, string AvailabilityMode,
-    string FailoverMode, string RollupSynchronizationState);
+    string FailoverMode, string RollupSynchronizationState,
+    uint RequiredSynchronizedSecondariesToCommit);
 
 /// A command on SQLSERVER:\SQL\NODE\INSTANCE\AvailabilityGroups\GROUP, or on something below it.
 public abstract class AvailabilityGroupCommand : ReportingCommand
@@ -64,9 +65,16 @@ public class ResumeSqlAvailabilityDatabaseCommand : AvailabilityGroupCommand
 [Cmdlet("Get", "LabAvailabilityReplica")]
 public class GetLabAvailabilityReplicaCommand : AvailabilityGroupCommand
 {
+    /// A replica in a failover cluster instance has the network name of the instance.
+    static string NameOf(Snapshot seen, string role) => seen.Resources
+        .Where(it => it.Info.Group == role).Select(it => it.PrivateValue("Name") as string)
+        .FirstOrDefault(it => it != null) ?? role;
+
     private protected override void Run(Snapshot seen, ResourceInfo group, string node) =>
         WriteObject(group.Replicas.Select(it => new NodeReplica(
-            it.Node, group.Group, it.Role.ToString(),
+            it.Instance == null ? it.Node : NameOf(seen, it.Instance), group.Group,
+            it.Role.ToString(),
             it.Synchronous ? "SynchronousCommit" : "AsynchronousCommit",
-            it.Automatic ? "Automatic" : "Manual", it.State.ToString())), true);
+            it.Automatic ? "Automatic" : "Manual", it.State.ToString(),
+            group.RequiredSecondaries ?? 0)), true);
 }

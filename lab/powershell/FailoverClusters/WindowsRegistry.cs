@@ -61,6 +61,7 @@ public sealed class RegistryDrive : NavigationCmdletProvider, IPropertyCmdletPro
             ProductName = it.Caption["Microsoft ".Length..], InstallationType = "Server",
             CurrentBuild = $"{version.Build}", CurrentBuildNumber = $"{version.Build}",
         }));
+        foreach (var key in CimUpdates.RegistryKeys(it)) { yield return key; }
     }
 
     /// The hive is loaded while the cluster service runs.
@@ -92,18 +93,22 @@ public sealed class RegistryDrive : NavigationCmdletProvider, IPropertyCmdletPro
         @"^\\*(HKEY_LOCAL_MACHINE|HKLM)(\\|$)", "", RegexOptions.IgnoreCase).Trim('\\');
 
     /// The keys that have values, of the part of the registry that a path is in.
-    Dictionary<string, Row> Keys(string path)
-    {
-        Dictionary<string, Row> Read(Func<Computer, IEnumerable<(string, Row)>> part) =>
-            part(Computer.Reach(".")).ToDictionary(StringComparer.OrdinalIgnoreCase);
-        return Lab.Same(path.Split('\\')[0], "Cluster") ? ofCluster ??= Read(Cluster)
-            : ofMachine ??= Read(Machine);
-    }
+    Dictionary<string, Row> Keys(string path) => Lab.Same(path.Split('\\')[0], "Cluster")
+        ? ofCluster ??= Read(Computer.Reach("."), path)
+        : ofMachine ??= Read(Computer.Reach("."), path);
 
-    string[] Children(string path)
+    /// As Keys, on any computer.
+    internal static Dictionary<string, Row> Read(Computer computer, string path) =>
+        (Lab.Same(path.Split('\\')[0], "Cluster") ? Cluster(computer) : Machine(computer))
+            .ToDictionary(StringComparer.OrdinalIgnoreCase);
+
+    string[] Children(string path) =>
+        Below(path, path == "" ? Keys("Cluster").Keys.Concat(Keys("").Keys) : Keys(path).Keys);
+
+    /// The names of the keys directly below a path.
+    internal static string[] Below(string path, IEnumerable<string> keys)
     {
         var prefix = path == "" ? "" : path + @"\";
-        var keys = path == "" ? Keys("Cluster").Keys.Concat(Keys("").Keys) : Keys(path).Keys;
         return [.. keys.Where(it => it.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))
             .Select(it => it[prefix.Length..].Split('\\')[0]).Distinct()];
     }
@@ -158,4 +163,44 @@ public sealed class RegistryDrive : NavigationCmdletProvider, IPropertyCmdletPro
     public object GetPropertyDynamicParameters(string path, Collection<string> names) => null;
     public object SetPropertyDynamicParameters(string path, PSObject value) => null;
     public object ClearPropertyDynamicParameters(string path, Collection<string> names) => null;
+}
+
+/// The methods of the class StdRegProv that read HKLM.
+static class RegistryMethods
+{
+    const string Class = "StdRegProv", OfKey = "hDefKey sSubKeyName";
+    const uint LocalMachine = 0x80000002, NotFound = 2;
+
+    internal static readonly CimClass[] Classes =
+    [
+        new(Class, "Name", _ => []) { Namespace = "root/default" }, new(Class, "Name", _ => []),
+    ];
+
+    internal static readonly CimMethod[] All =
+    [
+        Method("EnumKey", OfKey, (_, _, below) => new { sNames = below }),
+        Method("EnumValues", OfKey, (_, values, _) => new { sNames = values.Keys.ToArray() }),
+        Value("GetStringValue", it => it is string ? new { sValue = it } : null),
+        Value("GetMultiStringValue", it => it is string[] ? new { sValue = it } : null),
+        Value("GetDWORDValue", it => it is int or uint ? new { uValue = it } : null),
+    ];
+
+    static CimMethod Value(string name, Func<object, object> result) =>
+        Method(name, OfKey + " sValueName", (call, values, _) =>
+            result(values.GetValueOrDefault(call.Text("sValueName"))));
+
+    static CimMethod Method(string name, string inputs, Func<Call, Row, string[], object> read) =>
+        new(Class, name, inputs, call =>
+        {
+            if (call.Optional<uint>("hDefKey") is not (0 or LocalMachine))
+            {
+                throw Absent.Because("other hive than HKLM");
+            }
+            var path = call.Text("sSubKeyName").Trim('\\');
+            var keys = RegistryDrive.Read(call.Computer, path);
+            var below = RegistryDrive.Below(path, keys.Keys);
+            var values = keys.GetValueOrDefault(path) ?? (below.Length > 0 ? new(null) : null);
+            return (values == null ? null : read(call, values, below))
+                ?? new { ReturnValue = NotFound };
+        }) { IsStatic = true };
 }

@@ -28,11 +28,13 @@
         'Switch-SqlAvailabilityGroup', 'Disable-StorageMaintenanceMode',
         'Enable-StorageMaintenanceMode', 'Get-ComputerInfo', 'Get-StorageFaultDomain',
         'Get-StorageNode', 'Get-StorageSubSystem', 'Get-VMHardDiskDrive', 'Get-VMHost',
-        'Resolve-DnsName', 'Debug-StorageSubSystem'
+        'Resolve-DnsName', 'Debug-StorageSubSystem', 'New-CimInstance', 'Get-NetAdapterRdma',
+        'Get-NetAdapterAdvancedProperty', 'Get-NetAdapterVmq', 'Get-NetConnectionProfile',
+        'Get-NetIPConfiguration', 'Get-NetIPInterface', 'Get-NetLbfoTeam', 'Get-NetRoute'
     )
     VariablesToExport = @()
     AliasesToExport = @(
-        'Add-WindowsFeature', 'Get-HealthFault', 'gin',
+        'Add-WindowsFeature', 'Get-HealthFault', 'gin', 'gip', 'ncim',
         'New-PSSessionOption', 'Set-WmiInstance', 'gcai', 'gcim', 'gcls', 'gcms', 'gsv', 'gwmi',
         'icim', 'iwmi', 'ncms', 'rcms', 'sasv', 'scim', 'sleep', 'sort', 'spsv', 'tnc'
     )

@@ -161,6 +161,7 @@ foreach ($it in 'Restart-Computer', 'Stop-Computer') {
 [SystemDrive]::Mount($ExecutionContext.SessionState)
 [EnvironmentDrive]::Mount($ExecutionContext.SessionState)
 [RegistryDrive]::Mount($ExecutionContext.SessionState)
+[NodeIdentity]::Install()
 
 # Scripts branch on the version of Windows. .NET has no public way to change it.
 $Version = [Environment].GetField('s_osVersion', [Reflection.BindingFlags]'NonPublic, Static')

@@ -11,7 +11,13 @@ if ($LooksaliveScript) {
         [Console]::Error.WriteLine("There is no script $LooksaliveScript.")
         exit 64
     }
-    & $LooksaliveScript @args
+    $LooksaliveInput = [Microsoft.FailoverClusters.PowerShell.StandardInput]::For($LooksaliveScript)
     # Only its own `exit` fails a script; what programs in it ended with does not.
-    if (-not $?) { exit $LASTEXITCODE }
+    if ($null -eq $LooksaliveInput) {
+        & $LooksaliveScript @args
+        if (-not $?) { exit $LASTEXITCODE }
+    } else {
+        $LooksaliveInput | & $LooksaliveScript @args
+        if (-not $?) { exit $LASTEXITCODE }
+    }
 }

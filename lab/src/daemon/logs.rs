@@ -4,46 +4,107 @@ use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 use admin::{Event, EventLevel, LoggedEvent, Response};
-use base::{Timestamp, WallTime};
+use base::{HaltReason, NodeId, Timestamp, WallTime};
+use play::log::{What, WorldEvent};
 use play::{Backend, cluster_log, words};
 use top::eventlog::level;
 
-/// The events in the log of a node, oldest first; of all nodes, where none is named.
-pub(super) fn events(world: &dyn Backend, node: Option<&str>) -> Response {
+const SERVICES: &str = "Service Control Manager";
+
+/// Returns the events in the log of a node, oldest first; of all nodes, where none is named. With
+/// `system` they include the events of other providers than the cluster.
+pub(super) fn events(world: &dyn Backend, node: Option<&str>, system: bool) -> Response {
     let node = node.unwrap_or_default();
     let names = &world.plan.names;
     let start = world.wall_start().0;
+    let of_cluster = |time_ms, node, id, text| LoggedEvent {
+        record: 0,
+        time_ms,
+        node,
+        id,
+        level: EventLevel::from_label(level(id).label()),
+        text,
+        provider: None,
+    };
     let own = world.log.notices(0).filter_map(|(at, by, notice)| {
-        let name = names.of_node(by);
-        let id = notice
-            .event_id()
-            .filter(|_| node.is_empty() || name == node)?;
-        Some((
+        let (id, text) = (notice.event_id()?, words::notice_text(notice, names));
+        Some(of_cluster(
             start + at.as_millis(),
-            name,
+            names.of_node(by),
             id,
-            words::notice_text(notice, names),
+            text,
         ))
     });
+    let others = world
+        .log
+        .entries()
+        .iter()
+        .filter(|_| system)
+        .filter_map(|entry| {
+            let What::World(event) = &entry.what else {
+                return None;
+            };
+            let (by, provider, id, level, text) = system_event(event)?;
+            let time_ms = start + entry.at.as_millis();
+            Some(LoggedEvent {
+                level,
+                provider: Some(provider.to_owned()),
+                ..of_cluster(time_ms, names.of_node(by), id, text.to_owned())
+            })
+        });
+    let own = own
+        .chain(others)
+        .filter(|it| node.is_empty() || it.node == node);
     let reader = names.node(node).and_then(|node| world.snapshot(node));
     let heard = reader.into_iter().flat_map(|it| it.events.iter());
     let heard = heard.filter(|record| names.of_node(record.node) != node);
-    let heard = heard.map(|it| (it.at.0, names.of_node(it.node), it.id, it.text.clone()));
+    let heard = heard.map(|it| of_cluster(it.at.0, names.of_node(it.node), it.id, it.text.clone()));
     let mut events: Vec<_> = own.chain(heard).collect();
-    events.sort_by_key(|(at, ..)| *at);
-    let event = |(record, (time_ms, node, id, text))| {
-        let level = EventLevel::from_label(level(id).label());
-        LoggedEvent {
-            record,
-            time_ms,
-            node,
-            id,
-            level,
-            text,
-        }
-    };
-    let events = (1..).zip(events).map(event).collect();
+    events.sort_by_key(|it| it.time_ms);
+    (1..)
+        .zip(&mut events)
+        .for_each(|(record, it)| it.record = record);
     Response::EventLog { events }
+}
+
+/// Returns the node, provider, number, level and text of the event that Windows logs for a change
+/// of a machine or of its cluster service. The texts have the phrases that scripts search for.
+fn system_event(
+    event: &WorldEvent,
+) -> Option<(NodeId, &'static str, u16, EventLevel, &'static str)> {
+    use EventLevel::{Error, Information};
+    let service = |node: &NodeId, id, level, text| Some((*node, SERVICES, id, level, text));
+    match event {
+        WorldEvent::ServiceStarted(node) => service(
+            node,
+            7036,
+            Information,
+            "Cluster Service entered the running state",
+        ),
+        WorldEvent::ServiceEnded(node, HaltReason::Stopped) => service(
+            node,
+            7036,
+            Information,
+            "Cluster Service entered the stopped state",
+        ),
+        WorldEvent::ServiceEnded(node, _) => service(
+            node,
+            7024,
+            Error,
+            "Cluster Service terminated with a service-specific error",
+        ),
+        WorldEvent::ServiceKilled(node) => {
+            service(node, 7031, Error, "Cluster Service terminated unexpectedly")
+        }
+        WorldEvent::PowerOn(node) => Some((
+            *node,
+            "EventLog",
+            6005,
+            Information,
+            "the event log service was started",
+        )),
+        _ => None,
+    }
 }
 
 /// The cluster log of each node, as Windows Server writes it; with `minutes` only the last ones.

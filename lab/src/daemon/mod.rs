@@ -10,6 +10,7 @@ mod processes;
 mod socket;
 mod startup;
 mod status;
+pub(crate) mod steps;
 mod watch;
 
 use std::sync::mpsc::Sender;
@@ -19,7 +20,8 @@ use admin::{Operation, Request, Response, Status};
 use base::Timestamp;
 use file::model::Lab;
 use play::recovery::{self, Recovery};
-use play::{Backend, Expecting, Session};
+use play::report::Verdict;
+use play::{Backend, Downtime, Expecting, Session};
 
 use crate::Live;
 use crate::capacity::Capacity;
@@ -58,6 +60,9 @@ pub fn serve(
     if let Err(why) = daemon.start(startup) {
         return ready(Err(why));
     }
+    if let Err(why) = daemon.play_scenario(startup) {
+        return ready(Err(why));
+    }
     ready(Ok(status::of(&daemon.session)));
     while !daemon.turn(Timestamp::NEVER) {}
 }
@@ -71,6 +76,8 @@ struct Daemon {
     pending: Vec<Pending>,
     /// The recovery that follows `heal`.
     recovery: Option<Recovery>,
+    /// Present once a client has asked for it.
+    downtime: Option<Downtime>,
     watches: Vec<Watch>,
     expecting: Vec<(Expecting, Sender<Response>)>,
 }
@@ -84,6 +91,7 @@ impl Daemon {
             held: Vec::new(),
             pending: Vec::new(),
             recovery: None,
+            downtime: None,
             watches: Vec::new(),
             expecting: Vec::new(),
         }
@@ -93,7 +101,7 @@ impl Daemon {
         self.session.world().now()
     }
 
-    fn start(&mut self, Startup { quorum, roles }: Startup) -> Result<(), NotStarted> {
+    fn start(&mut self, Startup { quorum, roles, .. }: Startup) -> Result<(), NotStarted> {
         let capacity = Capacity::watch(self.session.world().folder().path());
         let roles = roles.map(|it| it.saturating_mul(self.session.world().speed()));
         let until = self.now() + roles.unwrap_or(quorum);
@@ -108,6 +116,21 @@ impl Daemon {
             return Err(NotStarted::NotReady(lines));
         }
         Ok(())
+    }
+
+    fn play_scenario(&mut self, startup: Startup) -> Result<(), NotStarted> {
+        if !startup.plays_scenario {
+            return Ok(());
+        }
+        let steps = play::prepare(&mut self.session).into_iter();
+        let failed =
+            steps.filter(|it| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive));
+        match Vec::from_iter(
+            failed.map(|it| format!("{}: {}", it.text, it.detail.unwrap_or_default())),
+        ) {
+            lines if lines.is_empty() => Ok(()),
+            lines => Err(NotStarted::Scenario(lines)),
+        }
     }
 
     /// Serves clients until something holds; false if it does not in time, or the disk is full.
@@ -134,6 +157,9 @@ impl Daemon {
         let is_starting = self.session.world().is_starting();
         self.recovery
             .take_if(|it| !it.poll(&mut self.session, is_starting));
+        if let Some(downtime) = &mut self.downtime {
+            downtime.check(self.session.world());
+        }
         self.release_held();
         while let Some(call) = self.session.world_mut().next_call() {
             if call.request == Request::Down {
@@ -239,7 +265,12 @@ impl Daemon {
             Request::Processes => Response::Processes {
                 processes: processes::of(world.folder()),
             },
-            Request::EventLog { node } => logs::events(world, node.as_deref()),
+            Request::Downtime => {
+                let ended = self.downtime.replace(Downtime::of_all_outages(world));
+                let roles = ended.map(|it| it.by_role(world)).unwrap_or_default();
+                Response::Downtime { roles }
+            }
+            Request::EventLog { node, system } => logs::events(world, node.as_deref(), *system),
             Request::ClusterLog {
                 node,
                 minutes,

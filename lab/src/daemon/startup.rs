@@ -25,6 +25,8 @@ pub struct Startup {
     /// Until all members are up and the roles are online, in real time since the lab started;
     /// `None`: those are not waited for.
     pub roles: Option<Duration>,
+    /// Whether the lab's scenario is played before the lab is ready.
+    pub plays_scenario: bool,
 }
 
 /// Why a lab was taken down at its start.
@@ -32,6 +34,8 @@ pub struct Startup {
 pub enum NotStarted {
     /// It had no quorum; with what this computer lacks, if that is known.
     NoQuorum(Option<String>),
+    /// These steps of its scenario did not pass.
+    Scenario(Vec<String>),
     /// These nodes and roles were not ready; a line each, and their details.
     NotReady(Vec<String>),
 }

@@ -105,6 +105,7 @@ fn node(live: &Live, seen: &Observation, member: &plan::Member) -> NodeStatus {
         tag: known.and_then(|it| it.tag).map(|it| it.to_string()),
         adapters: adapters.collect(),
         memory: member.machine.memory_bytes,
+        updates: member.machine.updates.clone(),
     }
 }
 

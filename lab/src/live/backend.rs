@@ -35,6 +35,13 @@ impl Backend for Live {
         &mut self.state
     }
 
+    fn request_server(&self) -> Option<play::backend::RequestServer> {
+        self.commands
+            .requests
+            .as_ref()
+            .map(|_| crate::daemon::steps::serve as _)
+    }
+
     fn now(&self) -> Timestamp {
         self.clock.mono()
     }

@@ -21,6 +21,7 @@ use surroundings::net::Station;
 
 use super::Live;
 use super::input::Input;
+use crate::daemon::steps;
 
 /// The commands of a lab.
 #[derive(Debug, Default)]
@@ -30,6 +31,8 @@ pub(super) struct Commands {
     /// A message to one of these kills its command.
     running: BTreeMap<CommandId, Sender<Stop>>,
     results: BTreeMap<CommandId, (Timestamp, Finished)>,
+    /// Those of cluster.exe; present from the first command of a lab without a daemon.
+    pub(super) requests: Option<steps::Requests>,
 }
 
 /// Why the wait for a command ends before its timeout.
@@ -77,6 +80,20 @@ impl Live {
         }
     }
 
+    pub(crate) fn step_requests(&mut self) -> &mut Option<steps::Requests> {
+        &mut self.commands.requests
+    }
+
+    /// Listens for cluster.exe, unless that is done already.
+    fn listen_for_steps(&mut self) -> Result<(), String> {
+        if !self.is_kept && self.commands.requests.is_none() {
+            self.listen_at(steps::SOCKET)
+                .map_err(|why| why.to_string())?;
+            self.commands.requests = Some(steps::Requests::default());
+        }
+        Ok(())
+    }
+
     /// Returns a line in which the scripts beside the lab file are named by their paths. As for a
     /// resource, a file in the machine's own directory comes first.
     fn with_scripts(&self, machine: &str, line: &str) -> String {
@@ -95,7 +112,7 @@ impl Live {
         changed
     }
 
-    fn spawn(&self, machine: Station, line: &str) -> Result<Child, String> {
+    fn spawn(&mut self, machine: Station, line: &str) -> Result<Child, String> {
         let place = usize::from(machine.0);
         match self.state.machines.get(place) {
             Some(state) if !state.powered => return Err("the machine has no power".to_owned()),
@@ -115,7 +132,14 @@ impl Live {
             self.with_scripts(name, line),
         ];
         let launch = self.folder.launch(name, argv);
-        let launch = launch.map_err(|why| why.to_string())?;
+        let mut launch = launch.map_err(|why| why.to_string())?;
+        // A container has no way to the lab's API, which could start programs outside it.
+        if launch.container.is_none() {
+            let program = &self.options.program;
+            crate::cluster_exe::provide(&mut launch, program, &self.folder, name)
+                .map_err(|why| why.to_string())?;
+            self.listen_for_steps()?;
+        }
         let mut process = launch.command(&self.options.program);
         process.process_group(0).stdin(Stdio::null());
         let child = process.stdout(Stdio::piped()).stderr(Stdio::piped());

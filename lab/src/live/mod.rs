@@ -301,7 +301,11 @@ impl Live {
     /// When its socket cannot be made.
     pub fn listen(&mut self) -> Result<(), LabError> {
         self.is_kept = true;
-        let socket = self.folder.socket("lab.sock")?;
+        self.listen_at("lab.sock")
+    }
+
+    fn listen_at(&self, socket: &str) -> Result<(), LabError> {
+        let socket = self.folder.socket(socket)?;
         let sender = self.sender.clone();
         let accept = move |call| sender.send(Input::Call(call)).is_ok();
         daemon::listen(&socket, accept).map_err(LabError::path("listen at", &socket))

@@ -6,53 +6,24 @@ mod syntax;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::{env, fs, io};
+use std::{env, fs};
 
 use admin::{Kind, Operation, Refusal, Request, Response, Snapshot, Target, Value};
 use base::code::{GROUP_NOT_FOUND, INVALID_PARAMETER, NODE_NOT_FOUND, RESOURCE_NOT_FOUND};
 use lab::LabFolder;
+use lab::client::{self, NotFound};
+use lab::cluster_exe::{LAB_VARIABLE, NAMES};
 
 use super::local;
 use crate::output;
 use objects::Object;
 use syntax::{Given, Line, Switch};
 
-/// This program is cluster.exe when it is started under one of these names.
-pub(super) const NAMES: [&str; 2] = ["cluster.exe", "cluster"];
-
 // Win32 errors that the cluster service itself never returns.
 const WRITE_FAULT: u32 = 29;
 const IO_PENDING: u32 = 997;
 const SERVER_UNAVAILABLE: u32 = 1_722;
 const NO_SERVICE: u32 = 1_753;
-
-/// Links this program under [`NAMES`] below a folder, and returns the directory for the PATH.
-pub(super) fn install(below: &Path) -> io::Result<PathBuf> {
-    let ours = env::current_exe()?;
-    // Each copy of this program has links of its own.
-    let directory = below
-        .join("commands")
-        .join(play::description::guid(&[&*ours.to_string_lossy()]));
-    fs::create_dir_all(&directory)?;
-    for name in NAMES {
-        match std::os::unix::fs::symlink(&ours, directory.join(name)) {
-            Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
-            _ => {}
-        }
-    }
-    Ok(directory)
-}
-
-/// The variables that tell cluster.exe its lab and its node.
-pub(super) fn environment(lab: &LabFolder, node: &str) -> [(String, String); 3] {
-    [
-        ("LOOKSALIVE_STATE", lab::root().display().to_string()),
-        // Not LOOKSALIVE_LAB: processes that have that are killed with the lab.
-        ("LOOKSALIVE_SHELL_LAB", lab.uid().to_string()),
-        ("COMPUTERNAME", node.to_owned()),
-    ]
-    .map(|(name, value)| (name.to_owned(), value))
-}
 
 /// Runs as cluster.exe if that is the name that this process was started under.
 pub(crate) fn run_if_called() -> Option<ExitCode> {
@@ -80,12 +51,8 @@ fn error(code: u32, reason: impl ToString) -> Refusal {
 
 fn run(arguments: &[String]) -> Result<(), Refusal> {
     let line = Line::parse(arguments).map_err(|why| error(INVALID_PARAMETER, why))?;
-    let lab = lab::client::find(
-        &lab::root(),
-        env::var("LOOKSALIVE_SHELL_LAB").ok().as_deref(),
-    );
     let client = Client {
-        lab: lab.map_err(|why| error(NO_SERVICE, why))?,
+        lab: own_lab().map_err(|why| error(NO_SERVICE, why))?,
         line,
     };
     for option in client.line.options.iter().filter(|it| it.switch.acts()) {
@@ -96,6 +63,17 @@ fn run(arguments: &[String]) -> Result<(), Refusal> {
         output::print(&text).map_err(|why| error(WRITE_FAULT, why))?;
     }
     Ok(())
+}
+
+/// Finds the lab of the shell or of the step, which may be one that plays a scenario.
+fn own_lab() -> Result<LabFolder, NotFound> {
+    let (root, id) = (lab::root(), env::var(LAB_VARIABLE).ok());
+    let is_own =
+        |it: &client::Found| it.is_running && id.as_deref() == Some(it.folder.uid().as_str());
+    match client::labs(&root).into_iter().find(is_own) {
+        Some(found) => Ok(found.folder),
+        None => client::find(&root, id.as_deref()),
+    }
 }
 
 struct Client {
@@ -151,8 +129,13 @@ impl Client {
         })
     }
 
-    fn chosen<'a>(&self, snapshot: &'a Snapshot, kind: Kind) -> Result<Vec<Object<'a>>, Refusal> {
-        let mut objects = named(snapshot, kind, self.line.name.as_deref())?;
+    fn chosen<'a>(
+        &self,
+        snapshot: &'a Snapshot,
+        kind: Kind,
+        name: Option<&str>,
+    ) -> Result<Vec<Object<'a>>, Refusal> {
+        let mut objects = named(snapshot, kind, name)?;
         let owner = node(snapshot, self.line.value(Switch::Node))?;
         objects.retain(|it| owner.as_ref().is_none_or(|owner| it.owner == owner));
         Ok(objects)
@@ -160,13 +143,25 @@ impl Client {
 
     fn act(&self, kind: Kind, option: &Given) -> Result<String, Refusal> {
         let (snapshot, name) = (self.snapshot()?, self.line.name.as_deref());
-        let objects = self.chosen(&snapshot, kind)?;
+        let is_own = matches!(option.switch, Switch::Pause | Switch::Resume);
+        let own = env::var("COMPUTERNAME").ok().filter(|_| is_own);
+        let name = name.or(own.as_deref());
+        let objects = self.chosen(&snapshot, kind, name)?;
         let is_setting = matches!(option.switch, Switch::Properties | Switch::Private);
         let object = match (option.switch, objects.as_slice()) {
             (Switch::Status, _) => return Ok(objects::status(kind, name, &objects)),
             (switch, _) if is_setting && option.settings.is_empty() => {
                 return Ok(objects::properties(&objects, switch == Switch::Private));
             }
+            (Switch::Owners, [object]) if name.is_some() => {
+                return Ok(objects::owners(kind, object));
+            }
+            (Switch::RegisterDns, [object]) if name.is_some() => match object.is_name {
+                // Without a domain there is no server with which the name could register.
+                true if snapshot.cluster.domain.is_none() => return Ok(String::new()),
+                true => object,
+                false => return Err(error(INVALID_PARAMETER, "the resource is no network name")),
+            },
             (_, [object]) if name.is_some() || kind == Kind::Cluster => object,
             _ => {
                 return Err(error(
@@ -351,6 +346,13 @@ fn operations(
         (Switch::Offline, Kind::Group) => vec![Operation::OfflineGroup { group }],
         (Switch::Online, _) => vec![Operation::OnlineResource { resource }],
         (Switch::Offline, _) => vec![Operation::OfflineResource { resource }],
+        (Switch::Pause, _) => vec![Operation::PauseNode { node: group }],
+        (Switch::Resume, _) => vec![Operation::ResumeNode {
+            node: group,
+            failback: false,
+            by_policy: false,
+        }],
+        (Switch::RegisterDns, _) => vec![Operation::RepairResource { resource }],
         (Switch::Fail, _) => vec![Operation::FailResource { resource }],
         _ => option.settings.iter().map(set).collect(),
     }

@@ -6,9 +6,8 @@ use std::os::unix::process::CommandExt;
 use admin::{Event, Request, Response};
 use anyhow::Context;
 use clap::Args;
-use lab::client;
+use lab::{client, cluster_exe};
 
-use super::cluster_exe;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
@@ -108,7 +107,6 @@ impl Exec {
             Err(exit) => return Ok(exit),
         };
         let ours = std::env::current_exe().context("cannot find the looksalive executable")?;
-        let variables = cluster_exe::environment(&folder, &node);
         // A container has no way to the lab's API, which could start programs outside it.
         if let [name, arguments @ ..] = self.command.as_slice()
             && name == cluster_exe::NAMES[0]
@@ -117,21 +115,13 @@ impl Exec {
             client
                 .arg0(name)
                 .args(arguments)
-                .envs(variables)
+                .envs(cluster_exe::environment(&folder, &node))
                 .current_dir(folder.node(&node));
             return Err(client.exec()).context("cannot run cluster.exe");
         }
         let mut launch = folder.launch(&node, self.command)?;
         if launch.container.is_none() {
-            let inherited = || std::env::var("PATH").unwrap_or_default();
-            let path = launch
-                .environment
-                .entry("PATH".to_owned())
-                .or_insert_with(inherited);
-            *path += &format!(":{}", cluster_exe::install(folder.path())?.display());
-            for (name, value) in variables {
-                launch.environment.entry(name).or_insert(value);
-            }
+            cluster_exe::provide(&mut launch, &ours, &folder, &node)?;
             launch.check(&ours)?;
         }
         // In place of this process, so that whatever ends it also ends the command.

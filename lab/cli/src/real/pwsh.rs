@@ -1,20 +1,22 @@
 //! `looksalive pwsh`: PowerShell with the cmdlets of the module FailoverClusters, for a lab.
 
 mod arguments;
+mod downtime;
 pub(super) mod module;
 mod names;
 
 use std::env;
 use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use admin::{MachineState, Status};
 use anyhow::Context;
 use clap::Args;
 use lab::client::{self, NotFound};
+use lab::cluster_exe;
 
-use super::cluster_exe;
 use super::local;
 use crate::exit::Exit;
 use crate::output;
@@ -33,6 +35,12 @@ pub(crate) struct Pwsh {
     /// Keep the host name and the name resolution of this computer, for a script that needs sudo
     #[arg(long)]
     no_namespaces: bool,
+    /// When the shell has ended, print how long each role was down; exit with 1 if one still is
+    #[arg(long, conflicts_with = "path")]
+    downtime: bool,
+    /// Write that as JSON to this file too
+    #[arg(long, value_name = "FILE", requires = "downtime")]
+    report: Option<PathBuf>,
     /// Internal: only find out whether namespaces are allowed
     #[arg(long, hide = true)]
     try_namespaces: bool,
@@ -56,7 +64,7 @@ impl Pwsh {
         let folder = match client::find(&lab::root(), self.lab.as_deref()) {
             Ok(folder) => Some(folder),
             // New-Cluster makes one.
-            Err(NotFound::None) if self.lab.is_none() => None,
+            Err(NotFound::None) if self.lab.is_none() && !self.downtime => None,
             Err(why) => {
                 output::error(&why.to_string());
                 return Ok(Exit::Usage);
@@ -65,24 +73,24 @@ impl Pwsh {
         let mut shell = Command::new("pwsh");
         let program = env::current_exe()?;
         shell
-            .env("LOOKSALIVE", program)
+            .env("LOOKSALIVE", &program)
             .env("LOOKSALIVE_STATE", lab::root());
         // Shells that end together can corrupt their shared start-up profile, and then none starts.
         shell.env("DOTNET_MultiCoreJitNoProfileGather", "1");
         shell.env("PSModulePath", first_in("PSModulePath", &modules)?);
         let mut path = first_in("PATH", &modules.join(module::PROGRAMS))?;
         path.push(":");
-        path.push(cluster_exe::install(&modules)?);
+        path.push(cluster_exe::install(&program, &modules)?);
         shell.env("PATH", path);
         let mut host_name = None;
-        if let Some(folder) = folder {
-            let shown = local::status(&folder)?;
+        if let Some(folder) = &folder {
+            let shown = local::status(folder)?;
             let Some(node) = self.stands_for(&shown) else {
                 let name = self.node.unwrap_or_default();
                 output::error(&format!("the lab has no node `{name}`"));
                 return Ok(Exit::Usage);
             };
-            shell.envs(cluster_exe::environment(&folder, &node));
+            shell.envs(cluster_exe::environment(folder, &node));
             shell.envs(windows(&shown).map(|it| ("LOOKSALIVE_WINDOWS", it)));
             host_name = Some(node);
         }
@@ -97,8 +105,19 @@ impl Pwsh {
         if let Some(line) = &started.first_input {
             shell.stdin(input_after(line)?);
         }
-        // From here on this process is the shell: signals and the exit code are its own.
-        let error = shell.args(started.arguments).exec();
+        shell.args(started.arguments);
+        self.start(shell, folder.as_ref())
+    }
+
+    fn start(&self, mut shell: Command, lab: Option<&lab::LabFolder>) -> anyhow::Result<Exit> {
+        let error = match lab.filter(|_| self.downtime) {
+            Some(lab) => match downtime::measure(&mut shell, lab, self.report.as_deref())? {
+                Ok(exit) => return Ok(exit),
+                Err(error) => error,
+            },
+            // From here on this process is the shell: signals and the exit code are its own.
+            None => shell.exec(),
+        };
         output::error(&format!(
             "cannot start `pwsh`: {error}; PowerShell 7 has to be installed and on the PATH"
         ));

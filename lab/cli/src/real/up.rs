@@ -39,6 +39,9 @@ pub(crate) struct Up {
     #[arg(long, alias = "wait-timeout", value_name = "TIME", requires = "wait")]
     #[arg(default_value = "2m", value_parser = units::duration)]
     timeout: Duration,
+    /// Also play the step `as-listed` of an imported lab, which leads to the listed state
+    #[arg(long)]
+    as_listed: bool,
     /// Where the lab runs; overrides the lab file
     #[arg(long, value_enum)]
     backend: Option<Backend>,
@@ -67,9 +70,22 @@ impl Up {
             true => built_in::read(&self.file, &self.variables)?.lab,
             false => check::load_for(&self.file, &self.variables, self.backend, Backend::Local),
         };
-        let Some(lab) = lab else {
+        let Some(mut lab) = lab else {
             return Ok(Exit::Usage);
         };
+        if self.as_listed {
+            lab.scenario.truncate(1);
+            if lab
+                .scenario
+                .iter()
+                .all(|it| it.name.as_deref() != Some(import::SETUP_STEP))
+            {
+                output::error(
+                    "the first step of this lab is not `as-listed`; `looksalive import` writes one",
+                );
+                return Ok(Exit::Usage);
+            }
+        }
         let backend = Backend::of(&lab, self.backend, Backend::Local);
         let Some(machines) = backend.machines() else {
             output::error(
@@ -116,6 +132,7 @@ impl Up {
         command.args(["--backend", machines.label()]);
         command.args(["--speed", &self.speed.to_string()]);
         command.args(self.variables.arguments());
+        command.args(self.as_listed.then_some("--as-listed"));
         if self.wait {
             command.args(["--wait", "--timeout", &file::span_text(self.timeout)]);
         }
@@ -153,6 +170,7 @@ impl Up {
         let startup = Startup {
             quorum: QUORATE_MAX,
             roles: self.wait.then_some(self.timeout),
+            plays_scenario: self.as_listed,
         };
         lab::serve(lab, local, seed, startup, recorder, |it| {
             report(&started(it, startup.roles.unwrap_or(QUORATE_MAX)));
@@ -172,6 +190,10 @@ fn started(outcome: Result<admin::Status, NotStarted>, timeout: Duration) -> Res
         )),
         Err(NotStarted::NotReady(lines)) => Response::refused(format!(
             "the lab was not ready within {timeout} s (--timeout) and was taken down:\n{}",
+            lines.join("\n")
+        )),
+        Err(NotStarted::Scenario(lines)) => Response::refused(format!(
+            "the lab did not reach the listed state and was taken down:\n{}",
             lines.join("\n")
         )),
         Err(NotStarted::NoQuorum(None)) => Response::refused(format!(

@@ -60,3 +60,17 @@ scenario:
     let detail = "on cli it ended with 4, not with exit code 0\nstdout: oops";
     assert_eq!((code, &steps[3]["detail"]), (1, &detail.into()));
 }
+
+#[test]
+fn a_step_administers_its_own_lab_with_cluster_exe() {
+    let bench = Bench::new("local");
+    let scenario = "
+  - expect: { group: app, is: online, within: 30s }
+  - { do: exec, node: n1, command: cluster.exe node n2 /pause }
+  - expect: { node: n2, is: paused, within: 5s }
+  - expect: { exec: 'cluster node n2 | grep Paused', node: n1 }
+";
+    fs::write(bench.file("steps.lab.yaml"), lab(scenario)).unwrap();
+    let (code, text) = outcome(&bench, &["run", "steps", "--backend=local"]);
+    assert_eq!(code, 0, "{text}");
+}

@@ -357,6 +357,7 @@ fn partner(node: &str) -> ReplicaInfo {
         synchronous: true,
         automatic: true,
         role: ReplicaRole::Unknown,
+        instance: None,
         state: ReplicaState::Unknown,
     }
 }
@@ -375,6 +376,7 @@ fn made_up(resource_type: &str, group: &str) -> ResourceInfo {
         disk: None,
         shared_volume: false,
         replicas: None,
+        required_secondaries: None,
         guest: None,
         properties: Properties::new(),
         private: Properties::new(),

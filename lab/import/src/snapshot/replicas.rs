@@ -116,6 +116,7 @@ fn replica(record: &Record, node: String) -> ReplicaInfo {
         synchronous: may_be(COMMIT_MODE, "sync"),
         automatic: may_be(FAILOVER_MODE, "auto"),
         role: ReplicaRole::Unknown,
+        instance: None,
         state: match state.as_deref() {
             // A secondary does not know about the others.
             None | Some("unknown" | "none" | "null") => ReplicaState::Unknown,

@@ -185,6 +185,7 @@ pub(super) fn resource(
             .get("IsClusterSharedVolume")
             .is_some_and(|it| it.eq_ignore_ascii_case("true")),
         replicas: None,
+        required_secondaries: None,
         guest: None,
         properties: properties(record),
         private: Properties::new(),

@@ -178,6 +178,7 @@ fn machine(lab: &Lab, node: &model::Node, names: &Names) -> Result<Machine, Plan
             .map(adapter)
             .collect::<Result<_, _>>()?,
         memory_bytes: node.memory_bytes,
+        updates: node.updates.clone(),
         processors: node.processors,
         name_servers: controllers(lab, names, &node.name_servers)?,
         services: node.services.iter().cloned().collect(),

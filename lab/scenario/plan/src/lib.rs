@@ -58,6 +58,8 @@ pub struct Machine {
     pub adapters: Vec<(NetworkId, Ipv4Addr)>,
     /// Bytes of memory that its resources may use together; absent: no limit.
     pub memory_bytes: Option<u64>,
+    /// The updates that Windows Update offers it.
+    pub updates: Vec<file::model::PendingUpdate>,
     /// Processors that its container may use; absent: all.
     pub processors: Option<u32>,
     /// The domain controllers that it asks, by place among the machines that are no members; empty:

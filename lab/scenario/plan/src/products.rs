@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::restype::{Hosted, Runner};
-use base::{DiskId, Feature, NodeId, NodeSet, ResourceId};
+use base::{DiskId, Feature, GroupId, NodeId, NodeSet, ResourceId};
 use file::model::{self, Lab, PoolFaultDomain};
 use top::rcm::model::{Model, ResourceSettings};
 
@@ -40,8 +40,13 @@ pub struct SqlServer {
     pub health_check_timeout: Duration,
     /// FailureConditionLevel.
     pub failure_condition_level: u32,
-    /// The replicas in the order in which they were added; none for an instance.
+    /// The replicas in the order in which they were added; none for an instance. A replica in an
+    /// instance has an entry for each possible owner of the instance.
     pub replicas: Vec<Replica>,
+    /// For the nodes of those entries: the resource of their instance.
+    pub instances: BTreeMap<NodeId, ResourceId>,
+    /// How many synchronized secondaries the primary needs to serve.
+    pub required_secondaries: usize,
     /// LeaseTimeout.
     pub lease_timeout: Duration,
     /// How long a primary waits for a secondary.
@@ -111,13 +116,24 @@ impl Products {
 }
 
 impl SqlServer {
-    fn of(hosted: &Hosted, replicas: Vec<Replica>) -> Self {
+    fn of(
+        hosted: &Hosted,
+        Replicas {
+            replicas,
+            instances,
+        }: Replicas,
+    ) -> Self {
         let time = |name, default| hosted.duration(name).unwrap_or(default);
         let level = hosted.value(Hosted::FAILURE_CONDITION_LEVEL).parse();
         Self {
             health_check_timeout: time(Hosted::HEALTH_CHECK_TIMEOUT, Duration::ZERO),
             failure_condition_level: level.unwrap_or_default(),
             replicas,
+            instances,
+            required_secondaries: hosted
+                .value(Hosted::REQUIRED_SECONDARIES)
+                .parse()
+                .unwrap_or_default(),
             lease_timeout: time(Hosted::LEASE_TIMEOUT, Duration::ZERO),
             session_timeout: time(Hosted::SESSION_TIMEOUT, SESSION_TIMEOUT),
             catch_up: time(Hosted::CATCH_UP, CATCH_UP),
@@ -150,10 +166,17 @@ impl SqlServer {
         is_synchronous(one) && is_synchronous(other)
     }
 
+    /// Returns the nodes on which the replica of `node` can run: all nodes of its instance, or else
+    /// `node` alone.
+    #[must_use]
+    pub fn hosts(&self, node: NodeId) -> NodeSet {
+        hosts(&self.instances, node)
+    }
+
     /// A primary and its automatic failover partners, in the order in which they are tried.
     #[must_use]
     pub fn owners(&self, primary: NodeId) -> Vec<NodeId> {
-        owners(&self.replicas, primary)
+        owners(&self.replicas, &self.instances, primary)
     }
 }
 
@@ -168,7 +191,25 @@ impl Pool {
     }
 }
 
-fn owners(replicas: &[Replica], primary: NodeId) -> Vec<NodeId> {
+/// The replicas of one group; see [`SqlServer::replicas`] and [`SqlServer::instances`].
+#[derive(Default)]
+struct Replicas {
+    replicas: Vec<Replica>,
+    instances: BTreeMap<NodeId, ResourceId>,
+}
+
+fn hosts(instances: &BTreeMap<NodeId, ResourceId>, node: NodeId) -> NodeSet {
+    let same = instances
+        .iter()
+        .filter(|(_, id)| instances.get(&node) == Some(id));
+    same.map(|(host, _)| *host).chain([node]).collect()
+}
+
+fn owners(
+    replicas: &[Replica],
+    instances: &BTreeMap<NodeId, ResourceId>,
+    primary: NodeId,
+) -> Vec<NodeId> {
     let automatic = || {
         replicas
             .iter()
@@ -177,7 +218,12 @@ fn owners(replicas: &[Replica], primary: NodeId) -> Vec<NodeId> {
     };
     let has_partners = automatic().any(|it| it == primary);
     let partners = automatic().filter(|it| has_partners && *it != primary);
-    [primary].into_iter().chain(partners).collect()
+    let others = hosts(instances, primary).without(primary);
+    [primary]
+        .into_iter()
+        .chain(others.iter())
+        .chain(partners)
+        .collect()
 }
 
 fn machine(hosted: &Hosted) -> VirtualMachine {
@@ -189,52 +235,87 @@ fn machine(hosted: &Hosted) -> VirtualMachine {
     }
 }
 
-/// The replicas that the lab file lists.
-fn listed(settings: &ResourceSettings, names: &Names) -> Vec<Replica> {
-    let text = settings
-        .parameters
-        .hosted()
-        .map_or("", |it| it.value(Hosted::REPLICAS));
-    let by_number = |it: model::Replica| {
-        Some(Replica {
-            node: names.node(&it.node)?,
-            is_synchronous: it.is_synchronous,
-            is_automatic: it.is_automatic,
-        })
-    };
-    model::Replica::all_of(text).filter_map(by_number).collect()
+/// Returns the replicas that the lab file lists. A node has one replica of a group, so an instance
+/// has none on a node that has its own.
+fn listed(settings: &ResourceSettings, model: &Model, names: &Names) -> Replicas {
+    let hosted = settings.parameters.hosted();
+    let given = Vec::from_iter(model::Replica::all_of(
+        hosted.map_or("", |it| it.value(Hosted::REPLICAS)),
+    ));
+    let own: NodeSet = given.iter().filter_map(|it| names.node(&it.node)).collect();
+    let mut all = Replicas::default();
+    for replica in given {
+        let nodes = match (
+            names.node(&replica.node),
+            instance_of(&replica.node, model, names),
+        ) {
+            (Some(node), _) => vec![node],
+            (None, Some((role, instance))) => {
+                let mut nodes = candidates(role, model, names);
+                nodes.retain(|node| !own.contains(*node) && !all.instances.contains_key(node));
+                all.instances
+                    .extend(nodes.iter().map(|node| (*node, instance)));
+                nodes
+            }
+            (None, None) => Vec::new(),
+        };
+        all.replicas.extend(nodes.into_iter().map(|node| Replica {
+            node,
+            is_synchronous: replica.is_synchronous,
+            is_automatic: replica.is_automatic,
+        }));
+    }
+    all
+}
+
+/// Finds the role of this name and its failover cluster instance.
+fn instance_of(role: &str, model: &Model, names: &Names) -> Option<(GroupId, ResourceId)> {
+    let role = names.group(role)?;
+    let mut resources = model.of_group(role);
+    let found =
+        resources.find(|(_, it)| it.kind().runner() == Runner::SqlServer { replicated: false });
+    Some((role, found?.0))
+}
+
+/// Returns the possible owners of a role, its preferred owners first.
+fn candidates(role: GroupId, model: &Model, names: &Names) -> Vec<NodeId> {
+    let all = names.nodes.iter().filter_map(|it| names.node(it)).collect();
+    let mut nodes: Vec<NodeId> = model.possible_owners(role, all).iter().collect();
+    let preferred = model
+        .groups
+        .get(&role)
+        .map_or(&[][..], |it| &it.preferred_owners);
+    nodes.sort_by_key(|node| {
+        preferred
+            .iter()
+            .position(|it| it == node)
+            .unwrap_or(usize::MAX)
+    });
+    nodes
 }
 
 /// Without a list, every possible owner is a synchronous and automatic replica.
-fn replicas(settings: &ResourceSettings, model: &Model, names: &Names) -> Vec<Replica> {
-    let mut replicas = listed(settings, names);
-    if replicas.is_empty() {
-        let all = names.nodes.iter().filter_map(|it| names.node(it)).collect();
-        let mut nodes: Vec<NodeId> = model.possible_owners(settings.group, all).iter().collect();
-        let preferred = model
-            .groups
-            .get(&settings.group)
-            .map_or(&[][..], |it| &it.preferred_owners);
-        nodes.sort_by_key(|node| {
-            preferred
-                .iter()
-                .position(|it| it == node)
-                .unwrap_or(usize::MAX)
-        });
-        replicas.extend(nodes.into_iter().map(|node| Replica {
+fn replicas(settings: &ResourceSettings, model: &Model, names: &Names) -> Replicas {
+    let mut all = listed(settings, model, names);
+    if all.replicas.is_empty() {
+        let nodes = candidates(settings.group, model, names).into_iter();
+        all.replicas.extend(nodes.map(|node| Replica {
             node,
             is_synchronous: true,
             is_automatic: true,
         }));
     }
-    replicas
+    all
 }
 
 /// Gives availability groups with listed replicas the owners that SQL Server gives them. The first
 /// primary is the first preferred owner that has a replica, or else the first replica.
 pub(crate) fn set_owners(model: &mut Model, names: &Names) {
     for (id, settings) in &model.resources.clone() {
-        let replicas = listed(settings, names);
+        let Replicas {
+            replicas,
+            instances,
+        } = listed(settings, model, names);
         let Some(group) = model.groups.get_mut(&settings.group) else {
             continue;
         };
@@ -244,7 +325,7 @@ pub(crate) fn set_owners(model: &mut Model, names: &Names) {
             .chain(nodes())
             .find(|node| nodes().any(|it| it == *node))
         {
-            group.preferred_owners = owners(&replicas, primary);
+            group.preferred_owners = owners(&replicas, &instances, primary);
             let mut settings = settings.clone();
             settings.possible_owners = Some(group.preferred_owners.iter().copied().collect());
             model.resources.insert(*id, settings);

@@ -129,6 +129,13 @@ pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Resu
         _ if products.is_sql_silent(node, resource) => {
             format!("SQL Server on {} does not answer", on())
         }
+        _ if products.lacks_secondaries(node, resource) => {
+            format!(
+                "{} on {} lacks its required synchronized secondaries",
+                name(),
+                on()
+            )
+        }
         _ if lacks_share(world, node, resource) => {
             format!("the share of {} is gone on {}", name(), on())
         }

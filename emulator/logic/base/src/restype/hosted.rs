@@ -48,6 +48,8 @@ impl Hosted {
     pub const CATCH_UP: &'static str = "LabCatchUp";
     /// How far an asynchronous replica is behind.
     pub const LAG: &'static str = "LabLag";
+    /// How many synchronized secondaries a primary replica needs to commit.
+    pub const REQUIRED_SECONDARIES: &'static str = "LabRequiredSecondaries";
     /// The shared volume of a virtual machine: `GROUP/RESOURCE` in a lab file, and the number of
     /// the disk in the cluster database.
     pub const VOLUME: &'static str = "LabVolume";

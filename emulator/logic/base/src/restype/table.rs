@@ -347,7 +347,7 @@ types! {
         since: V2008,
         listed_since: None,
         runner: Runner::SqlServer { replicated: true },
-        keys: &["replicas", "session-timeout", "catch-up", "lag"],
+        keys: &["replicas", "session-timeout", "catch-up", "lag", "required-secondaries"],
         looks_alive: &[Check::OwnAnswer],
         one_per_group: true,
         properties: &[
@@ -359,6 +359,7 @@ types! {
             P::text(Hosted::SESSION_TIMEOUT).unlisted().starts(),
             P::text(Hosted::CATCH_UP).unlisted().starts(),
             P::text(Hosted::LAG).unlisted().starts(),
+            P::text(Hosted::REQUIRED_SECONDARIES).unlisted().starts(),
         ],
     }
     // Our name, not one of Windows Server.

@@ -10,6 +10,10 @@ pub(super) struct Object<'a> {
     pub(super) owner: &'a str,
     /// The common and the private ones.
     pub(super) properties: [&'a Properties; 2],
+    /// The preferred owners of a group, or the possible owners of a resource.
+    owners: &'a [String],
+    /// Whether it is a network name.
+    pub(super) is_name: bool,
     /// Its row in the table of states.
     status: String,
 }
@@ -26,6 +30,8 @@ pub(super) fn all(snapshot: &Snapshot, kind: Kind) -> Vec<Object<'_>> {
             path: name.to_owned(),
             owner,
             properties,
+            owners: &[],
+            is_name: false,
             status,
         }
     }
@@ -40,13 +46,18 @@ pub(super) fn all(snapshot: &Snapshot, kind: Kind) -> Vec<Object<'_>> {
             other => other.label(),
         };
         let status = format!("{:20} {owner:15} {state}", it.name);
-        object(&it.name, owner, [&it.properties, &it.private], status)
+        Object {
+            owners: &it.preferred_owners,
+            ..object(&it.name, owner, [&it.properties, &it.private], status)
+        }
     });
     let resources = snapshot.resources.iter().map(|it| {
         let owner = it.owner.as_deref().unwrap_or_default();
         let status = format!("{:20} {:20} {owner:15} {}", it.name, it.group, it.state);
         Object {
             path: format!("{}/{}", it.group, it.name),
+            owners: &it.possible_owners,
+            is_name: it.resource_type.ends_with("Network Name"),
             ..object(&it.name, owner, [&it.properties, &it.private], status)
         }
     });
@@ -90,6 +101,24 @@ pub(super) fn status(kind: Kind, name: Option<&str>, objects: &[Object<'_>]) -> 
         .map(|it| format!("{}\n", it.status))
         .collect();
     format!("Listing status for {what}:\n\n{head}{rows}")
+}
+
+/// Lists the owners of a group or resource. No sample of this table was found, so it is ours.
+pub(super) fn owners(kind: Kind, object: &Object<'_>) -> String {
+    let (adjective, column) = match kind {
+        Kind::Group => ("preferred", "Preferred Owner Nodes"),
+        _ => ("possible", "Possible Owner Nodes"),
+    };
+    let rows: String = object
+        .owners
+        .iter()
+        .map(|node| format!("{node}\n"))
+        .collect();
+    let (head, noun) = (head(&[(column, column.len())]), kind.label());
+    format!(
+        "Listing {adjective} owners for {noun} '{}':\n\n{head}{rows}",
+        object.name
+    )
 }
 
 pub(super) fn properties(objects: &[Object<'_>], is_private: bool) -> String {

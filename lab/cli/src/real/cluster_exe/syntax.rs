@@ -11,6 +11,10 @@ pub(super) enum Switch {
     Online,
     Offline,
     Fail,
+    Pause,
+    Resume,
+    Owners,
+    RegisterDns,
     Generate,
     Wait,
     Node,
@@ -35,7 +39,7 @@ const OBJECTS: [(&str, &str, Option<Kind>); 4] = [
 
 /// Each option as the documents write it, and the objects that have it in that form. The part in
 /// brackets may be left out, and a colon stands for a value.
-const SWITCHES: [(&str, Switch, &str); 15] = [
+const SWITCHES: [(&str, Switch, &str); 19] = [
     ("stat[us]", Switch::Status, "node group resource"),
     (
         "prop[erties]",
@@ -53,6 +57,10 @@ const SWITCHES: [(&str, Switch, &str); 15] = [
     ("on[line]:NODE", Switch::Online, "group"),
     ("off[line]", Switch::Offline, "group resource"),
     ("fail", Switch::Fail, "resource"),
+    ("pause", Switch::Pause, "node"),
+    ("resume", Switch::Resume, "node"),
+    ("listowners", Switch::Owners, "group resource"),
+    ("registerdns", Switch::RegisterDns, "resource"),
     ("wait", Switch::Wait, "group resource"),
     ("wait:SECONDS", Switch::Wait, "group resource"),
     ("g[enerate]", Switch::Generate, "log"),

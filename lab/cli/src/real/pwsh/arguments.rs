@@ -43,15 +43,30 @@ fn own(argv: &[&str]) -> Vec<String> {
 fn decoding(text: &str) -> String {
     let text = text.replace('\'', "''");
     format!(
-        "Invoke-Expression ([Text.Encoding]::Unicode.GetString(\
-         [Convert]::FromBase64String('{text}')))"
+        "$LooksaliveBlock = [scriptblock]::Create([Text.Encoding]::Unicode.GetString(\
+         [Convert]::FromBase64String('{text}'))); \
+         $LooksaliveInput = [Microsoft.FailoverClusters.PowerShell.StandardInput]::For(\
+         $LooksaliveBlock); if ($null -eq $LooksaliveInput) {{ . $LooksaliveBlock }} \
+         else {{ $LooksaliveInput | . $LooksaliveBlock }}"
+    )
+}
+
+/// PowerShell resolves the types of .NET when it compiles a command, which is before our modules
+/// have replaced those of Windows accounts. So such a command is compiled afterwards.
+fn deferred(command: &str) -> String {
+    if !command.to_ascii_lowercase().contains("security.principal.") {
+        return command.to_owned();
+    }
+    format!(
+        ". ([scriptblock]::Create('{}')) @args",
+        command.replace('\'', "''")
     )
 }
 
 /// What replaces the arguments from the one on that says what to run; nothing for another option.
 fn replaced(first: &str, arguments: &[String]) -> Option<Started> {
     let import = format!(". '{}'", first.replace('\'', "''"));
-    let command = |option, text: &str| own(&[option, &format!("{import}; {text}")]);
+    let command = |option, text: &str| own(&[option, &format!("{import}; {}", deferred(text))]);
     let mut started = Started::default();
     started.arguments = match arguments {
         [option, dash, ..]

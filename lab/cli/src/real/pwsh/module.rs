@@ -30,11 +30,13 @@ const SHADOWED: [&str; 7] = [
 ];
 
 /// Modules of Windows that scripts import by name. LabWindows has their commands.
-const EMPTY_MODULES: [&str; 8] = [
+const EMPTY_MODULES: [&str; 10] = [
     "CimCmdlets",
     "DnsClient",
     "Hyper-V",
     "NetAdapter",
+    "NetConnection",
+    "NetLbfo",
     "NetTCPIP",
     "ServerManager",
     "SqlServer",
@@ -63,7 +65,9 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/CimCommands.cs"),
     file!("FailoverClusters/CimMachine.cs"),
     file!("FailoverClusters/CimMethods.cs"),
+    file!("FailoverClusters/CimNetwork.cs"),
     file!("FailoverClusters/CimStorage.cs"),
+    file!("FailoverClusters/CimUpdates.cs"),
     file!("FailoverClusters/Cluster.cs"),
     file!("FailoverClusters/ClusterObject.cs"),
     file!("FailoverClusters/Command.cs"),
@@ -89,6 +93,7 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/Resources.cs"),
     file!("FailoverClusters/Roles.cs"),
     file!("FailoverClusters/Snapshot.cs"),
+    file!("FailoverClusters/StandardInput.cs"),
     file!("FailoverClusters/Storage.cs"),
     file!("FailoverClusters/StorageValidation.cs"),
     file!("FailoverClusters/Structure.cs"),
@@ -97,8 +102,10 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/WindowsEnvironment.cs"),
     file!("FailoverClusters/WindowsEvents.cs"),
     file!("FailoverClusters/WindowsHyperV.cs"),
+    file!("FailoverClusters/WindowsIdentity.cs"),
     file!("FailoverClusters/WindowsMachine.cs"),
     file!("FailoverClusters/WindowsNames.cs"),
+    file!("FailoverClusters/WindowsNetwork.cs"),
     file!("FailoverClusters/WindowsProducts.cs"),
     file!("FailoverClusters/WindowsPrograms.cs"),
     file!("FailoverClusters/WindowsRegistry.cs"),

@@ -194,6 +194,8 @@ pub struct Node {
     pub votes: u8,
     /// Free words for the reader.
     pub labels: Vec<(String, String)>,
+    /// The updates that Windows Update offers it.
+    pub updates: Vec<admin::PendingUpdate>,
 }
 
 impl Node {

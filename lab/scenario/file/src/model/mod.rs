@@ -27,6 +27,7 @@ mod support;
 mod workload;
 
 pub use action::{Action, Ending, ObjectKind, Operation, PropertyValue, StartOption};
+pub use admin::PendingUpdate;
 pub use claim::{
     Bounds, Claim, ClusterState, EXEC_TIMEOUT, Expectation, GroupClaim, NodeChange, NodeClaim,
     ResourceClaim, Timing, VolumeKeyword, WitnessState,

@@ -10,7 +10,7 @@ use super::Selector;
 /// A replica of an availability group, on a node of type `N`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Replica<N = String> {
-    /// Its node.
+    /// Its node; in a lab file also the role of its failover cluster instance.
     pub node: N,
     /// Synchronous commit, as opposed to asynchronous.
     pub is_synchronous: bool,
@@ -24,7 +24,11 @@ impl Replica {
         property.split(' ').filter_map(|text| {
             let mut parts = text.split(':');
             Some(Self {
-                node: parts.next()?.to_owned(),
+                node: parts
+                    .next()?
+                    .replace("%20", " ")
+                    .replace("%3A", ":")
+                    .replace("%25", "%"),
                 is_synchronous: parts.next()? == "synchronous",
                 is_automatic: parts.next()? == "automatic",
             })
@@ -36,7 +40,12 @@ impl fmt::Display for Replica {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let commit = ["asynchronous", "synchronous"][usize::from(self.is_synchronous)];
         let failover = ["manual", "automatic"][usize::from(self.is_automatic)];
-        write!(f, "{}:{commit}:{failover}", self.node)
+        let name = self
+            .node
+            .replace('%', "%25")
+            .replace(' ', "%20")
+            .replace(':', "%3A");
+        write!(f, "{name}:{commit}:{failover}")
     }
 }
 

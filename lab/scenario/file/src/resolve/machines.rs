@@ -228,6 +228,7 @@ impl Places<'_> {
             software: software::of_machine(&layers, decoder),
             votes: votes.map_or(1, |votes| check_votes(votes, decoder)),
             labels: labels(&layers),
+            updates: super::updates::of(&layers, decoder),
         };
         self.check_site(&node, entry.span, decoder);
         node

@@ -33,6 +33,7 @@ mod properties;
 mod publish;
 mod quorum;
 mod random;
+mod replicas;
 mod resiliency;
 mod resource;
 mod resource_kind;
@@ -49,6 +50,7 @@ mod storage;
 mod structure;
 mod times;
 mod timing;
+mod updates;
 pub(crate) mod version;
 mod workload;
 
@@ -145,6 +147,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
     undeclared(file, &mut lab, &mut scope, decoder);
     pools::check(file, &lab, decoder);
     products::check_volumes(file, &lab, decoder);
+    replicas::check(file, &lab, decoder);
     controllers::finish(file, &mut lab, decoder);
     lab.workloads = workload::workloads(file, &lab, &scope, decoder);
     (lab, scope)

@@ -10,13 +10,10 @@ use super::Names;
 use super::resource_kind::Place;
 use super::selector::Selecting;
 use crate::diagnostic::Diagnostic;
-use crate::model::{Action, Lab, Replica, Resource, ResourceKind};
+use crate::model::{Action, Lab, Resource, ResourceKind};
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::syntax::{
-    At, CommitMode, Decoder, Entry, FailoverMode, LabFile, Name, ObjectName, ReplicaSpec,
-    ResourceName, ResourceSpec,
-};
+use crate::syntax::{At, Decoder, LabFile, Name, ObjectName, ResourceName, ResourceSpec};
 
 /// A step waits for the end of a migration, and gives up after 90 s.
 const MIGRATION_TIME_MAX: Duration = Duration::from_secs(60);
@@ -59,38 +56,7 @@ pub(super) fn of_resource(
         Names::of("network", networks).check(&name.value.0, name.span, decoder);
         hosted = hosted.with(Hosted::NETWORK, &name.value.0);
     }
-    let replicas = spec.replicas.iter().flat_map(|it| &it.entries);
-    let replicas: Vec<String> = replicas
-        .map(|it| replica(it, place, decoder).to_string())
-        .collect();
-    hosted.with(Hosted::REPLICAS, &replicas.join(" "))
-}
-
-fn replica(entry: &Entry<ReplicaSpec>, place: &Place<'_>, decoder: &mut Decoder<'_>) -> Replica {
-    let owners = place
-        .owners
-        .possible
-        .as_ref()
-        .unwrap_or(&place.lab.cluster.members);
-    Names::of("possible owner", owners.iter().cloned()).check(&entry.name, entry.span, decoder);
-    let ReplicaSpec {
-        commit, failover, ..
-    } = &entry.value;
-    let is_synchronous = commit
-        .as_ref()
-        .is_none_or(|it| it.value == CommitMode::Synchronous);
-    let automatic = failover
-        .as_ref()
-        .filter(|it| it.value == FailoverMode::Automatic);
-    if let Some(automatic) = automatic.filter(|_| !is_synchronous) {
-        let message = "automatic failover needs synchronous commit";
-        decoder.sink.error(Rule::BadValue, automatic.span, message);
-    }
-    Replica {
-        node: entry.name.clone(),
-        is_synchronous,
-        is_automatic: is_synchronous && (failover.is_none() || automatic.is_some()),
-    }
+    super::replicas::add(hosted, spec, place, decoder)
 }
 
 /// Reports a `volume` that is not a shared volume in another group; all groups are known by now.

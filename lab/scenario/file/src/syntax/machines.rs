@@ -124,6 +124,9 @@ record! {
         optional dns: OneOrMany<At<Name>>,
         /// How its clock runs. Backend `sim` only.
         optional clock: ClockSpec,
+        /// The updates that Windows Update offers to scripts in `looksalive pwsh`, by article, such
+        /// as `KB5031364`. Added to those of the profile.
+        optional updates: Pairs<UpdateSpec>,
         /// Free words for readers and tools.
         optional labels: Pairs<At<AnyScalar>>,
     }
@@ -131,6 +134,19 @@ record! {
         "probes",
         "+labels", "+services",
     }
+}
+
+record! {
+    /// A pending update of Windows.
+    UpdateSpec {
+        /// Its title; default `Update` and the article.
+        optional title: At<AnyScalar>,
+        /// Whether it needs a restart of the node; default false.
+        optional restart: At<bool>,
+        /// Whether every attempt to install it fails; default false.
+        optional fails: At<bool>,
+    }
+    later {}
 }
 
 record! {

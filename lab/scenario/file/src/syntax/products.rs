@@ -15,8 +15,8 @@ record! {
     ReplicaSpec {
         /// Whether the primary waits for it; default synchronous. SQL Server: AVAILABILITY_MODE.
         optional commit: At<CommitMode>,
-        /// Whether it takes over by itself; default automatic, and manual if it is asynchronous.
-        /// SQL Server: FAILOVER_MODE.
+        /// Whether it takes over by itself; default automatic, and manual if it is asynchronous or
+        /// in a failover cluster instance. SQL Server: FAILOVER_MODE.
         optional failover: At<FailoverMode>,
     }
     later {}

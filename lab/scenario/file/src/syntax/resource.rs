@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use super::macros::record;
-use super::number::Count;
+use super::number::{Count, Natural};
 use super::plain::{AnyScalar, Dependency, LunName, Name, ObjectName, ResourceName, Text};
 use super::quantity::{ByteSize, Period, Retry};
 use super::software::UserName;
@@ -88,8 +88,9 @@ record! {
         /// For virtual-machine: how long it stays Paused-Critical before it is turned off; default
         /// 30m. Hyper-V: AutomaticCriticalErrorActionTimeout.
         optional pause_timeout: At<Duration>,
-        /// For an availability group: its replicas by node, the first primary in front; default
-        /// every possible owner, synchronous and automatic.
+        /// For an availability group: its replicas, the first primary in front. Each is named after
+        /// its node, or after the role of its failover cluster instance. Default: every possible
+        /// owner, synchronous and automatic.
         optional replicas: Pairs<ReplicaSpec>,
         /// For an availability group: how long the primary waits for a synchronized secondary
         /// before it goes on alone; default 10s. SQL Server: SESSION_TIMEOUT.
@@ -99,6 +100,9 @@ record! {
         optional catch_up: At<Duration>,
         /// For an availability group: how far an asynchronous replica is behind; default 1s.
         optional lag: At<Duration>,
+        /// For an availability group: how many synchronized secondaries the primary needs to serve;
+        /// default 0. SQL Server: REQUIRED_SYNCHRONIZED_SECONDARIES_TO_COMMIT.
+        optional required_secondaries: At<Natural>,
         /// In a range of groups: the groups that have it; left out: all of them.
         optional only_in: OneOrMany<At<ObjectName>>,
         /// Private properties by their documented names.
@@ -171,6 +175,10 @@ impl ResourceSpec {
             ("session-timeout", span(self.session_timeout.as_ref())),
             ("catch-up", span(self.catch_up.as_ref())),
             ("lag", span(self.lag.as_ref())),
+            (
+                "required-secondaries",
+                span(self.required_secondaries.as_ref()),
+            ),
         ];
         let others = others.into_iter().filter_map(|(key, it)| Some((key, it?)));
         others.chain(self.texts().map(|(key, it)| (key, it.span)))

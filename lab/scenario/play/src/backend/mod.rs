@@ -83,6 +83,9 @@ pub struct MachineSeen {
     pub cluster_state: Option<NodeClusterState>,
 }
 
+/// Answers waiting requests, and returns when it has to be called again if nothing changes.
+pub type RequestServer = fn(&mut crate::Session) -> Option<Timestamp>;
+
 /// Runs a lab. It dereferences to the state that all backends have.
 ///
 /// Observations come from the parts themselves, such as the kernel's process list, and not from a
@@ -97,6 +100,10 @@ pub trait Backend: Any + Deref<Target = LabState> {
     fn clocks(&self) -> Clocks;
     /// Lets time pass until something observable changes, at most to `limit`.
     fn run_to_change(&mut self, limit: Timestamp) -> Stop;
+    /// Returns the function that answers the requests of a scenario's own commands, if any has run.
+    fn request_server(&self) -> Option<RequestServer> {
+        None
+    }
 
     /// Does something to a node's machine.
     ///

@@ -199,6 +199,7 @@ pub(super) fn resource(world: &dyn Backend, described: &Described) -> Option<Res
         disk,
         shared_volume: shared,
         replicas: super::products::replicas(world, resource),
+        required_secondaries: super::products::required_secondaries(world, resource),
         guest: super::products::guest(world, resource),
         properties: typed(&described.common),
         private,

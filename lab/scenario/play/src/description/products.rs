@@ -10,22 +10,31 @@ use crate::backend::Backend;
 pub(super) fn replicas(world: &dyn Backend, resource: ResourceId) -> Option<Vec<ReplicaInfo>> {
     let (plan, products) = (&world.plan, world.outside.products());
     let model = products.availability_group(resource)?;
-    let info = |it: &Replica| ReplicaInfo {
-        node: plan.names.of_node(it.node),
-        synchronous: it.is_synchronous,
-        automatic: it.is_automatic,
-        role: model.role(it.node),
-        state: model.state(it.node),
+    let server = plan.products.sql.get(&resource)?;
+    let info = |replica: &Replica| {
+        // A replica in an instance is listed once, on the node that runs the instance.
+        let (node, instance) = (replica.node, server.instances.get(&replica.node));
+        let (hosts, running) = (
+            server.hosts(node),
+            instance.and_then(|it| products.sql_host(*it)),
+        );
+        let shown = running.filter(|it| hosts.contains(*it)).or(hosts.first());
+        let role = instance.and_then(|it| plan.model.resources.get(it));
+        (shown == Some(node)).then(|| ReplicaInfo {
+            node: plan.names.of_node(node),
+            instance: role.map(|it| plan.names.of_group(it.group)),
+            synchronous: replica.is_synchronous,
+            automatic: replica.is_automatic,
+            role: model.role(node),
+            state: model.state(node),
+        })
     };
-    Some(
-        plan.products
-            .sql
-            .get(&resource)?
-            .replicas
-            .iter()
-            .map(info)
-            .collect(),
-    )
+    Some(server.replicas.iter().filter_map(info).collect())
+}
+
+pub(super) fn required_secondaries(world: &dyn Backend, resource: ResourceId) -> Option<u32> {
+    let required = world.plan.products.sql.get(&resource)?.required_secondaries;
+    u32::try_from(required).ok().filter(|it| *it > 0)
 }
 
 pub(super) fn guest(world: &dyn Backend, resource: ResourceId) -> Option<GuestInfo> {

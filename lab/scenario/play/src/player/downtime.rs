@@ -1,4 +1,4 @@
-//! Measures how long each role is not served, for the limit `failover-p99`.
+//! Measures how long each role is not served, for the limit `failover-p99` and for scripts.
 //!
 //! The log has a failover only for a role that has got another owner. This finds the roles that
 //! stay down, or come back late on their old node.
@@ -7,7 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
+use admin::RoleDowntime;
 use base::{GroupId, Timestamp};
+use file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 
 use crate::backend::Backend;
 use crate::serving;
@@ -26,8 +28,10 @@ pub(super) struct Outage {
 
 /// The outages of a run that are longer than a limit.
 #[derive(Debug)]
-pub(super) struct Downtime {
+pub struct Downtime {
     limit: Duration,
+    /// Whether a role that an administrator keeps offline counts as down.
+    counts_offline: bool,
     served: BTreeSet<GroupId>,
     down_since: BTreeMap<GroupId, Timestamp>,
     ended: Vec<Outage>,
@@ -39,11 +43,48 @@ impl Downtime {
     pub(super) fn new(limit: Duration) -> Self {
         Self {
             limit,
+            counts_offline: false,
             served: BTreeSet::new(),
             down_since: BTreeMap::new(),
             ended: Vec::new(),
             checked: (Timestamp::ZERO, 0),
         }
+    }
+
+    /// Begins to measure all outages of the roles that are served, also those that an administrator
+    /// asks for.
+    #[must_use]
+    pub fn of_all_outages(world: &dyn Backend) -> Self {
+        let mut downtime = Self {
+            counts_offline: true,
+            ..Self::new(Duration::ZERO)
+        };
+        downtime.check(world);
+        downtime
+    }
+
+    /// Returns the outages of each role that has been served, except for the cluster's own groups.
+    #[must_use]
+    pub fn by_role(&self, world: &dyn Backend) -> Vec<RoleDowntime> {
+        let outages = self.too_long(world);
+        let names = self.served.iter().chain(self.down_since.keys());
+        let names = names.map(|role| world.plan.names.of_group(*role));
+        let mut names: BTreeSet<String> = names
+            .chain(outages.iter().map(|it| it.role.clone()))
+            .collect();
+        names.retain(|name| ![CORE_GROUP, AVAILABLE_STORAGE].contains(&name.as_str()));
+        let of_role = |role: String| {
+            let own = || outages.iter().filter(|it| it.role == role);
+            let lengths = own().map(|it| it.time.end.since(it.time.start).as_millis());
+            RoleDowntime {
+                outages_ms: lengths
+                    .map(|it| it.try_into().unwrap_or(u64::MAX))
+                    .collect(),
+                is_down: own().any(|it| it.is_open),
+                role,
+            }
+        };
+        names.into_iter().map(of_role).collect()
     }
 
     /// Returns when a change that has not been checked yet will be.
@@ -59,13 +100,17 @@ impl Downtime {
     }
 
     /// Checks every role now.
-    pub(super) fn check(&mut self, world: &dyn Backend) {
+    pub fn check(&mut self, world: &dyn Backend) {
         let (now, model) = (world.now(), &world.plan.model);
         self.checked = (now, world.changes);
+        let counts_offline = self.counts_offline;
         let is_wanted = |id: &GroupId| {
             let mut resources = model.of_group(*id);
-            model.groups.get(id).is_some_and(|it| it.persistent_state)
-                && resources.all(|(_, it)| it.persistent_state != Some(false))
+            model.groups.get(id).is_some_and(|group| {
+                counts_offline
+                    || (group.persistent_state
+                        && resources.all(|(_, it)| it.persistent_state != Some(false)))
+            })
         };
         self.served.retain(is_wanted);
         let unwanted = self.down_since.keys().copied().filter(|it| !is_wanted(it));

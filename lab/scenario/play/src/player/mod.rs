@@ -52,7 +52,7 @@ use acts::Hands;
 pub use acts::{Act, Acts};
 use check::Check;
 use confirmation::Unconfirmed;
-use downtime::Downtime;
+pub use downtime::Downtime;
 pub use expecting::Expecting;
 pub use lesson::{Answered, Asking, Attempt, Nobody, Pupil, ahead, picture};
 pub use status::messages as status_messages;
@@ -259,7 +259,14 @@ impl<'p> Player<'p> {
     /// due.
     fn run_to_change(&mut self, limit: Timestamp) -> Stop {
         loop {
-            let due = self.clients.iter().filter_map(Record::next).min();
+            let server = self.session.world().request_server();
+            let request = server.and_then(|serve| serve(self.session));
+            let due = self
+                .clients
+                .iter()
+                .filter_map(Record::next)
+                .chain(request)
+                .min();
             let due = due.filter(|due| *due < limit);
             let until = due.map_or(limit, |due| due.max(self.now()));
             if self.session.run_to_change(until) == Stop::Changed {

@@ -7,13 +7,14 @@
 use std::collections::BTreeMap;
 
 use base::{NodeId, NodeSet, ProductEvent, RequestId, ResourceId, ResourceState, Timestamp};
-use file::model::{ReplicaRole, ReplicaState, SqlFault};
+use file::model::{ReplicaRole, ReplicaState};
 use plan::products::SqlServer;
-use top::api::replicas::ReplicaRecord;
 
 use super::inputs::Turn;
+use super::instance::Follower;
 use super::log::{Commit, Log};
 use super::primary::{Primary, Session};
+use super::replica::Replica;
 
 /// The state of one availability group.
 #[derive(Clone, Debug, Default)]
@@ -27,27 +28,7 @@ pub struct AvailabilityGroup {
     confirmed_term: u32,
     /// By the forced start that a cluster descends from: each side of a split brain has its own.
     promised: BTreeMap<u64, Promised>,
-}
-
-#[derive(Clone, Debug, Default)]
-struct Replica {
-    log: Log,
-    /// Its node's copy, as last seen, and the forced start that the node descends from.
-    record: ReplicaRecord,
-    authority: u64,
-    /// The latest recorded term that it has led or followed. It follows no earlier one.
-    known_term: u32,
-    /// Its SQL Server runs and answers.
-    works: bool,
-    /// Why it would not come online.
-    refusal: Option<ProductEvent>,
-    /// Its resource has come online since the last update.
-    starts: bool,
-    has_lost_lease: bool,
-    /// It began its term without all acknowledged writes, which is still to be logged.
-    lacks_writes: bool,
-    role: Option<ReplicaRole>,
-    state: Option<ReplicaState>,
+    pub(super) follower: Follower,
 }
 
 /// The acknowledged writes that no forced failover has given up.
@@ -132,6 +113,18 @@ impl AvailabilityGroup {
         self.replicas.get(&node).is_some_and(|it| it.has_lost_lease)
     }
 
+    pub(super) fn lacks_secondaries(&self, node: NodeId) -> bool {
+        self.primaries
+            .get(&node)
+            .is_some_and(|it| it.lacks_secondaries)
+    }
+
+    pub(super) fn awaits_instance(&self, node: NodeId) -> bool {
+        self.replicas
+            .get(&node)
+            .is_some_and(|it| it.awaits_instance)
+    }
+
     pub(super) fn refusal(&self, node: NodeId) -> Option<ProductEvent> {
         let replica = self.replicas.get(&node);
         replica.map_or(Some(ProductEvent::NotFailoverReady), |it| it.refusal)
@@ -168,6 +161,36 @@ impl AvailabilityGroup {
         for node in of.nodes().iter() {
             self.show(id, node, turn);
         }
+        let host = self.instance_to_follow(of);
+        self.follower.update(id, host, turn);
+    }
+
+    /// Finds the node on which the instance of the last primary runs, if it is not primary there.
+    fn instance_to_follow(&self, of: &SqlServer) -> Option<NodeId> {
+        of.instances.keys().copied().find(|node| {
+            let is_due = |replica: &Replica| {
+                let (record, first) = (&replica.record, of.replicas.first().map(|it| it.node));
+                let wanted = record.target.or(record.primary).or(first);
+                replica.works
+                    && replica.refusal.is_none()
+                    && wanted.is_some_and(|it| of.hosts(it).contains(*node))
+            };
+            !self.primaries.contains_key(node) && self.replicas.get(node).is_some_and(is_due)
+        })
+    }
+
+    /// Gives all nodes of an instance the databases of the node that runs it: they share its disks.
+    fn share_disks(&mut self, of: &SqlServer) {
+        for node in of.instances.keys() {
+            let running = self.replicas.get(node).filter(|it| it.works);
+            let Some((log, term)) = running.map(|it| (it.log.clone(), it.known_term)) else {
+                continue;
+            };
+            for host in of.hosts(*node).iter() {
+                let replica = self.replicas.entry(host).or_default();
+                (replica.log, replica.known_term) = (log.clone(), term);
+            }
+        }
     }
 
     /// Primaries that commit have done so until now, and their secondaries have followed.
@@ -194,6 +217,7 @@ impl AvailabilityGroup {
                 }
             }
         }
+        self.share_disks(of);
     }
 
     /// A term ends with its resource or its lease, and begins when the resource comes online.
@@ -204,7 +228,7 @@ impl AvailabilityGroup {
         if let Some(mut primary) = self.primaries.remove(&node) {
             // Nobody tells SQL Server that the cluster service was killed.
             let goes_on = primary.has_host || turn.inputs.killed.contains(node);
-            if !goes_on || !is_up(id, node, turn) {
+            if !goes_on || !turn.is_up(id, node) {
                 replica.has_lost_lease = primary.has_host;
             } else if primary.keeps_lease(replica.works, of, turn) {
                 self.primaries.insert(node, primary);
@@ -356,7 +380,8 @@ impl AvailabilityGroup {
     }
 
     fn show(&mut self, id: ResourceId, node: NodeId, turn: &mut Turn<'_>) {
-        let (role, state) = is_up(id, node, turn)
+        let (role, state) = turn
+            .is_up(id, node)
             .then(|| self.standing(id, node, turn))
             .unzip();
         let Some(replica) = self.replicas.get_mut(&node) else {
@@ -371,40 +396,6 @@ impl AvailabilityGroup {
             turn.log(node, id, event);
         }
     }
-}
-
-impl Replica {
-    fn look(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &Turn<'_>) {
-        if let Some(snapshot) = (turn.inputs.snapshot)(node) {
-            self.record = ReplicaRecord::read(&snapshot.hive, id);
-            let authority = snapshot.tag.authority();
-            if std::mem::replace(&mut self.authority, authority) != authority {
-                self.known_term = 0;
-            }
-        }
-        let runs = turn.inputs.awake.contains(node) && !turn.has(id, node, SqlFault::Stalled);
-        self.works = runs && is_up(id, node, turn);
-        self.refusal = self.why_not_primary(node, of);
-    }
-
-    fn is_forced_on(&self, node: NodeId) -> bool {
-        self.record.is_forced && self.record.target == Some(node)
-    }
-
-    fn why_not_primary(&self, node: NodeId, of: &SqlServer) -> Option<ProductEvent> {
-        let record = &self.record;
-        let last = record.primary.filter(|_| !self.is_forced_on(node))?;
-        let is_allowed = record.target == Some(node) || of.owners(last).contains(&node);
-        if record.authority != self.authority {
-            return Some(ProductEvent::NeedsForcedFailover);
-        }
-        (!is_allowed || !record.is_failover_ready(node)).then_some(ProductEvent::NotFailoverReady)
-    }
-}
-
-/// Whether the service of SQL Server is started on a node.
-fn is_up(id: ResourceId, node: NodeId, turn: &Turn<'_>) -> bool {
-    turn.inputs.powered.contains(node) && !turn.has(id, node, SqlFault::ServiceDown)
 }
 
 fn role_event(role: ReplicaRole) -> ProductEvent {

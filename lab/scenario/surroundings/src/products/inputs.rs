@@ -1,6 +1,6 @@
 //! What the models see of a lab in one update, and what they want done after it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::{DiskId, NodeId, NodeSet, NodeState, ProductEvent, RequestId, ResourceId, Timestamp};
@@ -67,6 +67,8 @@ pub(super) struct Turn<'a> {
     pub inputs: Inputs<'a>,
     pub now: Timestamp,
     pub faults: Vec<ProductFault>,
+    /// The node on which each resource of SQL Server was started last, while it runs there.
+    pub servers: BTreeMap<ResourceId, NodeId>,
     pub effects: Effects,
     pub deadline: Option<Timestamp>,
 }
@@ -85,6 +87,7 @@ impl<'a> Turn<'a> {
             inputs,
             now: inputs.now,
             faults,
+            servers: BTreeMap::new(),
             effects,
             deadline: None,
         }
@@ -102,9 +105,24 @@ impl<'a> Turn<'a> {
         at <= self.now
     }
 
+    /// Returns whether the SQL Server of a resource has a fault on a node. A replica also has the
+    /// faults of its instance.
     pub(super) fn has(&self, resource: ResourceId, node: NodeId, fault: SqlFault) -> bool {
-        self.faults
-            .contains(&ProductFault::Sql(resource, node, fault))
+        let has = |of| self.faults.contains(&ProductFault::Sql(of, node, fault));
+        has(resource) || self.instance(resource, node).is_some_and(has)
+    }
+
+    /// Returns whether the service of SQL Server with a group's replica is started on a node.
+    pub(super) fn is_up(&self, group: ResourceId, node: NodeId) -> bool {
+        let runs_here = |instance| self.servers.get(&instance) == Some(&node);
+        self.inputs.powered.contains(node)
+            && !self.has(group, node, SqlFault::ServiceDown)
+            && self.instance(group, node).is_none_or(runs_here)
+    }
+
+    fn instance(&self, group: ResourceId, node: NodeId) -> Option<ResourceId> {
+        let server = self.inputs.plan.products.sql.get(&group)?;
+        server.instances.get(&node).copied()
     }
 
     /// The latest time until now of those that follow `start` at an interval.

@@ -11,8 +11,10 @@ mod guest;
 mod guests;
 mod health;
 mod inputs;
+mod instance;
 mod log;
 mod primary;
+mod replica;
 mod request;
 mod spaces;
 mod starts;
@@ -74,6 +76,8 @@ pub struct Products {
     groups: BTreeMap<ResourceId, AvailabilityGroup>,
     /// Of each resource of SQL Server, on each node where it runs.
     health: BTreeMap<ResourceId, BTreeMap<NodeId, Health>>,
+    /// As [`Turn::servers`].
+    servers: BTreeMap<ResourceId, NodeId>,
     starts: starts::Starts,
     guests: Guests,
     spaces: Spaces,
@@ -149,6 +153,21 @@ impl Products {
         has(SqlFault::Stalled) || has(SqlFault::ServiceDown)
     }
 
+    /// Returns whether the primary replica on a node has fewer synchronized secondaries than it
+    /// requires, which makes its databases unavailable.
+    #[must_use]
+    pub fn lacks_secondaries(&self, node: NodeId, resource: ResourceId) -> bool {
+        self.groups
+            .get(&resource)
+            .is_some_and(|it| it.lacks_secondaries(node))
+    }
+
+    /// Returns the node on which a resource of SQL Server runs.
+    #[must_use]
+    pub fn sql_host(&self, resource: ResourceId) -> Option<NodeId> {
+        self.servers.get(&resource).copied()
+    }
+
     /// Returns whether a guest is on its way to another node.
     #[must_use]
     pub fn has_migrating_guest(&self) -> bool {
@@ -194,6 +213,11 @@ impl Products {
                 let group = self.groups.get_mut(resource);
                 group.into_iter().for_each(|it| it.called(request));
             }
+            AdminCommand::MoveGroup { .. } | AdminCommand::OnlineGroup { .. }
+                if self
+                    .groups
+                    .values_mut()
+                    .any(|it| it.follower.called(request)) => {}
             _ => self.spaces.called(request),
         }
     }
@@ -217,6 +241,7 @@ impl Products {
     fn update_sql(&mut self, turn: &mut Turn<'_>) {
         let servers = &turn.inputs.plan.products.sql;
         self.starts.is_enabled = turn.inputs.plan.waits_for_sql_server;
+        turn.servers.clone_from(&self.servers);
         self.health.retain(|id, _| servers.contains_key(id));
         self.groups.retain(|id, _| servers.contains_key(id));
         for (id, server) in servers {
@@ -241,13 +266,15 @@ impl Products {
     ) -> Result<(), u32> {
         let has = |fault| self.has(ProductFault::Sql(resource, node, fault));
         let (is_down, is_stalled) = (has(SqlFault::ServiceDown), has(SqlFault::Stalled));
+        let group = self.groups.get(&resource);
         if self
             .starts
             .waits((resource, node), is_stalled && !is_down, now)
+            || group.is_some_and(|it| it.awaits_instance(node))
         {
             return Err(code::IO_PENDING);
         }
-        let refusal = match self.groups.get(&resource) {
+        let refusal = match group {
             _ if is_down => Some(ProductEvent::ServiceDown),
             _ if is_stalled => Some(ProductEvent::DiagnosticsLost),
             group => group.and_then(|it| it.refusal(node)),
@@ -269,6 +296,9 @@ impl Products {
         if let Some(health) = self.health.get_mut(&resource) {
             health.remove(&node);
             health.extend(runs.then(|| (node, Health::default())));
+            self.servers
+                .retain(|id, host| (*id, *host) != (resource, node));
+            self.servers.extend(runs.then_some((resource, node)));
         }
         if let Some(group) = self.groups.get_mut(&resource) {
             group.set_hosted(node, runs);

@@ -34,6 +34,8 @@ pub(super) struct Primary {
     /// Its resource runs in a resource host.
     pub has_host: bool,
     pub is_committing: bool,
+    /// It has fewer synchronized secondaries than the group requires.
+    pub lacks_secondaries: bool,
     pub sessions: BTreeMap<NodeId, Session>,
     /// What the cluster has confirmed last; `None` before the first time.
     pub synchronized: Option<NodeSet>,
@@ -53,6 +55,7 @@ impl Primary {
             authority,
             has_host: true,
             is_committing: false,
+            lacks_secondaries: false,
             sessions: BTreeMap::new(),
             synchronized: None,
             awaited: NodeSet::EMPTY,
@@ -125,7 +128,12 @@ impl Primary {
                 .send(me, AdminCommand::ReportReplicas { resource, report }, turn);
         }
         let answers = |node| self.sessions.get(&node) == Some(&Session::Current);
-        self.is_committing = works && self.is_confirmed() && self.awaited.iter().all(answers);
+        let current = self.awaited.iter().filter(|node| answers(*node)).count();
+        self.lacks_secondaries = current < of.required_secondaries;
+        self.is_committing = works
+            && self.is_confirmed()
+            && !self.lacks_secondaries
+            && self.awaited.iter().all(answers);
     }
 
     /// The secondaries that have every acknowledged write and are to get all further ones.

@@ -1,0 +1,69 @@
+//! A replica in a failover cluster instance, which takes its group along when it fails over.
+//!
+//! Facts: reference section 16. The replica runs on the node where its instance does, and has the
+//! same databases there. It has only manual failover to other replicas. That SQL Server itself
+//! moves the group and brings it online, and when it tries again, is our model.
+
+use std::time::Duration;
+
+use base::{NodeId, RequestId, ResourceId, ResourceState, Timestamp};
+use top::api::AdminCommand;
+
+use super::inputs::Turn;
+use super::request::Request;
+
+/// How long the cluster gets to carry out a request before the next one.
+const PAUSE: Duration = Duration::from_secs(5);
+
+/// Brings the role of an availability group to the node of its primary's instance.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Follower {
+    request: Request,
+    paused_until: Option<Timestamp>,
+}
+
+impl Follower {
+    /// Takes the number of its request, if it waits for one.
+    pub(super) fn called(&mut self, id: RequestId) -> bool {
+        self.request.called(id)
+    }
+
+    /// Asks the cluster to run `resource` on `host`, where the instance of the last primary now
+    /// runs without being primary; `None` if there is no such node.
+    pub(super) fn update(
+        &mut self,
+        resource: ResourceId,
+        host: Option<NodeId>,
+        turn: &mut Turn<'_>,
+    ) {
+        self.request.poll(turn);
+        let Some((host, command)) = host.and_then(|it| Some((it, command(resource, it, turn)?)))
+        else {
+            return;
+        };
+        if self.request.is_idle() && self.paused_until.is_none_or(|it| turn.has_reached(it)) {
+            self.paused_until = Some(turn.now + PAUSE);
+            self.request.send(host, command, turn);
+        }
+    }
+}
+
+/// Returns the next request; none while the resource starts, or an administrator keeps it offline.
+fn command(resource: ResourceId, host: NodeId, turn: &Turn<'_>) -> Option<AdminCommand> {
+    let model = &turn.inputs.plan.model;
+    let group = model.resources.get(&resource)?.group;
+    let member = turn
+        .inputs
+        .member(host)
+        .filter(|_| model.is_kept_online(resource))?;
+    if member.groups.get(&group)?.owner != host {
+        let to = Some(host);
+        return Some(AdminCommand::MoveGroup { group, to });
+    }
+    let state = member.running.get(&resource);
+    matches!(
+        state,
+        None | Some(ResourceState::Failed | ResourceState::Offline)
+    )
+    .then_some(AdminCommand::OnlineGroup { group })
+}

@@ -1,0 +1,59 @@
+//! Puts `cluster.exe` on the path of commands. It is this program under another name.
+
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
+
+use rhs::launch::Launch;
+
+use crate::LabFolder;
+
+/// This program is cluster.exe when it is started under one of these names.
+pub const NAMES: [&str; 2] = ["cluster.exe", "cluster"];
+
+/// The variable with the id of the lab that cluster.exe asks. It is not LOOKSALIVE_LAB, because
+/// processes that have that one are killed with the lab.
+pub const LAB_VARIABLE: &str = "LOOKSALIVE_SHELL_LAB";
+
+/// Links `program` under [`NAMES`] below a folder, and returns the directory for the PATH.
+///
+/// # Errors
+/// The links cannot be made.
+pub fn install(program: &Path, below: &Path) -> io::Result<PathBuf> {
+    // Each copy of the program has links of its own.
+    let id = play::description::guid(&[&*program.to_string_lossy()]);
+    let directory = below.join("commands").join(id);
+    fs::create_dir_all(&directory)?;
+    for name in NAMES {
+        match std::os::unix::fs::symlink(program, directory.join(name)) {
+            Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
+            _ => {}
+        }
+    }
+    Ok(directory)
+}
+
+/// Returns the variables that tell cluster.exe its lab and its node.
+#[must_use]
+pub fn environment(lab: &LabFolder, node: &str) -> [(String, String); 3] {
+    let root = lab.path().parent().unwrap_or(lab.path());
+    [
+        ("LOOKSALIVE_STATE", root.display().to_string()),
+        (LAB_VARIABLE, lab.uid().to_string()),
+        ("COMPUTERNAME", node.to_owned()),
+    ]
+    .map(|(name, value)| (name.to_owned(), value))
+}
+
+/// Gives a command on a node of backend `local` the path and the variables of cluster.exe.
+///
+/// # Errors
+/// As [`install`].
+pub fn provide(launch: &mut Launch, program: &Path, lab: &LabFolder, node: &str) -> io::Result<()> {
+    let path = launch.environment.entry("PATH".to_owned());
+    let path = path.or_insert_with(|| env::var("PATH").unwrap_or_default());
+    *path += &format!(":{}", install(program, lab.path())?.display());
+    for (name, value) in environment(lab, node) {
+        launch.environment.entry(name).or_insert(value);
+    }
+    Ok(())
+}
