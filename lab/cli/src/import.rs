@@ -27,6 +27,11 @@ pub(crate) struct Import {
     #[arg(long, conflicts_with_all = ["files", "subject", "cluster", "lose", "generation"])]
     commands: bool,
 
+    /// Print the T-SQL query that lists the replicas of availability groups; the script runs it too
+    #[arg(long, conflicts_with_all = ["files", "subject", "cluster", "lose", "generation"])]
+    #[arg(conflicts_with = "commands")]
+    query: bool,
+
     /// The scenario is the loss of this node; default: of each, one after the other
     #[arg(long, value_name = "NODE")]
     lose: Option<String>,
@@ -43,8 +48,12 @@ pub(crate) struct Import {
 
 impl Import {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        if self.commands {
-            output::print(import::COLLECTOR)?;
+        if self.commands || self.query {
+            output::print(if self.query {
+                import::replica_query()
+            } else {
+                import::COLLECTOR
+            })?;
             return Ok(Exit::Good);
         }
         match self.lab_file()? {

@@ -7,7 +7,7 @@
     $ProgressPreference = 'SilentlyContinue'
     $failures = New-Object Collections.ArrayList
     $done = New-Object Collections.ArrayList
-    $document = [ordered]@{ looksalive = 2; Counts = [ordered]@{} }
+    $document = [ordered]@{ looksalive = 3; Counts = [ordered]@{} }
     function Plain($it) {
         if ($null -eq $it -or $it -is [string] -or $it -is [bool]) { return $it }
         if ($it -is [Collections.IEnumerable]) { return , @($it | ForEach-Object { "$_" }) }
@@ -62,25 +62,44 @@
         if (Get-Command Get-LabAvailabilityReplica -ErrorAction Ignore) {
             return Get-LabAvailabilityReplica "SQLSERVER:\SQL\$node\DEFAULT\AvailabilityGroups\$group"
         }
-        $query = 'SELECT DISTINCT g.name AS ag_name, r.replica_server_name,
-            r.availability_mode_desc, r.failover_mode_desc, d.synchronization_state_desc
-            FROM sys.availability_groups g
-            JOIN sys.availability_replicas r ON r.group_id = g.group_id
-            LEFT JOIN sys.dm_hadr_database_replica_states d ON d.replica_id = r.replica_id
-            WHERE g.name = @name'
+        $query = @'
+-- Lists the replicas of availability groups for `looksalive audit`. Run it on each primary, with
+-- VIEW SERVER STATE and VIEW ANY DEFINITION, and save the result with the names of its columns.
+-- A column that an older SQL Server lacks is taken from `older`.
+SELECT g.name AS ag_name, r.replica_server_name, r.availability_mode_desc, r.failover_mode_desc,
+    s.role_desc, s.connected_state_desc, s.synchronization_health_desc,
+    c.database_name, d.synchronization_state_desc, c.is_failover_ready, d.is_suspended,
+    (SELECT required_synchronized_secondaries_to_commit FROM sys.availability_groups
+        WHERE group_id = g.group_id) AS required_synchronized_secondaries_to_commit
+FROM (SELECT group_id, name FROM sys.availability_groups) AS g
+CROSS JOIN (SELECT 0 AS required_synchronized_secondaries_to_commit, 0 AS is_distributed) AS older
+JOIN sys.availability_replicas AS r ON r.group_id = g.group_id
+LEFT JOIN sys.dm_hadr_availability_replica_states AS s ON s.replica_id = r.replica_id
+LEFT JOIN sys.dm_hadr_database_replica_cluster_states AS c ON c.replica_id = r.replica_id
+LEFT JOIN sys.dm_hadr_database_replica_states AS d
+    ON d.replica_id = c.replica_id AND d.group_database_id = c.group_database_id
+WHERE (SELECT is_distributed FROM sys.availability_groups WHERE group_id = g.group_id) = 0;
+'@
         $table = New-Object Data.DataTable
         $why = "no instance of SQL Server on $node shows it"
-        $services = Get-CimInstance Win32_Service @at |
-            Where-Object { $_.State -eq 'Running' -and $_.Name -match '^MSSQL(SERVER$|\$)' }
-        foreach ($service in $services) {
-            $server = $node + ($service.Name -replace '^MSSQLSERVER$' -replace '^MSSQL\$', '\')
+        $servers = @(Get-CimInstance Win32_Service @at |
+            Where-Object { $_.State -eq 'Running' -and $_.Name -match '^MSSQL(SERVER$|\$)' } |
+            ForEach-Object { $node + ($_.Name -replace '^MSSQLSERVER$' -replace '^MSSQL\$', '\') })
+        # A failover cluster instance answers under its own name.
+        $servers += @(OfType 'SQL Server' | Where-Object { "$($_.OwnerNode)" -eq $node } | ForEach-Object {
+            $name, $instance = foreach ($it in 'VirtualServerName', 'InstanceName') {
+                ($_ | Get-ClusterParameter $it).Value
+            }
+            "$name\$instance" -replace '\\MSSQLSERVER$'
+        })
+        foreach ($server in $servers) {
             $connection = "Server=$server;Integrated Security=SSPI;Connect Timeout=10"
             $adapter = New-Object Data.SqlClient.SqlDataAdapter $query, $connection
-            $null = $adapter.SelectCommand.Parameters.AddWithValue('@name', $group.Name)
             try { $null = $adapter.Fill($table) } catch { $why = "${server}: $_" }
         }
-        if (-not $table.Rows.Count) { throw $why }
-        $table.Rows | Select-Object @($table.Columns | ForEach-Object { $_.ColumnName })
+        $rows = @($table.Rows | Where-Object { $_.ag_name -eq $group.Name })
+        if (-not $rows) { throw $why }
+        $rows | Select-Object @($table.Columns | ForEach-Object { $_.ColumnName })
     }
     $cluster = Quietly { Get-Cluster }
     $resources = @(Quietly { Get-ClusterResource })
@@ -138,6 +157,11 @@
     Section VirtualDisk { if ($cluster.S2DEnabled) { Get-VirtualDisk } } @('FriendlyName',
         'HealthStatus', 'NumberOfDataCopies', 'PhysicalDiskRedundancy', 'ResiliencySettingName',
         'FaultDomainAwareness')
+    Section StorageTier { $_ | Get-StorageTier } @('FriendlyName', 'NumberOfDataCopies',
+        'PhysicalDiskRedundancy', 'ResiliencySettingName', 'FaultDomainAwareness',
+        (Column VirtualDisk { $object.FriendlyName })) @(if ($cluster.S2DEnabled) {
+        Quietly { Get-VirtualDisk } | Where-Object { -not $_.ResiliencySettingName }
+    })
     $document.Errors = @($failures)
     # PowerShell 3.0 and 4.0 fail to indent texts that end with a backslash.
     $document | ConvertTo-Json -Depth 4 -Compress:($PSVersionTable.PSVersion.Major -lt 5)

@@ -191,6 +191,11 @@ impl Differences {
             replicas(listed),
             replicas(simulated),
         );
+        self.check(
+            (name, "the required secondaries"),
+            listed.required_secondaries,
+            simulated.required_secondaries,
+        );
         if !listed.possible_owners.is_empty() {
             self.check(
                 (name, "the set of possible owners"),

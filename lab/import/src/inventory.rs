@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 
 use admin::Value;
 
+use crate::columns;
 use crate::coverage::Coverage;
 use crate::kind::Kind;
 use crate::notes::Notes;
 use crate::record::{
-    Listing, NOT_UNDERSTOOD, Place, Problem, Record, USE_COLLECTOR, cut, may_be_same,
+    Listing, NEVER_EMPTY, NOT_UNDERSTOOD, Place, Problem, Record, USE_COLLECTOR, cut, may_be_same,
 };
+use crate::snapshot::values::typed;
 
 /// Where a resource names its group; older releases call that otherwise.
 pub(crate) const OWNER_GROUP: &[&str] = &["OwnerGroup", "Group"];
@@ -122,12 +124,15 @@ impl Inventory {
             .find_map(|it| Some(it.records.first()?.place.file.to_string()));
         for (mut listing, kind) in listings.into_iter().zip(kinds) {
             match (kind, listing.records.first()) {
-                (Some(Kind::Unrelated), _) | (None, None) => {}
+                (Some(Kind::Unrelated) | None, None) => {}
+                (Some(Kind::Unrelated), Some(_)) => note_unrelated(&listing, notes),
                 (Some(kind), _) => {
                     if let Some(record) = listing.garbled() {
                         notes.doubt(NOT_UNDERSTOOD, &record.place.to_string());
                     }
                     listing.mark_lost_settings();
+                    listing.records.iter_mut().for_each(|it| kind.spell(it));
+                    columns::check(kind, &listing.records, notes);
                     inventory.coverage.add(kind, &listing);
                     inventory.add(kind, listing.records)?;
                 }
@@ -195,8 +200,7 @@ impl Inventory {
     fn add(&mut self, kind: Kind, records: Vec<Record>) -> Result<(), Problem> {
         let (known, index) = self.objects.entry(kind).or_default();
         let earlier = known.len();
-        for mut record in records {
-            kind.spell(&mut record);
+        for record in records {
             let key = key(kind, &record).unwrap_or_default();
             // Names that were cut alike in one listing are of different objects.
             let is_whole = cut(&key).is_none() && record.any(OWNER_GROUP).and_then(cut).is_none();
@@ -216,6 +220,17 @@ impl Inventory {
         }
         Ok(())
     }
+}
+
+/// Names the output of a command that no verdict depends on.
+fn note_unrelated(listing: &Listing, notes: &mut Notes) {
+    let origin = listing.origin.as_deref().unwrap_or_default();
+    let text = match listing.records.iter().any(|it| it.has("Message")) {
+        true => "events are not read here; `looksalive why` reads them",
+        false => "the output of these commands is not read",
+    };
+    notes.omit(text, &format!("{origin:.60}"));
+    columns::check(Kind::Unrelated, &listing.records, notes);
 }
 
 /// Of two listings that only look like nodes, the one that names no owner is of networks.
@@ -263,10 +278,19 @@ fn is_in_same_group(one: &Record, other: &Record) -> bool {
     groups.is_none_or(|(one, other)| may_be_same(one, other))
 }
 
+/// Returns whether two listings give different numbers for a setting that decides verdicts.
+fn settings_differ(name: &str, one: &Value, other: &Value) -> bool {
+    let numbers = || typed(name, one).number().zip(typed(name, other).number());
+    NEVER_EMPTY.contains(&name) && numbers().is_some_and(|(one, other)| one != other)
+}
+
 fn merge(known: &mut Record, record: Record) -> Result<(), Problem> {
     for (name, value) in record.fields {
         let (old, new) = (known.get(&name), value.to_string());
-        let is_decisive = DECISIVE.contains(&name.as_str());
+        let is_decisive = DECISIVE.contains(&name.as_str())
+            || known
+                .field(&name)
+                .is_some_and(|old| settings_differ(&name, old, &value));
         if let Some(old) =
             old.filter(|old| is_decisive && !new.is_empty() && !may_be_same(old, &new))
         {

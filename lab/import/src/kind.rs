@@ -25,7 +25,11 @@ pub(crate) enum Kind {
     PossibleOwners,
     VolumeOwners,
     VirtualDisk,
+    /// The tiers of virtual disks.
+    Tier,
     Replica,
+    /// Availability groups without their replicas.
+    ReplicaGroup,
     AffinityRule,
     /// The memory of nodes.
     Host,
@@ -40,7 +44,7 @@ pub(crate) enum Kind {
 }
 
 /// Nouns of commands, names of types and sections of the collector.
-const NOUNS: [(&str, Kind); 28] = [
+const NOUNS: [(&str, Kind); 29] = [
     ("Cluster", Kind::Cluster),
     ("ClusterQuorum", Kind::Quorum),
     ("ClusterQuorumSettings", Kind::Quorum),
@@ -60,6 +64,7 @@ const NOUNS: [(&str, Kind); 28] = [
     ("PreferredOwners", Kind::PreferredOwners),
     ("PossibleOwners", Kind::PossibleOwners),
     ("VirtualDisk", Kind::VirtualDisk),
+    ("StorageTier", Kind::Tier),
     ("LabAvailabilityReplica", Kind::Replica),
     ("AvailabilityReplica", Kind::Replica),
     ("ClusterAffinityRule", Kind::AffinityRule),
@@ -78,7 +83,7 @@ const UNRELATED: &str = "ClusterAccess ClusterAccessRule ClusterLog ClusterPerf 
     PhysicalDisk Process Service StorageJob StoragePool VMSwitch Volume WindowsFeature WinEvent";
 
 /// Properties that tell a kind if a listing has all of them; the first row that fits decides.
-const MARKS: [(&[&str], Kind); 38] = [
+const MARKS: [(&[&str], Kind); 41] = [
     (&["SameSubnetDelay"], Kind::Cluster),
     (&["SameSubnetThreshold"], Kind::Cluster),
     (&["ClusterFunctionalLevel"], Kind::Cluster),
@@ -89,15 +94,18 @@ const MARKS: [(&[&str], Kind); 38] = [
     (&["QuorumResource"], Kind::Quorum),
     (&["AvailabilityMode"], Kind::Replica),
     (&["availability_mode_desc"], Kind::Replica),
-    (
-        &["replica_server_name", "failover_mode_desc"],
-        Kind::Replica,
-    ),
-    (
-        &["replica_server_name", "synchronization_state_desc"],
-        Kind::Replica,
-    ),
+    (&["replica_server_name"], Kind::Replica),
     (&["RollupSynchronizationState"], Kind::Replica),
+    (&["SqlInstance", "IsFailoverReady"], Kind::Replica),
+    (
+        &["RequiredSynchronizedSecondariesToCommit"],
+        Kind::ReplicaGroup,
+    ),
+    (
+        &["required_synchronized_secondaries_to_commit"],
+        Kind::ReplicaGroup,
+    ),
+    (&["FriendlyName", "TierClass"], Kind::Tier),
     (
         &["FriendlyName", "ResiliencySettingName"],
         Kind::VirtualDisk,
@@ -221,6 +229,7 @@ impl Kind {
         match (Self::named(origin), marked.map(|it| it.1)) {
             (Some(Self::Unrelated), _) => Some(Self::Unrelated),
             (Some(Self::Owners), Some(Self::Owners)) => Some(Self::of_owners(origin)),
+            (named @ Some(Self::Tier), Some(Self::VirtualDisk)) => named,
             // A shared volume can be listed with no more than a group has.
             (
                 named @ Some(Self::PreferredOwners | Self::PossibleOwners | Self::Volume),
@@ -293,6 +302,9 @@ impl Kind {
             record.set("State", state);
             record.set(REMARK, remark);
         }
+        if self == Self::Replica {
+            crate::snapshot::replicas::name_aliases(record);
+        }
         let enums: &[(&str, Labels)] = match self {
             Self::Node => &[("State", NODE_STATES), ("StatusInformation", NODE_STATUS)],
             Self::Group => &[("State", GROUP_STATES), ("GroupType", GROUP_TYPES)],
@@ -301,7 +313,7 @@ impl Kind {
             Self::Interface => &[("State", INTERFACE_STATES)],
             Self::Quorum => &[("QuorumType", QUORUM_TYPES)],
             Self::FaultDomain => &[("Type", FAULT_DOMAINS)],
-            Self::VirtualDisk => &[("HealthStatus", HEALTH)],
+            Self::VirtualDisk | Self::Tier => &[("HealthStatus", HEALTH)],
             _ => &[],
         };
         for (name, labels) in enums {

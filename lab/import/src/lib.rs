@@ -7,6 +7,7 @@
 //! A [`Fact`] that was not listed is an [`Unknown`]. The model has its usual value, and
 //! [`Model::assuming`] makes one with the unfavourable value.
 
+mod columns;
 mod compare;
 mod coverage;
 mod gathering;
@@ -42,6 +43,13 @@ pub const COLLECTOR: &str = concat!(
     include_str!("logs.ps1"),
     include_str!("save_logs.ps1")
 );
+
+/// Returns the T-SQL query with which the collector lists the replicas of availability groups.
+#[must_use]
+pub fn replica_query() -> &'static str {
+    let here_string = COLLECTOR.split_once("@'\n").unwrap_or_default().1;
+    here_string.split_once("'@\n").unwrap_or_default().0
+}
 
 /// A cluster as it was listed.
 #[derive(Clone, Debug)]
@@ -80,11 +88,15 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
             coverage,
         });
     }
-    let mut listings = Vec::new();
+    let (mut listings, mut foreign) = (Vec::new(), None);
     for input in inputs {
-        listings.extend(read::listings(input, &mut notes)?);
+        match read::foreign(input, &mut notes) {
+            Some(problem) => foreign = foreign.or(Some(problem)),
+            None => listings.extend(read::listings(input, &mut notes)?),
+        }
     }
-    let inventory = inventory::Inventory::of(listings, &mut notes)?;
+    let inventory = inventory::Inventory::of(listings, &mut notes);
+    let inventory = inventory.map_err(|problem| foreign.unwrap_or(problem))?;
     let snapshot = snapshot::build(&inventory, &mut notes)?;
     Ok(Listed {
         snapshot,

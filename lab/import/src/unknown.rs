@@ -50,7 +50,10 @@ facts! {
         "Get-ClusterResource | Get-ClusterOwnerNode";
     Synchronization: "whether replicas are synchronized",
         "synchronous replicas are synchronized",
-        "Get-DbaAgReplica -SqlInstance PRIMARY";
+        "looksalive import --query";
+    RequiredSecondaries: "how many synchronized secondaries a primary requires",
+        "a primary serves without synchronized secondaries",
+        "looksalive import --query";
     Votes: "which nodes have a vote",
         "every node has a vote",
         "Get-ClusterNode | Format-List *";
@@ -100,6 +103,9 @@ facts! {
     VirtualDisks: "the copies and the health of a virtual disk",
         "a virtual disk is a healthy mirror with three copies, or two on two nodes",
         "Get-VirtualDisk";
+    Tiers: "the copies of a virtual disk with tiers",
+        "each tier is a mirror with three copies, or two on two nodes",
+        "Get-VirtualDisk | Get-StorageTier";
     ClusterSettings: "the settings of the cluster",
         "the cluster has dynamic quorum, and does not enforce anti-affinity",
         "Get-Cluster | Format-List *";

@@ -170,7 +170,7 @@ fn ambiguous_input_is_refused_at_its_line() {
         2,
         "nested too deeply",
     );
-    assert_refused("{\"looksalive\": 3}", 1, "version 3");
+    assert_refused("{\"looksalive\": 4}", 1, "version 4");
 }
 
 #[test]

@@ -15,6 +15,7 @@ use super::{Model, is_address, is_program, kind_of};
 use crate::kind::Kind;
 use crate::snapshot::affinity::{CLASSES, ENFORCED};
 use crate::snapshot::replicas::MODES_UNLISTED;
+use crate::snapshot::storage::TIERS_UNLISTED;
 use crate::unknown::Fact;
 
 impl Model {
@@ -162,7 +163,11 @@ impl Model {
         let unlisted = disks.filter(|it| it.copies == 0 || it.state == VirtualDiskState::Unknown);
         let unlisted =
             unlisted.filter_map(|disk| resources().find(|it| it.disk.as_ref() == Some(&disk.disk)));
-        let unlisted: Vec<String> = unlisted.map(|it| it.name.clone()).collect();
+        let fact_of = |volume: &ResourceInfo| match volume.private.contains_key(TIERS_UNLISTED) {
+            true => (Fact::Tiers, volume.name.clone()),
+            false => (Fact::VirtualDisks, volume.name.clone()),
+        };
+        let unlisted: Vec<(Fact, String)> = unlisted.map(fact_of).collect();
         if may_have_volumes && !self.unknowns.has(Kind::Volume) {
             self.cannot_play(Fact::Volumes, self.unknowns.expects(Kind::Volume), "");
         }
@@ -170,7 +175,7 @@ impl Model {
             self.unknowns.expects(Kind::VirtualDisk) || self.unknowns.has(Kind::VirtualDisk);
         unlisted
             .iter()
-            .for_each(|it| self.cannot_play(Fact::VirtualDisks, is_doubtful, it));
+            .for_each(|(fact, name)| self.cannot_play(*fact, is_doubtful, name));
     }
 
     /// Returns whether anti-affinity may be enforced between roles.
@@ -229,6 +234,9 @@ impl Model {
             stays |= is_replicated
                 && lacks_state
                 && unknowns.add(Fact::Synchronization, is_state_lost, name);
+            if is_replicated && resource.required_secondaries.is_none() {
+                self.is_known_to_fail |= unknowns.add(Fact::RequiredSecondaries, false, name);
+            }
             if stays {
                 resource.possible_owners = Vec::from_iter(group.owner.clone());
             }

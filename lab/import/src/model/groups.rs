@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use admin::snapshot::{GroupInfo, ReplicaInfo, ResourceInfo};
-use admin::{GroupState, Properties, ReplicaRole, ReplicaState, ResourceState, Value};
+use admin::snapshot::{GroupInfo, ResourceInfo};
+use admin::{GroupState, Properties, ResourceState, Value};
 use base::restype::ResourceKind;
 use file::model::core::{CLUSTER_NAME, CORE_GROUP, cluster_address, cluster_disk};
 
@@ -298,67 +298,6 @@ impl Model {
             .owner
             .take()
             .filter(|it| is_known && (group.state != GroupState::Offline || possible.contains(it)));
-    }
-
-    /// SQL Server makes the primary and its automatic partners the possible and preferred owners,
-    /// and so does the lab. Returns no possible owners for that reason.
-    fn adapt_replicas(
-        &mut self,
-        at: usize,
-        group: &mut GroupInfo,
-        possible: &[String],
-    ) -> Vec<String> {
-        let resource = &mut self.snapshot.resources[at];
-        let partners = || possible.iter().map(|it| partner(it)).collect();
-        let mut replicas = resource.replicas.take().unwrap_or_else(partners);
-        resource.private.remove(crate::SERVERS);
-        if let Some(owner) = group
-            .owner
-            .as_ref()
-            .filter(|owner| replicas.iter().all(|it| it.node != **owner))
-        {
-            self.notes.doubt(
-                "the primary is not among the listed replicas",
-                &resource.name,
-            );
-            replicas.push(partner(owner));
-        }
-        replicas.sort_by_key(|it| Some(&it.node) != group.owner.as_ref());
-        for replica in replicas.iter_mut().skip(1) {
-            let is_up = self
-                .snapshot
-                .nodes
-                .iter()
-                .any(|it| it.name == replica.node && it.state.is_member());
-            let is_behind = is_up
-                && !matches!(
-                    replica.state,
-                    ReplicaState::Synchronized | ReplicaState::Unknown
-                );
-            if replica.automatic
-                && (is_behind || !replica.synchronous || !possible.contains(&replica.node))
-            {
-                self.notes.omit(
-                    "replicas that cannot take over now are played with manual failover",
-                    &format!("{} on {}", resource.name, replica.node),
-                );
-                replica.automatic = false;
-            }
-        }
-        resource.replicas = Some(replicas);
-        group.preferred_owners.clear();
-        Vec::new()
-    }
-}
-
-fn partner(node: &str) -> ReplicaInfo {
-    ReplicaInfo {
-        node: node.to_owned(),
-        synchronous: true,
-        automatic: true,
-        role: ReplicaRole::Unknown,
-        instance: None,
-        state: ReplicaState::Unknown,
     }
 }
 

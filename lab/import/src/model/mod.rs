@@ -8,6 +8,7 @@ mod location;
 mod machines;
 mod names;
 pub(crate) mod properties;
+mod replicas;
 mod resources;
 mod storage;
 mod topology;
@@ -110,6 +111,7 @@ impl Model {
     }
 
     fn adapt(&mut self) {
+        self.check_pools();
         self.find_gaps();
         self.locate();
         self.adapt_core_group();

@@ -245,6 +245,13 @@ impl Model {
             .iter_mut()
             .filter(|it| !it.core)
             .for_each(|it| names.follow(&mut it.group));
+        let replicas = snapshot
+            .resources
+            .iter_mut()
+            .flat_map(|it| it.replicas.iter_mut().flatten());
+        replicas
+            .flat_map(|it| &mut it.instance)
+            .for_each(|it| names.follow(it));
         names
     }
 

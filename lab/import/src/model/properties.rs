@@ -9,7 +9,7 @@ use top::api::Object;
 
 use super::{Model, kind_of};
 use crate::notes::Notes;
-use crate::record::is_lossy;
+use crate::record::{NEVER_EMPTY, is_lossy};
 
 /// Properties that say which object it is, or that were read into other fields.
 pub(crate) const READ: [&str; 28] = [
@@ -88,6 +88,12 @@ fn fitted(property: &Property, value: &Value) -> Option<Value> {
     }
 }
 
+/// Returns whether a property that is a number was listed with a text.
+fn is_unreadable(property: Option<&Property>, value: &Value) -> bool {
+    let is_number = property.is_some_and(|it| !matches!(it.form, Form::Text | Form::Texts));
+    is_number && value.number().is_none() && !value.to_string().is_empty()
+}
+
 /// Sorts the properties of objects.
 struct Sieve<'a> {
     notes: &'a mut Notes,
@@ -134,6 +140,12 @@ impl Sieve<'_> {
         for (name, value) in std::mem::take(properties) {
             match find(&name).map(|it| (it.name, fitted(it, &value))) {
                 Some((name, Some(value))) => drop(properties.insert(name.to_owned(), value)),
+                // The settings that are never empty are played with their worst value instead.
+                Some((name, None))
+                    if is_unreadable(find(name), &value) && !NEVER_EMPTY.contains(&name) =>
+                {
+                    self.notes.doubt(&format!("{name} is no number"), owner);
+                }
                 Some((name, None)) => self.notes.omit(
                     &format!(
                         "{name} is left at its default, as a lab cannot have the listed value"

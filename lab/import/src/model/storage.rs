@@ -2,12 +2,55 @@
 
 use std::collections::BTreeMap;
 
-use admin::{FaultDomainKind, VirtualDiskState};
+use admin::{FaultDomainKind, ResourceState, VirtualDiskState};
+use base::Generation;
 
 use super::Model;
 use super::names::{Names, plain};
+use crate::snapshot::storage::ARRAY;
 
 impl Model {
+    /// Notes pools that are not online. Before 2016 a pool is on shared disks, which labs have as
+    /// an array.
+    pub(super) fn check_pools(&mut self) {
+        let resources = &mut self.snapshot.resources;
+        for pool in resources
+            .iter()
+            .filter(|it| it.resource_type == "Storage Pool")
+        {
+            if ![ResourceState::Online, ResourceState::Unknown].contains(&pool.state) {
+                self.notes.doubt("the pool is not online", &pool.name);
+            }
+        }
+        if self.generation >= Generation::V2016 || self.snapshot.pools.is_empty() {
+            return;
+        }
+        self.notes.assume(
+            "with this release the pool is on shared disks, which count as one array",
+            "",
+        );
+        for disk in self
+            .snapshot
+            .pools
+            .drain(..)
+            .flat_map(|it| it.virtual_disks)
+        {
+            for volume in resources
+                .iter_mut()
+                .filter(|it| it.disk.as_ref() == Some(&disk.disk))
+            {
+                volume.disk = disk
+                    .disk
+                    .split_once('/')
+                    .map(|(_, lun)| format!("{ARRAY}/{lun}"));
+                if disk.state == VirtualDiskState::Degraded {
+                    self.notes
+                        .doubt("virtual disks are not healthy", &volume.name);
+                }
+            }
+        }
+    }
+
     /// A pool is an array in a lab, and no resource.
     pub(super) fn adapt_pools(&mut self) {
         let is_whole = self.members().count() == self.snapshot.nodes.len();
@@ -22,8 +65,6 @@ impl Model {
                     "pool quorum is not judged, as no volume of Storage Spaces Direct is listed",
                     &pool.name,
                 );
-            } else if pool.state != admin::ResourceState::Online {
-                self.notes.doubt("the pool is not online", &pool.name);
             }
         }
         let usual = if snapshot.nodes.len() > 2 { 3 } else { 2 };

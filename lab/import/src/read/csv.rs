@@ -9,7 +9,8 @@ const DELIMITERS: [u8; 3] = [b',', b';', b'\t'];
 pub(super) fn is_csv(text: &str) -> bool {
     let head = text.lines().next().unwrap_or_default();
     let is_name = |it: &str| {
-        it.trim_matches('"')
+        it.trim()
+            .trim_matches('"')
             .chars()
             .all(|c| c.is_ascii_alphanumeric() || c == '_')
     };
@@ -31,7 +32,9 @@ pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Proble
             lines.place(offset.unwrap_or(0)),
             row.get(0).unwrap_or_default(),
         );
-        if head.starts_with("sep=") || row.iter().all(str::is_empty) {
+        // sqlcmd writes a row of dashes below the names, and counts the rows at the end.
+        let is_rule = row.iter().all(|cell| cell.trim().chars().all(|c| c == '-'));
+        if head.starts_with("sep=") || is_rule || super::lines::counts_rows(head) {
             continue;
         }
         if found.is_empty() || head.starts_with("#TYPE") {
@@ -41,14 +44,20 @@ pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Proble
         }
         match found.last_mut() {
             _ if head.starts_with("#TYPE") => {}
-            _ if names.is_empty() => names = row.iter().map(str::to_owned).collect(),
-            Some(listing) if row.iter().ne(&names) => {
+            _ if names.is_empty() => names = row.iter().map(|it| it.trim().to_owned()).collect(),
+            Some(listing) if row.iter().map(str::trim).ne(&names) => {
                 listing.records.push(record(&names, &row, place)?)
             }
             _ => {}
         }
     }
-    Ok(found)
+    match found.as_slice() {
+        [only] if only.origin.is_none() && only.records.is_empty() => Err(first.problem(
+            "this file has one row, which is taken for the names of its columns",
+            "save it with the names of the columns in its first row",
+        )),
+        _ => Ok(found),
+    }
 }
 
 fn reader(text: &str) -> csv::Reader<&[u8]> {

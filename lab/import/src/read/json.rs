@@ -13,7 +13,7 @@ const VERSION: &str = "looksalive";
 
 /// The sections of the collector's document that a verdict can depend on, each with the version
 /// that it came with.
-const SECTIONS: [(&str, u32); 18] = [
+const SECTIONS: [(&str, u32); 19] = [
     ("Cluster", 1),
     ("ClusterQuorum", 1),
     ("ClusterNode", 1),
@@ -32,11 +32,14 @@ const SECTIONS: [(&str, u32); 18] = [
     ("VMHost", 2),
     ("VM", 2),
     ("AvailabilityReplica", 2),
+    ("StorageTier", 3),
 ];
 
 pub(super) fn is_json(text: &str) -> bool {
     let rest = text.strip_prefix('[').map_or(text, str::trim_start);
-    rest.starts_with('{') || rest.starts_with(']')
+    // Ticket systems mark preformatted text with `{code}` and the like.
+    let is_object = |inner: &str| !inner.starts_with(char::is_alphabetic);
+    rest.strip_prefix('{').is_some_and(is_object) || rest.starts_with(']')
 }
 
 pub(super) fn broken(first: &Place, why: &serde_json::Error) -> Problem {
@@ -81,6 +84,7 @@ fn sections<'a>(document: &'a RawValue, first: &Place) -> Result<(u32, Vec<Secti
         None => 0,
         Some("1") => 1,
         Some("2") => 2,
+        Some("3") => 3,
         Some(other) => {
             let message = format!("this is version {other} of the collector's document");
             return Err(first.problem(message, "use the looksalive that printed that collector"));

@@ -2,7 +2,9 @@
 
 mod clixml;
 mod csv;
+mod grid;
 mod json;
+mod lines;
 mod table;
 mod text;
 mod wrapping;
@@ -48,6 +50,37 @@ pub(crate) fn snapshot(input: &Input) -> Result<Option<Snapshot>, Problem> {
     snapshot
         .map(Some)
         .map_err(|why| json::broken(&start(input), &why))
+}
+
+/// Returns why a file is not read, if it is a log or the output of cluster.exe, and notes that.
+pub(crate) fn foreign(input: &Input, notes: &mut Notes) -> Option<Problem> {
+    let text = decode(&input.bytes[..input.bytes.len().min(INPUT_BYTES_MAX)]).0;
+    if text.contains("Get-Cluster") && text.contains("OwnerNode") {
+        return None;
+    }
+    let is_title =
+        |line: &str| line.starts_with("Listing ") && line.contains(" for ") && line.ends_with(':');
+    if text.lines().map(str::trim).any(is_title) {
+        let (message, hint) = (
+            "this is the output of cluster.exe, which lacks the types and settings of resources",
+            "run the script of `looksalive import --commands` on a node; it needs Server 2012. On \
+             2008 R2 paste Get-ClusterNode, Get-ClusterNetwork, Get-ClusterGroup and \
+             Get-ClusterResource",
+        );
+        notes.doubt(
+            "the output of cluster.exe is not read; leave it out",
+            &input.name,
+        );
+        return Some(Problem::new(&input.name, message, hint));
+    }
+    (!json::is_json(text.trim_start()) && logs::is_log(&input.bytes)).then(|| {
+        notes.omit(
+            "logs are not read here; `looksalive why` reads them",
+            &input.name,
+        );
+        let hint = "`looksalive why` reads it; an audit needs the listings of the cluster";
+        Problem::new(&input.name, "this is a log or a list of events", hint)
+    })
 }
 
 pub(crate) fn listings(input: &Input, notes: &mut Notes) -> Result<Vec<Listing>, Problem> {

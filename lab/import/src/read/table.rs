@@ -2,7 +2,8 @@
 
 use unicode_width::UnicodeWidthChar;
 
-use super::text::{Line, command, value};
+use super::lines::Line;
+use super::text::{command, value};
 use super::wrapping::join;
 use crate::kind::is_state;
 use crate::record::{Place, Problem, Record};
@@ -154,7 +155,7 @@ fn extend(row: &mut [String], widths: &[usize], above: &[String], cells: &[Strin
     }
 }
 
-fn misfit(place: &Place) -> Problem {
+pub(super) fn misfit(place: &Place) -> Problem {
     place.problem(
         "this line does not fit the columns above it",
         "paste the text with all its spaces, or save it with `| Out-File cluster.txt`",

@@ -2,51 +2,48 @@
 
 use admin::Value;
 
-use super::table::{self, Table};
+use super::grid::Grid;
+use super::lines::{self, Line};
+use super::table::Table;
 use super::wrapping;
 use crate::kind::Kind;
 use crate::notes::Notes;
 use crate::record::{Listing, NOT_UNDERSTOOD, Place, Problem, Record};
-
-/// One line without its colours.
-pub(super) struct Line {
-    pub(super) number: usize,
-    pub(super) text: String,
-}
 
 pub(super) fn listings(
     text: &str,
     first: &Place,
     notes: &mut Notes,
 ) -> Result<Vec<Listing>, Problem> {
-    let lines = lines(text);
+    let lines = lines::of(text);
     let (mut found, mut rest) = (Vec::<Listing>::new(), lines.as_slice());
-    let mut doubt =
-        |line: &Line| notes.doubt(NOT_UNDERSTOOD, &first.at_line(line.number).to_string());
+    let place = |line: &Line| first.at_line(line.number).to_string();
     let mut last_unread = None;
     while let Some(line) = rest.first() {
         let mut used = 1;
         if let Some(typed) = command(&line.text) {
-            found.push(Listing::new(
-                Some(typed.to_owned()).filter(|it| !it.is_empty()),
-                Vec::new(),
-            ));
-        } else if let Some(table) = Table::at(rest) {
+            let origin = Some(typed.to_owned()).filter(|it| !it.is_empty());
+            found.push(Listing::new(origin, Vec::new()));
+        } else if let Some(table) = table_at(rest, first) {
             let records;
-            (records, used) = table.read(rest, first)?;
+            (records, used) = table?;
             add(&mut found, records, false);
         } else if property(&line.text).is_some() {
             used = block_length(rest);
             let (record, unread) = record(&rest[..used], first);
-            unread.into_iter().for_each(&mut doubt);
+            unread
+                .into_iter()
+                .for_each(|it| notes.doubt(NOT_UNDERSTOOD, &place(it)));
             add(&mut found, vec![record], true);
         } else if !line.text.trim().is_empty() {
             let silent = found.last_mut().filter(|it| it.records.is_empty());
             silent.into_iter().for_each(|it| it.has_failed = true);
             // A block is named once.
-            if has_columns(&line.text) && last_unread.replace(line.number) != Some(line.number - 1)
-            {
-                doubt(line);
+            let is_row = lines::is_like_row(&line.text);
+            match last_unread.replace((line.number, is_row)) {
+                Some(last) if last == (line.number - 1, is_row) => {}
+                _ if is_row => notes.doubt(NOT_UNDERSTOOD, &place(line)),
+                _ => notes.omit("text that is no table or list is not read", &place(line)),
             }
         }
         rest = &rest[used..];
@@ -55,53 +52,10 @@ pub(super) fn listings(
     Ok(found)
 }
 
-/// Whether a line is more like a row of a table than like a sentence or the text of an error.
-fn has_columns(line: &str) -> bool {
-    let line = line.trim();
-    let is_error = line.starts_with(['+', '|']) || line.contains(" | ");
-    let has_gap = line
-        .match_indices("  ")
-        .any(|(at, _)| !line[..at].trim_end().ends_with(['.', ':']));
-    let is_rule = table::is_rule(line) && line.contains(' ');
-    !is_error && (has_gap || is_rule || line.contains('\t') || line.ends_with('}'))
-}
-
-/// The lines that may hold data.
-fn lines(text: &str) -> Vec<Line> {
-    let line = |(at, text): (usize, &str)| Line {
-        number: at + 1,
-        text: without_escapes(text).replace('\u{a0}', " "),
-    };
-    let mut lines: Vec<Line> = text.lines().enumerate().map(line).collect();
-    lines.retain(|it| !is_noise(it.text.trim()));
-    // Mail and forums put an empty line after every line.
-    let is_empty = |it: &Line| it.text.trim().is_empty();
-    let is_spaced =
-        |it: &[Line]| is_empty(&it[0]) && table::is_rule(&it[1].text) && is_empty(&it[2]);
-    if lines.windows(3).any(is_spaced) && lines.windows(2).all(|it| it.iter().any(is_empty)) {
-        let mut follows_text = false;
-        lines.retain(|it| !std::mem::replace(&mut follows_text, !is_empty(it)));
-    }
-    lines
-}
-
-fn is_noise(line: &str) -> bool {
-    let starts = [
-        "# ", "WARNING:", "VERBOSE:", "DEBUG:", "-- More", "```", "*****",
-    ];
-    starts.iter().any(|it| line.starts_with(it))
-}
-
-/// Drops the control sequences of a terminal (ECMA-48, CSI).
-fn without_escapes(line: &str) -> String {
-    let mut parts = line.split("\u{1b}[");
-    let first = parts.next();
-    let after_final_byte =
-        |part| str::split_once(part, |c| ('@'..='~').contains(&c)).map(|it| it.1);
-    first
-        .into_iter()
-        .chain(parts.filter_map(after_final_byte))
-        .collect()
+/// Reads the table that begins with the first line, if one does: its rows, and its length in lines.
+fn table_at(lines: &[Line], first: &Place) -> Option<Result<(Vec<Record>, usize), Problem>> {
+    let grid = Grid::at(lines).map(|grid| grid.read(lines, first));
+    grid.or_else(|| Some(Table::at(lines)?.read(lines, first)))
 }
 
 /// What was typed, if the line is a prompt or a command.
@@ -110,7 +64,12 @@ pub(super) fn command(line: &str) -> Option<&str> {
     let remote = line.strip_prefix('[').and_then(|it| it.split_once("]: "));
     let line = remote.map_or(line, |(_, rest)| rest);
     let is_drive = line.get(1..3) == Some(":\\");
-    let is_prompt = is_drive || ["PS ", "PS>", ">"].iter().any(|it| line.starts_with(it));
+    // sqlcmd numbers its prompts.
+    let is_numbered = line
+        .split_once("> ")
+        .is_some_and(|it| it.0.parse::<u16>().is_ok());
+    let is_prompt =
+        is_drive || is_numbered || ["PS ", "PS>", ">"].iter().any(|it| line.starts_with(it));
     let is_command = line
         .get(..4)
         .is_some_and(|it| it.eq_ignore_ascii_case("get-"));
@@ -130,7 +89,7 @@ fn block_length(lines: &[Line]) -> usize {
 }
 
 /// `Name : value`, as `Format-List` writes it.
-fn property(line: &str) -> Option<(&str, &str)> {
+pub(super) fn property(line: &str) -> Option<(&str, &str)> {
     let (name, value) = line.split_once(" :")?;
     let name = name.trim();
     let is_word = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');

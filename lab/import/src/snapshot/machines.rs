@@ -66,6 +66,10 @@ impl Builder<'_> {
                 let private = &mut self.snapshot.resources[at].private;
                 add_sizes(record, OF_MACHINES, private);
                 add_files(record, private);
+            } else {
+                let name = record.any(&["VMName", "Name"]).unwrap_or_default();
+                self.notes
+                    .omit("virtual machines that are no roles of the cluster", name);
             }
         }
     }

@@ -3,11 +3,12 @@
 pub(crate) mod affinity;
 mod groups;
 pub(crate) mod machines;
+mod replica_row;
 pub(crate) mod replicas;
 mod resources;
-mod storage;
+pub(crate) mod storage;
 mod topology;
-mod values;
+pub(crate) mod values;
 
 use admin::snapshot::{ClusterInfo, NodeInfo, VERSION};
 use admin::{AccessPoint, Properties, Snapshot, Value};

@@ -131,6 +131,10 @@ impl Builder<'_> {
                 USE_COLLECTOR,
             ));
         }
+        if !expression.is_empty() && admin::snapshot::providers(expression).concat().is_empty() {
+            let message = format!("`{expression:.60}` names no resource in brackets");
+            return Err(record.place.problem(message, USE_COLLECTOR));
+        }
         let providers = |names: Vec<String>| {
             names
                 .iter()

@@ -2,6 +2,7 @@
 
 use admin::snapshot::{PoolInfo, ResourceInfo, VirtualDiskInfo};
 use admin::{PoolState, Value, VirtualDiskState};
+use base::Generation;
 use base::restype::ResourceKind;
 
 use super::{Builder, groups, resources};
@@ -9,8 +10,10 @@ use crate::kind::{Kind, REMARK};
 use crate::record::{Problem, Record};
 
 /// The names of arrays in the snapshot of a real cluster, whose listings name none.
-const ARRAY: &str = "san";
+pub(crate) const ARRAY: &str = "san";
 const POOL: &str = "pool";
+/// Our private property of a volume that has tiers, whose copies are not listed.
+pub(crate) const TIERS_UNLISTED: &str = "TiersUnlisted";
 
 impl Builder<'_> {
     /// Real clusters list shared volumes only by their own command.
@@ -85,61 +88,99 @@ impl Builder<'_> {
         Ok(self.snapshot.resources.len() - 1)
     }
 
-    /// Gives every disk its array: the pool if it is a virtual disk of Storage Spaces Direct.
-    pub(super) fn add_storage(&mut self) {
-        let is_enabled = self
-            .snapshot
+    /// Returns whether the pool is one of Storage Spaces Direct, as opposed to one on shared disks.
+    /// Only the latter exists before 2016, or can hold the witness.
+    fn is_direct(&mut self) -> bool {
+        let snapshot = &self.snapshot;
+        if let Some(listed) = snapshot
             .cluster
             .properties
             .get("S2DEnabled")
             .and_then(Value::number)
-            .map(|it| it != 0);
-        let has_pool = self
-            .snapshot
+        {
+            return listed != 0;
+        }
+        let is_virtual = |disk: &ResourceInfo| disk.name.starts_with("Cluster Virtual Disk");
+        let witness = snapshot
+            .cluster
+            .properties
+            .get("QuorumResource")
+            .map(Value::to_string);
+        let is_witness = |it: &ResourceInfo| {
+            it.core
+                && !it.name.contains("PerformanceHistory")
+                && witness.as_ref().is_none_or(|name| *name == it.name)
+        };
+        let has_disks = snapshot
             .resources
             .iter()
-            .any(|it| it.resource_type == "Storage Pool");
+            .any(|it| it.shared_volume || is_virtual(it));
+        if !has_disks
+            || snapshot
+                .resources
+                .iter()
+                .all(|it| it.resource_type != "Storage Pool")
+        {
+            return false;
+        }
+        let is_direct = super::release(snapshot).is_none_or(|it| it >= Generation::V2016)
+            && !snapshot
+                .resources
+                .iter()
+                .any(|it| is_virtual(it) && is_witness(it));
+        let text = match is_direct {
+            true => "the shared volumes are on Storage Spaces Direct, as there is a pool",
+            false => "the pool is on shared disks, which count as one array",
+        };
+        self.notes.assume(text, "");
+        is_direct
+    }
+
+    /// Gives every disk its array: the pool if it is a virtual disk of Storage Spaces Direct.
+    pub(super) fn add_storage(&mut self) {
+        let (is_direct, inventory) = (self.is_direct(), self.inventory);
+        let (listed, tiers) = (inventory.all(Kind::VirtualDisk), inventory.all(Kind::Tier));
+        let disks = self.snapshot.resources.iter_mut();
+        let disks = disks.filter(|it| it.resource_type == ResourceKind::PhysicalDisk.label());
         let mut volumes = Vec::new();
-        let disks = self
-            .snapshot
-            .resources
-            .iter_mut()
-            .filter(|it| it.resource_type == ResourceKind::PhysicalDisk.label());
         for (number, disk) in disks.enumerate() {
-            let is_virtual = is_enabled.unwrap_or(has_pool)
-                && (disk.shared_volume || disk.name.starts_with("Cluster Virtual Disk"));
+            let is_virtual =
+                is_direct && (disk.shared_volume || disk.name.starts_with("Cluster Virtual Disk"));
             disk.disk = Some(format!(
                 "{}/{number}",
                 if is_virtual { POOL } else { ARRAY }
             ));
-            volumes.extend(is_virtual.then_some(&*disk));
+            volumes.extend(is_virtual.then_some(disk));
         }
-        let listed = self.inventory.all(Kind::VirtualDisk);
-        let virtual_disks = virtual_disks(&volumes, listed);
-        for disk in listed
-            .iter()
-            .filter(|it| matches!(it.get("FaultDomainAwareness"), Some("PhysicalDisk" | "1")))
-        {
-            let text = "the copies of virtual disks may all be on one node (FaultDomainAwareness)";
-            self.notes
-                .doubt(text, disk.get("FriendlyName").unwrap_or_default());
+        let records = records_of(&volumes, listed, tiers);
+        let is_whole = self.snapshot.nodes.iter().all(|it| it.state.is_member());
+        for disk in listed.iter().chain(tiers) {
+            let name = disk.get("FriendlyName").unwrap_or_default();
+            if is_direct && matches!(disk.get("FaultDomainAwareness"), Some("PhysicalDisk" | "1")) {
+                let text =
+                    "the copies of virtual disks may all be on one node (FaultDomainAwareness)";
+                self.notes.doubt(text, name);
+            }
+            let is_played = records.iter().flatten().any(|it| std::ptr::eq(*it, disk));
+            if is_whole && !is_played && state(disk) == VirtualDiskState::Degraded {
+                self.notes.doubt(
+                    "virtual disks are not healthy, and it is not known which drives fail",
+                    name,
+                );
+            }
         }
-        if virtual_disks.is_empty() {
-            return;
+        let volumes = volumes.into_iter().zip(records);
+        let virtual_disks =
+            Vec::from_iter(volumes.map(|(volume, record)| virtual_disk(volume, record, tiers)));
+        if !virtual_disks.is_empty() {
+            let (name, state, drives) = (POOL.to_owned(), PoolState::Unknown, Vec::new());
+            self.snapshot.pools.push(PoolInfo {
+                name,
+                state,
+                virtual_disks,
+                drives,
+            });
         }
-        if is_enabled.is_none() {
-            self.notes.assume(
-                "the shared volumes are on Storage Spaces Direct, as there is a pool",
-                "",
-            );
-        }
-        let (name, state) = (POOL.to_owned(), PoolState::Unknown);
-        self.snapshot.pools.push(PoolInfo {
-            name,
-            state,
-            virtual_disks,
-            drives: Vec::new(),
-        });
     }
 }
 
@@ -163,40 +204,87 @@ fn is_redirected_by_fault(state: &Record) -> bool {
     !is_usual && !matches!(state.get("StateInfo"), Some("Direct" | "2"))
 }
 
-/// The volume `Cluster Virtual Disk (data)` is the virtual disk `data`. A volume that was renamed
-/// may be any virtual disk that is left, so it is taken for the worst of them.
-fn virtual_disks(volumes: &[&ResourceInfo], listed: &[Record]) -> Vec<VirtualDiskInfo> {
+/// Returns the row of each volume. The volume `Cluster Virtual Disk (data)` is the virtual disk
+/// `data`. A volume that was renamed may be any virtual disk that is left, so it is taken for the
+/// worst of them.
+fn records_of<'a>(
+    volumes: &[&mut ResourceInfo],
+    listed: &'a [Record],
+    tiers: &[Record],
+) -> Vec<Option<&'a Record>> {
     let is_it = |volume: &ResourceInfo, disk: &Record| {
         disk.get("FriendlyName")
             .is_some_and(|name| volume.name == name || volume.name.ends_with(&format!("({name})")))
     };
     let named = |volume: &ResourceInfo| listed.iter().find(|it| is_it(volume, it));
-    let left: Vec<&Record> = listed
-        .iter()
-        .filter(|disk| !volumes.iter().any(|it| is_it(it, disk)))
-        .collect();
-    let worst = left
-        .iter()
-        .min_by_key(|it| (it.get("HealthStatus") == Some("Healthy"), copies(it)));
+    let left = Vec::from_iter(
+        listed
+            .iter()
+            .filter(|disk| !volumes.iter().any(|it| is_it(it, disk))),
+    );
+    let worst = left.iter().min_by_key(|it| {
+        (
+            state(it) == VirtualDiskState::Healthy,
+            least_copies(it, tiers),
+        )
+    });
     let worst =
         worst.filter(|_| left.len() >= volumes.iter().filter(|it| named(it).is_none()).count());
     volumes
         .iter()
-        .map(|it| virtual_disk(it, named(it).or(worst.copied())))
+        .map(|it| named(it).or(worst.copied()))
         .collect()
 }
 
 /// Its copies are 0 if they are not listed.
-fn virtual_disk(volume: &ResourceInfo, record: Option<&Record>) -> VirtualDiskInfo {
+fn virtual_disk(
+    volume: &mut ResourceInfo,
+    record: Option<&Record>,
+    tiers: &[Record],
+) -> VirtualDiskInfo {
+    let copies = record.and_then(|it| least_copies(it, tiers));
+    // A volume with tiers has no resiliency of its own.
+    let has_tiers =
+        |it: &Record| it.has("ResiliencySettingName") && it.get("ResiliencySettingName").is_none();
+    if copies.is_none() && record.is_some_and(has_tiers) {
+        volume
+            .private
+            .insert(TIERS_UNLISTED.to_owned(), Value::Number(1));
+    }
     VirtualDiskInfo {
         disk: volume.disk.clone().unwrap_or_default(),
-        copies: record.and_then(copies).unwrap_or(0),
-        state: match record.and_then(|it| it.get("HealthStatus")) {
-            None => VirtualDiskState::Unknown,
-            Some("Healthy") => VirtualDiskState::Healthy,
-            Some(_) => VirtualDiskState::Degraded,
-        },
+        copies: copies.unwrap_or(0),
+        state: record.map_or(VirtualDiskState::Unknown, state),
     }
+}
+
+fn state(disk: &Record) -> VirtualDiskState {
+    let status = disk
+        .field("OperationalStatus")
+        .map(Value::to_string)
+        .unwrap_or_default();
+    match disk.get("HealthStatus") {
+        _ if !["", "OK", "2"].contains(&status.as_str()) => VirtualDiskState::Degraded,
+        None => VirtualDiskState::Unknown,
+        Some("Healthy") => VirtualDiskState::Healthy,
+        Some(_) => VirtualDiskState::Degraded,
+    }
+}
+
+/// Returns the copies of a virtual disk, or else of its weakest tier. Windows names a tier after
+/// its virtual disk, as in `data-Capacity`; the collector writes the virtual disk beside it.
+fn least_copies(disk: &Record, tiers: &[Record]) -> Option<u32> {
+    let name = disk.get("FriendlyName").unwrap_or_default();
+    let is_own = |tier: &&Record| match tier.get("VirtualDisk") {
+        Some(of) => of == name,
+        None => {
+            let rest = tier
+                .get("FriendlyName")
+                .and_then(|it| it.strip_prefix(name));
+            rest.is_some_and(|it| it.starts_with(['-', '_']))
+        }
+    };
+    copies(disk).or_else(|| tiers.iter().filter(is_own).map(copies).min()?)
 }
 
 /// As many as a mirror has that survives the same number of losses.

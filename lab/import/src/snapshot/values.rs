@@ -29,7 +29,7 @@ pub(super) fn properties(record: &Record) -> Properties {
         .collect()
 }
 
-pub(super) fn typed(name: &str, value: &Value) -> Value {
+pub(crate) fn typed(name: &str, value: &Value) -> Value {
     let Value::Text(text) = value else {
         return value.clone();
     };

@@ -164,8 +164,11 @@ fn resource(resource: &ResourceInfo, setter: &mut Setter) -> Yaml {
             .replicas
             .iter()
             .flatten()
-            .map(|it| (&it.node, replica(it)))),
+            .map(|it| (it.instance.as_ref().unwrap_or(&it.node), replica(it)))),
     );
+    if let Some(count) = resource.required_secondaries {
+        keys.put("required-secondaries", raw(count));
+    }
     if !resource.depends.is_empty() {
         keys.put("depends", text(&expression(&resource.depends)));
     }

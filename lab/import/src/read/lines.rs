@@ -1,0 +1,128 @@
+//! The lines of a text without what terminals, mail, tickets, wikis and chats put around them.
+
+use super::table::is_rule;
+use super::text::property;
+use crate::columns::reports_fault;
+
+/// One line without its colours.
+pub(super) struct Line {
+    pub(super) number: usize,
+    pub(super) text: String,
+}
+
+/// Returns the lines that may hold data.
+pub(super) fn of(text: &str) -> Vec<Line> {
+    let line = |(at, text): (usize, &str)| Line {
+        number: at + 1,
+        text: without_escapes(text).replace('\u{a0}', " "),
+    };
+    let mut lines: Vec<Line> = text.lines().enumerate().map(line).collect();
+    unquote(&mut lines);
+    lines.retain(|it| !is_noise(it.text.trim()));
+    // Mail and forums put an empty line after every line.
+    let is_empty = |it: &Line| it.text.trim().is_empty();
+    let is_spaced = |it: &[Line]| is_empty(&it[0]) && is_rule(&it[1].text) && is_empty(&it[2]);
+    if lines.windows(3).any(is_spaced) && lines.windows(2).all(|it| it.iter().any(is_empty)) {
+        let mut follows_text = false;
+        lines.retain(|it| !std::mem::replace(&mut follows_text, !is_empty(it)));
+    }
+    for at in 0..lines.len() {
+        let above = at.checked_sub(1).map_or("", |at| lines[at].text.trim());
+        if is_separator(lines[at].text.trim(), above) {
+            lines[at].text.clear();
+        }
+    }
+    lines
+}
+
+/// Removes the marks of quoted mail. A run of such lines without data is one of prompts.
+fn unquote(lines: &mut [Line]) {
+    fn unquoted(line: &str) -> &str {
+        let mut rest = line;
+        while let Some(inner) = rest.trim_start().strip_prefix('>') {
+            rest = inner.strip_prefix(' ').unwrap_or(inner);
+        }
+        rest
+    }
+    let is_quoted = |line: &Line| line.text.trim_start().starts_with('>');
+    let has_data = |line: &Line| {
+        let text = unquoted(&line.text);
+        text.contains("--")
+            || property(text).is_some()
+            || (is_like_row(text) && !text.ends_with('}'))
+    };
+    for run in lines.chunk_by_mut(|one, next| is_quoted(one) == is_quoted(next)) {
+        if is_quoted(&run[0]) && run.iter().any(has_data) {
+            run.iter_mut()
+                .for_each(|line| line.text = unquoted(&line.text).to_owned());
+        }
+    }
+}
+
+/// Returns whether a line is a comment, or a message that may stand between the rows of a table.
+fn is_noise(line: &str) -> bool {
+    let starts = [
+        "# ", "## ", "### ", "WARNING:", "VERBOSE:", "DEBUG:", "-- More", "*****",
+    ];
+    starts.iter().any(|it| line.starts_with(it))
+}
+
+/// Returns whether a line is the count of rows that the tools of SQL Server print.
+pub(super) fn counts_rows(line: &str) -> bool {
+    line.starts_with('(') && line.trim_end().ends_with(" affected)")
+}
+
+/// Returns whether a line only marks the beginning or the end of a block. Dashes below a single
+/// word are the rule of a table with one column instead.
+fn is_separator(line: &str, above: &str) -> bool {
+    let fences = [
+        "```",
+        "~~~",
+        "{code",
+        "{noformat",
+        "<pre",
+        "</pre",
+        "<code",
+        "</code",
+        "[code",
+        "[/code",
+    ];
+    let is_fence = fences.iter().any(|it| line.starts_with(it)) && !line.contains(' ');
+    let is_head = !above.is_empty() && !above.contains(char::is_whitespace);
+    let is_made_of = |mark: char| line.len() > 2 && line.chars().all(|c| c == mark);
+    is_fence
+        || counts_rows(line)
+        || ['=', '_', '*'].into_iter().any(is_made_of)
+        || (is_made_of('-') && !is_head)
+}
+
+/// Returns whether a line is more like a row of a table than like a sentence or the text of an
+/// error: it has columns, or the state of something that does not work.
+pub(super) fn is_like_row(line: &str) -> bool {
+    let line = line.trim();
+    let is_framed = line.starts_with('|') && line.ends_with('|') && line.len() > 1;
+    let is_error = line.starts_with(['+', '|']) || line.contains(" | ");
+    let has_gap = line
+        .match_indices("  ")
+        .any(|(at, _)| !line[..at].trim_end().ends_with(['.', ':']));
+    let has_columns = has_gap
+        || (is_rule(line) && line.contains(' '))
+        || line.contains('\t')
+        || line.ends_with('}');
+    let mut words = line
+        .split(|c: char| !c.is_alphanumeric() && c != '_')
+        .filter(|it| !it.is_empty());
+    is_framed || (has_columns && !is_error) || words.by_ref().skip(1).any(reports_fault)
+}
+
+/// Drops the control sequences of a terminal (ECMA-48, CSI).
+fn without_escapes(line: &str) -> String {
+    let mut parts = line.split("\u{1b}[");
+    let first = parts.next();
+    let after_final_byte =
+        |part| str::split_once(part, |c| ('@'..='~').contains(&c)).map(|it| it.1);
+    first
+        .into_iter()
+        .chain(parts.filter_map(after_final_byte))
+        .collect()
+}

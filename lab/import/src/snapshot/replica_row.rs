@@ -1,0 +1,129 @@
+//! One row about a replica, from the catalogue views of SQL Server or from the objects of the
+//! modules SqlServer and dbatools.
+//!
+//! The words and their numbers are those of `sys.availability_replicas`,
+//! `sys.dm_hadr_availability_replica_states` and `sys.dm_hadr_database_replica_states`. The enums
+//! of the modules have the same numbers.
+
+use admin::ReplicaState::{NotSynchronizing, Synchronized, Synchronizing};
+use admin::{ReplicaState, Value};
+
+use crate::record::{Record, may_be_same};
+
+/// What a cell says about a replica.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Meaning {
+    Synchronous(bool),
+    Automatic(bool),
+    Primary(bool),
+    State(ReplicaState),
+    /// Nothing that decides a failover.
+    Nothing,
+}
+
+/// A column: its names without case, underscores and `desc`, and its values.
+struct Column {
+    names: &'static [&'static str],
+    values: &'static [(&'static str, Meaning)],
+}
+
+use Meaning::{Automatic, Nothing, Primary, State, Synchronous};
+
+#[rustfmt::skip]
+const COLUMNS: [Column; 11] = [
+    Column { names: &["availabilitymode"], values: &[
+        ("synchronouscommit", Synchronous(true)), ("synchronous", Synchronous(true)),
+        ("asynchronouscommit", Synchronous(false)), ("asynchronous", Synchronous(false)),
+        ("1", Synchronous(true)), ("0", Synchronous(false)),
+    ] },
+    Column { names: &["connectedstate", "connectionstate"], values: &[
+        ("connected", Nothing), ("disconnected", State(NotSynchronizing)),
+        ("1", Nothing), ("0", State(NotSynchronizing)),
+    ] },
+    // A synchronous replica is healthy only if all its databases are synchronized.
+    Column { names: &["synchronizationhealth"], values: &[
+        ("healthy", State(Synchronized)), ("partiallyhealthy", State(Synchronizing)),
+        ("nothealthy", State(NotSynchronizing)),
+        ("2", State(Synchronized)), ("1", State(Synchronizing)), ("0", State(NotSynchronizing)),
+    ] },
+    Column { names: &["synchronizationstate", "rollupsynchronizationstate"], values: &[
+        ("synchronized", State(Synchronized)), ("synchronizing", State(Synchronizing)),
+        ("notsynchronizing", State(NotSynchronizing)), ("suspended", State(NotSynchronizing)),
+        ("reverting", State(NotSynchronizing)), ("initializing", State(NotSynchronizing)),
+        ("2", State(Synchronized)), ("1", State(Synchronizing)), ("0", State(NotSynchronizing)),
+    ] },
+    Column { names: &["role", "localreplicarole"], values: &[
+        ("primary", Primary(true)), ("secondary", Primary(false)),
+        ("resolving", State(NotSynchronizing)),
+        ("1", Primary(true)), ("2", Primary(false)), ("0", State(NotSynchronizing)), ("3", Nothing),
+    ] },
+    // The columns from here on are not recognised by their values alone.
+    Column { names: &["failovermode"], values: &[
+        ("automatic", Automatic(true)), ("manual", Automatic(false)),
+        ("0", Automatic(true)), ("1", Automatic(false)),
+    ] },
+    Column { names: &["isfailoverready"], values: &[
+        ("1", State(Synchronized)), ("true", State(Synchronized)),
+        ("0", State(Synchronizing)), ("false", State(Synchronizing)),
+    ] },
+    Column { names: &["issuspended"], values: &[
+        ("0", Nothing), ("false", Nothing),
+        ("1", State(NotSynchronizing)), ("true", State(NotSynchronizing)),
+    ] },
+    Column { names: &["isdatabasejoined", "isjoined"], values: &[
+        ("1", Nothing), ("true", Nothing),
+        ("0", State(NotSynchronizing)), ("false", State(NotSynchronizing)),
+    ] },
+    Column { names: &[
+        "operationalstate", "recoveryhealth", "rolluprecoveryhealth", "databasestate",
+    ], values: &[
+        ("online", Nothing), ("offline", State(NotSynchronizing)),
+        ("failed", State(NotSynchronizing)), ("failednoquorum", State(NotSynchronizing)),
+    ] },
+    // The state of the object in the module SqlServer.
+    Column { names: &["state"], values: &[("existing", Nothing)] },
+];
+/// So many of [`COLUMNS`] have words that no other column has.
+const DISTINCTIVE: usize = 5;
+
+/// Values by which a secondary says that it does not know about another replica.
+const UNKNOWN: [&str; 4] = ["", "null", "none", "unknown"];
+
+/// Returns a name or a word in lower case, without what the tools spell differently.
+pub(super) fn plain(text: &str) -> String {
+    let text = text.to_lowercase().replace(['_', ' '], "");
+    text.strip_suffix("desc").unwrap_or(&text).to_owned()
+}
+
+fn column(name: &str) -> Option<&'static Column> {
+    let name = plain(name);
+    COLUMNS
+        .iter()
+        .find(|column| column.names.contains(&name.as_str()))
+}
+
+pub(super) fn is_column(name: &str) -> bool {
+    column(name).is_some()
+}
+
+/// Returns the usual name of a column that has an alias, if its value tells it.
+pub(super) fn name_by_value(value: &Value) -> Option<&'static str> {
+    let word = Some(plain(&value.to_string())).filter(|word| word.len() > 1)?;
+    let has_it = |column: &&Column| column.values.iter().any(|it| it.0 == word);
+    Some(COLUMNS[..DISTINCTIVE].iter().find(has_it)?.names[0])
+}
+
+/// Returns what each cell of a row says, or else the cell, whose value is not understood.
+pub(super) fn meanings(record: &Record) -> impl Iterator<Item = Result<Meaning, String>> {
+    record.fields.iter().filter_map(|(name, value)| {
+        let (column, word) = (column(name)?, plain(&value.to_string()));
+        let mut fitting = column.values.iter().filter(|it| may_be_same(it.0, &word));
+        let first = fitting.next().map(|it| it.1);
+        let meaning = first.filter(|first| fitting.all(|other| other.1 == *first));
+        let meaning = meaning.or(UNKNOWN.contains(&word.as_str()).then_some(Nothing));
+        Some(
+            meaning
+                .ok_or_else(|| format!("{name} = {:.40} at {}", value.to_string(), record.place)),
+        )
+    })
+}
