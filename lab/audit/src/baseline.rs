@@ -35,7 +35,9 @@ pub(crate) struct Role {
     pub(crate) owner: Option<String>,
     /// The resource that it exists for; none if it has only disks, names and addresses.
     pub(crate) main: Option<String>,
-    /// Whether it has a disk, or is a virtual machine on a shared volume.
+    /// Whether it is an availability group whose primary is in a failover cluster instance.
+    pub(crate) is_in_instance: bool,
+    /// Whether it or that instance has a disk, or it is a virtual machine on a shared volume.
     pub(crate) has_storage: bool,
     /// Those of its resources that are online.
     needs: BTreeSet<ResourceId>,
@@ -230,7 +232,18 @@ fn roles(session: &Session) -> BTreeMap<GroupId, Role> {
                 .of_group(*id)
                 .filter(|it| observer.resource(it.0).state() == Some(ResourceState::Online))
         };
+        let instance = online().find_map(|(resource, _)| {
+            let instances = &session.world().plan.products.sql.get(&resource)?.instances;
+            Some(
+                model
+                    .resources
+                    .get(instances.get(&observer.group(*id).owner()?)?)?
+                    .group,
+            )
+        });
+        let of_instance = instance.into_iter().flat_map(|role| model.of_group(role));
         let role = Role {
+            is_in_instance: instance.is_some(),
             name: settings.name.clone(),
             state,
             owner: observer
@@ -241,7 +254,7 @@ fn roles(session: &Session) -> BTreeMap<GroupId, Role> {
                 .filter_map(|it| Some((rank_as_main(it.1.kind())?, &it.1.name)))
                 .min_by_key(|it| it.0)
                 .map(|it| it.1.clone()),
-            has_storage: online().any(|(id, it)| {
+            has_storage: online().chain(of_instance).any(|(id, it)| {
                 it.kind().runner() == Runner::Disk
                     || machines.get(&id).is_some_and(|it| it.volume.is_some())
             }),

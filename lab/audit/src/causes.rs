@@ -72,6 +72,9 @@ impl Harm<'_> {
                 .refusal
                 .as_deref()
                 .unwrap_or("no other node takes the role"),
+            () if self.baseline.roles[&role].is_in_instance && self.failure.has(&[Resource]) => {
+                "a replica in a failover cluster instance has no automatic failover"
+            }
             () if has_storage && takes_array => "the array is lost too",
             () if has_storage && self.outcome.has_lost_pool => "too little of the pool remains",
             () if !networks.is_empty() && !self.members().any(can_serve) => {
@@ -124,4 +127,63 @@ impl Harm<'_> {
         own.filter_map(|it| Some(it.private.get("Network")?.to_string()))
             .collect()
     }
+}
+
+/// Returns what to change against a cause that no remedy has removed.
+pub(crate) fn change_for(cause: &str) -> &'static str {
+    let beginnings = [
+        (
+            "a replica in a failover",
+            "If the group fails while its instance runs, move the instance to another node by \
+             hand.",
+        ),
+        (
+            "too few votes",
+            "Place the votes so that more than half of them remain connected: add a node or a \
+             witness outside what fails.",
+        ),
+        (
+            DISK_ONLY,
+            "Change the quorum model to a majority with a witness.",
+        ),
+        (
+            "there is only one network",
+            "Add a second network for the cluster.",
+        ),
+        (
+            "no network is left",
+            "Add one more network for the cluster.",
+        ),
+        (
+            "the clients have only one network",
+            "Team two adapters on each node, on two switches.",
+        ),
+        (
+            "the disks are on one array",
+            "Replicate the disks to a second array.",
+        ),
+        (
+            "the array is lost too",
+            "Move the array off that node or site, or replicate its disks.",
+        ),
+        (
+            "too little of the pool",
+            "Repair the pool, or give the virtual disks one more copy on one more node.",
+        ),
+        (
+            "no remaining node is on a network",
+            "Give the role one address in each subnet, and let its name depend on any one of them.",
+        ),
+        (
+            "no other node takes the role",
+            "Make one more node a possible owner of the role.",
+        ),
+    ];
+    let found = beginnings
+        .into_iter()
+        .find(|(beginning, _)| cause.starts_with(beginning));
+    found.map_or(
+        "No change that was tried prevents it; its replay shows what happens.",
+        |it| it.1,
+    )
 }

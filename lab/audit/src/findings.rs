@@ -7,7 +7,7 @@ use base::GroupId;
 use import::Location;
 
 use crate::baseline::Baseline;
-use crate::causes::Harm;
+use crate::causes::{Harm, change_for};
 use crate::failure::{Failure, FailureKind};
 use crate::remedy::{Command, Effect, Remedy, Search};
 use crate::subject::Subject;
@@ -19,6 +19,8 @@ use crate::{Error, Progress, in_parallel};
 pub(crate) struct Damage {
     pub(crate) cause: String,
     pub(crate) fix: Vec<Command>,
+    /// What to change, if there is no fix.
+    pub(crate) change: String,
     /// Whether no design of the cluster would prevent it.
     pub(crate) is_unavoidable: bool,
     pub(crate) roles: Vec<GroupId>,
@@ -144,6 +146,7 @@ impl Diagnosis {
                 .filter(|_| is_whole)
                 .flat_map(|it| it.fix.clone())
                 .collect(),
+            change: Vec::from_iter(remedies.iter().map(|it| change_of(it))).join(" "),
             is_unavoidable: false,
             roles,
         });
@@ -182,6 +185,13 @@ impl Diagnosis {
     }
 }
 
+fn change_of(remedy: &Remedy) -> String {
+    match remedy.fix.first() {
+        Some(command) if remedy.change.is_empty() => format!("Run `{}`.", command.line),
+        _ => remedy.change.clone(),
+    }
+}
+
 /// Adds harm that has no fix.
 fn add(damages: &mut Vec<Damage>, (cause, is_unavoidable): (&str, bool), role: Option<GroupId>) {
     match damages.iter_mut().find(|it| it.cause == cause) {
@@ -189,6 +199,7 @@ fn add(damages: &mut Vec<Damage>, (cause, is_unavoidable): (&str, bool), role: O
         None => damages.push(Damage {
             cause: cause.to_owned(),
             fix: Vec::new(),
+            change: change_for(cause).to_owned(),
             is_unavoidable,
             roles: Vec::from_iter(role),
         }),

@@ -1,41 +1,73 @@
-//! An audit as one web page: its findings, and a matrix of failures by roles.
+//! An audit as one web page for a manager: the cluster, what it survives, the findings with their
+//! replays, and a matrix of failures by roles.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use layout::{Page, Text, Tone};
+use layout::{Cell, Page, Text, Tone};
 
-use crate::report::{Played, Report, Verdict};
-use crate::text::{OTHER_FINDINGS, Section};
+use crate::report::{Finding, Played, Report, Verdict};
+use crate::text::{Section, counted};
 
+/// Most replays in a page: those of findings, then those of single failures, then those of pairs.
+const REPLAYS_MAX: usize = 200;
+/// Most rows of the table of a finding, and of a replay.
+const ROWS_MAX: usize = 40;
 /// Most cells of a matrix. Beyond that only the roles that stay down after some failure have a
 /// column, and as many of those as fit.
 const CELLS_MAX: usize = 200_000;
 
 impl Report {
-    /// The page. `link` gives the address of the replay of an entry of [`Self::failures`].
+    /// Returns the page, which needs no other file.
     #[must_use]
-    pub fn html(&self, link: &dyn Fn(usize) -> Option<String>) -> String {
+    pub fn html(&self) -> String {
         let list = |(heading, lines): &Section| layout::list(heading, lines);
-        let mut body: String = self.doubts().iter().map(list).collect();
-        body += &self.findings_html(link);
+        let replayed = self.replayed();
+        let link = |at: usize| {
+            let like = self.failures[at].like;
+            replayed
+                .contains(&like)
+                .then(|| format!("#replay-{}", like + 1))
+        };
+        let mut body = self.picture.to_string();
+        body.extend(self.doubts().iter().map(list));
+        body += &self.survival();
+        let decisive = self.findings.partition_point(|it| it.fails);
+        for (at, finding) in self.findings.iter().enumerate() {
+            body.extend((at == 0).then_some("<h2>Findings</h2>"));
+            body.extend((at > 0 && at == decisive).then_some("<h2>Further findings</h2>"));
+            body += &self.finding_html(at + 1, finding, link(finding.failures[0]));
+        }
         let closing = self.closing_lines();
         body.extend(closing.iter().map(|it| format!("<p>{}</p>\n", Text(it))));
-        body += &self.matrix(link);
-        body.extend(self.details().iter().map(list));
+        body.extend((!self.failures.is_empty()).then(|| self.matrix(&link)));
+        body.extend(
+            self.details()
+                .iter()
+                .filter(|it| it.0 != "Survived")
+                .map(list),
+        );
+        body.extend(replayed.first().map(|_| "<h2>Replays</h2>"));
+        body.extend(replayed.iter().map(|at| replay(*at, &self.failures[*at])));
         let (verdict, tone) = match self.verdict {
-            Verdict::Passed => ("passed", Tone::Good),
+            Verdict::Passed if self.findings.is_empty() => ("passed", Tone::Good),
+            Verdict::Passed => ("survives some failures, not all", Tone::Doubtful),
             Verdict::Failed => ("failed", Tone::Bad),
             Verdict::Inconclusive => ("inconclusive", Tone::Doubtful),
         };
+        let summary = self.summary();
         let page = Page {
             title: format!("Audit of {}", self.cluster),
             verdict: (verdict.to_owned(), tone),
-            lead: Some(self.summary()),
+            lead: summary
+                .split_once(": ")
+                .map(|(_, why)| format!("{}.", capitalized(why))),
             facts: vec![
                 (
                     "Cluster",
                     format!("{}, Windows Server {}", self.cluster, self.generation),
                 ),
+                ("Witness", self.picture.witness.clone()),
                 ("Roles", self.roles.len().to_string()),
                 ("Failures tested", self.failures.len().to_string()),
             ],
@@ -44,26 +76,96 @@ impl Report {
         page.to_string()
     }
 
-    fn findings_html(&self, link: &dyn Fn(usize) -> Option<String>) -> String {
-        let mut html = String::new();
-        let decisive = self.findings.partition_point(|it| it.fails);
-        for (at, finding) in self.findings.iter().enumerate() {
-            html.extend((at == decisive).then(|| format!("<h2>{OTHER_FINDINGS}</h2>")));
-            let when = anchor(link(finding.failures[0]), &self.when(finding));
-            let headline = self.headline(finding);
-            let headline = Text(&headline);
-            let _ = match finding.fails {
-                true => write!(html, "<h2>{}. {headline}</h2><p>When {when}.</p>", at + 1),
-                false => write!(html, "<h3>{headline}</h3><p>When {when}.</p>"),
+    /// Returns the positions of the failures whose replays the page has.
+    fn replayed(&self) -> Vec<usize> {
+        let mut played =
+            Vec::from_iter((0..self.failures.len()).filter(|at| self.failures[*at].played));
+        let has_finding = |at: &usize| {
+            self.findings
+                .iter()
+                .any(|it| self.failures[it.failures[0]].like == *at)
+        };
+        played.sort_by_key(|at| !has_finding(at));
+        played.truncate(REPLAYS_MAX);
+        played.sort_unstable();
+        played
+    }
+
+    /// Returns a table of the kinds of failures, with whether they are survived.
+    fn survival(&self) -> String {
+        let mut kinds = BTreeMap::<_, Vec<&Played>>::new();
+        self.failures
+            .iter()
+            .for_each(|it| kinds.entry(it.kind).or_default().push(it));
+        let row = |(kind, all): (&crate::FailureKind, &Vec<&Played>)| {
+            let survived = || all.iter().filter(|it| !it.does_harm());
+            let answer = match survived().count() {
+                count if count == all.len() => Cell::toned("yes", Tone::Good),
+                0 => Cell::toned("no", Tone::Bad),
+                count => Cell::toned(&format!("in {count} of {} cases", all.len()), Tone::Bad),
             };
-            html.extend(finding.fix.iter().map(|it| {
-                format!(
-                    "<p>Fix, verified by simulation:</p><pre>{}</pre>\n",
-                    Text(&it.powershell)
-                )
-            }));
+            let outages = survived().flat_map(|it| it.outages.values());
+            let outage = match outages.map(|it| it.seconds).reduce(f64::max) {
+                Some(seconds) => format!("{:.0} s", seconds.ceil()),
+                None if survived().next().is_some() => "none".to_owned(),
+                None => "until somebody acts".to_owned(),
+            };
+            vec![
+                Cell::plain(&capitalized(kind.phrase())),
+                answer,
+                Cell::plain(&outage),
+            ]
+        };
+        let table = layout::table(
+            ["Failure", "Survived", "Longest outage"],
+            kinds.iter().map(row),
+        );
+        kinds
+            .first_key_value()
+            .map(|_| format!("<h2>What the cluster survives</h2>{table}"))
+            .unwrap_or_default()
+    }
+
+    fn finding_html(&self, number: usize, finding: &Finding, link: Option<String>) -> String {
+        let (headline, when) = (self.headline(finding), anchor(link, &self.when(finding)));
+        let mut html = format!("<h3>{number}. {}</h3><p>When {when}.</p>", Text(&headline));
+        let row = |role: &String| {
+            let mut failures = finding.failures.iter().map(|at| &self.failures[*at]);
+            let outage =
+                match failures.any(|it| it.outages.get(role).is_some_and(|it| it.stays_down)) {
+                    true => Cell::toned("down until somebody acts", Tone::Bad),
+                    false => Cell::toned("stays on the drained node", Tone::Doubtful),
+                };
+            vec![Cell::plain(role), outage]
+        };
+        let more = finding.roles.len().checked_sub(ROWS_MAX + 1);
+        let more = more.map(|it| {
+            vec![Cell::plain(&format!(
+                "and {}",
+                counted(it + 1, "more role")
+            ))]
+        });
+        let rows = finding.roles.iter().take(ROWS_MAX).map(row).chain(more);
+        html.extend(
+            finding
+                .roles
+                .first()
+                .map(|_| layout::table(["Role", "Outage"], rows)),
+        );
+        if let Some(fix) = &finding.fix {
+            let _ = write!(
+                html,
+                "<p>Fix, verified by simulation:</p><pre>{}</pre>",
+                Text(&fix.powershell)
+            );
         }
-        html
+        html.extend(
+            finding
+                .change
+                .iter()
+                .map(|it| format!("<p>{}</p>", Text(it))),
+        );
+        html + &layout::lab_file(&finding.lab)
     }
 
     fn matrix(&self, link: &dyn Fn(usize) -> Option<String>) -> String {
@@ -103,7 +205,8 @@ impl Report {
             )
         };
         format!(
-            "<h2>Failures by roles</h2><p>{} of {} roles. A cell opens its replay.</p>\
+            "<h2>Failures by roles</h2><p>{} of {} roles. A cell leads to its replay, or to that \
+             of a node that is alike.</p>\
              <section class=\"matrix\" tabindex=\"0\" aria-label=\"Matrix\"><table>\
              <thead><tr><th scope=\"col\">Failure</th><th scope=\"col\">Cluster</th>{heads}</tr>\
              </thead><tbody>\n{}</tbody></table></section>\n",
@@ -116,6 +219,37 @@ impl Report {
                 .collect::<String>()
         )
     }
+}
+
+/// Returns the timeline of the failure at a position.
+fn replay(at: usize, played: &Played) -> String {
+    let first = (0, capitalized(&played.failure));
+    let rows = [&first]
+        .into_iter()
+        .chain(played.timeline.iter().take(ROWS_MAX));
+    let more = played.timeline.len().checked_sub(ROWS_MAX + 1);
+    let last = match more {
+        Some(more) => format!("And {}", counted(more + 1, "more change")),
+        None if played.does_harm() => "Nothing more changes until somebody acts".to_owned(),
+        None => "All roles run".to_owned(),
+    };
+    let rows =
+        rows.map(|(second, what)| vec![Cell::plain(&format!("{second} s")), Cell::plain(what)]);
+    let table = layout::table(
+        ["Time", "Event"],
+        rows.chain([vec![Cell::plain(""), Cell::plain(&last)]]),
+    );
+    format!("<h3 id=replay-{}>{}</h3>{table}", at + 1, Text(&first.1))
+}
+
+fn capitalized(text: &str) -> String {
+    let mut letters = text.chars();
+    letters
+        .next()
+        .into_iter()
+        .flat_map(char::to_uppercase)
+        .chain(letters)
+        .collect()
 }
 
 /// The class and the text of a cell.

@@ -12,6 +12,7 @@ mod causes;
 mod failure;
 mod findings;
 mod html;
+mod picture;
 mod rehearsal;
 mod remedy;
 mod report;
@@ -141,6 +142,10 @@ impl Audit {
                 failure,
                 outcome: &outcomes[class],
                 is_played: distinct[class] == failure,
+                like: all
+                    .iter()
+                    .position(|it| std::ptr::eq(it, distinct[class]))
+                    .unwrap_or_default(),
                 counterpart: &counterpart,
             };
             self.report

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::Advice;
-use base::GroupId;
+use base::{GroupId, NodeId};
 use import::{Note, NoteKind};
 use serde::Serialize;
 
 use crate::baseline::Baseline;
 use crate::failure::{Failure, FailureKind};
 use crate::findings::Damage;
+use crate::picture::Picture;
 use crate::remedy::Command;
 use crate::subject::Subject;
 use crate::trial::{Downtime, Outcome};
@@ -61,6 +62,8 @@ pub struct Report {
     pub advice: Vec<Advice>,
     /// What was assumed, and what was not modelled.
     pub notes: Vec<Note>,
+    #[serde(skip)]
+    pub(crate) picture: Picture,
 }
 
 /// Harm with one cause.
@@ -79,6 +82,8 @@ pub struct Finding {
     pub roles: BTreeSet<String>,
     /// What prevents it, if anything that was tried does.
     pub fix: Option<Fix>,
+    /// What to change, as a sentence, if no command is offered.
+    pub change: Option<String>,
     /// A lab file that replays the first of its failures.
     pub lab: String,
     #[serde(skip)]
@@ -124,6 +129,12 @@ pub struct Played {
     pub violation: Option<String>,
     /// The longest time in which two nodes ran the same thing; only of a failure that was played.
     pub overlap: Option<play::report::Finding>,
+    /// The position of the failure that was played for it, which may be itself.
+    #[serde(skip)]
+    pub(crate) like: usize,
+    /// What happens, by the second; only of a failure that was played.
+    #[serde(skip)]
+    pub(crate) timeline: Vec<(u64, String)>,
 }
 
 /// What a failure does to a role.
@@ -151,6 +162,8 @@ pub(crate) struct Case<'a> {
     pub(crate) failure: &'a Failure,
     pub(crate) outcome: &'a Outcome,
     pub(crate) is_played: bool,
+    /// As [`Played::like`].
+    pub(crate) like: usize,
     pub(crate) counterpart: &'a BTreeMap<GroupId, GroupId>,
 }
 
@@ -182,6 +195,7 @@ impl Report {
             unavoidable: BTreeSet::new(),
             unknowns: Vec::new(),
             failures: Vec::new(),
+            picture: Picture::of(subject, baseline),
             advice: listed.map(admin::advice).unwrap_or_default(),
             notes: model
                 .into_iter()
@@ -226,7 +240,21 @@ impl Report {
             }
             finding.roles.extend(roles);
         }
+        let node = |id: NodeId| {
+            let member = baseline
+                .snapshot
+                .iter()
+                .flat_map(|it| &it.nodes)
+                .find(|it| it.id == u32::from(id.number()));
+            member.map_or_else(|| id.to_string(), |it| subject.name(&it.name).to_owned())
+        };
         self.failures.push(Played {
+            like: case.like,
+            timeline: if case.is_played {
+                case.outcome.timeline.rows(name, node)
+            } else {
+                Vec::new()
+            },
             failure: case.failure.words(Some(subject)),
             kind: case.failure.kind(),
             played: case.is_played,
@@ -258,6 +286,7 @@ impl Report {
                 failures: Vec::new(),
                 roles: BTreeSet::new(),
                 fix: None,
+                change: Some(damage.change.clone()),
                 is_unavoidable: damage.is_unavoidable,
                 lab: String::new(),
             }));
@@ -280,11 +309,29 @@ impl Report {
         self.fail_on = fail_on.to_vec();
     }
 
+    /// Takes the fix from a finding about roles that cannot be judged, and leaves the sentence
+    /// about what to change only to findings without a fix.
+    fn withhold_fixes(&mut self) {
+        let doubts = self
+            .notes
+            .iter()
+            .filter(|it| it.kind == NoteKind::Inconclusive);
+        let doubtful: BTreeSet<&String> = doubts.flat_map(|it| &it.about).collect();
+        for finding in &mut self.findings {
+            if !finding.stops_cluster && finding.roles.iter().any(|role| doubtful.contains(role)) {
+                let change = "First settle what cannot be judged; no fix is offered until then.";
+                (finding.fix, finding.change) = (None, Some(change.to_owned()));
+            }
+            finding.change.take_if(|_| finding.fix.is_some());
+        }
+    }
+
     pub(crate) fn conclude(&mut self, unknowns: Vec<UnknownFact>) {
         self.notes
             .splice(0..0, unknowns.iter().map(UnknownFact::note));
         self.notes.sort_by_key(|it| it.kind);
         self.unknowns = unknowns;
+        self.withhold_fixes();
         let is_doubtful = self
             .notes
             .iter()

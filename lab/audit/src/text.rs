@@ -23,7 +23,7 @@ const HINTS: [&str; 5] = [
 ];
 
 /// What stands above the findings that do not decide the verdict.
-pub const OTHER_FINDINGS: &str = "Also found, in failures that do not count (--fail-on)";
+pub const OTHER_FINDINGS: &str = "Also found, in failures that do not count";
 
 /// A heading with its lines.
 pub(crate) type Section = (&'static str, Vec<String>);
@@ -54,9 +54,19 @@ impl Report {
         let impaired = self.advice.iter().find(|it| it.check == "role-not-online");
         let impaired =
             impaired.map(|it| format!("; not fully online already: {}", some_of(&it.objects)));
+        let harmful = self
+            .findings
+            .iter()
+            .flat_map(|it| &it.failures)
+            .map(|at| &self.failures[*at]);
+        let others = self
+            .findings
+            .first()
+            .map(|_| format!(", but not always {}", kinds(harmful, " or ")));
         format!(
-            "{who} {}{}",
+            "{who} {}{}{}",
             kinds(self.counted(), " and "),
+            others.unwrap_or_default(),
             impaired.unwrap_or_default()
         )
     }
@@ -248,12 +258,15 @@ impl Report {
         writeln!(
             text,
             "\n{mark} {}\n   when   {}",
-            self.headline(finding),
-            self.when(finding)
+            one_line(&self.headline(finding)),
+            one_line(&self.when(finding))
         )?;
         if !finding.roles.is_empty() {
             let roles = some_of(&Vec::from_iter(finding.roles.iter().cloned()));
-            writeln!(text, "   roles  {roles}, until somebody acts")?;
+            writeln!(text, "   roles  {}, until somebody acts", one_line(&roles))?;
+        }
+        if let Some(change) = &finding.change {
+            writeln!(text, "   change {}", one_line(change))?;
         }
         let mut lines = finding.fix.iter().flat_map(|it| it.powershell.lines());
         lines
@@ -312,9 +325,9 @@ impl fmt::Display for Report {
         );
         let mut text = format!(
             "{} (release {}, {roles}, {failures})\n{}\n",
-            self.cluster,
+            one_line(&self.cluster),
             self.generation,
-            self.summary()
+            one_line(&self.summary())
         );
         self.doubts()
             .iter()
@@ -325,11 +338,15 @@ impl fmt::Display for Report {
         for (number, finding) in (1..).zip(decisive) {
             self.finding(&format!("{number}."), finding, &mut text)?;
         }
-        text.extend(others.first().map(|_| format!("\n{OTHER_FINDINGS}\n")));
+        text.extend(
+            others
+                .first()
+                .map(|_| format!("\n{OTHER_FINDINGS} (--fail-on)\n")),
+        );
         others
             .iter()
             .try_for_each(|it| self.finding(" -", it, &mut text))?;
-        let closing = self.closing_lines();
+        let closing = Vec::from_iter(self.closing_lines().iter().map(|it| one_line(it)));
         text.extend(
             closing
                 .first()
@@ -353,7 +370,7 @@ fn advice(advice: &Advice) -> String {
         .first()
         .map(|_| format!(": {}", some_of(&advice.objects)));
     format!(
-        "{level}: {}{}\n    {}",
+        "{level}: {}{} ({})",
         advice.text,
         objects.unwrap_or_default(),
         advice.source
@@ -370,7 +387,7 @@ fn kinds<'a>(failures: impl Iterator<Item = &'a Played>, last_joint: &str) -> St
     }
 }
 
-fn counted(count: usize, noun: &str) -> String {
+pub(crate) fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
@@ -378,5 +395,22 @@ fn section((heading, lines): &Section, text: &mut String) -> fmt::Result {
     if !lines.is_empty() {
         writeln!(text, "\n{heading}")?;
     }
-    lines.iter().try_for_each(|it| writeln!(text, "  {it}"))
+    // The source of an advice gets a line of its own.
+    let line = |it: &String| match one_line(it).rsplit_once(" (https://") {
+        Some((advice, source)) => writeln!(
+            text,
+            "  {advice}\n    https://{}",
+            source.trim_end_matches(')')
+        ),
+        None => writeln!(text, "  {}", one_line(it)),
+    };
+    lines.iter().try_for_each(line)
+}
+
+/// Replaces what would break a line or control the terminal.
+fn one_line(text: &str) -> String {
+    text.replace(
+        |c: char| c.is_control() || "\u{2028}\u{2029}".contains(c),
+        "?",
+    )
 }

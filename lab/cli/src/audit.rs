@@ -60,7 +60,7 @@ pub(crate) struct Audit {
     )]
     generation: Option<Generation>,
 
-    /// Write a matrix of failures by roles to this file, and their replays into a folder beside it
+    /// Write a report to hand in: the cluster, what it survives, findings, fixes and replays
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
 
@@ -97,7 +97,7 @@ impl Audit {
                 .with_context(|| format!("cannot write to {}", folder.display()))?;
         }
         if let Some(path) = &self.html {
-            with_progress(|progress| files::html(path, &audit, progress))
+            std::fs::write(path, audit.report.html())
                 .with_context(|| format!("cannot write {}", path.display()))?;
         }
         Ok(match audit.report.verdict {

@@ -291,18 +291,6 @@ fn page_of(recording: &Recording) -> anyhow::Result<String> {
     Ok(html::page(&contents)?)
 }
 
-/// Plays a lab in the simulator, and returns the page of that run.
-pub(crate) fn recorded_page(lab: Lab) -> anyhow::Result<String> {
-    let (seed, mut recorder) = (seed(&lab, None), Recorder::default());
-    let mut watch = |world: &dyn play::Backend| {
-        recorder.look(world);
-        true
-    };
-    let mut session = open(lab, seed, true)?;
-    let report = play::play_watched(&mut session, seed, &mut |_| {}, &mut watch);
-    page_of(&recorder.end(&session, report))
-}
-
 /// Plays a lab and puts its questions to who sits at the terminal.
 pub(crate) fn teach(lab: Lab, seed: u64) -> anyhow::Result<RunReport> {
     let mut reader = lesson::Reader::begin(lab.clone(), seed);

@@ -307,14 +307,14 @@ fn an_audit_writes_json_a_page_and_replays_that_fail() {
 
     let replay = fs::read_to_string(report.join("finding-1.lab.yaml")).unwrap();
     assert_eq!(run(&replay).status.code(), Some(1));
-    let link = r#"<td class="down"><a href="my%20audit-replays/failure-1.html">down"#;
-    assert!(fs::read_to_string(page).unwrap().contains(link));
-    assert!(
-        folder
-            .path()
-            .join("my audit-replays/failure-1.html")
-            .is_file()
-    );
+    let page = fs::read_to_string(page).unwrap();
+    let parts = [
+        r##"<td class="down"><a href="#replay-1">down"##,
+        "<h3 id=replay-1>",
+        "<svg",
+    ];
+    assert!(parts.iter().all(|it| page.contains(it)), "{page}");
+    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 2);
 }
 
 #[test]

@@ -75,20 +75,23 @@ function AuditForm() {
 export const openAuditForm = () => openDialog("Audit a real cluster", html`<${AuditForm} />`);
 
 /** @param {{ audit: Audit, finding: Finding, at: number }} props */
-function FindingItem({ audit, finding: { fails, fix, lab }, at }) {
+function FindingItem({ audit, finding: { fails, fix, change, lab }, at }) {
   const [headline, when] = audit.headlines[at];
   return html`<li><h3 class=${fails ? "bad" : "unsure"}>${fails && `${at + 1}. `}${headline}</h3><p>When ${when}.</p>
     ${fix && html`<p class="small">Fix, verified by simulation:</p><pre class="code">${fix.powershell}</pre>`}
+    ${change && html`<p>${change}</p>`}
     <button aria-pressed=${state.request.lab === lab} onClick=${() => openLab(lab, { teach: false }, { audit })}>Replay it</button></li>`;
 }
 
 /** @param {{ audit: Audit }} props */
 export function AuditResult({ audit }) {
   const { cluster, verdict, findings } = audit.report;
+  const isPartial = verdict === "passed" && findings.length > 0;
   const list = (/** @type {boolean} */ fails) => html`<ol>${findings.map((finding, at) =>
     finding.fails === fails && html`<${FindingItem} audit=${audit} finding=${finding} at=${at} />`)}</ol>`;
-  return html`<section id="audit" class=${verdict} aria-labelledby="audit-title" tabindex="0">
-    <h2 id="audit-title">Audit of ${cluster}: <${Verdict} is=${verdict} /></h2>
+  return html`<section id="audit" class=${isPartial ? "inconclusive" : verdict} aria-labelledby="audit-title" tabindex="0">
+    <h2 id="audit-title">Audit of ${cluster}: ${isPartial
+      ? html`<b class="unsure">survives some failures, not all</b>` : html`<${Verdict} is=${verdict} />`}</h2>
     <p>${audit.summary.replace(/^\w+: (.)/, (_, first) => first.toUpperCase())}.</p>
     ${verdict === "failed" && list(true)}
     ${findings.some((it) => !it.fails) && html`<p><b>${audit.others}</b></p>${list(false)}`}

@@ -38,15 +38,8 @@ impl Search<'_> {
 
     pub(super) fn give_votes(&self) -> Option<Remedy> {
         let nodes = self.nodes(|it| is(&it.properties, "NodeWeight", 0))?;
-        let steps = nodes
-            .iter()
-            .map(|it| format!("{{ do: set, node: {it}, property: NodeWeight, value: 1 }}"));
-        let line = format!(
-            "Get-ClusterNode {} | ForEach-Object {{ $_.NodeWeight = 1 }}",
-            self.strings(&nodes)
-        );
         let cause = format!("nodes have no vote: {}", self.for_people(&nodes));
-        Some(remedy(&cause, [line], steps))
+        Some(self.set_votes(&cause, &nodes, 1))
     }
 
     pub(super) fn start_witness(&self) -> Option<Remedy> {
@@ -76,13 +69,73 @@ impl Search<'_> {
             (_, Location::Site(_)) => "the witness is at one of the sites",
             _ => return None,
         };
+        self.witness_outside(cause)
+    }
+
+    /// Microsoft advises no votes for a recovery site: a site that runs no role, and whose replicas
+    /// of availability groups take over only by hand. Fewer than three votes then need a witness.
+    pub(super) fn take_votes_from_recovery_site(&self) -> Option<Remedy> {
+        let replicas = || {
+            self.listed
+                .resources
+                .iter()
+                .flat_map(|it| it.replicas.iter().flatten())
+        };
+        let is_standby = |node: &String| {
+            self.baseline
+                .roles
+                .values()
+                .all(|role| role.owner.as_ref() != Some(node))
+                && !replicas().any(|it| it.node == *node && it.automatic && it.synchronous)
+        };
+        let is_recovery = |nodes: &&Vec<String>| {
+            nodes.iter().all(is_standby) && replicas().any(|it| nodes.contains(&it.node))
+        };
+        let zones = &self.baseline.zones;
+        let sites = zones
+            .members
+            .values()
+            .filter(|_| !zones.are_racks)
+            .filter(is_recovery);
+        let voters =
+            self.nodes(|it| it.state.is_member() && !is(&it.properties, "NodeWeight", 0))?;
+        let (remote, main): (Vec<String>, Vec<String>) = voters
+            .into_iter()
+            .partition(|node| sites.clone().any(|site| site.contains(node)));
+        if remote.is_empty() || main.len() < 2 {
+            return None;
+        }
+        let cause = format!("the recovery site has votes: {}", self.for_people(&remote));
+        let votes = self.set_votes(&cause, &remote, 0);
+        if main.len() > 2 || self.snapshot.witness().is_some() {
+            return Some(votes);
+        }
+        let mut both = self.witness_outside(&cause)?;
+        both.fix.extend(votes.fix);
+        // The steps of both end their overlays.
+        both.overlay += votes.overlay.trim_start_matches("+scenario:\n");
+        Some(both)
+    }
+
+    fn set_votes(&self, cause: &str, nodes: &[String], votes: u8) -> Remedy {
+        let step =
+            |node| format!("{{ do: set, node: {node}, property: NodeWeight, value: {votes} }}");
+        let line = format!(
+            "Get-ClusterNode {} | ForEach-Object {{ $_.NodeWeight = {votes} }}",
+            self.strings(nodes)
+        );
+        remedy(cause, [line], nodes.iter().map(step))
+    }
+
+    fn witness_outside(&self, cause: &str) -> Option<Remedy> {
         let line = concat!(
             r"Set-ClusterQuorum -FileShareWitness \\SERVER\SHARE",
             "  # on a machine outside the cluster and its sites"
         );
         let step = format!("{{ do: quorum, witness: {{ share: {NEW_WITNESS} }} }}");
         let mut remedy = remedy(cause, [line.to_owned()], [step]);
-        remedy.overlay += &format!("endpoints: {{ {NEW_WITNESS}: {} }}\n", self.new_endpoint()?);
+        let endpoints = format!("endpoints: {{ {NEW_WITNESS}: {} }}\n", self.new_endpoint()?);
+        remedy.overlay.insert_str(0, &endpoints);
         remedy.effect = Effect::NewWitness;
         Some(remedy)
     }
@@ -158,6 +211,10 @@ impl Search<'_> {
         if classes.flatten().any(|it| it.starts_with(RULE)) {
             remedy.cause = "affinity rules keep roles on different nodes".to_owned();
             remedy.fix.clear();
+            remedy = remedy.saying(
+                "Make the rules soft (SoftAntiAffinity 1), or add one node \
+                more than a rule has roles.",
+            );
         }
         Some(remedy)
     }
@@ -166,18 +223,5 @@ impl Search<'_> {
         let line = format!("(Get-Cluster).{name} = {good}");
         let step = format!("{{ do: set, property: {name}, value: {good} }}");
         is(&self.snapshot.cluster.properties, name, bad).then(|| remedy(cause, [line], [step]))
-    }
-
-    pub(super) fn add_memory(&self) -> Option<Remedy> {
-        let is_limited = self
-            .baseline
-            .lab
-            .nodes
-            .iter()
-            .any(|it| it.memory_bytes.is_some());
-        is_limited.then(|| Remedy {
-            effect: Effect::AmpleMemory,
-            ..remedy("the other nodes lack memory", [], [])
-        })
     }
 }

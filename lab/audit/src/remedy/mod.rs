@@ -1,6 +1,7 @@
 //! Changes that may keep a cluster or a role running, each as PowerShell and as part of a lab.
 
 mod cluster;
+mod memory;
 mod replicas;
 mod roles;
 mod timers;
@@ -27,11 +28,21 @@ pub(crate) struct Remedy {
     pub(crate) cause: String,
     /// None if no command makes the change, or the listing does not show that one can.
     pub(crate) fix: Vec<Command>,
+    /// What to change, as a sentence; empty if the commands say it.
+    pub(crate) change: String,
     /// A lab file that makes the change when it is laid over the cluster's.
     pub(crate) overlay: String,
     pub(crate) effect: Effect,
     /// The roles that it is for; `None` if it is for the whole cluster.
     pub(crate) roles: Option<BTreeSet<String>>,
+}
+
+impl Remedy {
+    /// Adds what a person has to change where no command does it.
+    fn saying(self, change: impl Into<String>) -> Self {
+        let change = change.into();
+        Self { change, ..self }
+    }
 }
 
 /// What a remedy changes that its overlay cannot say.
@@ -88,6 +99,8 @@ impl<'a> Search<'a> {
             self.start_nodes(),
             self.resume_nodes(),
             self.start_witness(),
+            self.take_votes_from_recovery_site(),
+            self.require_fewer_secondaries(),
         ];
         let others = [
             self.share_files(),
@@ -141,13 +154,26 @@ impl<'a> Search<'a> {
     }
 }
 
-/// A PowerShell string. It takes typographic quotes for plain ones.
+/// Returns a PowerShell string on one line. PowerShell takes typographic quotes for plain ones.
 fn string(text: &str) -> String {
-    let is_quote = |c: char| "'\u{2018}\u{2019}\u{201a}\u{201b}".contains(c);
-    let doubled = text
-        .chars()
-        .flat_map(|c| std::iter::repeat_n(c, 1 + usize::from(is_quote(c))));
-    format!("'{}'", doubled.collect::<String>())
+    let quoted = |part: &str| {
+        let is_quote = |c: char| "'\u{2018}\u{2019}\u{201a}\u{201b}".contains(c);
+        let doubled = part
+            .chars()
+            .flat_map(|c| std::iter::repeat_n(c, 1 + usize::from(is_quote(c))));
+        format!("'{}'", doubled.collect::<String>())
+    };
+    let mut parts = text.split(char::is_control).map(quoted);
+    let first = parts.next().unwrap_or_default();
+    let controls = text.chars().filter(|c| c.is_control()).map(u32::from);
+    match controls
+        .zip(parts)
+        .map(|(c, part)| format!(" + [char]{c} + {part}"))
+        .collect::<String>()
+    {
+        rest if rest.is_empty() => first,
+        rest => format!("({first}{rest})"),
+    }
 }
 
 /// The steps follow the cluster's own, and the cluster gets time to act on them.
@@ -163,6 +189,7 @@ pub(crate) fn remedy(
             .into_iter()
             .map(|line| Command { role: None, line })
             .collect(),
+        change: String::new(),
         overlay: format!("+scenario:\n{steps}  - run: 3m\n"),
         effect: Effect::None,
         roles: None,

@@ -4,7 +4,7 @@
 use admin::snapshot::{ReplicaInfo, ResourceInfo};
 use admin::{ReplicaState, Value};
 use file::edit::quote;
-use import::{SERVERS, kind_of};
+use import::{SERVERS, kind_of, some_of};
 
 use super::{Change, Remedy, Search, for_roles, string};
 
@@ -14,8 +14,46 @@ enum Obstacle {
     NotSynchronized,
     NotPossibleOwner,
     Manual,
+    /// As `Manual`, where the listing does not name the replicas.
+    Unlisted,
+    /// It commits asynchronously at another site, which is a choice that only its owner can revise.
+    Remote,
     NoReplica,
 }
+
+/// Each obstacle with its cause, and what to change where no command is offered.
+const OBSTACLES: [(Obstacle, &str, &str); 6] = [
+    (
+        Obstacle::NotSynchronized,
+        "the automatic partner is not synchronized",
+        "Reconnect the partner and resume its databases, until all are SYNCHRONIZED",
+    ),
+    (
+        Obstacle::NotPossibleOwner,
+        "the automatic partner is no possible owner, which only SQL Server should set",
+        "Set the partner's failover mode to manual and back, so that SQL Server sets the owners \
+         again",
+    ),
+    (Obstacle::Manual, NO_PARTNER, ""),
+    (
+        Obstacle::Unlisted,
+        NO_PARTNER,
+        "Give the primary and one secondary `-AvailabilityMode SynchronousCommit -FailoverMode \
+         Automatic` with Set-SqlAvailabilityReplica",
+    ),
+    (
+        Obstacle::Remote,
+        "the replicas at the other site are asynchronous, so they take over only by force",
+        "Plan a forced failover. Only if commits may wait for the link between the sites, make \
+         one of these replicas synchronous and automatic",
+    ),
+    (
+        Obstacle::NoReplica,
+        "no other node has a replica",
+        "Add one synchronous replica with automatic failover",
+    ),
+];
+const NO_PARTNER: &str = "no other replica fails over automatically";
 
 /// A node that could become the automatic partner of a group.
 struct Partner<'a> {
@@ -27,7 +65,7 @@ struct Partner<'a> {
 }
 
 impl<'a> Search<'a> {
-    pub(super) fn for_replicas(&self) -> [Option<Remedy>; 4] {
+    pub(super) fn for_replicas(&self) -> [Option<Remedy>; 6] {
         let played = self.by_role(self.snapshot);
         let groups = self
             .listed
@@ -44,22 +82,7 @@ impl<'a> Search<'a> {
             )
         };
         let partners: Vec<Partner<'_>> = groups.filter_map(partner).collect();
-        let causes = [
-            (
-                Obstacle::NotSynchronized,
-                "the automatic partner is not synchronized",
-            ),
-            (
-                Obstacle::NotPossibleOwner,
-                "the automatic partner is no possible owner, which only SQL Server should set",
-            ),
-            (
-                Obstacle::Manual,
-                "no other replica fails over automatically",
-            ),
-            (Obstacle::NoReplica, "no other node has a replica"),
-        ];
-        causes.map(|(obstacle, cause)| {
+        OBSTACLES.map(|(obstacle, cause, change)| {
             let partners = partners.iter().filter(|it| it.obstacle == obstacle);
             let changes = partners.clone().map(|it| Change {
                 role: &it.group.group,
@@ -67,6 +90,17 @@ impl<'a> Search<'a> {
                 steps: Vec::new(),
             });
             let mut remedy = for_roles(cause, changes)?;
+            let name = |it: &Partner<'_>| {
+                format!(
+                    "{} on {}",
+                    self.subject.name(&it.group.group),
+                    self.subject.name(it.node)
+                )
+            };
+            if obstacle != Obstacle::Manual {
+                let names = some_of(&Vec::from_iter(partners.clone().map(name)));
+                remedy = remedy.saying(format!("{change}: {names}."));
+            }
             remedy.overlay += &format!(
                 "cluster:\n  groups:\n{}",
                 partners.map(keys).collect::<String>()
@@ -77,12 +111,25 @@ impl<'a> Search<'a> {
 
     fn partner(&self, group: &'a ResourceInfo, played: &'a ResourceInfo) -> Option<Partner<'a>> {
         let primary = played.owner.as_ref()?;
+        // SQL Server has no automatic failover to or from a replica in an instance.
+        let is_in_instance = |node| replica(group, node).is_some_and(|it| it.instance.is_some());
+        if is_in_instance(primary) {
+            return None;
+        }
+        let zones = &self.baseline.zones;
+        let is_remote = |node: &String| {
+            let mut sites = zones.members.values().filter(|_| !zones.are_racks);
+            sites.any(|site| site.contains(primary) && !site.contains(node))
+        };
         let is_automatic = |of: &ResourceInfo, node| {
             replica(of, node).is_some_and(|it| it.automatic && it.synchronous)
         };
         let obstacle = |node: &'a String| match replica(group, node) {
             _ if is_automatic(played, node) && is_automatic(played, primary) => None,
+            _ if is_in_instance(node) => None,
             None if group.replicas.is_some() => Some(Obstacle::NoReplica),
+            None => Some(Obstacle::Unlisted),
+            Some(it) if !it.synchronous && is_remote(node) => Some(Obstacle::Remote),
             Some(it) if is_automatic(group, node) && is_automatic(group, primary) => match it.state
             {
                 ReplicaState::Synchronized | ReplicaState::Unknown => {
@@ -90,7 +137,7 @@ impl<'a> Search<'a> {
                 }
                 _ => Some(Obstacle::NotSynchronized),
             },
-            _ => Some(Obstacle::Manual),
+            Some(_) => Some(Obstacle::Manual),
         };
         let others = self
             .snapshot
@@ -113,50 +160,91 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// One for each of the two replicas that has to change. Where the replicas are not listed, nor
-    /// are their names.
+    /// Returns a command for each of the two replicas that has to change.
     fn lines(&self, partner: &Partner<'_>) -> Vec<String> {
         let group = partner.group;
-        let server = |node: &String| {
-            let is_on = |it: &&String| {
-                it.split(['\\', '.'])
-                    .next()
-                    .is_some_and(|it| it.eq_ignore_ascii_case(node))
-            };
-            match group.private.get(SERVERS) {
-                Some(Value::Texts(servers)) => servers.iter().find(is_on).cloned(),
-                _ => group.replicas.as_ref().map(|_| node.clone()),
-            }
-        };
-        let primary =
-            server(partner.primary).unwrap_or_else(|| format!(r"{}\INSTANCE", partner.primary));
-        let instance = if primary.contains('\\') {
-            ""
-        } else {
-            r"\DEFAULT"
-        };
-        let name = self.subject.resource_name(group);
-        let line = |(node, unlisted): (&String, &str)| {
-            let replica = server(node)
-                .unwrap_or(unlisted.to_owned())
-                .replace('\\', "%5C");
-            let group = format!(r"SQLSERVER:\SQL\{primary}{instance}\AvailabilityGroups\{name}");
-            let path = format!(r"{group}\AvailabilityReplicas\{replica}");
+        let line = |node: &String| {
+            let (group_path, replica) =
+                (self.group_path(group, partner.primary), server(group, node));
+            let path = format!(
+                r"{group_path}\AvailabilityReplicas\{}",
+                replica.replace('\\', "%5C")
+            );
             format!(
                 "Set-SqlAvailabilityReplica -Path {} -AvailabilityMode SynchronousCommit \
                  -FailoverMode Automatic",
                 string(&path)
             )
         };
-        let must_change = |it: &(&String, &str)| {
+        let must_change = |node: &&String| {
             partner.obstacle == Obstacle::Manual
-                && !replica(group, it.0).is_some_and(|it| it.automatic && it.synchronous)
+                && !replica(group, node).is_some_and(|it| it.automatic && it.synchronous)
         };
-        [(partner.primary, "PRIMARY"), (partner.node, "SECONDARY")]
+        [partner.primary, partner.node]
             .into_iter()
             .filter(must_change)
             .map(line)
             .collect()
+    }
+
+    /// Returns the path of a group on the drive SQLSERVER: of its primary.
+    fn group_path(&self, group: &ResourceInfo, primary: &String) -> String {
+        let (server, name) = (server(group, primary), self.subject.resource_name(group));
+        let instance = if server.contains('\\') {
+            ""
+        } else {
+            r"\DEFAULT"
+        };
+        format!(r"SQLSERVER:\SQL\{server}{instance}\AvailabilityGroups\{name}")
+    }
+
+    /// A group survives the loss of a replica if it requires one secondary less than it has.
+    pub(super) fn require_fewer_secondaries(&self) -> Option<Remedy> {
+        let mut keys = String::new();
+        let change = |group: &'a ResourceInfo| {
+            let synchronous = group
+                .replicas
+                .iter()
+                .flatten()
+                .filter(|it| it.synchronous)
+                .count();
+            let spare = synchronous.saturating_sub(2);
+            group
+                .required_secondaries
+                .filter(|required| *required as usize > spare)?;
+            let primary = self.snapshot.group(&group.group)?.owner.as_ref()?;
+            let [role, name] = [&group.group, &group.name].map(|it| quote(it));
+            keys += &format!(
+                "    {role}: {{ resources: {{ {name}: {{ required-secondaries: {spare} }} }} }}\n"
+            );
+            let line = format!(
+                "Set-SqlAvailabilityGroup -Path {} -RequiredSynchronizedSecondariesToCommit \
+                 {spare}  # or add a synchronous replica, which keeps the protection",
+                string(&self.group_path(group, primary))
+            );
+            Some(Change {
+                role: &group.group,
+                lines: vec![line],
+                steps: Vec::new(),
+            })
+        };
+        let cause = "the primary requires all its synchronized secondaries to commit";
+        let mut remedy = for_roles(cause, self.listed.resources.iter().filter_map(change))?;
+        remedy.overlay += &format!("cluster:\n  groups:\n{keys}");
+        Some(remedy)
+    }
+}
+
+/// Returns what SQL Server calls the replica on a node.
+fn server<'a>(group: &'a ResourceInfo, node: &'a String) -> &'a str {
+    let at = group
+        .replicas
+        .iter()
+        .flatten()
+        .position(|it| it.node == *node);
+    match (group.private.get(SERVERS), at) {
+        (Some(Value::Texts(servers)), Some(at)) => servers.get(at).unwrap_or(node),
+        _ => node,
     }
 }
 

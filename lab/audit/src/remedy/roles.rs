@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use admin::Snapshot;
 use admin::snapshot::{ResourceInfo, machine_name};
 use file::edit::quote;
-use import::kind_of;
+use import::{kind_of, some_of};
 
 use super::{Change, Remedy, Search, for_roles, is, path, string};
 use crate::trial::list;
@@ -136,6 +136,7 @@ impl<'a> Search<'a> {
             "SQL Server can run on no other node; its setup adds one",
             self.restricted().filter_map(change),
         )
+        .map(|it| it.saying("Run the setup of SQL Server on one more node, and choose Add node."))
     }
 
     pub(super) fn share_files(&self) -> Option<Remedy> {
@@ -146,7 +147,7 @@ impl<'a> Search<'a> {
             .iter()
             .filter(|it| it.shared_volume)
             .find_map(|it| it.private.get("Path"));
-        let volume = volume.map_or(r"C:\ClusterStorage\VOLUME".to_owned(), ToString::to_string);
+        let mut files = Vec::new();
         let change = |(role, file): (&'a String, &String)| {
             let own = listed.get(role)?;
             let may_own = |node: &&String| {
@@ -156,16 +157,24 @@ impl<'a> Search<'a> {
             let nodes: Vec<&String> = self.capable(&[]).into_iter().filter(may_own).collect();
             let machine = own.iter().find(|it| kind_of(it).is_machine())?;
             let name = machine_name(self.subject.resource_name(machine));
-            let line = format!(
-                "Move-VMStorage -ComputerName {} -Name {} -DestinationStoragePath {}  # now {}",
-                self.strings(&self.snapshot.group(role)?.owner),
-                string(name),
-                string(&format!(r"{volume}\{name}")),
-                file.replace(char::is_control, "?")
+            let (host, file) = (
+                &self.snapshot.group(role)?.owner,
+                file.replace(char::is_control, "?"),
             );
+            let line = |volume| {
+                format!(
+                    "Move-VMStorage -ComputerName {} -Name {} -DestinationStoragePath {}  # now \
+                     {file}",
+                    self.strings(host),
+                    string(name),
+                    string(&format!(r"{volume}\{name}")),
+                )
+            };
+            let lines = Vec::from_iter(volume.map(line));
+            files.push(format!("{name} (now {file})"));
             Some(Change {
                 role,
-                lines: vec![line],
+                lines,
                 steps: Self::own(&played[role], &nodes),
             })
         };
@@ -174,6 +183,12 @@ impl<'a> Search<'a> {
             "a virtual machine has files on a local disk of its node",
             changes,
         )
+        .map(|it| {
+            it.saying(format!(
+                "Move the files to a shared volume with Move-VMStorage: {}.",
+                some_of(&files)
+            ))
+        })
     }
 
     pub(super) fn set_on_groups(

@@ -1,6 +1,7 @@
 //! Plays one failure on a copy of the cluster, and measures what it does to each role.
 
 mod steps;
+mod timeline;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,6 +19,7 @@ use crate::subject::extended;
 use steps::Variant;
 
 pub(crate) use steps::{Step, list, witness_fault};
+pub(crate) use timeline::{Event, Timeline};
 
 /// How exactly outages are measured.
 const RESOLUTION: Duration = Duration::from_millis(100);
@@ -52,6 +54,7 @@ pub(crate) struct Outcome {
     pub(crate) overlap: Option<Overlap>,
     /// Whether a virtual disk is detached in the end.
     pub(crate) has_lost_pool: bool,
+    pub(crate) timeline: Timeline,
     pub(crate) variant: usize,
     /// What has to be so for this outcome, if other variants end better.
     pub(crate) condition: Option<&'static str>,
@@ -218,6 +221,7 @@ struct Trial<'a> {
     down: BTreeMap<GroupId, Timestamp>,
     /// When each role that was down came back last.
     back: BTreeMap<GroupId, Timestamp>,
+    began: Timestamp,
     /// When a role or the set of members last changed.
     changed_at: Timestamp,
     members: NodeSet,
@@ -230,6 +234,7 @@ impl<'a> Trial<'a> {
     fn new(baseline: &'a Baseline) -> Self {
         let session = baseline.session();
         Self {
+            began: session.world().now(),
             changed_at: session.world().now(),
             members: session.observer().quorate(),
             baseline,
@@ -320,11 +325,18 @@ impl<'a> Trial<'a> {
                 role.is_up(*id, self.session.world()),
                 self.down.get(id).copied(),
             ) {
-                (false, None) => drop(self.down.insert(*id, now)),
+                (false, None) => {
+                    self.down.insert(*id, now);
+                    self.outcome
+                        .timeline
+                        .add(now.since(self.began), Event::Down(*id));
+                }
                 (true, Some(since)) => {
                     self.outcome.roles.entry(*id).or_default().total += now.since(since);
                     self.down.remove(id);
                     self.back.insert(*id, now);
+                    let event = Event::Up(*id, observer.group(*id).owner());
+                    self.outcome.timeline.add(now.since(self.began), event);
                 }
                 _ => continue,
             }
@@ -333,6 +345,9 @@ impl<'a> Trial<'a> {
         let members = observer.quorate();
         if std::mem::replace(&mut self.members, members) != members {
             (self.changed_at, self.quorum_lost_at) = (now, members.is_empty().then_some(now));
+            self.outcome
+                .timeline
+                .add(now.since(self.began), Event::Members(members));
         }
     }
 

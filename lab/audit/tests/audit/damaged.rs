@@ -14,7 +14,7 @@ const NOISE: &str = "#?~";
 /// A damaged listing, and what was done to it, after `/SECTION`.
 type Damaged = (String, String);
 
-fn passes(text: &str, options: &Options) -> bool {
+pub(crate) fn passes(text: &str, options: &Options) -> bool {
     let (name, bytes) = ("cluster".to_owned(), text.into());
     let subject =
         import::read(&[Input { name, bytes }]).and_then(|it| Subject::of_listing(it, None));

@@ -39,7 +39,7 @@ fn kept_apart() -> Cluster {
     apart
 }
 
-fn sound() -> [(&'static str, Cluster); 10] {
+pub(crate) fn sound() -> [(&'static str, Cluster); 10] {
     [
         (
             "an instance with a disk witness",
@@ -185,6 +185,7 @@ fn a_weak_cluster_fails_for_its_weakness_alone() {
                 offered.contains(fix) && offered.is_empty() == fix.is_empty(),
                 "{report}"
             );
+            assert_eq!(report.findings[0].change.is_some(), fix.is_empty());
         }
     }
 }

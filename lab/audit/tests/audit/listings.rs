@@ -129,10 +129,12 @@ fn each_finding_names_its_cause_has_a_fix_and_fails_when_it_is_replayed() {
             (Verdict::Failed, cause),
             "{name}"
         );
-        assert!(
-            finding.fix.as_ref().unwrap().powershell.contains(fix),
-            "{name}: {report}"
-        );
+        // Replicas that are not listed have no names for a command.
+        let offered = match name {
+            "one-possible-owner.txt" => finding.change.as_ref().unwrap(),
+            _ => &finding.fix.as_ref().unwrap().powershell,
+        };
+        assert!(offered.contains(fix), "{name}: {report}");
         assert_eq!(run(&finding.lab).verdict, verdict_of(true), "{name}");
     }
 }
@@ -332,5 +334,5 @@ fn names_stay_text_in_the_page_and_in_fixes() {
             .contains("'<i>''&x'"),
         "{report}"
     );
-    assert!(!report.html(&|_| None).contains("<i>"));
+    assert!(!report.html().contains("<i>"));
 }

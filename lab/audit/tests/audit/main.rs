@@ -1,9 +1,11 @@
 //! Audits of listed and of generated clusters.
 
+mod cells;
 mod damaged;
 mod designs;
 mod generated;
 mod listings;
+mod sql;
 mod windows;
 
 use audit::{Audit, Options, Played, Report, Subject};

@@ -1,0 +1,79 @@
+//! The remedy for hosts that lack memory, and how much they lack.
+
+use std::collections::BTreeMap;
+
+use super::{Effect, Remedy, Search, remedy};
+
+const GIB: u64 = 1 << 30;
+
+/// The bytes that a node has free, and those that each of its roles takes.
+type Host = (u64, Vec<u64>);
+
+impl Search<'_> {
+    pub(super) fn add_memory(&self) -> Option<Remedy> {
+        let hosts = self.hosts();
+        hosts.values().find(|(free, _)| *free < u64::MAX)?;
+        let nodes = hosts.keys().map(|node| std::slice::from_ref(*node));
+        let sites = self.baseline.zones.members.values().map(Vec::as_slice);
+        let lacking = |lost: &[String]| shortfall_gib(&hosts, lost);
+        let (of_node, of_site) = (
+            nodes.map(lacking).max()?,
+            sites.map(lacking).max().unwrap_or(0),
+        );
+        let change = match (of_node, of_site) {
+            (0, 0) => "Add memory to the nodes, or add a node.".to_owned(),
+            (0, site) => format!("For the loss of a site, add {site} GiB of memory to each node."),
+            (node, _) => format!(
+                "For the loss of a node, add {node} GiB of memory to each node, or free as much \
+                 on each."
+            ),
+        };
+        Some(Remedy {
+            effect: Effect::AmpleMemory,
+            ..remedy("the other nodes lack memory", [], []).saying(change)
+        })
+    }
+
+    fn hosts(&self) -> BTreeMap<&String, Host> {
+        let lab = &self.baseline.lab;
+        let host = |node: &String| {
+            let own = self
+                .baseline
+                .roles
+                .values()
+                .filter(|it| it.owner.as_ref() == Some(node));
+            let sizes = own.filter_map(|role| {
+                let resources = lab.group(&role.name)?.resources.iter();
+                Some(resources.filter_map(|it| it.memory_bytes).sum::<u64>())
+            });
+            let sizes = Vec::from_iter(sizes);
+            let all = lab.node(node).and_then(|it| it.memory_bytes);
+            (
+                all.map_or(u64::MAX, |all| all.saturating_sub(sizes.iter().sum())),
+                sizes,
+            )
+        };
+        let members = self.snapshot.nodes.iter().filter(|it| it.state.is_member());
+        members.map(|node| (&node.name, host(&node.name))).collect()
+    }
+}
+
+/// Returns the GiB that each remaining host lacks for the roles of the `lost` ones, if each role,
+/// the largest first, goes to the host with the most free memory.
+fn shortfall_gib(hosts: &BTreeMap<&String, Host>, lost: &[String]) -> u64 {
+    let (gone, left): (Vec<_>, Vec<_>) = hosts.iter().partition(|(node, _)| lost.contains(node));
+    let mut sizes = Vec::from_iter(gone.iter().flat_map(|(_, host)| &host.1).copied());
+    let mut free = Vec::from_iter(left.iter().map(|(_, host)| i128::from(host.0)));
+    sizes.sort_unstable();
+    for size in sizes.into_iter().rev() {
+        free.iter_mut()
+            .max()
+            .into_iter()
+            .for_each(|most| *most -= i128::from(size));
+    }
+    let lacking = free
+        .into_iter()
+        .min()
+        .and_then(|least| u64::try_from(-least).ok());
+    lacking.unwrap_or(0).div_ceil(GIB)
+}

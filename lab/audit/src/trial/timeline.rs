@@ -1,0 +1,68 @@
+//! What happens to roles and members in one trial, in order.
+
+use std::time::Duration;
+
+use base::{GroupId, NodeId, NodeSet};
+use import::some_of;
+
+/// Most events of a trial. A role that keeps failing would add them to its end.
+const EVENTS_MAX: usize = 4_000;
+
+/// One change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Event {
+    /// These nodes are now the members of a cluster with quorum.
+    Members(NodeSet),
+    /// A role stops serving.
+    Down(GroupId),
+    /// A role serves again, with this owner.
+    Up(GroupId, Option<NodeId>),
+}
+
+/// The events, each with the time since the failure began.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Timeline(Vec<(Duration, Event)>);
+
+impl Timeline {
+    pub(super) fn add(&mut self, at: Duration, event: Event) {
+        self.0
+            .extend((self.0.len() < EVENTS_MAX).then_some((at, event)));
+    }
+
+    /// Returns the seconds and the sentence of each row. Roles that do the same in the same second
+    /// share a row.
+    pub(crate) fn rows(
+        &self,
+        role: impl Fn(&GroupId) -> String,
+        node: impl Fn(NodeId) -> String,
+    ) -> Vec<(u64, String)> {
+        let mut rows = Vec::<(u64, String, Vec<String>)>::new();
+        for (at, event) in &self.0 {
+            let (second, (what, names)) = (
+                at.as_secs(),
+                match event {
+                    Event::Members(nodes) if nodes.is_empty() => {
+                        ("No node has quorum".to_owned(), vec![])
+                    }
+                    Event::Members(nodes) => (
+                        "Members with quorum".to_owned(),
+                        nodes.iter().map(&node).collect(),
+                    ),
+                    Event::Down(id) => ("Down".to_owned(), vec![role(id)]),
+                    Event::Up(id, None) => ("Back".to_owned(), vec![role(id)]),
+                    Event::Up(id, Some(on)) => (format!("Back on {}", node(*on)), vec![role(id)]),
+                },
+            );
+            let mut recent = rows.iter_mut().rev().take_while(|row| row.0 == second);
+            match recent.find(|row| row.1 == what && !matches!(event, Event::Members(_))) {
+                Some(row) => row.2.extend(names),
+                None => rows.push((second, what, names)),
+            }
+        }
+        let sentence = |(second, what, names): (u64, String, Vec<String>)| match names.is_empty() {
+            true => (second, what),
+            false => (second, format!("{what}: {}", some_of(&names))),
+        };
+        rows.into_iter().map(sentence).collect()
+    }
+}
