@@ -109,7 +109,7 @@ def logs_are_explained(suite, page):
     page.picture("why")
     check(not page.violations(), page.violations())
     page.click("#incidents button", "Replay: power-off of sql2")
-    page.sees("h1", "incident")
+    page.sees("h1", "power-off of sql2")
 
 
 def a_listing_is_audited(suite, address):
@@ -126,13 +126,17 @@ def a_listing_is_audited(suite, address):
     page.click("#listing button", "Audit")
     report = json.loads(suite.looksalive("audit", path, "--format", "json", code=1))
     page.sees("#audit", f"Audit of {report['cluster']}: ✕ failed")
-    page.sees("#audit", report["findings"][0]["fix"]["powershell"])
+    page.sees("#audit", report["findings"][0]["change"])
     page.wait()
     check(page.count(".card") > 1 and page.count(".chip.online") > 1, "there is no picture")
     page.picture("audit")
     check(not page.violations(), page.violations())
     page.button("Replay it")
     check(page.count(".card.off") == 1, "the finding's failure is not shown")
+    path = "fixtures/listings/partner-down.txt"
+    report = json.loads(suite.looksalive("audit", path, "--format", "json", code=1))
+    drop(page, path)
+    page.sees("#audit", report["findings"][0]["fix"]["powershell"])
     drop(page, saved_by_powershell(suite, "fixtures/listings/real-names.txt"))
     page.sees("#audit", "✓ passed")
     page.sees("#audit > p.small", "The pass rests on the usual value")
