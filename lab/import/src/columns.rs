@@ -120,7 +120,9 @@ fn of(kind: Kind) -> (Columns, Option<Object>) {
             )
         }
         Kind::Resource => {
-            let ignored = "Characteristics MonitorProcessId StatusInformation";
+            // The class of a resource follows from its type, which is read.
+            let ignored = "Characteristics IsNetworkClassResource IsStorageClassResource \
+                MonitorProcessId StatusInformation";
             let limited = &[("MaintenanceMode", "False 0")];
             (
                 Columns {
