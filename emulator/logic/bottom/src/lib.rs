@@ -1,9 +1,15 @@
-//! The bottom tier: where the cluster meets the operating system.
+//! The bottom tier of the cluster service: the drivers between the cluster and the operating
+//! system.
 //!
-//! `netft` watches routes, `clusdisk` holds reservations, `txlog` keeps the transaction log,
-//! `csvfs` gives every node a way to cluster shared volumes, `share` locks the witness file and
-//! `security` proves and protects what nodes say. `partmgr` knows what is on disks and keeps them
-//! offline until they are owned.
+//! `netft` sends heartbeats and keeps routes, `clusdisk` holds SCSI reservations, `txlog` writes
+//! the transaction log, `csvfs` gives every node access to cluster shared volumes, `share` locks
+//! the witness file, and `security` authenticates and encrypts messages. `partmgr` reads partition
+//! tables and keeps a disk offline until this node owns it.
+//!
+//! Each module is a manager: a state machine that takes an `Input` and emits `Output`s, and never
+//! calls another one. The router of the crate `node` delivers those outputs, and the shell (the
+//! simulator or the real runtime) performs the I/O. To learn a module, read its `messages.rs`
+//! first; `partmgr` is the smallest.
 
 pub mod clusdisk;
 pub mod csvfs;
@@ -19,14 +25,14 @@ use std::collections::BTreeMap;
 
 use base::{DiskId, NodeId, NodeSet, Now, Rng};
 
-/// What the bottom tier knows and everybody may read. Written by the router alone.
+/// The state that this tier publishes for all managers to read. Only the router writes it.
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
     /// netft: nodes with at least one route up, this node included.
     pub reachable: NodeSet,
     /// security: nodes with a secured connection.
     pub secured: NodeSet,
-    /// clusdisk: what it knows of each disk that this node holds or fights for.
+    /// clusdisk: the state of each disk that this node holds or arbitrates for.
     pub disks: BTreeMap<DiskId, clusdisk::DiskFact>,
     /// partmgr: the cluster's disks as this machine sees them.
     pub looks: BTreeMap<DiskId, partmgr::DiskLook>,
@@ -34,7 +40,7 @@ pub struct Facts {
     pub volumes: BTreeMap<DiskId, csvfs::VolumeFact>,
 }
 
-/// What a manager of this tier sees during one call.
+/// The arguments that every manager of this tier gets with each call.
 #[derive(Debug)]
 pub struct Context<'a> {
     /// The time of the call.
@@ -43,6 +49,6 @@ pub struct Context<'a> {
     pub me: NodeId,
     /// Facts of this tier.
     pub facts: &'a Facts,
-    /// This node's randomness.
+    /// This node's random number generator.
     pub rng: &'a mut Rng,
 }

@@ -8,7 +8,8 @@ pub(crate) fn node(number: u8) -> NodeId {
     NodeId::new(number).expect("1 to 64")
 }
 
-/// Hands it an input, or without one runs its timers; then runs its assertions.
+/// Passes an input to a manager, or without one runs its timers. Then it checks the manager's
+/// invariants, and returns its outputs.
 pub(crate) fn call<M>(
     manager: &mut M,
     me: NodeId,

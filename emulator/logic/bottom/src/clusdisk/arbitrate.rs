@@ -1,4 +1,9 @@
 //! Arbitration for a disk by persistent reservation: register, challenge the holder, reserve.
+//!
+//! For example, n1 holds the disk, and n2 has lost contact with n1. n2 registers its key, finds
+//! n1's reservation, and waits. If n1 is running, its next periodic check removes n2's key; n2 then
+//! finds its key missing and loses. If n1 has lost power, the key is still there after the wait, so
+//! n2 preempts n1's reservation and removes all other keys before it reports the disk as held.
 
 use base::{Notice, Timestamp};
 use scsi::pr::{InAction, Keys, Out, Reservation};
@@ -30,7 +35,7 @@ impl Disk {
                 Ok(keys) if keys.keys.contains(&self.key) => {
                     self.send(Purpose::ContestHolder, read(InAction::ReadReservation));
                 }
-                // The holder has taken our registration out: it lives and defends.
+                // The holder has removed our registration, so it is running and defends the disk.
                 Ok(_) => self.lose_arbitration(false),
                 Err(_) => self.lose_arbitration(true),
             },
@@ -48,11 +53,12 @@ impl Disk {
         }
     }
 
-    /// The reservation is ours. It counts once nobody else is registered: a challenger whose wait
-    /// is under way would otherwise preempt before the next look.
+    /// Removes all foreign registrations after this node has got the reservation, and then reports
+    /// the disk as held. Otherwise a challenger that is already waiting could preempt before our
+    /// first check.
     fn claim(&mut self, now: Timestamp, keys: &Keys) {
         if !keys.keys.contains(&self.key) {
-            // Cleared between the two looks: what the first one saw is gone.
+            // The reservation was cleared after we read it, so we no longer hold it.
             return self.lose_arbitration(false);
         }
         match keys.keys.iter().find(|key| self.is_foreign(**key)) {
@@ -64,19 +70,20 @@ impl Disk {
         }
     }
 
-    /// A look at who holds the disk, during arbitration.
+    /// Takes the next step of an arbitration, given the current holder of the reservation.
     fn found(&mut self, now: Timestamp, purpose: Purpose, found: &Reservation) {
         match found.holder() {
             Some(holder) if holder == self.key => {
                 self.send(Purpose::ClaimKeys, read(InAction::ReadKeys));
             }
-            // All registrants hold it: somebody else's kind of reservation.
+            // The reservation is of a type that all registrants hold, which no cluster node takes.
             None if found.held.is_some() => self.lose_arbitration(false),
             None => {
                 let reserve = Out::reserve(self.key, KIND);
                 self.send(Purpose::Reserve, Command::PersistentReserveOut(reserve));
             }
-            // Another challenger may have won meanwhile. That one lives, so it is challenged anew.
+            // Preempt only the holder that we challenged, or an earlier incarnation of this node.
+            // Another challenger may have won meanwhile, and is challenged anew below.
             Some(holder)
                 if (purpose == Purpose::ContestHolder && self.challenged == Some(holder))
                     || is_own(holder, self.key) =>
@@ -84,7 +91,7 @@ impl Disk {
                 let preempt = Out::preempt(self.key, Some(holder), KIND);
                 self.send(Purpose::Preempt, Command::PersistentReserveOut(preempt));
             }
-            // Somebody was faster.
+            // Another node has reserved the disk before we could reserve it again.
             Some(_) if self.retaking => self.lose(),
             Some(holder) => {
                 self.challenged = Some(holder);

@@ -1,4 +1,4 @@
-//! The periodic look at a reservation that is held.
+//! Defends a reservation: the owner checks it periodically, and removes the keys of challengers.
 
 use std::time::Duration;
 
@@ -10,15 +10,15 @@ use super::Report;
 use super::disk::{Disk, KIND, Phase, Purpose, read};
 use super::reserve::Spc2;
 
-/// How soon an unanswered look is repeated. Look, repeat and loss fit well inside the time that a
-/// challenger waits.
+/// The delay before a failed check is retried. The check, its retry and giving up the disk together
+/// take much less time than a challenger waits.
 const REPEAT: Duration = Duration::from_secs(1);
-/// A look is repeated only up to this long, plus two intervals, after the last proof. Slow answers
-/// before it must not put off the loss: one unanswered command takes five seconds.
+/// A check is retried only until this long, plus two intervals, after the last successful one. Slow
+/// replies must not delay giving up the disk: one command takes five seconds to time out.
 const UNPROVEN_MAX: Duration = Duration::from_millis(4_950);
 
 impl Disk {
-    /// The look at a reservation that is held is due.
+    /// Starts the periodic check of a reservation that this node holds.
     pub(super) fn prove(&mut self, now: Timestamp) {
         self.defend_at = now + self.timing.interval;
         self.proof_due = self.defend_at;
@@ -52,8 +52,8 @@ impl Disk {
                 if self.generation == Some(found.generation) {
                     self.answered(now);
                 } else if self.proof_due <= now {
-                    // Somebody registered, and a challenger has the disk before one this slow has
-                    // taken the registration out.
+                    // Another node has registered. This reply is so late that a challenger may take
+                    // the disk before we can remove its key.
                     self.lose();
                 } else {
                     self.generation = Some(found.generation);
@@ -62,10 +62,11 @@ impl Disk {
             }
             Some(_) => self.lose(),
             None if found.held.is_some() => self.lose(),
-            // Nobody holds it, and another node may long do so before a disk this slow has answered
-            // all that reserving takes.
+            // The disk is not reserved, and replies so slowly that another node may reserve it long
+            // before we can.
             None if self.proof_due <= now => self.lose(),
-            // Nobody holds it: the target forgot. Whoever reserves first has it; be that one.
+            // The target has lost the reservation. The first node to reserve gets the disk, so try
+            // at once.
             None => {
                 self.phase = Phase::Arbitrating;
                 self.retaking = true;
@@ -75,19 +76,19 @@ impl Disk {
         }
     }
 
-    /// Takes the first foreign registration out: that is how an owner answers a challenge.
+    /// Answers a challenge by removing the first foreign registration.
     fn scrub(&mut self, now: Timestamp, data: &[u8]) {
         let keys = Keys::parse(data).map_or(Vec::new(), |keys| keys.keys);
         if !keys.contains(&self.key) {
-            // Gone since the look, whose result is out of date.
+            // Our key was removed after we read the reservation, so that result is out of date.
             return self.lose();
         }
         match keys.into_iter().find(|key| self.is_foreign(*key)) {
             // The challenger's wait may be over by now, so it may already have the disk.
             Some(_) if self.proof_due <= now => self.lose(),
             Some(key) => {
-                // The preemption itself changes the generation, so the next look comes back here
-                // until no foreign key is left.
+                // The preemption changes the generation, so the next check comes here again, until
+                // no foreign key is left.
                 self.defend_at = now;
                 let preempt = Out::preempt(self.key, Some(key), KIND);
                 self.send(Purpose::Scrub, Command::PersistentReserveOut(preempt));
@@ -103,7 +104,7 @@ impl Disk {
         self.defend_at = self.defend_at.min(now + self.timing.interval);
     }
 
-    /// A look has no answer, and the disk is given a moment for one more unless it has had that.
+    /// Handles a failed check: retries it once, or gives up the disk.
     pub(super) fn unanswered(&mut self, now: Timestamp, end: &Outcome) {
         self.generation = None;
         let since = *self.doubted.get_or_insert(now);
@@ -117,8 +118,9 @@ impl Disk {
         }
     }
 
-    /// How old the last proof may be for one more check. The array refuses the writes of an owner
-    /// that was preempted, but nothing keeps it from counting the vote of the witness.
+    /// Returns how old the last successful check may be for a retry. The witness gets less time:
+    /// the array refuses the writes of a preempted owner, but nothing keeps that owner from
+    /// counting the witness's vote.
     fn unproven_max(&self) -> Duration {
         match self.is_witness {
             true => self.timing.challenge_wait,

@@ -1,4 +1,4 @@
-//! One disk: its phase, the one command in flight and the work that waits behind it.
+//! The state machine of one disk: its phase, the one command in flight, and the queued requests.
 
 use std::collections::VecDeque;
 
@@ -13,33 +13,33 @@ use super::reserve::Renewal;
 use super::shared::Sharing;
 use super::{DiskFact, DiskReport, Output, Repair, Report, Request, Timing};
 
-/// The type that the cluster disk driver uses; unsourced, though widely repeated.
+/// The reservation type of the cluster disk driver; unsourced, though widely repeated.
 pub(super) const KIND: ReservationType = ReservationType::WriteExclusiveRegistrantsOnly;
-/// Unit attentions in a row that one command survives.
+/// How often a command is retried after consecutive unit attentions.
 const ATTENTIONS_MAX: u32 = 8;
-/// Requests that wait behind the one in flight.
+/// Most requests that are queued behind the command in flight.
 pub(super) const WAITING_MAX: usize = 64;
 
-/// Where the disk stands.
+/// This node's claim on the disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// Not ours and not wanted.
+    /// Neither held nor wanted.
     Idle,
-    /// Wanted: registering and looking who holds it.
+    /// Registering, and reading who holds the reservation.
     Arbitrating,
-    /// Somebody holds it; our registration stands until then for the holder to take out.
+    /// Another node holds the disk, and has until then to remove our registration.
     Challenging { until: Timestamp },
-    /// The holder had its chance: looking whether we are still registered, then preempting.
+    /// The wait is over: checking whether we are still registered, then preempting.
     Contesting,
-    /// Reserved after a reset: waiting whether that lasts (2003).
+    /// Reserved after a reset, and waiting until then to see whether the reservation lasts (2003).
     Settling { until: Timestamp },
-    /// Ours.
+    /// Reserved by this node.
     Held,
-    /// Being given back.
+    /// Being released.
     Releasing,
-    /// Somebody else's, and this node registers beside the owner.
+    /// Owned by another node; this node is registering for access to its shared volume.
     Attaching,
-    /// Somebody else's, and this node is registered beside the owner, or tries to be.
+    /// Owned by another node; this node checks or retries its registration at `until`.
     Attached { until: Timestamp },
 }
 
@@ -58,41 +58,41 @@ pub(super) struct Disk {
     pub(super) timing: Timing,
     pub(super) phase: Phase,
     pub(super) healthy: bool,
-    /// It was arbitrated for as the witness, so a view may rest on it.
+    /// The disk was arbitrated for as the witness, so quorum may depend on it.
     pub(super) is_witness: bool,
     /// The holder that is being challenged.
     pub(super) challenged: Option<ReservationKey>,
-    /// The disk was held, the target forgot it, and it is being reserved again.
+    /// The target has lost our reservation, and we are reserving the disk again.
     pub(super) retaking: bool,
-    /// PRGENERATION at the last look: foreign registrations change it. Unknown once the unit may
-    /// have lost power, with which it begins anew and may come to the same number.
+    /// PRGENERATION at the last check; a foreign registration changes it. `None` once the unit may
+    /// have lost power, because the counter then restarts and may reach the same number.
     pub(super) generation: Option<u32>,
-    /// Next look at a held reservation.
+    /// When the reservation is checked next.
     pub(super) defend_at: Timestamp,
-    /// When the answer to the current look is overdue.
+    /// When the reply to the current check is overdue.
     pub(super) proof_due: Timestamp,
-    /// Since when answers fail to come: the next look without one loses the disk.
+    /// When the first of the current failed checks ended. A further failure gives up the disk.
     pub(super) doubted: Option<Timestamp>,
     pub(super) renewal: Renewal,
-    /// How long a block is, once the disk was asked.
+    /// The block size, once READ CAPACITY has returned it.
     pub(super) block_bytes: Option<u32>,
-    /// What waits for the length of a block.
+    /// The request that waits for the block size.
     pub(super) unasked: Option<Request>,
-    /// The listing of the root that is under way.
+    /// The listing of the volume's root directory, while one is in progress.
     pub(super) reader: Option<RootReader>,
-    /// The listing is one before a mount.
+    /// The repair policy, if that listing precedes a mount.
     pub(super) mounting: Option<Repair>,
-    /// What is so because the disk carries a cluster shared volume.
+    /// Present if the disk carries a cluster shared volume, or did.
     pub(super) sharing: Option<Sharing>,
-    /// What the machine mounts from the disk, if anything.
+    /// Present if the machine mounts a file system from the disk.
     pub(super) file_system: Option<FileSystem>,
     pub(super) flight: Option<Flight>,
-    /// A command of the disk's work that has ended while a look at the reservation was due: it goes
-    /// on after the look, however slow the disk is.
+    /// A read or write that ended while a check of the reservation was due. Its result is handled
+    /// after the check, so that a slow disk cannot delay the check.
     deferred: Option<(Flight, Outcome)>,
     pub(super) waiting: VecDeque<Request>,
-    /// Reads and writes that waited when the disk was to be given back; whoever asked for them
-    /// counts on one answer each.
+    /// Reads and writes that were queued when the release was requested. Each is refused after the
+    /// release, because its sender expects exactly one reply.
     pub(super) dropped: Vec<Request>,
     requests: Vec<DiskRequest>,
     pub(super) outputs: Vec<Output>,
@@ -137,7 +137,7 @@ impl Disk {
         }
     }
 
-    /// What to send and the outputs since the last call.
+    /// Returns the SCSI requests and the outputs that were produced since the last call.
     pub(super) fn take(&mut self) -> (Vec<DiskRequest>, Vec<Output>) {
         (
             std::mem::take(&mut self.requests),
@@ -181,7 +181,7 @@ impl Disk {
         }
         if request == Request::Release {
             let dropped = std::mem::take(&mut self.waiting);
-            // Readers and writers of a shared volume are still there, and wait for an answer.
+            // The users of a shared volume keep running, so they are refused at once.
             if self.is_shared() {
                 dropped.iter().for_each(|request| self.refuse(request));
             } else {
@@ -196,7 +196,7 @@ impl Disk {
         self.pump();
     }
 
-    /// Answers a request that cannot be taken.
+    /// Replies to a request with its failure.
     pub(super) fn refuse(&mut self, request: &Request) {
         let report = match request {
             Request::Arbitrate { .. } => Report::ArbitrationLost { unreachable: true },
@@ -210,7 +210,8 @@ impl Disk {
         self.report(report);
     }
 
-    /// Takes up the next request when nothing is in flight and no arbitration is under way.
+    /// Starts the next queued request, unless a command is in flight or an arbitration is in
+    /// progress.
     pub(super) fn pump(&mut self) {
         while self.flight.is_none() && self.deferred.is_none() {
             let free = matches!(
@@ -219,7 +220,7 @@ impl Disk {
             );
             let busy = !free;
             let releasing = self.waiting.front() == Some(&Request::Release);
-            // Whether the disk is still ours comes first.
+            // No work starts while a failed check leaves the reservation in doubt.
             let busy = busy || self.doubted.is_some();
             if busy && !(releasing && self.phase != Phase::Releasing) {
                 return;
@@ -238,7 +239,7 @@ impl Disk {
             Request::Release if self.phase == Phase::Idle => self.report(Report::Released),
             Request::Arbitrate { .. } | Request::Release if spc2 => self.begin_spc2(&request),
             Request::Arbitrate { .. } if self.phase == Phase::Held => {
-                // Asking again proves that the hold is still good.
+                // A repeated arbitration verifies that the reservation is still ours.
                 self.send(Purpose::Verify, read(InAction::ReadReservation));
             }
             Request::Arbitrate { .. } => {
@@ -252,7 +253,7 @@ impl Disk {
                     self.unreserve();
                 }
             }
-            // It has waited behind the release, and the disk may be another node's by now.
+            // The write was queued behind the release, and another node may own the disk by now.
             Request::Write { .. } if self.phase == Phase::Idle => self.refuse(&request),
             Request::Attach => self.attach(),
             Request::Share { with } => self.share(with),
@@ -282,14 +283,14 @@ impl Disk {
         });
     }
 
-    /// The command in flight ended.
+    /// Handles the result of the command in flight.
     pub(super) fn done(&mut self, now: Timestamp, outcome: Outcome) {
         let Some(flight) = self.flight.take() else {
             return;
         };
         if flight.purpose.is_work() && self.phase == Phase::Held {
             if !matches!(outcome, Outcome::Good(_)) {
-                // It may be another node's by now, or answer nobody.
+                // The disk may have been preempted or be unreachable, so check the reservation now.
                 self.defend_at = now;
             }
             if outcome == Outcome::PathLost {
@@ -313,7 +314,7 @@ impl Disk {
         if outcome.is_unit_attention() && flight.attentions < ATTENTIONS_MAX {
             self.generation = None;
             self.renewal.disturbed = true;
-            // What it tells of may have been the reservation, and asking again takes too long.
+            // The unit attention may report a lost reservation, and a retry would take too long.
             if flight.purpose.is_proof() && self.proof_due <= now {
                 return self.lose();
             }
@@ -389,7 +390,7 @@ impl Disk {
             disk: self.id,
             report,
         }));
-        // Not before that: until then their failure would be one of the disk.
+        // Before the release is reported, their failure would count as a failure of the disk.
         if given_back {
             let dropped = std::mem::take(&mut self.dropped);
             dropped.iter().for_each(|request| self.refuse(request));
@@ -405,7 +406,7 @@ fn is_transfer(request: &Request) -> bool {
     matches!(request, Request::Read { .. } | Request::Write { .. })
 }
 
-/// PERSISTENT RESERVE IN.
+/// Returns the command PERSISTENT RESERVE IN with this service action.
 pub(super) fn read(action: InAction) -> Command {
     Command::PersistentReserveIn(action)
 }

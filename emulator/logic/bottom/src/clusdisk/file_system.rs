@@ -14,7 +14,7 @@ use super::{FileSystemRequest, Output, Report, Request};
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct FileSystem {
     state: State,
-    /// The end of the lease that the shell has.
+    /// The end of the lease that was last sent to the shell.
     lease: Option<Timestamp>,
     /// The number of the last request; answers to earlier ones are ignored.
     io: u64,
@@ -37,7 +37,8 @@ impl Disk {
         self.file_system.map_or(State::Unmounted, |it| it.state)
     }
 
-    /// Sees a request before the disk does; true if it has to wait for the unmount.
+    /// Updates the file system's state for a request. Returns true if the request has to wait for
+    /// the unmount.
     pub(super) fn file_system_delays(&mut self, request: &Request) -> bool {
         match (request, self.file_system_state()) {
             (Request::Mount { .. }, State::Unmounted) => self.enter(State::Wanted),
@@ -53,7 +54,8 @@ impl Disk {
         false
     }
 
-    /// Sees a report before the router does; true if the shell's answer will replace it.
+    /// Mounts or checks the file system after a successful check of the volume. Returns true if the
+    /// shell's result will be reported in place of `report`.
     pub(super) fn file_system_replaces(&mut self, report: &Report) -> bool {
         match (report, self.file_system_state()) {
             (Report::Checked { ok: true }, State::Wanted) => {
@@ -67,7 +69,7 @@ impl Disk {
         true
     }
 
-    /// The shell has answered.
+    /// Handles the shell's result of a mount, check or unmount.
     pub(super) fn file_system_done(&mut self, io: IoId, ok: bool) {
         if self.file_system.is_none_or(|it| it.io != io.0) {
             return;
@@ -85,7 +87,7 @@ impl Disk {
         }
     }
 
-    /// Ends the file system's I/O at once, and lets a release go on that waited for the unmount.
+    /// Fails the file system's I/O at once, and resumes a release that waited for the unmount.
     pub(super) fn abort_file_system(&mut self) {
         let state = self.file_system_state();
         self.enter(State::Unmounted);
@@ -97,7 +99,7 @@ impl Disk {
         }
     }
 
-    /// Renews the lease if the reservation was confirmed since the last time.
+    /// Extends the lease if the reservation was confirmed since the last extension.
     pub(super) fn renew_lease(&mut self) {
         let confirmed = self.phase == Phase::Held && self.healthy && self.flight.is_none();
         let in_use = !matches!(self.file_system_state(), State::Unmounted | State::Wanted);

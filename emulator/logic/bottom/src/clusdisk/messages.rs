@@ -1,59 +1,59 @@
-//! What the cluster disk driver hears and says.
+//! The inputs and outputs of the cluster disk driver.
 
 use std::time::Duration;
 
 use base::{DiskFence, DiskId, IoId, NodeSet, Notice, Timestamp};
 use volume::{SharedFile, Table};
 
-/// What is known of a disk that this node holds or fights for.
+/// The published state of a disk that this node holds or arbitrates for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct DiskFact {
-    /// The reservation is this node's.
+    /// This node holds the reservation.
     pub held: bool,
     /// The last periodic check of the reservation succeeded: the flag that LooksAlive of a
     /// physical disk reads (reference section 2).
     pub healthy: bool,
 }
 
-/// What is done about a volume whose dirty bit is set before it is mounted (reference section 2.1).
+/// The policy for mounting a volume whose dirty bit is set (reference section 2.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Repair {
-    /// Nothing.
+    /// Mount it without a repair.
     Never,
-    /// It is repaired, and mounted whatever comes of that.
+    /// Repair it, and mount it even if the repair fails.
     #[default]
     IfPossible,
-    /// It is repaired, and mounted only if that worked.
+    /// Repair it, and mount it only if the repair succeeds.
     OrNotMounted,
-    /// Nothing, and it is not mounted.
+    /// Neither repair nor mount it.
     StaysOffline,
 }
 
-/// What rcm, csvfs, partmgr or witness asks for.
+/// A request of rcm, csvfs, partmgr or witness for one disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
     /// Take the disk's reservation, by challenge if another node holds it, and defend it until
     /// `Release`. Ends in `Held` or `ArbitrationLost`.
     Arbitrate {
-        /// The disk decides about the cluster. In 2003 it is reset and left alone for a while even
-        /// if nobody holds it: an owner that has lost its path, and with it the reservation, learns
-        /// of it in that time and stops.
+        /// The disk decides quorum. In 2003 it is reset and left alone for a while even if no node
+        /// holds it, so that an owner that has lost its path, and with it the reservation, notices
+        /// that and stops.
         for_quorum: bool,
     },
-    /// Stop defending and give the reservation back. Ends in `Released`.
+    /// Stop defending the reservation and release it. Ends in `Released`.
     Release,
-    /// The disk carries a cluster shared volume, and these nodes may be registered beside the
-    /// owner; with none it is a plain disk again. Holds from now on; not answered.
+    /// Allow these nodes to register beside the owner, for a cluster shared volume; an empty set
+    /// makes the disk a plain one again. It has no reply.
     Share { with: NodeSet },
-    /// Register beside the owner, without the reservation, and see to it that this stays so until
-    /// `Arbitrate` or `Release`. Answered by `Attached` whenever that changes, or by `Fenced`.
+    /// Register beside the owner without reserving, and stay registered until `Arbitrate` or
+    /// `Release`. Answered by `Attached` at each change, or by `Fenced`.
     Attach,
     /// Read the partition table. Ends in `Table`.
     Identify,
     /// List the root of the disk's volume, as IsAlive does. Ends in `Checked`.
     Check,
-    /// The same for a disk that comes online: a volume whose dirty bit is set is dealt with first.
-    /// Ends in `Checked`.
+    /// As `Check`, for a disk that comes online: `repair` applies first if the volume's dirty bit
+    /// is set. Ends in `Checked`.
     Mount { repair: Repair },
     /// Read pages of [`PAGE_BYTES`](super::PAGE_BYTES) from `page` on. Ends in `Read`.
     Read { page: u64, pages: u32 },
@@ -61,30 +61,30 @@ pub enum Request {
     Write { page: u64, data: Vec<u8> },
 }
 
-/// What the cluster disk driver reports of one disk.
+/// A result or a change of state of one disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Report {
     /// The reservation is held and defended.
     Held,
-    /// Another node defends it, or the disk does not answer.
+    /// Another node defends the disk, or the disk does not answer.
     ArbitrationLost { unreachable: bool },
     /// A reservation that was held is gone: preempted, cleared or the disk does not answer.
     Lost,
-    /// The reservation was given back, or was not held.
+    /// The reservation was released, or was not held.
     Released,
-    /// The root of the volume could be listed or not.
+    /// Whether the root directory of the volume could be listed.
     Checked { ok: bool },
-    /// What was read; `None` when the disk refused.
+    /// The data that was read; `None` if the read failed.
     Read { data: Option<Vec<u8>> },
     /// Whether the data is on the medium.
     Written { ok: bool },
-    /// Whether this node, which is not the owner, is registered and has a way to the disk.
+    /// Whether this node, which is not the owner, is registered and has a working path to the disk.
     Attached { ok: bool },
-    /// Somebody took the registration of this node out.
+    /// Another node has removed this node's registration.
     Fenced,
-    /// What the first block says; nothing where it cannot be read or holds no table.
+    /// The partition table; `None` if the first block cannot be read or has no table.
     Table { table: Option<Table> },
-    /// Where the shared file is on the volume that was just listed; comes before `Checked`.
+    /// The location of the shared file on the volume that was just listed; comes before `Checked`.
     SharedFile(SharedFile),
 }
 
@@ -93,35 +93,35 @@ pub enum Report {
 pub struct DiskReport {
     /// The disk.
     pub disk: DiskId,
-    /// What happened to it.
+    /// The report.
     pub report: Report,
 }
 
 impl DiskReport {
-    /// Whether a read or a write has ended.
+    /// Returns whether it is the result of a read or a write.
     #[must_use]
     pub fn is_transfer(&self) -> bool {
         matches!(self.report, Report::Read { .. } | Report::Written { .. })
     }
 }
 
-/// What the machine is to do with the file system of a disk. Requests with an id are answered by
-/// one [`Input::FileSystemDone`] each, unless `Abort` follows.
+/// A request to the shell for the file system of a disk. Each request with an id is answered by one
+/// [`Input::FileSystemDone`], unless `Abort` follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileSystemRequest {
-    /// Mount it. Its I/O waits for the first `Renew`.
+    /// Mount the file system. Its I/O waits for the first `Renew`.
     Mount(IoId),
     /// List its root directory, and fail if any I/O has failed since the mount.
     Check(IoId),
-    /// Write out what is cached and unmount it.
+    /// Flush its cache and unmount it.
     Unmount(IoId),
-    /// Its I/O may go to the disk until then; later I/O waits for the next `Renew` or `Abort`.
+    /// Allow its I/O until then; later I/O waits for the next `Renew` or `Abort`.
     Renew { until: Timestamp },
     /// Fail all its I/O from now on, and unmount it if that was not done yet.
     Abort,
 }
 
-/// What the cluster disk driver hears.
+/// An input of the cluster disk driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From rcm or database.
@@ -139,7 +139,7 @@ pub enum Input {
     },
 }
 
-/// What the cluster disk driver says.
+/// An output of the cluster disk driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To the shell.
@@ -155,7 +155,7 @@ pub enum Output {
         disk: DiskId,
         request: FileSystemRequest,
     },
-    /// To whoever asked, after the fact is written.
+    /// To the manager that made the request, after the fact is published.
     Report(DiskReport),
     /// To the facts.
     Publish { disk: DiskId, fact: DiskFact },

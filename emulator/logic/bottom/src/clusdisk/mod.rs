@@ -1,16 +1,17 @@
 //! The cluster disk driver: reserve, defend, challenge, release (reference section 5.2; DISK-1,
 //! DISK-2).
 //!
-//! Duty: hold the persistent reservation (write exclusive, registrants only) of the disks that rcm
-//! asks for. The owner looks at its reservation every DiskArbInterval and takes foreign
-//! registrations out; a challenger registers, leaves the owner time to do so, and preempts only if
-//! its registration is still there. How long it waits is unsourced and therefore a setting.
-//! In 2003 the reservation is that of SPC-2, and a challenger resets the unit (reference 5.1).
-//! Under a cluster shared volume the other members are registered beside the owner, see `shared`.
+//! It holds the persistent reservation (write exclusive, registrants only) of the disks that rcm
+//! asks for. The owner checks its reservation every DiskArbInterval and removes foreign
+//! registrations. A challenger registers, gives the owner time for that check, and preempts only if
+//! its registration is still there; `arbitrate` has an example. The length of that wait is
+//! unsourced and therefore a setting. In 2003 the reservation is that of SPC-2, and a challenger
+//! resets the unit (reference 5.1). For a cluster shared volume the other members register beside
+//! the owner; see `shared`.
 //!
-//! Publishes a [`DiskFact`] per disk; `healthy` is the flag that LooksAlive reads. Deliberately not
-//! done here: deciding who should own a disk (rcm), what the blocks of a volume
-//! mean (package `volume`), target and bus resets where a unit refuses its own.
+//! It publishes a [`DiskFact`] for each disk; `healthy` is the flag that LooksAlive reads. It does
+//! not decide which node should own a disk (rcm does), interpret the blocks of a volume (the crate
+//! `volume` does), or reset a target or bus when a unit refuses its own reset.
 
 mod arbitrate;
 mod defend;
@@ -38,12 +39,12 @@ pub use messages::{
 use crate::Context;
 use disk::{Disk, DiskRequest};
 
-/// Bytes of a page, the unit in which others read and write a disk: blocks of 512 and of 4096 bytes
-/// both fill it.
+/// Bytes of a page, the unit in which other managers read and write a disk. It is a multiple of
+/// both block sizes, 512 and 4096 bytes.
 pub const PAGE_BYTES: u32 = 4096;
 
-/// Low half of every key: marks a registration as one of a cluster's. Windows Server's own constant
-/// is unsourced; this one is ours.
+/// The low half of every reservation key, which marks it as a cluster node's. Windows Server's own
+/// constant is unsourced; this one is ours.
 const KEY_MARK: u64 = 0x4c41_4356;
 
 /// Timing that all disks share.
@@ -66,7 +67,7 @@ pub struct Clusdisk {
 }
 
 impl Clusdisk {
-    /// A driver for node `me` in this `incarnation`.
+    /// Creates the driver of node `me` in this `incarnation`.
     #[must_use]
     pub fn new(me: NodeId, incarnation: Incarnation) -> Self {
         Self {
@@ -83,7 +84,7 @@ impl Clusdisk {
         }
     }
 
-    /// The same driver on a machine that mounts a file system from each of these disks.
+    /// Makes the driver have the shell mount a file system from each of these disks.
     #[must_use]
     pub fn with_file_systems(mut self, disks: &[DiskId]) -> Self {
         for &id in disks {
@@ -94,7 +95,7 @@ impl Clusdisk {
         self
     }
 
-    /// Disks whose reservation this node believes to hold.
+    /// Returns the disks whose reservation this node believes that it holds.
     pub fn held(&self) -> impl Iterator<Item = DiskId> + '_ {
         self.disks
             .iter()
@@ -102,7 +103,7 @@ impl Clusdisk {
             .map(|(id, _)| *id)
     }
 
-    /// Sends what the disk wants sent and publishes its fact when that changed.
+    /// Emits a disk's pending commands and outputs, and publishes its fact if that has changed.
     fn settle(&mut self, id: DiskId, before: DiskFact, out: &mut Outbox<Output>) {
         let Some(disk) = self.disks.get_mut(&id) else {
             return;
@@ -144,15 +145,15 @@ impl Clusdisk {
     }
 }
 
-/// The key of a node in one of its incarnations: unique per node, and a node recognises what an
-/// earlier incarnation of its own left behind.
+/// Returns the reservation key of an incarnation of a node. The key contains the node's number, so
+/// a node recognises the keys of its earlier incarnations.
 fn key_of(me: NodeId, incarnation: Incarnation) -> ReservationKey {
     let low_bits = incarnation.0 & 0x00ff_ffff;
     let value = u64::from(me.number()) << 56 | low_bits << 32 | KEY_MARK;
     ReservationKey::new(value).unwrap_or(ReservationKey(std::num::NonZeroU64::MIN))
 }
 
-/// The node that a key belongs to, if it is one of a cluster's.
+/// Returns the node that a key belongs to, if it is the key of a cluster node.
 #[must_use]
 pub fn node_of(key: ReservationKey) -> Option<NodeId> {
     let number = u8::try_from(key.value() >> 56).ok();
@@ -160,7 +161,7 @@ pub fn node_of(key: ReservationKey) -> Option<NodeId> {
     number.filter(|_| marked).and_then(NodeId::new)
 }
 
-/// Whether `key` belongs to node `me`, in whichever incarnation.
+/// Returns whether `key` belongs to the same node as `mine`, in any incarnation.
 fn is_own(key: ReservationKey, mine: ReservationKey) -> bool {
     key.value() >> 56 == mine.value() >> 56 && key.value() & 0xffff_ffff == KEY_MARK
 }

@@ -1,9 +1,8 @@
-//! Mounting the volume of a disk that comes online: one whose dirty bit is set is checked and
-//! repaired first, or not, as the properties of the disk say.
+//! Repairs a volume whose dirty bit is set before it is mounted, if the disk's properties say so.
 //!
-//! Facts: reference section 2.1 (SkipChkdsk, ConditionalMount, DiskRunChkDsk). What there is to
-//! repair here is the mark itself: the root was listed before, and a volume whose root cannot be
-//! listed is not mounted. A check takes as long as its reads and writes.
+//! Facts: reference section 2.1 (SkipChkdsk, ConditionalMount, DiskRunChkDsk). A repair here only
+//! clears the dirty bit: the root directory was listed before, and a volume whose root cannot be
+//! listed is not mounted. A repair takes as long as its reads and writes.
 
 use base::VolumeFault;
 use scsi::{Command, Outcome};
@@ -12,18 +11,18 @@ use volume::{Root, mark_corrupt};
 use super::disk::{Disk, Purpose};
 use super::{PAGE_BYTES, Repair};
 
-/// How far a repair is.
+/// The command that a repair is waiting for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RepairStep {
     /// Reading the boot sector of the volume that begins at this block.
     Boot { lba: u64, repair: Repair },
-    /// Writing it without the mark.
+    /// Writing the boot sector without the dirty bit.
     Clean { repair: Repair },
 }
 
 impl Disk {
-    /// The root of a volume that is about to be mounted was listed. True if something has to happen
-    /// before it can be.
+    /// Applies the repair policy to a volume that is about to be mounted. Returns true if the mount
+    /// has to wait for a repair, or has failed.
     pub(super) fn begins_repair(&mut self, root: &Root) -> bool {
         let Some(repair) = self.mounting.take().filter(|_| root.is_corrupt) else {
             return false;
@@ -45,7 +44,7 @@ impl Disk {
         true
     }
 
-    /// A step of the repair ended.
+    /// Continues a repair after one of its commands has ended.
     pub(super) fn repair_step_done(&mut self, step: RepairStep, outcome: &Outcome) {
         match (step, outcome.good()) {
             (RepairStep::Boot { lba, repair }, Some(data)) => {

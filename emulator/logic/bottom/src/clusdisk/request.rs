@@ -1,4 +1,4 @@
-//! What is sent to a disk, and why.
+//! The commands that are sent to a disk, and the purpose of each.
 
 use scsi::Command;
 
@@ -6,7 +6,7 @@ use super::mount::RepairStep;
 use super::reserve::Spc2;
 use super::shared::Shared;
 
-/// Why a command is in flight.
+/// The protocol step that a command in flight belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
     Register,
@@ -29,16 +29,16 @@ pub(super) enum Purpose {
     CheckRoot,
     Read,
     Write,
-    /// The purposes of a repair before a mount.
+    /// A step of a repair before a mount.
     Repair(RepairStep),
-    /// The purposes of volumes that all nodes use.
+    /// A step for a cluster shared volume.
     Shared(Shared),
-    /// The purposes of SPC-2 reservations.
+    /// A step of the SPC-2 reservation protocol.
     Spc2(Spc2),
 }
 
 impl Purpose {
-    /// Whether it belongs to the periodic look at a reservation that is held.
+    /// Returns whether it belongs to the periodic check of a reservation that this node holds.
     pub(super) fn is_proof(self) -> bool {
         matches!(
             self,
@@ -46,12 +46,13 @@ impl Purpose {
         )
     }
 
-    /// Whether it looks if a disk that was asked for is ours; asked again, it is held meanwhile.
+    /// Returns whether it verifies a reservation at the end of an arbitration. In a repeated
+    /// arbitration the disk is held meanwhile.
     pub(super) fn is_claim(self) -> bool {
         matches!(self, Self::Verify | Self::ClaimKeys | Self::ClaimScrub)
     }
 
-    /// Whether it is what the disk is used for, not its reservation.
+    /// Returns whether it accesses the disk's data, as opposed to its reservation.
     pub(super) fn is_work(self) -> bool {
         matches!(
             self,
@@ -66,7 +67,7 @@ impl Purpose {
     }
 }
 
-/// What is sent to the disk.
+/// A SCSI command or a task management request.
 #[derive(Clone, Debug)]
 pub(super) enum DiskRequest {
     Command(Command),

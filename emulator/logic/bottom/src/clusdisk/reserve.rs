@@ -1,10 +1,10 @@
-//! SPC-2 reservations, the 2003 way (reference section 5.1; DISK-2).
+//! SPC-2 reservations, as Server 2003 uses them (reference section 5.1; DISK-2).
 //!
-//! The owner renews its RESERVE every DiskArbInterval. A challenger resets the unit, which takes
-//! the reservation away, and waits: an owner that lives has renewed by then, and the challenger's
-//! RESERVE meets a conflict. A reservation won after a reset has to last a while before it counts,
+//! The owner renews its RESERVE every DiskArbInterval. A challenger resets the unit, which clears
+//! the reservation, and waits. A running owner renews during that wait, so the challenger's RESERVE
+//! gets a conflict. A challenger that does get the reservation waits again before it uses the disk,
 //! so that an owner whose renewal now fails has stopped first. The quorum disk is always challenged
-//! so, other disks only where somebody holds them.
+//! in this way, other disks only if another node holds them.
 
 use std::time::Duration;
 
@@ -14,12 +14,12 @@ use scsi::{Command, Outcome};
 use super::Request;
 use super::disk::{Disk, DiskRequest, Phase, Purpose};
 
-/// How long an owner may take to learn that its renewal was lost on the way. One whose path broke
-/// right after a renewal asks again an interval later, and has to have stopped by the time that a
-/// challenger uses the disk.
+/// How long an owner may take to notice that a renewal was lost. An owner whose path broke right
+/// after a renewal tries again an interval later, and has to have stopped before a challenger uses
+/// the disk.
 const SILENCE: Duration = Duration::from_millis(1_500);
 
-/// Why a command of this protocol is in flight.
+/// The protocol step that a command in flight belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Spc2 {
     /// The first RESERVE of an arbitration.
@@ -28,29 +28,29 @@ pub(super) enum Spc2 {
     Reset,
     /// The RESERVE after the wait.
     Contest,
-    /// The RESERVE that ends the settling.
+    /// The RESERVE after the second wait, which confirms the challenge.
     Settle,
     /// The periodic RESERVE of the owner.
     Renew,
-    /// Asked to arbitrate for a disk that is held.
+    /// The RESERVE of a repeated arbitration for a disk that this node holds.
     Confirm,
     /// RELEASE.
     Release,
 }
 
-/// What an owner knows of its last renewals.
+/// The times of an owner's latest checks of its reservation.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Renewal {
-    /// When the current one was sent.
+    /// When the current check was sent.
     pub(super) sent: Timestamp,
-    /// When the last one was sent that was answered.
+    /// When the last successful check was sent.
     pub(super) proven: Timestamp,
-    /// The unit has told since of a reset or of new power.
+    /// The unit has reported a reset or a power-on since that check.
     pub(super) disturbed: bool,
 }
 
 impl Renewal {
-    /// The disk is ours since now.
+    /// Returns the state of a reservation that was won at `now`.
     pub(super) fn first(now: Timestamp) -> Self {
         Self {
             sent: now,
@@ -65,8 +65,9 @@ impl Renewal {
 }
 
 impl Disk {
-    /// Whether a challenger may have had the disk since the last renewal, and left: one that was
-    /// frozen for so long finds it free, and somebody else's work on it.
+    /// Returns whether another node may have taken and released the disk since the last renewal. An
+    /// owner that was frozen for that long finds the disk free, but with another node's writes on
+    /// it.
     fn may_have_changed_hands(&self, now: Timestamp) -> bool {
         self.renewal.disturbed && now.since(self.renewal.proven) >= self.timing.challenge_wait
     }
@@ -106,8 +107,8 @@ impl Disk {
         self.send(Purpose::Spc2(purpose), Command::Reserve6);
     }
 
-    /// A command ended. `disturbed`: the unit told of a reset or of new power on the way, so an
-    /// owner may be about to renew.
+    /// Handles the result of a command. `disturbed` means that the unit reported a reset or a
+    /// power-on first, so an owner may be about to renew.
     pub(super) fn done_spc2(
         &mut self,
         now: Timestamp,
@@ -129,7 +130,7 @@ impl Disk {
             }
             Spc2::Renew if good && self.may_have_changed_hands(now) => self.lose(),
             Spc2::Renew if good => self.answered(now),
-            // The reservation went with the path, so there is no time for one more look.
+            // The reservation ends with the path, so there is no time for a retry.
             Spc2::Renew if *end == Outcome::PathLost => self.lose(),
             Spc2::Renew => self.unanswered(now, end),
             _ if !good => self.lose_arbitration(!conflict),

@@ -1,10 +1,10 @@
-//! A disk under a cluster shared volume: members register beside the owner, and the owner marks
-//! the volume as in use.
+//! The disk of a cluster shared volume: members register beside the owner, and the owner marks the
+//! volume as in use.
 //!
 //! Clauses: BOT-3, BOT-4. "Write exclusive, registrants only" lets every registered node write, so
-//! a member that is no owner registers and does not reserve. Who is no member any more is taken out
-//! by the owner, as any foreign registration is, and can write nothing from then on. Which
-//! reservation Windows Server takes for such a disk is unsourced.
+//! the other members register and do not reserve. The owner removes the key of a node that has left
+//! the cluster like any foreign key, which fences that node. Which reservation type Windows Server
+//! uses for such a disk is unsourced.
 
 use base::{DiskFence, NodeSet, Timestamp};
 use scsi::pr::{InAction, Keys, Out, Reservation};
@@ -14,16 +14,16 @@ use volume::{Root, SharedFile, mark_in_use};
 use super::disk::{Disk, Phase, Purpose, read};
 use super::{PAGE_BYTES, Report, node_of};
 
-/// What is so of a disk because it carries a cluster shared volume.
+/// The additional state of a disk that carries a cluster shared volume.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sharing {
-    /// Who may be registered beside the owner.
+    /// The nodes that may be registered beside the owner.
     with: NodeSet,
-    /// As the owner: the boot sector of the volume as it is to be when the volume is left.
+    /// On the owner: the boot sector to write when it releases the volume.
     boot: Option<Boot>,
-    /// As another member: the registration stands, as far as is known.
+    /// On another member: whether its registration existed at the last check.
     registered: bool,
-    /// What was last reported of the way to the disk.
+    /// The value of the last `Report::Attached`.
     told: Option<bool>,
 }
 
@@ -33,12 +33,12 @@ struct Boot {
     clean: Vec<u8>,
 }
 
-/// Why a command is in flight.
+/// The protocol step that a command in flight belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shared {
     /// Registering beside the owner.
     Attach,
-    /// Looking whether the registration stands.
+    /// Checking that the registration still exists.
     Look,
     /// Reading the boot sector of the volume that begins at this block.
     Boot(u64),
@@ -46,26 +46,26 @@ pub(super) enum Shared {
     Mark,
     /// Checking that the reservation is still this node's, before the volume is marked clean.
     Verify,
-    /// Marking it as left cleanly.
+    /// Marking the volume as cleanly dismounted.
     Unmark,
 }
 
 impl Shared {
-    /// Whether the command is part of a boot sector update, which only the holder may make.
+    /// Returns whether the command is part of a boot sector update, which only the holder may make.
     pub(super) fn updates_boot_sector(self) -> bool {
         matches!(self, Self::Boot(_) | Self::Mark | Self::Unmark)
     }
 }
 
 impl Disk {
-    /// Whether a registration is one that an owner takes out.
+    /// Returns whether the owner has to remove the registration with this key.
     pub(super) fn is_foreign(&self, key: ReservationKey) -> bool {
         let with = self.sharing.as_ref().map(|it| it.with);
         let spared = node_of(key).is_some_and(|node| with.unwrap_or_default().contains(node));
         key != self.key && !spared
     }
 
-    /// Whether the disk carries a shared volume now.
+    /// Returns whether the disk carries a shared volume now.
     pub(super) fn is_shared(&self) -> bool {
         self.sharing.as_ref().is_some_and(|it| !it.with.is_empty())
     }
@@ -74,7 +74,7 @@ impl Disk {
         let sharing = self.sharing.get_or_insert_default();
         if sharing.with != with {
             sharing.with = with;
-            // The next look is due at once, and looks at the registrations as well.
+            // Check at once, and read the keys too, so that a former member is fenced.
             self.generation = None;
             if self.phase == Phase::Held {
                 self.defend_at = Timestamp::ZERO;
@@ -98,7 +98,7 @@ impl Disk {
         }
     }
 
-    /// The periodic look of a node that is registered beside the owner.
+    /// Checks the registration of a node that is not the owner, or retries it.
     pub(super) fn look_attached(&mut self, now: Timestamp) {
         let until = now + self.timing.interval;
         self.phase = Phase::Attached { until };
@@ -117,7 +117,7 @@ impl Disk {
                 Ok(_) => self.fenced(),
                 Err(_) => self.attached(now, false),
             },
-            // A way that does not answer says nothing about the registration.
+            // A failed path says nothing about the registration.
             (Shared::Look, None) => self.tell_attached(now, false),
             (Shared::Boot(lba), Some(data)) => self.mark(lba, data.to_vec()),
             (Shared::Mark, Some(_)) => self.report(Report::Checked { ok: true }),
@@ -152,7 +152,8 @@ impl Disk {
         self.report(Report::Fenced);
     }
 
-    /// The root of the volume was listed. The owner of a shared volume marks it first.
+    /// Reports a successful listing of the root directory. The owner of a shared volume first marks
+    /// the volume as in use.
     pub(super) fn listed(&mut self, root: &Root) {
         let block_bytes = self.block_bytes.unwrap_or(PAGE_BYTES);
         let sharing = self.sharing.as_ref().filter(|_| self.is_shared());
@@ -183,7 +184,8 @@ impl Disk {
         self.write_boot(Shared::Mark, lba, boot);
     }
 
-    /// Starts to mark the volume as left cleanly, if this node has marked it as in use.
+    /// Starts to mark the volume as cleanly dismounted, if this node has marked it as in use.
+    /// Returns whether it has started.
     pub(super) fn leave_cleanly(&mut self) -> bool {
         let marked = self.sharing.as_ref().is_some_and(|it| it.boot.is_some());
         if marked {
@@ -193,8 +195,9 @@ impl Disk {
         marked
     }
 
-    /// A target that lost its reservations accepts anybody's write, and another node may have
-    /// mounted the volume since. The volume then stays marked, and its next owner checks it.
+    /// Marks the volume as clean only if this node still holds the reservation. A target that lost
+    /// its reservations accepts any write, and another node may have mounted the volume since. The
+    /// volume then stays marked, and its next owner checks it.
     fn unmark_if_held(&mut self, reservation: Option<&[u8]>) {
         let holder = reservation.and_then(|data| Reservation::parse(data).ok()?.holder());
         let boot = self.sharing.as_mut().and_then(|it| it.boot.take());
@@ -214,7 +217,7 @@ impl Disk {
         self.send(Purpose::Shared(purpose), command);
     }
 
-    /// The disk is no longer this node's, so neither is what it knows of the volume.
+    /// Forgets the boot sector and the registration of a disk that this node no longer holds.
     pub(super) fn forget_volume(&mut self) {
         if let Some(sharing) = &mut self.sharing {
             sharing.boot = None;

@@ -1,4 +1,4 @@
-//! What a disk is used for: listing the root of its volume, reading and writing pages.
+//! Data access to a disk: listing the root directory of its volume, and reading and writing pages.
 
 use base::{Notice, VolumeFault};
 use scsi::{Capacity, Command, Outcome};
@@ -8,7 +8,7 @@ use super::disk::{Disk, Phase, Purpose, WAITING_MAX};
 use super::{PAGE_BYTES, Report, Request};
 
 impl Disk {
-    /// What is always true.
+    /// Asserts the invariants of the disk.
     pub(super) fn check(&self) {
         let works = matches!(
             self.phase,
@@ -23,7 +23,7 @@ impl Disk {
         assert!(self.dropped.len() <= WAITING_MAX);
     }
 
-    /// Begins a request for which the length of a block has to be known.
+    /// Starts a request that needs the block size, and reads that size first if it is unknown.
     pub(super) fn work(&mut self, request: Request) {
         let Some(block_bytes) = self.block_bytes else {
             self.unasked = Some(request);
@@ -73,7 +73,7 @@ impl Disk {
         }
     }
 
-    /// A command of [`Self::work`] ended.
+    /// Handles the result of a command that [`Self::work`] has sent.
     pub(super) fn worked(&mut self, purpose: Purpose, outcome: Outcome) {
         let data = match outcome {
             Outcome::Good(data) => Some(data),
@@ -99,7 +99,7 @@ impl Disk {
         }
     }
 
-    /// The disk told its size, or did not. A length that does not fill a page cannot be used.
+    /// Handles the result of READ CAPACITY. A block size that does not divide a page is unusable.
     fn measured(&mut self, data: Option<&[u8]>) {
         let capacity = data.and_then(|data| Capacity::parse(data).ok());
         let fits =

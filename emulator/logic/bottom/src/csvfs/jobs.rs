@@ -1,4 +1,4 @@
-//! Reads and writes on their way: waiting, at the disk, or with the coordinator.
+//! The pending reads and writes of a volume: queued, at the disk, or redirected to the coordinator.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -9,17 +9,17 @@ use super::{Done, IoRefusal, IoResult, Message, Output, PAUSE_MAX, PageIo, RETRY
 use crate::Context;
 use crate::clusdisk::Request;
 
-/// Reads and writes of one volume that are on their way at once.
+/// Most pending reads and writes of one volume.
 const JOBS_MAX: usize = 64;
 
-/// Who wants it.
+/// The origin of a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum From {
     /// A program on this node.
     Here { ticket: u64 },
-    /// Another node, to which this one is the coordinator.
+    /// Another node, which has redirected its I/O to this coordinator.
     Peer { node: NodeId, id: u64 },
-    /// This file system, which wants to know where the file is.
+    /// CSVFS itself, asking the coordinator for the location of the shared file.
     Itself,
 }
 
@@ -27,18 +27,18 @@ enum From {
 struct Job {
     from: From,
     io: PageIo,
-    /// Nobody waits any longer than this.
+    /// When the job times out.
     until: Timestamp,
 }
 
-/// All of one volume.
+/// The jobs of one volume.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Jobs {
     file: Option<SharedFile>,
     waiting: VecDeque<Job>,
-    /// In the order in which the disk carries them out.
+    /// Jobs that were sent to the disk, in the order in which it completes them.
     at_disk: VecDeque<Job>,
-    /// With the coordinator, by the number of the request.
+    /// Jobs that were sent to the coordinator, by request number.
     away: BTreeMap<u64, (NodeId, Job)>,
 }
 
@@ -47,8 +47,8 @@ impl Jobs {
         self.file = Some(file);
     }
 
-    /// Another node coordinates: what was asked of the last one is asked again, and so is where
-    /// the file is.
+    /// Prepares for a new coordinator: forgets the file's location, and queues again the jobs that
+    /// the old coordinator has not answered.
     pub(super) fn forget_file(&mut self) {
         self.file = None;
         for (_, job) in std::mem::take(&mut self.away).into_values() {
@@ -68,7 +68,7 @@ impl Jobs {
         waiting.chain(away).min().unwrap_or(Timestamp::NEVER)
     }
 
-    /// Ends what has waited for too long. What is at the disk ends by itself.
+    /// Fails the jobs that have timed out. Jobs at the disk are left to the disk's own timeout.
     pub(super) fn expire(&mut self, now: Timestamp, out: &mut Outbox<Output>) {
         let (late, waiting) = std::mem::take(&mut self.waiting)
             .into_iter()
@@ -96,7 +96,7 @@ impl Jobs {
     }
 
     pub(super) fn check(&self) {
-        // Others' requests come on top of this node's own, each with a bound of its own node.
+        // Redirected jobs come on top of this node's own, and their senders bound them.
         assert!(
             self.waiting.len() <= 2 * JOBS_MAX,
             "waiting jobs are bounded"
@@ -104,7 +104,7 @@ impl Jobs {
     }
 }
 
-/// Tells whoever wanted it. Another node's request is answered by `Volume::reply`.
+/// Reports the result to a program on this node. Another node's job is answered by [`reply`].
 fn end(from: From, result: IoResult, out: &mut Outbox<Output>) {
     if let From::Here { ticket } = from {
         out.push(Output::Done { ticket, result });
@@ -117,7 +117,7 @@ fn reply(disk: DiskId, node: NodeId, id: u64, result: IoResult, out: &mut Outbox
 }
 
 impl Volume {
-    /// A program on this node wants something.
+    /// Queues a read or write of a program on this node.
     pub(super) fn wanted(
         &mut self,
         cx: &Context<'_>,
@@ -134,7 +134,7 @@ impl Volume {
         self.jobs.waiting.push_back(Job { from, io, until });
     }
 
-    /// Another node asks this one, the coordinator.
+    /// Queues or answers a request that another node has sent to this coordinator.
     pub(super) fn asked(
         &mut self,
         cx: &Context<'_>,
@@ -166,7 +166,7 @@ impl Volume {
         }
     }
 
-    /// The coordinator has answered.
+    /// Handles the coordinator's reply to a redirected job.
     pub(super) fn answered(
         &mut self,
         cx: &Context<'_>,
@@ -202,7 +202,7 @@ impl Volume {
         }
     }
 
-    /// Carries out whatever the state allows.
+    /// Starts, redirects or refuses the queued jobs, as the volume's state requires.
     pub(super) fn run(
         &mut self,
         cx: &Context<'_>,
@@ -216,7 +216,8 @@ impl Volume {
             VolumeState::Offline | VolumeState::Inaccessible => {
                 self.refuse_waiting(IoRefusal::NotOnline, out);
             }
-            // A coordinator that has lost the disk waits for the next one like everybody else.
+            // A coordinator that has lost the disk waits for the next coordinator like any other
+            // node.
             VolumeState::Paused { .. } | VolumeState::DiskFailed => {}
             VolumeState::Maintenance if !self.is_coordinator => {
                 self.refuse_waiting(IoRefusal::Maintenance, out);
@@ -287,8 +288,8 @@ impl Volume {
         }
     }
 
-    /// Where the file is, the coordinator knows; the coordinator itself knows it from its last
-    /// look at the root.
+    /// Asks the coordinator for the location of the shared file. The coordinator itself has it from
+    /// its last listing of the root directory.
     fn find_file(
         &mut self,
         cx: &Context<'_>,
@@ -312,7 +313,7 @@ impl Volume {
         self.send_on(disk, owner, job, requests, out);
     }
 
-    /// The disk has carried out the oldest of what was sent to it, or could not.
+    /// Completes the oldest job at the disk; `done` is `None` if it has failed.
     pub(super) fn page_done(
         &mut self,
         cx: &Context<'_>,
@@ -337,8 +338,8 @@ impl Volume {
         }
     }
 
-    /// The way to the disk is not what it was: what failed is tried again, by another way where
-    /// there is one. A page is written whole and in place, so writing it twice does no harm.
+    /// Retries a job that has failed at the disk, through the coordinator if this node's path is
+    /// down. A page is written whole and in place, so writing it twice does no harm.
     fn page_failed(&mut self, cx: &Context<'_>, disk: DiskId, job: Job, out: &mut Outbox<Output>) {
         if !self.is_coordinator {
             self.path = Some(false);

@@ -1,4 +1,4 @@
-//! What CSVFS hears, says and tells its peers.
+//! The inputs and outputs of CSVFS, and its messages between nodes.
 
 use std::collections::BTreeMap;
 
@@ -6,28 +6,28 @@ use base::{DiskId, NodeId, NodeSet, Notice, VolumeState};
 
 use crate::clusdisk::{DiskReport, Request};
 
-/// What the cluster makes of a shared volume, the same on all members but for the time that an
-/// update takes.
+/// The cluster's state of a shared volume. All members have the same one once an update has reached
+/// them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Role {
     /// The member that owns its disk resource: the coordinator, once that is online.
     pub owner: Option<NodeId>,
-    /// What became of the disk resource.
+    /// The state of the disk resource.
     pub phase: Phase,
-    /// An administrator has everything go through the coordinator.
+    /// An administrator has turned on redirected access: all I/O goes through the coordinator.
     pub redirected: bool,
     /// Maintenance mode.
     pub maintenance: bool,
-    /// The present owner got it by a move, not by a failure.
+    /// The present owner got the volume by a move, not by a failover.
     pub planned: bool,
     /// The members of the view.
     pub members: NodeSet,
 }
 
-/// State of the disk resource as far as a file system cares.
+/// The state of the disk resource, reduced to the cases that CSVFS tells apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Phase {
-    /// Not online, or on its way.
+    /// Offline or pending.
     #[default]
     Down,
     /// Online on its owner.
@@ -39,7 +39,7 @@ pub enum Phase {
 /// How this node reaches a volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct VolumeFact {
-    /// The state.
+    /// Direct, redirected, paused or offline.
     pub state: VolumeState,
     /// This node is the coordinator: it alone changes the file system.
     pub is_coordinator: bool,
@@ -52,7 +52,7 @@ pub enum PageIo {
     Read { page: u32 },
     /// Write a whole page.
     Write { page: u32, data: Vec<u8> },
-    /// Ask where the file is. Between nodes only: the coordinator alone knows the file system.
+    /// Ask the coordinator for the location of the file. Only nodes send this.
     Open,
 }
 
@@ -61,20 +61,20 @@ pub enum PageIo {
 pub enum IoRefusal {
     /// There is no such volume, or it is not online.
     NotOnline,
-    /// Nobody could carry it out for too long.
+    /// No node could carry it out within [`PAUSE_MAX`](super::PAUSE_MAX).
     TimedOut,
     /// The volume is in maintenance mode.
     Maintenance,
     /// The file has no such page, or there is no file.
     NoSuchPage,
-    /// Between nodes: the one asked is not the coordinator.
+    /// The node that was asked is not the coordinator. Only nodes get this.
     NotCoordinator,
-    /// Too many wait.
+    /// The queue is full.
     TooMany,
 }
 
 impl IoRefusal {
-    /// The reason in words.
+    /// Returns the reason as a phrase.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -88,23 +88,23 @@ impl IoRefusal {
     }
 }
 
-/// How a read or write ended.
+/// The result of a read or write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum IoResult {
-    /// The page.
+    /// The content of the page.
     Read { data: Vec<u8> },
-    /// It is on the medium.
+    /// The page is on the medium.
     Written,
-    /// Where the file is, in pages of the disk.
+    /// The location of the file, in pages of the disk.
     Opened { page: u64, pages: u32 },
-    /// Not carried out, as far as is known.
+    /// It was refused or has timed out. A write that timed out may still have happened.
     Refused(IoRefusal),
 }
 
-/// What travels between file systems of members, within one view.
+/// A message between the CSVFS of two members of one view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// To the coordinator: carry this out. Answered by `Reply`.
+    /// To the coordinator: a redirected read or write. Answered by `Reply`.
     Request { id: u64, disk: DiskId, io: PageIo },
     /// Back to the node that asked.
     Reply {
@@ -114,12 +114,12 @@ pub enum Message {
     },
 }
 
-/// What CSVFS hears.
+/// An input of CSVFS.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From rcm: what the cluster makes of its shared volumes, all of them, whenever that changes.
+    /// From rcm: the state of all shared volumes, whenever it changes.
     Roles { roles: BTreeMap<DiskId, Role> },
-    /// From clusdisk, of a disk that may carry a shared volume.
+    /// From clusdisk: a report about a disk that may carry a shared volume.
     Disk { report: DiskReport },
     /// From rcm: a program on this node reads or writes. Answered by `Done`.
     Io {
@@ -131,7 +131,7 @@ pub enum Input {
     Message { from: NodeId, message: Message },
 }
 
-/// What CSVFS says.
+/// An output of CSVFS.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To clusdisk.

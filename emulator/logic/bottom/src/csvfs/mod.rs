@@ -1,15 +1,15 @@
-//! CSVFS, the file system of cluster shared volumes: every member reads and writes, one of them
+//! CSVFS, the file system of cluster shared volumes: every member reads and writes, and one of them
 //! coordinates.
 //!
-//! Clauses: BOT-4. Facts: reference section 9, events 5120,
-//! 5121, 5142, 5150 and 5157. The coordinator is the owner of the disk resource; it alone changes
-//! the file system, and clusdisk marks the volume for it. Others write the content of the shared
-//! file in place, by themselves as long as they are registered and have a way to the disk, else
-//! through the coordinator. Without a coordinator reads and writes wait.
+//! Clauses: BOT-4. Facts: reference section 9, events 5120, 5121, 5142, 5150 and 5157. The
+//! coordinator is the owner of the disk resource. It alone changes the file system's metadata, and
+//! clusdisk marks the volume as in use for it. The other members write the shared file in place:
+//! directly while they are registered and have a path to the disk, otherwise through the
+//! coordinator. Without a coordinator, reads and writes wait.
 //!
-//! Unsourced and therefore asserted nowhere: how long they wait ([`PAUSE_MAX`]), and that a lost
-//! way to the disk redirects blocks rather than files. Deliberately not done here: who coordinates
-//! (resource control), files other than the one that setup made.
+//! Two things are unsourced and therefore asserted nowhere: how long they wait ([`PAUSE_MAX`]), and
+//! that a lost path causes block redirection rather than file system redirection. Resource control
+//! chooses the coordinator. A volume has only the one file that setup made.
 
 mod jobs;
 mod messages;
@@ -32,7 +32,7 @@ use state::Known;
 
 /// How long reads and writes wait for a coordinator.
 pub const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// How soon something that met no coordinator, or was fenced, is tried again.
+/// The delay before a job or a registration is retried that found no coordinator or was fenced.
 const RETRY: Duration = Duration::from_millis(500);
 
 /// One volume.
@@ -42,13 +42,13 @@ struct Volume {
     state: VolumeState,
     is_coordinator: bool,
     last_owner: Option<NodeId>,
-    /// This node's own way to the disk, as clusdisk last said.
+    /// Whether this node has a working path to the disk, as clusdisk last reported.
     path: Option<bool>,
     /// clusdisk was asked to register.
     attaching: bool,
-    /// When a pause becomes a loss.
+    /// When a paused volume is given up.
     give_up_at: Timestamp,
-    /// When what could not be done is tried again.
+    /// When failed jobs and the registration are retried.
     retry_at: Timestamp,
     jobs: Jobs,
 }
@@ -81,7 +81,7 @@ pub struct Csvfs {
 }
 
 impl Csvfs {
-    /// What the cluster makes of a volume, if it has that one.
+    /// Returns the cluster's state of the shared volume on a disk, if there is one.
     #[must_use]
     pub fn role(&self, disk: DiskId) -> Option<Role> {
         self.volumes.get(&disk).map(|it| it.role)
@@ -95,7 +95,7 @@ impl Csvfs {
     ) {
         for (disk, volume) in &mut self.volumes {
             if let Entry::Vacant(gone) = roles.entry(*disk) {
-                // No coordinator will come back, so nothing waits for one.
+                // The volume was removed, so its jobs must not wait for a coordinator.
                 gone.insert(Role::default());
                 volume.enter(cx, *disk, VolumeState::Offline, false, out);
             }
@@ -104,7 +104,7 @@ impl Csvfs {
             let volume = self.volumes.entry(disk).or_insert_with(Volume::new);
             let before = std::mem::replace(&mut volume.role, role);
             if before.owner != role.owner {
-                // What the disk driver said was said of another part in the play.
+                // clusdisk's last report was about this node's access under the old owner.
                 volume.path = None;
                 volume.attaching = false;
                 volume.jobs.forget_file();
@@ -117,7 +117,7 @@ impl Csvfs {
         }
     }
 
-    /// Registers beside the owner, works the state out, and carries out what may be.
+    /// Registers beside the owner if needed, updates the volume's state, and runs its queued jobs.
     fn settle(&mut self, cx: &Context<'_>, disk: DiskId, out: &mut Outbox<Output>) {
         let Some(volume) = self.volumes.get_mut(&disk) else {
             return;
@@ -161,7 +161,8 @@ impl Csvfs {
         };
         match report.report {
             Report::Attached { ok } => volume.path = Some(ok),
-            // Taken out by mistake, or because this node is no member any more: then it ends soon.
+            // The key was removed by mistake, or because this node is no longer a member; in that
+            // case its service ends soon.
             Report::Fenced | Report::Released | Report::Lost | Report::ArbitrationLost { .. } => {
                 volume.path = None;
                 volume.attaching = false;
@@ -225,7 +226,7 @@ impl Csvfs {
     }
 }
 
-/// What the disk has done.
+/// A successful read or write at the disk.
 #[derive(Debug)]
 enum Done {
     Read(Vec<u8>),
@@ -233,7 +234,7 @@ enum Done {
 }
 
 impl Volume {
-    /// Takes a state over; whoever should know is told.
+    /// Changes the volume's state, and logs and publishes the change.
     fn enter(
         &mut self,
         cx: &Context<'_>,
@@ -260,7 +261,7 @@ impl Volume {
         out.push(Output::Publish { disk, fact });
     }
 
-    /// The pause has lasted too long.
+    /// Ends a pause that has lasted for [`PAUSE_MAX`].
     fn give_up(&mut self, cx: &Context<'_>, disk: DiskId, out: &mut Outbox<Output>) {
         let state = match self.state {
             VolumeState::Paused { expected: true } => VolumeState::Offline,

@@ -1,26 +1,26 @@
-//! How a node reaches a volume, from what the cluster makes of it and what the disk driver says.
-//! Pure, so that every case can be tried.
+//! Computes a volume's state on one node from the cluster's state and the disk driver's report. The
+//! functions are pure, so that tests can try every case.
 
 use base::{NodeId, VolumeState};
 
 use super::{Phase, Role};
 
-/// What is known of a volume on one node.
+/// The inputs from which a volume's state is computed.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Known {
-    /// What the cluster makes of it.
+    /// The cluster's state of the volume.
     pub role: Role,
     /// This node.
     pub me: NodeId,
-    /// The state so far.
+    /// The volume's previous state.
     pub before: VolumeState,
-    /// The owner while it was last online.
+    /// The owner when the volume was last online.
     pub last_owner: Option<NodeId>,
-    /// This node's own way to the disk; nothing while that is being found out.
+    /// Whether this node has a working path to the disk; `None` while it is registering.
     pub path: Option<bool>,
 }
 
-/// The state that follows.
+/// Returns the volume's next state.
 pub(super) fn state(known: &Known) -> VolumeState {
     let Known { role, before, .. } = *known;
     match (role.phase, role.owner) {
@@ -37,8 +37,8 @@ pub(super) fn state(known: &Known) -> VolumeState {
     }
 }
 
-/// A volume pauses whenever its I/O fails, before another way is tried (event 5120; reference
-/// section 16).
+/// Returns whether the volume pauses between these states. It does whenever its I/O fails, before
+/// another path is tried (event 5120; reference section 16).
 pub(super) fn pauses_between(before: VolumeState, after: VolumeState) -> bool {
     match after {
         VolumeState::DiskFailed => before.is_usable(),
@@ -55,12 +55,12 @@ fn online(known: &Known, owner: NodeId) -> VolumeState {
         _ if owner == known.me => VolumeState::Direct,
         Some(true) => VolumeState::Direct,
         Some(false) => VolumeState::BlockRedirected,
-        // Just registering: nothing is told before the outcome is known.
+        // The node is still registering, so the state stays until the result is known.
         None => before,
     }
 }
 
-/// A pause is to be expected when the owner takes the disk offline, or gives it away, gracefully.
+/// Returns whether a pause is planned: the owner takes the disk offline or moves it.
 fn is_expected(known: &Known) -> bool {
     let role = known.role;
     let stays = role.owner.is_some() && role.owner == known.last_owner;

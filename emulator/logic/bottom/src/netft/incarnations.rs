@@ -1,29 +1,29 @@
-//! Incarnations of the peers: which one may have routes, which one answers, and which one has
-//! ended.
+//! Tracks the incarnations of each peer. An incarnation is one run of a node's cluster service.
 
 use base::{Incarnation, NodeId, NodeSet, Outbox};
 
 use super::{Netft, Output};
 use crate::Context;
 
-/// Incarnations of one peer.
+/// This node's knowledge of one peer's incarnations.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Incarnations {
-    /// Which one was admitted.
+    /// The incarnation with a secured connection, which may have routes.
     pub(super) admitted: Option<Incarnation>,
-    /// Which one answers.
+    /// The incarnation whose replies arrive.
     pub(super) answers: Option<Incarnation>,
-    /// Which one has ended gracefully; what is still under way of it counts for nothing.
+    /// The incarnation that has shut down gracefully; its late datagrams are ignored.
     pub(super) left: Option<Incarnation>,
-    /// How often this node has lost the peer; on the peer's report, only if it went on without it.
+    /// How often this node has lost its last route to the peer. A loss that the peer reported
+    /// counts only if this node then formed a view without it.
     pub(super) partings: u32,
-    /// How often the peer had lost this node, when it was found.
+    /// The peer's own count of such losses when it became reachable.
     pub(super) peer_partings: u32,
 }
 
 impl Netft {
-    /// An incarnation of a peer may have routes from here on. It is asked at once, on every
-    /// network.
+    /// Allows routes to an incarnation of a peer, and sends it a heartbeat on every network at
+    /// once.
     pub(super) fn admit(
         &mut self,
         cx: &Context<'_>,
@@ -48,7 +48,7 @@ impl Netft {
         }
     }
 
-    /// An incarnation of a peer has ended gracefully: no heartbeat of it is missed.
+    /// Takes down the routes of a peer that has shut down gracefully, without reporting a failure.
     pub(super) fn left(
         &mut self,
         peer: NodeId,
@@ -81,7 +81,7 @@ impl Netft {
         }
     }
 
-    /// Another incarnation of `peer` speaks: everything known of the one before is void.
+    /// Takes down the routes to `peer` because a newer incarnation of it has sent a heartbeat.
     pub(super) fn forget_incarnation(
         &mut self,
         peer: NodeId,
@@ -96,9 +96,11 @@ impl Netft {
         self.lower_all(peer, out);
     }
 
-    /// A peer's report of a loss may come after it has found this node again. If the next view
-    /// leaves it out, replies have to tell it, or they would keep it running. Telling every such
-    /// loss at once would make the two ends lose each other by turns for ever.
+    /// Counts as lost the peers that reported a loss and that the proposed view leaves out.
+    ///
+    /// A peer's report of a loss may arrive after it has found this node again. If the next view
+    /// leaves it out, our replies have to tell it so, or they would keep it running. Counting every
+    /// reported loss at once would make the two nodes lose each other in turns for ever.
     pub(super) fn proposed(&mut self, members: NodeSet) {
         for peer in self.untold.difference(members).iter() {
             self.incarnations[peer.index()].partings += 1;

@@ -1,12 +1,13 @@
-//! The first rung of the heartbeat ladder of 2003: communication over one network counts as lost
-//! some heartbeats before the route is down (reference section 13; events 1122 and 1123).
+//! The early warning of Server 2003: communication over one network is reported as lost some
+//! heartbeats before the route goes down (reference section 13; events 1122 and 1123).
 
 use base::{NodeId, NodeSet, Outbox};
 
 use super::{Netft, Output};
 
 impl Netft {
-    /// Tells of those `peers` that have missed `limit` heartbeats on a link, or have lost it.
+    /// Reports lost communication with those `peers` that have missed `limit` heartbeats on a link,
+    /// or with all of them if the link is down.
     pub(super) fn tell_silent(
         &mut self,
         slot: usize,
@@ -28,7 +29,7 @@ impl Netft {
         }
     }
 
-    /// A heartbeat was answered in time.
+    /// Reports that communication with `peer` is back, if it was reported as lost.
     pub(super) fn tell_answered(&mut self, slot: usize, peer: NodeId, out: &mut Outbox<Output>) {
         let link = &mut self.links[slot];
         if std::mem::take(&mut link.route_mut(peer).silent) {

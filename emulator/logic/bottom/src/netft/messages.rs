@@ -1,4 +1,4 @@
-//! What netft hears, says and puts on the wire.
+//! The inputs and outputs of netft, and its heartbeat datagram.
 
 use std::time::Duration;
 
@@ -9,20 +9,20 @@ use base::{Incarnation, NetworkId, NodeId, NodeSet, Timestamp};
 pub struct Heartbeat {
     /// The sender's incarnation.
     pub incarnation: Incarnation,
-    /// When the request was sent, by the clock of its sender; a reply brings it back unread.
+    /// When the request was sent, by the clock of its sender. A reply echoes it.
     pub asked: Timestamp,
     /// Whether this answers a request.
     pub reply: bool,
-    /// In a reply: how often the sender has declared this route down. A peer that still holds it
-    /// for up learns from a new number that it is not.
+    /// In a reply: how often the sender has declared this route down. A higher number tells a peer
+    /// that still has the route up to take it down too.
     pub losses: u32,
-    /// In a reply: how often the sender has lost its last route to the receiver. The receiver's
-    /// routes may go down and come back by turns, and it must lose the sender all the same.
+    /// In a reply: how often the sender has lost its last route to the receiver. A higher number
+    /// makes the receiver lose the sender too, even if one of its own routes was up at all times.
     pub partings: u32,
 }
 
 impl Heartbeat {
-    /// What an incarnation answers to this request.
+    /// Returns the reply of this node's `incarnation` to the request.
     #[inline]
     pub(super) fn reply_of(self, incarnation: Incarnation, losses: u32, partings: u32) -> Self {
         Self {
@@ -35,16 +35,16 @@ impl Heartbeat {
     }
 }
 
-/// A peer and how to watch it.
+/// The heartbeat settings for one peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Peer {
     /// The other node.
     pub node: NodeId,
     /// Time between heartbeats.
     pub delay: Duration,
-    /// Missed ones until a route is down.
+    /// Missed heartbeats after which a route is down.
     pub threshold: u32,
-    /// Missed ones until communication over a route is told as lost, where that comes first.
+    /// Missed heartbeats after which communication is reported as lost; only in 2003.
     pub interface_threshold: Option<u32>,
     /// Missed heartbeats after which the cluster log gets a warning.
     pub warning_threshold: u32,
@@ -61,11 +61,10 @@ pub struct Network {
     pub nodes: NodeSet,
 }
 
-/// What netft hears.
+/// An input of netft.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From the node, before it handles anything else: its earliest deadline has passed `by` so
-    /// long.
+    /// From the node, before any other input: its earliest timer is overdue by this long.
     Overdue { by: Duration },
     /// From the router: peers and networks, at boot and whenever settings change.
     Configure {
@@ -85,19 +84,19 @@ pub enum Input {
         peer: NodeId,
         incarnation: Incarnation,
     },
-    /// From membership: this incarnation of the peer has ended gracefully. Its routes are over at
-    /// once.
+    /// From membership: this incarnation of the peer has shut down gracefully, so its routes go
+    /// down at once.
     Left {
         peer: NodeId,
         incarnation: Incarnation,
     },
-    /// From membership: this node is about to promise itself to a view of these members.
+    /// From membership: this node is about to commit to a view with these members.
     Proposed { members: NodeSet },
     /// From the shell: an interface of this node changed its link.
     Interface { network: NetworkId, up: bool },
 }
 
-/// What netft says.
+/// An output of netft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To the shell.
@@ -106,7 +105,8 @@ pub enum Output {
         to: NodeSet,
         heartbeat: Heartbeat,
     },
-    /// To host: an incarnation that was not admitted sends heartbeats. Said with each of them.
+    /// To host: a heartbeat came from an incarnation that was not admitted. Sent for each such
+    /// heartbeat.
     Stranger {
         network: NetworkId,
         peer: NodeId,
@@ -127,13 +127,14 @@ pub enum Output {
         peer: NodeId,
         missed: u32,
     },
-    /// To the event log: a route has missed its first few heartbeats, or is answered after that.
+    /// To the event log: a route has missed its first few heartbeats, or has recovered from that.
     Communication {
         network: NetworkId,
         peer: NodeId,
         up: bool,
     },
-    /// To topology: the same where it is the network's fault, because the peer answers on another.
+    /// To topology: as `Communication`, if the network is at fault because the peer answers on
+    /// another one.
     Contact {
         network: NetworkId,
         peer: NodeId,
@@ -148,12 +149,12 @@ pub enum Output {
         last_heard: Timestamp,
         last_seen: Timestamp,
     },
-    /// To membership: the peer has ended gracefully, and nothing has failed.
+    /// To membership: the peer has shut down gracefully, which is no failure.
     PeerLeft { peer: NodeId, last_seen: Timestamp },
-    /// To the facts: a peer that is lost still sends.
+    /// To the facts: a heartbeat came from a peer that counts as lost.
     PeerSeen { peer: NodeId, at: Timestamp },
-    /// To membership and rcm: heartbeats went out this late, by a whole interval or more: the node
-    /// stood still.
+    /// To membership and rcm: this node was paused, so its heartbeats went out this late, by a
+    /// whole interval or more.
     Resumed { after: Duration },
     /// To the facts: the reachable set changed.
     Publish { reachable: NodeSet },

@@ -1,23 +1,23 @@
 //! The cluster network driver: heartbeats and routes over every cluster network.
 //!
-//! Duty: find out which peers can be reached over which networks, and say so when the first route
-//! to a peer comes up or the last one goes down. Serves HM-6, TM-2, TM-5 and TM-7
-//! and reference section 6.1: a heartbeat is a request with its reply; `threshold` missed replies
-//! mark one route down; a node is lost only with its last route.
+//! It finds out which peers can be reached over which networks, and reports when the first route to
+//! a peer comes up or the last one goes down (HM-6, TM-2, TM-5, TM-7; reference section 6.1). A
+//! heartbeat is a request with its reply. After `threshold` missed replies one route is down, and a
+//! peer is lost with its last route.
 //!
-//! A reply counts for the moment at which its request was sent: one that comes late proves that the
-//! peer was there once, not that it is. So however long datagrams are under way, a node believes in
-//! a peer for no longer than its detection takes after the peer last saw it; what waits for a lost
-//! node to end rests on that.
+//! A reply counts for the time at which its request was sent, since a late reply proves only that
+//! the peer was running then. So whatever the network's delay, a node loses a peer at most one
+//! detection time after the peer last heard from it. Every wait for a lost node to stop relies on
+//! that.
 //!
-//! Both ends agree on whether a route is up: whoever calls it down says so in its replies, because
-//! a route that loses a part of its datagrams may fail for one end alone. Windows Server's own way
-//! is not documented.
+//! Both ends agree on whether a route is up. A route with packet loss may fail for one end alone,
+//! so the end that declares it down says so in its replies. How Windows Server does this is not
+//! documented.
 //!
-//! Only an admitted incarnation of a peer has routes: host hears of every other and opens a
-//! connection to it first.
+//! Only an admitted incarnation of a peer has routes. Any other is reported to host, which first
+//! secures a connection to it.
 //!
-//! Publishes `reachable`. Deliberately not done here: deciding who is a member (membership).
+//! The driver publishes `reachable`. Membership, not the driver, decides which nodes are members.
 
 mod incarnations;
 mod ladder;
@@ -39,7 +39,7 @@ pub use routine::Routine;
 
 use crate::Context;
 
-/// Peers that share a heartbeat rhythm.
+/// The peers that have the same heartbeat settings, and the time of their next heartbeat.
 #[derive(Clone, Debug)]
 struct Rhythm {
     delay: Duration,
@@ -56,10 +56,10 @@ pub struct Netft {
     incarnation: Incarnation,
     rhythms: Vec<Rhythm>,
     links: Vec<Link>,
-    /// What is known of each peer's incarnations, by node index.
+    /// The incarnations of each peer, by node index.
     incarnations: Vec<Incarnations>,
     reachable: NodeSet,
-    /// Peers that are lost on their own report, and have not been told so.
+    /// Peers that were lost because they reported a loss, and whose `partings` do not count it yet.
     untold: NodeSet,
 }
 
@@ -68,7 +68,7 @@ impl Netft {
         self.rhythms.iter().any(|it| it.peers.contains(node))
     }
 
-    /// The network with the lowest metric whose route to `peer` is up.
+    /// Returns the network with the lowest metric whose route to `peer` is up.
     #[must_use]
     pub fn best_route(&self, peer: NodeId) -> Option<NetworkId> {
         self.links
@@ -78,7 +78,7 @@ impl Netft {
             .map(|link| link.network)
     }
 
-    /// Every network with the peers whose route over it is up.
+    /// Returns every network with the peers whose route over it is up.
     pub fn routes(&self) -> impl Iterator<Item = (NetworkId, NodeSet)> + '_ {
         self.links.iter().filter(|link| link.up).map(|link| {
             let up = |peer: &NodeId| link.route(*peer).is_some_and(|route| route.up);
@@ -86,7 +86,7 @@ impl Netft {
         })
     }
 
-    /// When `peer` was last heard on any network.
+    /// Returns when the last reply of `peer` arrived on any network.
     #[must_use]
     pub fn last_heard(&self, peer: NodeId) -> Timestamp {
         let heard = self.links.iter().filter_map(|link| link.route(peer));
@@ -96,7 +96,7 @@ impl Netft {
             .unwrap_or_default()
     }
 
-    /// When anything of `peer` last arrived on any network.
+    /// Returns when the last request or reply of `peer` arrived on any network.
     fn last_seen(&self, peer: NodeId) -> Timestamp {
         let seen = self.links.iter().filter_map(|link| link.route(peer));
         seen.map(|route| route.last_seen).max().unwrap_or_default()
@@ -139,7 +139,7 @@ impl Netft {
         }
     }
 
-    /// Peers that a network no longer has: their routes are down for good.
+    /// Takes down and forgets the routes to peers that were removed from a network.
     fn forget_gone(&mut self, networks: &[Network], out: &mut Outbox<Output>) {
         for slot in 0..self.links.len() {
             let network = self.links[slot].network;
@@ -154,7 +154,8 @@ impl Netft {
         }
     }
 
-    /// Somebody who may believe to be a node of this cluster, and is none; host tells it.
+    /// Reports a heartbeat request from a node that is not configured, such as an evicted one. Host
+    /// tells that node that it is not part of this cluster.
     fn heard_unknown(
         &self,
         network: NetworkId,
@@ -218,7 +219,7 @@ impl Netft {
             self.untold.insert(from);
             return self.lower_all(from, out);
         } else if told {
-            // The peer has called this route down: what it decided since is not known here.
+            // The peer has declared this route down, and may have acted on that since.
             return self.give_up(slot, from, out);
         }
         let incarnation = heartbeat.incarnation;
@@ -262,8 +263,8 @@ impl Netft {
         }
     }
 
-    /// How many requests went to `peer` after the one of then, which is answered now; nothing if
-    /// those are enough to call a route down.
+    /// Returns how many heartbeats were sent to `peer` since the request at `asked`; `None` if a
+    /// reply to that request is too late to keep a route up.
     fn missed_since(&self, cx: &Context<'_>, peer: NodeId, asked: Timestamp) -> Option<u32> {
         let mut rhythms = self.rhythms.iter();
         let rhythm = rhythms.find(|rhythm| rhythm.peers.contains(peer))?;
@@ -275,8 +276,8 @@ impl Netft {
         beats.ok().filter(|beats| *beats < rhythm.threshold)
     }
 
-    /// An incarnation that had routes still asks although it was lost: it may believe in this node
-    /// for as long as it is answered.
+    /// Reports a heartbeat from an admitted peer that counts as lost. That peer may consider this
+    /// node reachable for as long as it gets replies.
     fn tell_seen(
         &self,
         cx: &Context<'_>,
@@ -319,7 +320,7 @@ impl Netft {
         }
     }
 
-    /// A route is down; if it was the last one, the peer is told so in every reply from now on.
+    /// Takes a route down. If it was the last one, every later reply tells the peer of the loss.
     fn give_up(&mut self, slot: usize, peer: NodeId, out: &mut Outbox<Output>) {
         self.lower(slot, peer, out);
         self.incarnations[peer.index()].partings += u32::from(!self.reachable.contains(peer));
@@ -364,7 +365,7 @@ impl Netft {
         }
     }
 
-    /// One beat: count what the last one left unanswered, then ask again.
+    /// Counts the previous heartbeat as missed where it has no reply, and sends the next one.
     fn beat(&mut self, cx: &Context<'_>, index: usize, out: &mut Outbox<Output>) {
         let Rhythm {
             peers,
@@ -448,7 +449,8 @@ impl Manager for Netft {
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         for index in 0..self.rhythms.len() {
             if self.rhythms[index].next <= cx.now.mono {
-                // A node that was frozen beats once, not once for every beat it slept through.
+                // A node that was paused sends one heartbeat, not one for each interval that it
+                // missed.
                 self.rhythms[index].next = cx.now.mono + self.rhythms[index].delay;
                 self.beat(cx, index, out);
             }
@@ -466,10 +468,10 @@ impl Manager for Netft {
 }
 
 impl Route {
-    /// Counts one unanswered beat; true when the route goes down by it.
+    /// Counts one heartbeat without a reply. Returns true if the route has to go down.
     fn miss(&mut self, threshold: u32) -> bool {
-        // The first beat after a reply is answered by nothing yet: `missed` counts requests sent
-        // since the last reply, and the one just about to go out is not among them.
+        // `missed` counts the requests sent since the last reply, without the one that is about to
+        // be sent.
         if self.missed >= threshold {
             return self.up;
         }

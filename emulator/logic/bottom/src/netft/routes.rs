@@ -5,14 +5,14 @@ use base::{NetworkId, NodeId, NodeSet, Timestamp};
 
 use crate::netft::Network;
 
-/// The way to one peer over one network.
+/// The state of the path to one peer over one network.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Route {
     /// Requests sent since the last reply.
     pub(super) missed: u32,
-    /// Replies come.
+    /// Whether replies arrive.
     pub(super) up: bool,
-    /// It was told that communication is lost, and not yet that it is back.
+    /// Communication was reported as lost, and not yet as restored.
     pub(super) silent: bool,
     /// When the last reply came.
     pub(super) last_heard: Timestamp,
@@ -20,7 +20,7 @@ pub(super) struct Route {
     pub(super) last_seen: Timestamp,
     /// How often this node has declared the route down.
     pub(super) losses: u32,
-    /// How often the peer had, when the route came up.
+    /// The peer's own count of losses when the route came up.
     pub(super) peer_losses: u32,
 }
 
@@ -35,7 +35,7 @@ pub(super) struct Link {
 }
 
 impl Link {
-    /// A link for `network`, keeping what an older one knew.
+    /// Creates the link for `network`, with the state and the routes of the `old` one.
     pub(super) fn new(network: &Network, me: NodeId, old: Option<&Self>) -> Self {
         Self {
             network: network.network,
@@ -46,14 +46,14 @@ impl Link {
         }
     }
 
-    /// The route to `peer`, if the peer is on this network.
+    /// Returns the route to `peer`, if the peer is on this network.
     pub(super) fn route(&self, peer: NodeId) -> Option<&Route> {
         self.peers
             .contains(peer)
             .then(|| &self.routes[peer.index()])
     }
 
-    /// The route to `peer`, which is on this network.
+    /// Returns the route to `peer`, which has to be on this network.
     #[inline]
     pub(super) fn route_mut(&mut self, peer: NodeId) -> &mut Route {
         &mut self.routes[peer.index()]

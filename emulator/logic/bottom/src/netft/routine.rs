@@ -1,22 +1,23 @@
-//! The short way of a heartbeat without news: it comes in time, over a route that is up, from the
-//! incarnation that is known. An idle cluster does little else, and with the square of its nodes.
+//! The fast path for a heartbeat that changes no state: it arrives in time, over a route that is
+//! up, from the known incarnation. Such heartbeats are nearly all the work of an idle cluster, and
+//! their number grows with the square of its nodes.
 
 use base::{NetworkId, NodeId, Timestamp};
 
 use super::{Heartbeat, Netft};
 
-/// All that follows from a heartbeat without news.
+/// The result of a heartbeat on the fast path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Routine {
-    /// It was a request, and this goes back the way that it came.
+    /// The heartbeat was a request; send this reply on the same network.
     Reply(Heartbeat),
-    /// It was a reply.
+    /// The heartbeat was a reply, and is recorded.
     Noted,
 }
 
 impl Netft {
-    /// Takes in a heartbeat as its input would, if it brings no news. Any other changes nothing
-    /// here and has to be handled as an input.
+    /// Handles a heartbeat as [`Input::Heartbeat`](super::Input::Heartbeat) would, if it changes no
+    /// state. Otherwise it does nothing and returns `None`, and the caller has to send that input.
     #[inline]
     pub fn routine(
         &mut self,

@@ -1,10 +1,10 @@
-//! The virtual adapter: its addresses, and the header under which its packets travel from node to
-//! node inside datagrams on port 3343.
+//! The virtual adapter: its addresses, and the header with which its packets are tunnelled between
+//! nodes in datagrams on port 3343.
 //!
 //! Serves TM-6 and reference section 13: 169.254.0.0/16 and fe80::. How Windows Server derives the
 //! rest of the addresses, and what its header looks like, is not documented; both are this
-//! emulator's own and asserted nowhere. Deliberately not done here: choosing the network (the
-//! driver's routes), protecting what is inside.
+//! emulator's own and asserted nowhere. The driver's routes choose the network. Tunnelled packets
+//! are neither signed nor encrypted.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -12,14 +12,14 @@ use base::NodeId;
 
 /// `LAT` and the version.
 const MAGIC: [u8; 4] = *b"LAT\x01";
-/// Magic, sender, receiver.
+/// Bytes of the tunnel header: magic, sender and receiver.
 const HEADER: usize = 6;
-/// Bytes of the headers of IPv4 and IPv6 before their options.
+/// Bytes of an IPv4 header without options.
 const IPV4_HEADER: usize = 20;
 const IPV6_HEADER: usize = 40;
 
-/// Longest packet that the virtual adapter carries, so that none is cut into fragments on a
-/// network of 1,500 bytes: 42 of them are the outer headers.
+/// The MTU of the virtual adapter. With 42 bytes of outer headers a packet fits a network with an
+/// MTU of 1,500.
 pub const TUNNEL_MTU: u16 = 1_458;
 
 /// Addresses of a node's virtual adapter.
@@ -34,8 +34,8 @@ pub struct VirtualAdapter {
 wire::codec!(struct VirtualAdapter { v4, v6 });
 
 impl VirtualAdapter {
-    /// The addresses of a node. The first and last 256 of 169.254.0.0/16 are reserved (RFC 3927
-    /// section 2.1), so nodes are counted in the next ones.
+    /// Returns the addresses of a node. The first and last 256 addresses of 169.254.0.0/16 are
+    /// reserved (RFC 3927 section 2.1), so nodes are numbered in 169.254.1.0/24.
     #[must_use]
     pub fn of(node: NodeId) -> Self {
         let number = node.number();
@@ -45,7 +45,7 @@ impl VirtualAdapter {
         }
     }
 
-    /// Whose address this is.
+    /// Returns the node that has this virtual address.
     fn owner(address: IpAddr) -> Option<NodeId> {
         let number = match address {
             IpAddr::V4(v4) => v4.octets()[3],
@@ -57,27 +57,27 @@ impl VirtualAdapter {
     }
 }
 
-/// Whether a datagram carries a packet of the virtual adapter.
+/// Returns whether a datagram carries a packet of the virtual adapter.
 #[must_use]
 pub fn is_tunnelled(datagram: &[u8]) -> bool {
     datagram.starts_with(&MAGIC)
 }
 
-/// The node that a packet of the virtual adapter is for; nothing for one to nobody's address.
+/// Returns the node that a packet is addressed to; `None` if no node has its destination address.
 #[must_use]
 pub fn receiver(packet: &[u8]) -> Option<NodeId> {
     VirtualAdapter::owner(addresses(packet)?.1)
 }
 
-/// Puts a packet into a datagram.
+/// Returns the datagram that tunnels a packet.
 #[must_use]
 pub fn wrap(from: NodeId, to: NodeId, packet: &[u8]) -> Vec<u8> {
     let head = [from.number(), to.number()];
     [MAGIC.as_slice(), &head, packet].concat()
 }
 
-/// Takes a packet for `me` out of a datagram; nothing when it is for somebody else, or does not
-/// come from the address of the node that sent it.
+/// Returns the packet in a datagram; `None` if it is not addressed to `me`, or its source is not
+/// the address of the sending node.
 #[must_use]
 pub fn unwrap(me: NodeId, datagram: &[u8]) -> Option<&[u8]> {
     let (head, packet) = datagram.split_at_checked(HEADER)?;
@@ -90,7 +90,7 @@ pub fn unwrap(me: NodeId, datagram: &[u8]) -> Option<&[u8]> {
     (sent && mine).then_some(packet)
 }
 
-/// Source and destination of an IP packet.
+/// Returns the source and the destination of an IP packet.
 fn addresses(packet: &[u8]) -> Option<(IpAddr, IpAddr)> {
     match packet.first()? >> 4 {
         4 => {

@@ -1,4 +1,4 @@
-//! What the partition manager hears and says.
+//! The inputs and outputs of the partition manager.
 
 use std::collections::BTreeSet;
 
@@ -7,26 +7,25 @@ use volume::Table;
 
 use crate::clusdisk::{DiskReport, Request};
 
-/// What is known of a disk that this machine sees.
+/// The published state of a disk that this machine sees.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct DiskLook {
     /// Its signature and partitions, once they could be read.
     pub table: Option<Table>,
-    /// This node may use it: it owns it, or is registered beside the owner. Else the disk is kept
-    /// offline, whatever is on it.
+    /// Whether this node may use the disk: it owns it, or is registered beside the owner.
     pub online: bool,
 }
 
-/// What the partition manager hears.
+/// An input of the partition manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From rcm: the disks that belong to the cluster, all of them.
+    /// From rcm: all disks that belong to the cluster.
     Disks { disks: BTreeSet<DiskId> },
     /// From clusdisk.
     Disk { report: DiskReport },
 }
 
-/// What the partition manager says.
+/// An output of the partition manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To clusdisk.

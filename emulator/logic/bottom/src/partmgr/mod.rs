@@ -1,11 +1,10 @@
-//! The partition manager: disks appear with their signatures and partitions, and stay offline until
-//! this node owns them.
+//! The partition manager: reads the signature and partitions of each disk, and keeps the disk
+//! offline until this node owns it.
 //!
-//! Clauses: BOT-2. Facts: reference section
-//! 5.1, step 0 (volumes of clustered disks are kept offline until the disk is owned) and section
-//! 2.1 (DiskSignature). What a disk holds is read through clusdisk, because a reservation decides
-//! whether it can be read; a disk that could not be read is tried again when its owner changes.
-//! Not done here: tables other than the classic one, and making or changing partitions.
+//! Clauses: BOT-2. Facts: reference section 5.1, step 0 (volumes of clustered disks are kept
+//! offline until the disk is owned) and section 2.1 (DiskSignature). It reads through clusdisk,
+//! because a reservation decides whether a disk can be read. A disk that could not be read is tried
+//! again when it comes online here. Only MBR partition tables are read, and none is changed.
 
 mod messages;
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The keys of one secured connection, and what they do to frames.
+//! The keys of one secured connection, and the signing and encryption of its frames.
 //!
 //! A protected frame is header, body and tag. The header names the level, the level that the
 //! sender itself is set to, and a number that no two frames of one direction share. Signed: the
@@ -17,23 +17,24 @@ use super::messages::{Refusal, Secret, SecurityLevel};
 
 /// Bytes of a tag.
 pub(super) const TAG_LEN: usize = 16;
-/// Frames that may overtake each other; what comes later than that counts as a repetition.
+/// The size of the replay window. A frame that is this many numbers behind the newest one is
+/// refused as a replay.
 const WINDOW: u64 = 128;
 
 /// Keys of one direction.
 #[derive(Clone)]
 struct Keys {
-    /// Keyed already, which is half of the work for a short frame.
+    /// Already keyed, which saves half of the work for a short frame.
     sign: Hmac<Sha256>,
     seal: [u8; 32],
 }
 
-/// Which numbers have come in.
+/// The sequence numbers that were received, for detecting replays.
 #[derive(Clone, Copy, Debug, Default)]
 struct Window {
-    /// The highest.
+    /// The highest number received.
     highest: u64,
-    /// Bit n: number `highest - n` has come.
+    /// Bit n is set if number `highest - n` was received.
     seen: u128,
 }
 
@@ -62,7 +63,7 @@ pub(super) struct Frame<'a> {
     pub(super) level: SecurityLevel,
     pub(super) header: &'a [u8],
     pub(super) number: u64,
-    /// What stands behind the header: the body with its tag.
+    /// The bytes after the header: the body and its tag.
     pub(super) rest: &'a [u8],
 }
 
@@ -84,15 +85,15 @@ impl std::fmt::Debug for Channel {
     }
 }
 
-/// What all proofs and keys of a connection are made from.
+/// The input from which all proofs and keys of a connection are derived.
 pub(super) struct Transcript {
     pub(super) secret: [u8; 32],
-    /// Both ends, their names and both nonces, as bytes.
+    /// The cluster's name, both ends with their names, and both nonces, encoded.
     pub(super) facts: Vec<u8>,
 }
 
 impl Transcript {
-    /// 32 bytes for this purpose that nobody without the secret can make.
+    /// Derives 32 bytes for one purpose from the secret and the handshake, with HKDF.
     pub(super) fn derive(&self, purpose: &str) -> [u8; 32] {
         let mut bytes = [0; 32];
         let label = [purpose.as_bytes(), &[0], &self.facts].concat();
@@ -112,9 +113,8 @@ impl Transcript {
 }
 
 impl Secret {
-    /// Proof that `message` comes from somebody who knows the secret, for one that no connection
-    /// carries. The message must name the incarnation that it is meant for, or it could be
-    /// repeated.
+    /// Returns an authentication code for a message that is sent without a connection. The message
+    /// must name the incarnation that it is for, or it could be replayed.
     #[must_use]
     pub fn sign(&self, message: &impl wire::Codec) -> [u8; 32] {
         let mut facts = wire::Writer::default();
@@ -123,7 +123,7 @@ impl Secret {
         Transcript { secret, facts }.derive("proof of an open word")
     }
 
-    /// Whether `proof` is what [`Self::sign`] makes of `message`.
+    /// Returns whether `proof` is the result of [`Self::sign`] for `message`.
     #[must_use]
     pub fn has_signed(&self, message: &impl wire::Codec, proof: &[u8; 32]) -> bool {
         is_equal(proof, &self.sign(message))
@@ -147,7 +147,7 @@ impl Channel {
         }
     }
 
-    /// The number of the next frame.
+    /// Returns the sequence number for the next frame.
     pub(super) fn count(&mut self) -> u64 {
         self.sent += 1;
         self.sent
@@ -172,10 +172,10 @@ impl Channel {
         }
     }
 
-    /// The body behind this header, if all is well.
+    /// Authenticates a frame, checks that it is no replay, and returns its body.
     pub(super) fn verify<'a>(&mut self, frame: &Frame<'a>) -> Result<Cow<'a, [u8]>, Refusal> {
         let (number, body) = (frame.number, self.unprotect(frame)?);
-        // Only a genuine frame moves the window; a forged one would shut it.
+        // Only an authentic frame moves the window. A forged high number would block real frames.
         if !self.window.is_new(number) {
             return Err(Refusal::Replayed);
         }
@@ -220,7 +220,7 @@ fn nonce(number: u64) -> Nonce {
     bytes.into()
 }
 
-/// Whether two proofs are equal; compared in constant time.
+/// Compares two proofs in constant time.
 pub(super) fn is_equal(a: &[u8; 32], b: &[u8; 32]) -> bool {
     a.iter().zip(b).fold(0, |differ, (a, b)| differ | (a ^ b)) == 0
 }

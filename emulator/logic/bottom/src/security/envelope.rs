@@ -1,8 +1,8 @@
-//! Frames as they travel: header, body, tag (docs/protocol/wire-format.md).
+//! The envelope of a frame on the network: header, body and tag (docs/protocol/wire-format.md).
 //!
-//! Everything that the shell sends passes through [`Security::protect`], everything that it
-//! receives through [`Security::open`]. Frames of connections that are not secured yet, and
-//! heartbeats, travel open: with a checksum against accidents in place of a signature.
+//! The shell passes every outgoing frame through [`Security::protect`], and every incoming one
+//! through [`Security::open`]. Heartbeats and the frames of a handshake are "open": they have a
+//! checksum in place of a signature.
 
 use std::borrow::Cow;
 
@@ -14,21 +14,21 @@ use super::{Refusal, Security, SecurityLevel};
 
 /// First bytes of every datagram; the last one is the version of the format.
 const MAGIC: [u8; 4] = *b"LAF\x02";
-/// A frame that needs no connection: its level byte.
+/// The level byte of an open frame.
 const OPEN: u8 = 0xff;
 
-/// A frame whose protection has been taken off.
+/// A frame that was verified and decrypted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Opened<'a> {
-    /// Who says so: proven, unless the frame is open or the cluster's level is clear.
+    /// The sender. It is authenticated unless the frame is open or the cluster's level is clear.
     pub from: NodeId,
-    /// Whether it travelled open. Only frames that need no connection may.
+    /// Whether the frame was open, which only heartbeats and handshakes may be.
     pub is_open: bool,
     /// The frame's bytes.
     pub body: Cow<'a, [u8]>,
 }
 
-/// What stands before the body of a frame.
+/// The header of a frame.
 struct Header {
     from: NodeId,
     level: u8,
@@ -37,7 +37,7 @@ struct Header {
 }
 
 impl Header {
-    /// A datagram that has only its header yet.
+    /// Starts a datagram with this header.
     #[inline]
     fn begin(&self) -> Writer {
         let mut writer = Writer::default();
@@ -69,13 +69,13 @@ fn byte(level: SecurityLevel) -> u8 {
     u8::try_from(level.number()).unwrap_or(0)
 }
 
-/// A frame that needs no connection: a heartbeat, or part of making one.
+/// Returns the datagram of an open frame, for a heartbeat or a message of a handshake.
 #[must_use]
 pub fn open_frame(from: NodeId, body: &[u8]) -> Vec<u8> {
     open_frame_with(from, |datagram| datagram.put(body))
 }
 
-/// An [`open_frame`] whose body is written in place.
+/// As [`open_frame`], with a body that is written in place.
 #[must_use]
 pub fn open_frame_with(from: NodeId, write_body: impl FnOnce(&mut Writer)) -> Vec<u8> {
     let header = Header {
@@ -89,7 +89,7 @@ pub fn open_frame_with(from: NodeId, write_body: impl FnOnce(&mut Writer)) -> Ve
     with_checksum(datagram)
 }
 
-/// The sender and the body of an [`open_frame`]; nothing for other or damaged bytes.
+/// Returns the sender and the body of an [`open_frame`]; `None` for other or damaged bytes.
 #[must_use]
 pub fn read_open_frame(bytes: &[u8]) -> Option<(NodeId, Cow<'_, [u8]>)> {
     let mut reader = Reader::new(bytes);
@@ -105,7 +105,7 @@ fn with_checksum(mut datagram: Writer) -> Vec<u8> {
     datagram.into_bytes()
 }
 
-/// The body of a datagram whose checksum is right.
+/// Verifies the checksum of a datagram, and returns its body.
 fn without_checksum(datagram: &[u8], header_len: usize) -> Result<Cow<'_, [u8]>, Refusal> {
     let (checked, sum) = datagram.split_last_chunk().ok_or(Refusal::Malformed)?;
     let body = checked.get(header_len..).map(Cow::Borrowed);
@@ -114,9 +114,10 @@ fn without_checksum(datagram: &[u8], header_len: usize) -> Result<Cow<'_, [u8]>,
 }
 
 impl Security {
-    /// The bytes of a frame for `to`, protected as the cluster demands, or as the peer demands
-    /// when that is more: while SecurityLevel changes, not all nodes know of it yet. Nothing where
-    /// there is no secured connection.
+    /// Returns the datagram of a frame for `to`; `None` without a secured connection.
+    ///
+    /// It has the higher of this node's and the peer's security level, because a change of
+    /// SecurityLevel reaches the nodes at different times.
     pub fn protect(&mut self, me: NodeId, to: NodeId, frame: &[u8]) -> Option<Vec<u8>> {
         let own_level = self.level;
         let link = self.links.get_mut(&to)?;
@@ -144,10 +145,10 @@ impl Security {
         Some(datagram)
     }
 
-    /// What is in these bytes from the network.
+    /// Verifies and decrypts a datagram from the network.
     ///
     /// # Errors
-    /// When they are to be dropped; that is counted already.
+    /// The datagram has to be dropped. The refusal is already counted.
     pub fn open<'a>(&mut self, bytes: &'a [u8]) -> Result<Opened<'a>, Refusal> {
         self.try_open(bytes).map_err(|refusal| self.count(refusal))
     }

@@ -1,8 +1,8 @@
 //! The secured connections with one peer.
 //!
-//! The messages of a handshake may overtake each other, so that one end secures a connection that
-//! the other never hears of. Each end therefore hears the last few, and speaks on the newest of
-//! which it knows that the other end has it too.
+//! The messages of a handshake may be reordered, so one end may secure a connection that the other
+//! never completes. Each end therefore accepts frames on its last few connections, and sends on the
+//! newest one that the peer is known to have.
 
 use std::borrow::Cow;
 
@@ -11,7 +11,7 @@ use base::Incarnation;
 use super::channel::{Channel, Frame};
 use super::messages::{Refusal, SecurityLevel};
 
-/// How many connections are heard.
+/// Most connections on which frames are accepted.
 const HEARD: usize = 4;
 
 /// A connection, and whether the peer has shown that it knows its keys.
@@ -22,19 +22,19 @@ struct Connection {
     shared: bool,
 }
 
-/// The connections with one peer, the newest last; at least one.
+/// The connections with one peer, oldest first; there is at least one.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Link {
     connections: Vec<Connection>,
     /// As connector: the challenges answered since the newest connection was made.
     unfinished: usize,
-    /// The level that the peer says it is set to.
+    /// The security level that the peer's frames announce.
     pub(super) peer_level: SecurityLevel,
 }
 
 impl Link {
-    /// The handshake with this incarnation of the peer has ended. `shared`: the peer has the keys
-    /// already.
+    /// Adds the connection of a completed handshake. `shared` means that the peer already has its
+    /// keys.
     pub(super) fn add(&mut self, incarnation: Incarnation, channel: Channel, shared: bool) {
         self.unfinished = 0;
         if self.connections.len() >= HEARD {
@@ -48,32 +48,32 @@ impl Link {
         });
     }
 
-    /// Counts an answer to a challenge, of which the acceptor may make a connection. Returns
-    /// whether these may have displaced every connection that this end has.
+    /// Counts an answer to a challenge, from which the acceptor may make a connection. Returns
+    /// whether the acceptor may by now have dropped every connection that this end has.
     pub(super) fn is_displaced_by_answer(&mut self) -> bool {
         self.unfinished += 1;
         self.unfinished >= HEARD
     }
 
-    /// Which incarnation of the peer the newest connection is with.
+    /// Returns the peer's incarnation in the newest connection.
     fn run_state(&self) -> Option<Incarnation> {
         self.connections.last().map(|it| it.incarnation)
     }
 
-    /// Where the connection stands that this end speaks on.
+    /// Returns the position of the connection on which this end sends.
     fn spoken(&self) -> usize {
         let fits = |it: &Connection| it.shared && Some(it.incarnation) == self.run_state();
         let newest = self.connections.len().saturating_sub(1);
         self.connections.iter().rposition(fits).unwrap_or(newest)
     }
 
-    /// The connection that this end speaks on.
+    /// Returns the connection on which this end sends.
     pub(super) fn channel(&mut self) -> Option<&mut Channel> {
         let spoken = self.spoken();
         self.connections.get_mut(spoken).map(|it| &mut it.channel)
     }
 
-    /// The body behind this header, if it is of one of the connections.
+    /// Verifies a frame with the keys of each connection, newest first, and returns its body.
     pub(super) fn verify<'a>(&mut self, frame: &Frame<'a>) -> Result<Cow<'a, [u8]>, Refusal> {
         for connection in self.connections.iter_mut().rev() {
             match connection.channel.verify(frame) {

@@ -1,4 +1,4 @@
-//! What the security manager hears, says and puts on the wire.
+//! The inputs and outputs of the security manager, and the messages of its handshake.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,7 +18,7 @@ pub enum SecurityLevel {
 }
 
 impl SecurityLevel {
-    /// The number of the property.
+    /// Returns the value of the property SecurityLevel.
     #[must_use]
     pub fn number(self) -> u32 {
         match self {
@@ -28,7 +28,7 @@ impl SecurityLevel {
         }
     }
 
-    /// The level of this number, if there is one.
+    /// Returns the level with this value, if there is one.
     #[must_use]
     pub fn from_number(number: u32) -> Option<Self> {
         [Self::Clear, Self::Sign, Self::Encrypt]
@@ -37,14 +37,14 @@ impl SecurityLevel {
     }
 }
 
-/// What all nodes of a cluster share and nobody else knows. Made when the cluster is; travels in
-/// the cluster database. No certificate is involved (SEC-5).
+/// The shared secret of a cluster's nodes. It is created with the cluster and stored in the cluster
+/// database. No certificate is involved (SEC-5).
 #[derive(Clone, PartialEq, Eq, Default)]
 pub struct Secret(pub [u8; 32]);
 
 impl Secret {
-    /// The secret of a lab that is made from a passphrase: repeatable, and no secret to whoever
-    /// knows them. A cluster that is to keep one is made with 32 bytes of entropy instead.
+    /// Derives a lab's secret from a passphrase, so that runs are repeatable. Anyone who knows the
+    /// passphrase knows the secret; a real secret needs 32 bytes of entropy instead.
     #[must_use]
     pub fn from_passphrase(passphrase: &str) -> Self {
         use sha2::{Digest, Sha256};
@@ -58,7 +58,7 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// The two ends of a connection: who connects and who is connected to, each with its incarnation.
+/// The two ends of a connection, each with its incarnation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ends {
     /// The node that connects, and its incarnation.
@@ -68,7 +68,7 @@ pub struct Ends {
 }
 
 impl Ends {
-    /// The end that is not `me`.
+    /// Returns the end that is not `me`.
     #[must_use]
     pub fn peer(&self, me: NodeId) -> (NodeId, Incarnation) {
         if self.connector.0 == me {
@@ -85,7 +85,7 @@ impl Ends {
 pub enum Message {
     /// The acceptor asks for proof.
     Challenge { ends: Ends, nonce: [u8; 16] },
-    /// The connector proves itself and asks back.
+    /// The connector proves that it knows the secret, and challenges the acceptor.
     Answer {
         ends: Ends,
         /// The connector's node name.
@@ -93,7 +93,7 @@ pub enum Message {
         nonce: [u8; 16],
         proof: [u8; 32],
     },
-    /// The acceptor proves itself.
+    /// The acceptor proves that it knows the secret.
     Finish {
         ends: Ends,
         /// The acceptor's node name.
@@ -105,19 +105,19 @@ pub enum Message {
 /// Why a frame or a handshake was refused. It is dropped without an answer and counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum Refusal {
-    /// It is no frame of this version, or cut off.
+    /// It is not a frame of this version, or is truncated.
     #[error("it is not a frame of this version")]
     Malformed,
     /// It comes from a node with which there is no secured connection.
     #[error("its sender has no secured connection")]
     NoSession,
-    /// Its signature does not fit: it was changed on its way, or its sender does not know the key.
+    /// Its signature is wrong: it was modified in transit, or its sender does not know the key.
     #[error("its signature does not fit")]
     Tampered,
-    /// It was here before, or is too old to tell.
+    /// Its sequence number was received before, or is older than the replay window.
     #[error("it is a repetition")]
     Replayed,
-    /// It is protected less than this cluster demands.
+    /// Its security level is lower than the cluster's.
     #[error("it is protected less than SecurityLevel demands")]
     TooWeak,
     /// The node name in it is not that of its sender.
@@ -125,7 +125,7 @@ pub enum Refusal {
     WrongName,
 }
 
-/// What the security manager hears.
+/// An input of the security manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From the router: the cluster's settings, at start and whenever they change.
@@ -135,15 +135,15 @@ pub enum Input {
         level: SecurityLevel,
         names: BTreeMap<NodeId, String>,
     },
-    /// From host: secure the connection between these ends. The acceptor speaks first.
+    /// From host: secure the connection between these ends. The acceptor sends the first message.
     Secure { ends: Ends },
-    /// From host: nothing is expected of this handshake any more.
+    /// From host: cancel the handshake with this peer.
     Abandon { peer: NodeId },
     /// From the wire.
     Message { from: NodeId, message: Message },
 }
 
-/// What the security manager says.
+/// An output of the security manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To the peer, over every route there is.
@@ -153,7 +153,7 @@ pub enum Output {
         peer: NodeId,
         incarnation: Incarnation,
     },
-    /// To host and the event log: the peer could not prove itself.
+    /// To host and the event log: the peer has failed authentication.
     Refused { peer: NodeId, refusal: Refusal },
     /// To the facts: nodes with a secured connection.
     Publish { secured: NodeSet },

@@ -1,15 +1,15 @@
-//! The security manager: proof of who speaks, and protection of what is said (SEC-1 to SEC-7;
+//! The security manager: authenticates peers, and signs or encrypts their frames (SEC-1 to SEC-7;
 //! SecurityLevel, reference section 6.1).
 //!
-//! Duty: secure a connection by a handshake in which both ends prove that they know the cluster's
-//! secret, and sign or encrypt every frame that follows. A frame has its sender's node name inside
-//! as proof of validity. Frames that were changed, repeated, or protected less than the cluster
-//! demands are refused and counted. No certificates are involved. The handshake is a challenge and
-//! its answer both ways, proofs and keys by HKDF and HMAC-SHA-256.
+//! A connection begins with a mutual challenge and response, in which both ends prove that they
+//! know the cluster's secret. Proofs and keys are derived with HKDF and HMAC-SHA-256; no
+//! certificates are involved. Every later frame contains its sender's node name, and is signed or
+//! encrypted. Frames that were modified or replayed, or have too low a level, are refused and
+//! counted.
 //!
-//! Publishes which nodes have a secured connection. Deliberately not done here: whether a node may
-//! connect at all (host); heartbeats, which no key protects, so that they cost next to nothing;
-//! forward secrecy (whoever learns the cluster's secret can read what was recorded).
+//! It publishes the nodes that have a secured connection. Host decides whether a node may connect
+//! at all. Heartbeats are not protected, which keeps them cheap. There is no forward secrecy: the
+//! cluster's secret decrypts recorded traffic.
 
 mod channel;
 mod envelope;
@@ -32,7 +32,7 @@ pub use messages::{Ends, Input, Message, Output, Refusal, Secret, SecurityLevel}
 
 use crate::Context;
 
-/// A handshake under way, seen from one end.
+/// One end's state of a handshake in progress.
 #[derive(Clone, Debug)]
 struct Handshake {
     ends: Ends,
@@ -57,7 +57,7 @@ pub struct Security {
 }
 
 impl Security {
-    /// A manager that draws its nonces from `entropy`.
+    /// Creates a manager that derives its nonces from `entropy`.
     #[must_use]
     pub fn new(entropy: [u8; 32]) -> Self {
         Self {
@@ -73,19 +73,19 @@ impl Security {
         }
     }
 
-    /// How many frames and handshakes were refused, by reason.
+    /// Returns how many frames and handshakes were refused, by reason.
     #[must_use]
     pub fn refused(&self) -> &BTreeMap<Refusal, u64> {
         &self.refused
     }
 
-    /// Counts a refusal; whoever decodes what was opened may refuse it too.
+    /// Counts a refusal and returns it. Callers also use it for a body that they cannot decode.
     pub fn count(&mut self, refusal: Refusal) -> Refusal {
         *self.refused.entry(refusal).or_default() += 1;
         refusal
     }
 
-    /// 16 bytes that nobody can foresee who does not know the entropy; never the same twice.
+    /// Returns a nonce that is never repeated, and is unpredictable without the entropy.
     fn draw(&mut self) -> [u8; 16] {
         self.drawn += 1;
         let made = <Hmac<Sha256> as Mac>::new_from_slice(&self.entropy);
@@ -99,7 +99,7 @@ impl Security {
         self.names.get(&node).cloned().unwrap_or_default()
     }
 
-    /// What the proofs of a handshake are made from; the connector's nonce comes first.
+    /// Returns the transcript of a handshake with these nonces.
     fn transcript(&self, ends: &Ends, connector: [u8; 16], acceptor: [u8; 16]) -> Transcript {
         let mut facts = wire::Writer::default();
         self.cluster.encode(&mut facts);
@@ -137,7 +137,7 @@ impl Security {
         let (Message::Challenge { ends, .. }
         | Message::Answer { ends, .. }
         | Message::Finish { ends, .. }) = &message;
-        // A message of a handshake that is over or was never begun is late, not hostile.
+        // A message of an unknown handshake is late, not an attack, so it is not counted.
         let Some(handshake) = self.handshakes.get(&from).filter(|it| it.ends == *ends) else {
             return;
         };
@@ -164,7 +164,7 @@ impl Security {
         }
     }
 
-    /// As connector: prove knowledge of the secret and ask for the same.
+    /// As connector: answers a challenge, and sends a challenge in return.
     fn answer(
         &mut self,
         to: NodeId,
@@ -173,8 +173,8 @@ impl Security {
         out: &mut Outbox<Output>,
     ) {
         let ends = handshake.ends;
-        // Each challenge gets a nonce of its own, so that only the latest answer can be finished.
-        // Its keys are then the newest that the acceptor has.
+        // Each challenge gets its own nonce, so that only the latest answer can be completed. Its
+        // keys are then the newest that the acceptor has.
         let known = handshake.nonce.filter(|_| handshake.theirs == Some(theirs));
         let nonce = known.unwrap_or_else(|| self.draw());
         if known.is_none()
@@ -203,7 +203,7 @@ impl Security {
         out.push(Output::Send { to, message });
     }
 
-    /// As acceptor: verify the proof, give the own one, and use the new keys.
+    /// As acceptor: verifies the connector's proof, sends its own, and starts to use the new keys.
     fn finish(
         &mut self,
         from: NodeId,
@@ -231,7 +231,7 @@ impl Security {
         None
     }
 
-    /// As connector: verify the other end's proof and use the new keys.
+    /// As connector: verifies the acceptor's proof, and starts to use the new keys.
     fn finished(
         &mut self,
         from: NodeId,
@@ -260,12 +260,13 @@ impl Security {
         is_connector: bool,
         out: &mut Outbox<Output>,
     ) {
-        // The handshake is spent: the same answer again would make the same keys again, and with
-        // them the same numbers.
+        // A replayed answer would otherwise derive the same keys again, and reuse their sequence
+        // numbers.
         self.handshakes.remove(&peer);
         let link = self.links.entry(peer).or_default();
         link.peer_level = self.level;
-        // The acceptor has the keys before it proves itself.
+        // The acceptor has the keys before it sends its proof, so the connector knows that they are
+        // shared.
         link.add(
             incarnation,
             Channel::new(transcript, is_connector),
@@ -297,7 +298,8 @@ impl Manager for Security {
             } => {
                 (self.cluster, self.secret) = (cluster, secret);
                 self.level = level;
-                // An evicted node may still say that it ends.
+                // The names of evicted nodes are kept, because such a node may still announce its
+                // shutdown.
                 let evicted = std::mem::replace(&mut self.names, names);
                 for (node, name) in evicted {
                     self.names.entry(node).or_insert(name);
@@ -311,7 +313,7 @@ impl Manager for Security {
         }
     }
 
-    /// Host watches over the time.
+    /// Returns `None`: host has the timeouts of handshakes.
     fn deadline(&self) -> Option<Timestamp> {
         None
     }

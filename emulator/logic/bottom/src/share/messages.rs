@@ -1,14 +1,14 @@
-//! What the witness share's client hears and says, and what it asks of the file server.
+//! The inputs and outputs of the witness share's client, and its requests to the file server.
 
 use base::{IoId, WitnessLog};
 
 /// One operation on the witness share. The shell answers each exactly once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ShareRequest {
-    /// Open `witness.log` on this endpoint for this node alone; the other requests go to the file
-    /// that was opened last. The server breaks the hold of a node whose session it has lost.
+    /// Open `witness.log` on this endpoint exclusively. The other requests go to the file that was
+    /// opened last. The server breaks the lock of a node whose session it has lost.
     Lock(u8),
-    /// Read what was last written.
+    /// Read the file.
     Read,
     /// Write the file; only while locked.
     Write(WitnessLog),
@@ -16,20 +16,20 @@ pub enum ShareRequest {
     Unlock,
 }
 
-/// How an operation on the witness share ended.
+/// The result of an operation on the witness share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ShareOutcome {
     /// Locked, written or unlocked.
     Done,
-    /// What the file says; none for a new one.
+    /// The content of the file; `None` for a new file.
     Read(Option<WitnessLog>),
     /// Another node has the file open.
     Held,
-    /// The server did not answer, or the hold was broken.
+    /// The server did not answer, or the lock was broken.
     Unreachable,
 }
 
-/// What the client of the witness share hears.
+/// An input of the witness share's client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From witness: the share or cloud account that is the witness.
@@ -37,28 +37,26 @@ pub enum Input {
     /// From witness: get the lock, waiting ArbitrationDelay first unless this node owns the core
     /// group.
     Arbitrate { owns_core_group: bool },
-    /// From witness: give the lock back.
+    /// From witness: release the lock.
     Release,
-    /// From witness: write this (no copy of the database is kept on a share). Answered by
-    /// `Remembers` once the file has it.
+    /// From witness: write this to the file. Answered by `Remembers` once it is written.
     Remember(WitnessLog),
     /// From the shell.
     Done { io: IoId, outcome: ShareOutcome },
 }
 
-/// What the client of the witness share says.
+/// An output of the witness share's client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To the shell.
     Share { io: IoId, request: ShareRequest },
-    /// To witness: locked; `log` is what the file says.
+    /// To witness: the file is locked, and `log` is its content.
     Held { log: Option<WitnessLog> },
-    /// To witness: not to be had.
+    /// To witness: the lock could not be taken.
     Lost { unreachable: bool },
     /// To witness: a lock that was held is gone.
     Failed,
-    /// To witness: what the file says from now on while this node has it open; none: this node has
-    /// it open no longer.
+    /// To witness: the file's current content; `None` once this node no longer has the file open.
     Remembers { log: Option<WitnessLog> },
 }
 

@@ -1,8 +1,8 @@
 //! The client of a witness share: locks, reads and writes `witness.log` (reference section 4.1).
 //!
-//! Duty: hold the file for this node while it is the witness holder, keep what it says current, and
-//! notice when the hold is gone. Nodes that do not own the core group wait ArbitrationDelay before
-//! they try (reference section 5.2). No copy of the database is kept on a share.
+//! It keeps the file locked and up to date while this node holds the witness, and reports when the
+//! lock is lost. Nodes that do not own the core group wait ArbitrationDelay before they try to lock
+//! it (reference section 5.2). A share has no copy of the cluster database.
 
 mod messages;
 #[cfg(test)]
@@ -15,23 +15,23 @@ pub use messages::{Input, Output, ShareOutcome, ShareRequest};
 
 use crate::Context;
 
-/// How often a held share is read to see that it is still there: often enough for a node that is
-/// cut off to stop before the server gives the file to another one.
+/// How often the locked file is read to verify the lock. A node that is cut off has to stop before
+/// the server gives the file to another node.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// What this node wants of the file.
+/// This node's claim on the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 enum State {
-    /// Nothing.
+    /// Neither locked nor wanted.
     #[default]
     Idle,
-    /// To lock it, after the core group's owner had its chance.
+    /// Waiting for ArbitrationDelay, so that the owner of the core group can lock it first.
     Waiting,
-    /// To lock it.
+    /// Locking it.
     ExpectLock,
-    /// To read the tag of a file that is locked.
+    /// Reading the Paxos tag from the locked file.
     ExpectTag,
-    /// To keep it.
+    /// Locked by this node.
     Held,
 }
 
@@ -53,16 +53,16 @@ pub struct Share {
     next_io: u64,
     /// The server may hold the lock for this node.
     locked: bool,
-    /// What the file says, while it is this node's.
+    /// The file's content, while this node has it locked.
     remembered: Option<WitnessLog>,
-    /// What of that was told.
+    /// The content that was last reported by `Output::Remembers`.
     told: Option<WitnessLog>,
     unwritten: Option<WitnessLog>,
     timers: Timers<Timer, { Timer::COUNT }>,
 }
 
 impl Share {
-    /// A client that leaves the core group's owner `arbitration_delay` to go first.
+    /// Creates a client that gives the owner of the core group a head start of `arbitration_delay`.
     #[must_use]
     pub fn new(arbitration_delay: Duration) -> Self {
         Self {
@@ -79,7 +79,7 @@ impl Share {
         }
     }
 
-    /// Whether the file is this node's.
+    /// Returns whether this node has the file locked.
     #[must_use]
     pub fn is_held(&self) -> bool {
         self.state == State::Held
@@ -87,7 +87,7 @@ impl Share {
 
     fn arbitrate(&mut self, cx: &Context<'_>, first: bool) {
         match self.state {
-            // Asking again proves that the hold is still good.
+            // A repeated arbitration verifies that the lock is still ours.
             State::Held => self.state = State::ExpectLock,
             State::Waiting | State::ExpectLock | State::ExpectTag => {}
             State::Idle if first => self.state = State::ExpectLock,
@@ -99,7 +99,7 @@ impl Share {
         }
     }
 
-    /// What the old endpoint still answers says nothing about the new one.
+    /// Switches to another endpoint, and ignores the pending reply of the old one.
     fn configure(&mut self, endpoint: u8) {
         if std::mem::replace(&mut self.endpoint, endpoint) != endpoint {
             self.locked |= self.flight.take().is_some();
@@ -123,7 +123,8 @@ impl Share {
     ) {
         self.flight = None;
         match (request, outcome) {
-            // Nobody said that the lock is gone: try again later, or nobody else ever gets it.
+            // The server may still hold the lock for us. Without a retry no other node could get
+            // it.
             (ShareRequest::Unlock, ShareOutcome::Unreachable) => self.unlock_later(cx),
             (ShareRequest::Unlock, _) => self.locked = false,
             (_, ShareOutcome::Held) => {
@@ -169,7 +170,7 @@ impl Share {
         self.release();
     }
 
-    /// Asks for whatever the state wants next, one operation at a time.
+    /// Sends the next operation that the state requires, unless one is in flight.
     fn pump(&mut self, out: &mut Outbox<Output>) {
         if self.flight.is_some() {
             return;
@@ -191,7 +192,7 @@ impl Share {
         self.ask(request, out);
     }
 
-    /// Tells what the file says, if that is something else than before.
+    /// Reports the file's content if it has changed.
     fn tell(&mut self, out: &mut Outbox<Output>) {
         if self.told != self.remembered {
             self.told = self.remembered;
@@ -217,7 +218,8 @@ impl Manager for Share {
             Input::Arbitrate { owns_core_group } => self.arbitrate(cx, owns_core_group),
             Input::Configure { endpoint } => self.configure(endpoint),
             Input::Release => self.release(),
-            // Said before the file was given back: whoever has it next may know more.
+            // The request was made before the lock was released, and the next holder may have newer
+            // content.
             Input::Remember(_) if self.remembered.is_none() => {}
             Input::Remember(log) => self.unwritten = Some(log),
             Input::Done { io, outcome } => match self.flight {
@@ -240,8 +242,8 @@ impl Manager for Share {
         while let Some(timer) = self.timers.pop_due(cx.now.mono) {
             match timer {
                 Timer::Start if self.state == State::Waiting => self.state = State::ExpectLock,
-                // Through the open file: opening it again would work as well after another node has
-                // had it in between.
+                // Read through the open handle. Opening the file again would also succeed after
+                // another node has held it in between.
                 Timer::Check if self.state == State::Held && self.flight.is_none() => {
                     self.ask(ShareRequest::Read, out);
                 }

@@ -1,35 +1,36 @@
-//! Bytes of the two files: the checkpoint in CLUSDB, header and records in the log.
+//! The formats of the two files: the checkpoint in CLUSDB, and the header and records of the log.
 //!
-//! The checkpoint carries a serial number and the log names the checkpoint that it follows, so that
-//! a crash between replacing the one and emptying the other cannot apply records twice. Layout in
-//! docs/protocol/transaction-log.md.
+//! The checkpoint has a serial number, and the log names the checkpoint that it follows. So a crash
+//! between replacing the checkpoint and emptying the log cannot apply records twice. The layout is
+//! in docs/protocol/transaction-log.md.
 
 use wire::{Reader, checksum};
 
 const CHECKPOINT_MAGIC: [u8; 8] = *b"LACHKPT1";
 const LOG_MAGIC: [u8; 8] = *b"LATXLOG1";
 
-/// A file that is not what was written and not a torn tail either.
+/// The error for a file that is corrupt in another way than by an incomplete last record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Damaged;
 
-/// What a log file holds.
+/// The readable part of a log file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Scan {
     /// Whole records, oldest first.
     pub records: Vec<Vec<u8>>,
-    /// Length of header and whole records; anything behind is a torn tail.
+    /// Bytes of the header and the whole records. The rest is a torn tail: an incomplete last
+    /// write.
     pub whole: usize,
 }
 
-/// The content of CLUSDB for a checkpoint.
+/// Encodes a checkpoint as the content of CLUSDB.
 pub(super) fn checkpoint(serial: u64, content: &[u8]) -> Vec<u8> {
     let serial = serial.to_be_bytes();
     let sum = checksum(&[&serial, content]).to_be_bytes();
     [&CHECKPOINT_MAGIC, &serial[..], &sum, content].concat()
 }
 
-/// Serial and content of CLUSDB; none of a blank disk.
+/// Decodes CLUSDB into its serial number and content; `None` for an empty file.
 pub(super) fn read_checkpoint(file: &[u8]) -> Result<Option<(u64, Vec<u8>)>, Damaged> {
     if file.is_empty() {
         return Ok(None);
@@ -44,14 +45,14 @@ pub(super) fn read_checkpoint(file: &[u8]) -> Result<Option<(u64, Vec<u8>)>, Dam
     Ok(Some((u64::from_be_bytes(serial), content.to_vec())))
 }
 
-/// The content of an empty log that follows the checkpoint with this serial.
+/// Encodes an empty log that follows the checkpoint with this serial number.
 pub(super) fn log_header(serial: u64) -> Vec<u8> {
     let serial = serial.to_be_bytes();
     let sum = checksum(&[&serial]).to_be_bytes();
     [&LOG_MAGIC, &serial[..], &sum].concat()
 }
 
-/// The bytes that one record adds to the log.
+/// Encodes one record with its length and checksum.
 pub(super) fn record(content: &[u8]) -> Vec<u8> {
     let len = u32::try_from(content.len())
         .unwrap_or(u32::MAX)
@@ -60,8 +61,8 @@ pub(super) fn record(content: &[u8]) -> Vec<u8> {
     [&len, &sum, content].concat()
 }
 
-/// Reads a log that should follow checkpoint `serial`. `None` if it is void: absent, or left over
-/// from before that checkpoint.
+/// Reads a log that should follow checkpoint `serial`. Returns `None` if the log is empty, or is
+/// left over from an earlier checkpoint.
 pub(super) fn read_log(file: &[u8], serial: u64) -> Result<Option<Scan>, Damaged> {
     if file.is_empty() {
         return Ok(None);

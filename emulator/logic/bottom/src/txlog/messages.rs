@@ -1,4 +1,4 @@
-//! What the transaction log hears and says, and the requests it makes of the node's own disk.
+//! The inputs and outputs of the transaction log, and its requests to the node's own disk.
 
 use base::IoId;
 
@@ -12,7 +12,7 @@ pub enum FileName {
 }
 
 impl FileName {
-    /// The name on disk.
+    /// Returns the file's name on disk.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -38,7 +38,7 @@ pub enum DiskRequest {
 }
 
 impl DiskRequest {
-    /// The file that it is about.
+    /// Returns the file that the request is for.
     #[must_use]
     pub fn file(&self) -> FileName {
         let (Self::Read { file }
@@ -49,31 +49,31 @@ impl DiskRequest {
     }
 }
 
-/// How a disk operation ended.
+/// The result of a disk operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DiskOutcome {
     /// The content read.
     Read(Vec<u8>),
-    /// Done.
+    /// The write or sync succeeded.
     Done,
-    /// The disk refused: the file may hold any part of what was asked.
+    /// The operation failed. The file may contain any part of the data.
     Failed,
 }
 
-/// What the transaction log hears.
+/// An input of the transaction log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From database at start: read checkpoint and log.
     Open,
-    /// From database: keep this record; `Durable` answers with its number.
+    /// From database: append this record. Answered by `Durable`.
     Append { record: Vec<u8> },
-    /// From database: replace everything so far by this content.
+    /// From database: replace the checkpoint and all records with this content.
     Checkpoint { content: Vec<u8> },
     /// From the shell: one of our operations ended.
     DiskDone { io: IoId, outcome: DiskOutcome },
 }
 
-/// What the transaction log says.
+/// An output of the transaction log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To the shell.
@@ -84,19 +84,19 @@ pub enum Output {
         checkpoint: Option<Vec<u8>>,
         records: Vec<Vec<u8>>,
     },
-    /// To database, once after `Open`: the checkpoint or the log is damaged beyond a torn tail, or
-    /// the disk refuses to read. Nothing can be kept.
+    /// To database, once after `Open`: the checkpoint or the log is corrupt or cannot be read. The
+    /// log accepts no further input.
     Unreadable,
-    /// To database: the next `Append`, in order, is on disk.
+    /// To database: the oldest unanswered `Append` is on disk.
     Durable,
-    /// To database: the next `Checkpoint`, in order, is on disk and the log before it is void.
+    /// To database: the oldest unanswered `Checkpoint` is on disk, and the log was emptied.
     CheckpointDone,
-    /// To database: the disk refused; nothing after this can be kept.
+    /// To database: a disk operation has failed. The log accepts no further input.
     Failed,
 }
 
 impl Output {
-    /// What the cluster log shows of it.
+    /// Returns the row that the cluster log gets for this output, if any.
     #[must_use]
     pub fn diagnostic(&self) -> Option<base::Diagnostic> {
         match self {

@@ -1,13 +1,13 @@
 //! The transaction log under the cluster database (DM-6).
 //!
-//! Duty: keep records durably and in order, replace them by a checkpoint, and after a crash give
-//! back the checkpoint and every record that was acknowledged. Serves database; speaks to the
-//! shell's disk. A torn tail is cut off before anything is appended behind it, and what was read is
-//! synced before it counts: it may have been in the cache of a system that outlived the service.
-//! The first refusal of the disk ends it: what is on the medium is unknown from there on.
+//! It stores records durably and in order, and replaces them by a checkpoint on request. After a
+//! crash it returns the checkpoint and every record that was acknowledged. A torn tail is cut off
+//! before anything is appended. Recovered records are synced before they are returned, because they
+//! may have been only in the operating system's cache. The first disk error ends the log, since the
+//! content of the medium is unknown from then on.
 //!
-//! Deliberately not done here: knowing what a record means (database), more than one segment (a
-//! checkpoint empties the log), group commit (database has few records under way at a time).
+//! Records are opaque; the manager database interprets them. There is one segment, which a
+//! checkpoint empties, and no group commit, because few records are pending at a time.
 
 mod format;
 mod messages;
@@ -25,36 +25,35 @@ pub use messages::{DiskOutcome, DiskRequest, FileName, Input, Output};
 
 use crate::Context;
 
-/// The content of a CLUSDB file whose checkpoint is `content`, as setup leaves it on a node's disk
-/// before the first start. There is no log file beside it yet.
+/// Returns a CLUSDB file whose checkpoint is `content`, as setup writes it to a node's disk before
+/// the first start. It needs no log file.
 #[must_use]
 pub fn image(content: &[u8]) -> Vec<u8> {
     format::checkpoint(1, content)
 }
 
-/// What the log waits for.
+/// The phase of the log.
 #[derive(Clone, Debug, Default)]
 enum State {
-    /// For `Open`.
+    /// Waiting for `Open`.
     #[default]
     Closed,
-    /// For both files.
+    /// Reading both files.
     ExpectFiles {
         hive: Option<Vec<u8>>,
         log: Option<Vec<u8>>,
     },
-    /// For the torn or void log to be replaced, or for the whole one to be synced, then to say
-    /// this.
+    /// Replacing a torn or outdated log, or syncing an intact one. This output follows.
     ExpectRepair(Output),
-    /// For work.
+    /// Accepting records and checkpoints.
     Ready,
-    /// For the new checkpoint to be on disk, then for the log to be emptied. Appends wait.
+    /// Writing a new checkpoint, then emptying the log. Appends wait.
     ExpectCheckpoint,
-    /// For nothing: the disk has refused.
+    /// A disk operation has failed.
     Failed,
 }
 
-/// Why an operation is under way.
+/// The purpose of a disk operation in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Purpose {
     ReadHive,
@@ -70,7 +69,7 @@ enum Purpose {
 #[derive(Clone, Debug, Default)]
 pub struct Txlog {
     state: State,
-    /// Serial of the checkpoint on disk or on its way there; 0 on a blank disk.
+    /// The serial number of the checkpoint that is on disk or being written; 0 on a blank disk.
     serial: u64,
     next_io: u64,
     flights: BTreeMap<IoId, Purpose>,
@@ -141,7 +140,7 @@ impl Txlog {
                 out.push(Output::CheckpointDone);
             }
             (Purpose::Append, DiskOutcome::Done) => {}
-            // The shell answered something else than was asked.
+            // The kind of the result does not fit the request.
             (_, DiskOutcome::Read(_) | DiskOutcome::Done) => self.fail(out),
         }
     }
@@ -209,14 +208,14 @@ impl Txlog {
         self.waiting.clear();
     }
 
-    /// Whether the next record waits for the one before it. The disk may refuse one write and take
-    /// the next, and a log that lacks a record in the middle cannot be replayed.
+    /// Returns whether the next record has to wait for the previous one. The disk may fail one
+    /// write and accept the next, and a log with a gap cannot be replayed.
     fn awaits_append(&self) -> bool {
         matches!(self.waiting.front(), Some(Input::Append { .. }))
             && self.flights.values().any(|it| *it == Purpose::Append)
     }
 
-    /// Does what came in, unless a checkpoint is being taken.
+    /// Starts the queued records and checkpoints, unless a checkpoint is being written.
     fn work(&mut self, out: &mut Outbox<Output>) {
         while matches!(self.state, State::Ready) && !self.awaits_append() {
             match self.waiting.pop_front() {

@@ -1,4 +1,4 @@
-//! A node's disk for tests: keeps what was synced, and tears what was not when power fails.
+//! A model of a node's disk for tests. At a power failure it keeps synced data and tears the rest.
 //!
 //! Built for tests of this crate and, by feature `disk-model`, of the crates above.
 
@@ -6,16 +6,16 @@ use std::collections::BTreeMap;
 
 use super::{DiskOutcome, DiskRequest, FileName};
 
-/// Two files, performed on in the order of the requests.
+/// The two files of the cluster database. Requests are performed in order.
 #[derive(Clone, Debug, Default)]
 pub struct DiskModel {
-    /// Content as a running node reads it.
+    /// The content of each file as a running node reads it.
     pub files: BTreeMap<FileName, Vec<u8>>,
-    /// How much of each file outlives a crash.
+    /// The bytes of each file that survive a crash.
     pub synced: BTreeMap<FileName, usize>,
-    /// Refuses everything.
+    /// Whether every request fails.
     pub refuses: bool,
-    /// Planted fault: says that it synced and did not.
+    /// A planted fault: syncs are acknowledged and not performed.
     pub lies: bool,
 }
 
@@ -45,8 +45,8 @@ impl DiskModel {
         DiskOutcome::Done
     }
 
-    /// What a power failure leaves: what was synced, and `kept` bytes (modulo what there is) of the
-    /// rest, the last of them rotten by `rot`.
+    /// Simulates a power failure. Each file keeps its synced bytes, and `kept` of the unsynced
+    /// ones, modulo their number plus one. The last unsynced byte that is kept is XORed with `rot`.
     #[must_use]
     pub fn crash(mut self, kept: usize, rot: u8) -> Self {
         for (file, content) in &mut self.files {
