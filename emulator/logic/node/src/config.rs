@@ -1,4 +1,4 @@
-//! What a node knows before it reads its database.
+//! The local configuration of a node, which is known before the cluster database is read.
 
 use std::sync::Arc;
 
@@ -6,30 +6,31 @@ use base::{Defaults, DiskId, Generation, NetworkId, NodeId, StartMode};
 use middle::database::Checkpoint;
 use top::rcm::model::Model;
 
-/// What a node knows from its own machine; everything cluster-wide comes from the hive.
+/// The settings of one machine. Cluster-wide settings come from the hive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeConfig {
     /// This node's number in the cluster.
     pub me: NodeId,
-    /// Cluster networks that this machine has an interface on, all links up.
+    /// The cluster networks on which this machine has an interface. All links start up.
     pub interfaces: Vec<NetworkId>,
-    /// Clustered disks from which this machine mounts a file system while it has them online.
+    /// The clustered disks whose file system this machine mounts while they are online.
     pub file_systems: Vec<DiskId>,
-    /// The release that this node runs. Whether the cluster behaves like it is for its functional
-    /// level to say, which is in the hive.
+    /// The Windows release that this node runs. The cluster's behaviour depends on the functional
+    /// level in the hive instead.
     pub generation: Generation,
-    /// How an administrator starts the service.
+    /// The mode in which the administrator starts the service.
     pub start: StartMode,
-    /// Whether every health check is noted, for cases about their timing.
+    /// Whether every health check emits a notice. Timing cases need this.
     pub trace_polls: bool,
-    /// Documented timing of the node's generation, with what the lab file overrides.
+    /// The documented timeouts of the node's release, with the lab file's overrides.
     pub defaults: Defaults,
-    /// Saves time and memory, and has no other effect.
+    /// The initial database, already parsed. This is only a cache.
     pub setup: Option<SetupDatabase>,
 }
 
-/// The cluster database as setup has written it, decoded and parsed once for all nodes of a
-/// simulation. A node uses it only as far as its own disk holds the same.
+/// The initial cluster database, parsed once and shared by all nodes of a simulation.
+///
+/// A node uses it only if the database on its own disk is identical.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SetupDatabase {
     pub(crate) checkpoint: Arc<Checkpoint>,
@@ -37,7 +38,7 @@ pub struct SetupDatabase {
 }
 
 impl SetupDatabase {
-    /// Parses the groups and resources of a checkpoint; nothing if they are invalid.
+    /// Parses the groups and resources of a checkpoint. Returns `None` if they are invalid.
     #[must_use]
     pub fn parse(checkpoint: Checkpoint) -> Option<Self> {
         let model = Arc::new(Model::read(checkpoint.hive()).ok()?);

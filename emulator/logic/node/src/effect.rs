@@ -1,4 +1,4 @@
-//! What a node wants done outside, and what the shell promises for each.
+//! The I/O that a node requests, with the guarantees that the shell must give.
 
 use base::{DiskId, HaltReason, HostId, IoId, NetworkId, NodeSet, Notice, RequestId};
 use bottom::clusdisk::FileSystemRequest;
@@ -9,49 +9,50 @@ use top::rcm::HostCommand;
 
 use crate::Frame;
 
-/// One thing to do outside.
+/// An action that the shell performs for the node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Send a datagram to each node of `to`. The shell may lose, delay, repeat and reorder it.
+    /// Sends a datagram to each node in `to`. The shell may lose, delay, duplicate or reorder it.
     Send {
         network: NetworkId,
         to: NodeSet,
         frame: Frame,
     },
-    /// Work on the node's own disk: in order per file, exactly one `Event::Disk` per `io` while
-    /// the process lives.
+    /// Accesses the node's local disk. Requests complete in order per file, with exactly one
+    /// `Event::Disk` per `io` unless the process ends.
     Disk { io: IoId, request: DiskRequest },
-    /// Reset a unit (LOGICAL UNIT RESET): exactly one `Event::Scsi` per `io`, `Good` without data
-    /// when it was done.
+    /// Sends LOGICAL UNIT RESET. Completes with exactly one `Event::Scsi` per `io`, which is `Good`
+    /// without data on success.
     ScsiReset {
-        /// Its id.
+        /// The request id, which the completion repeats.
         io: IoId,
-        /// The unit.
+        /// The disk to reset.
         disk: DiskId,
     },
-    /// Send a SCSI command: exactly one `Event::Scsi` per `io`.
+    /// Sends a SCSI command. Completes with exactly one `Event::Scsi` per `io`.
     Scsi {
         io: IoId,
         disk: DiskId,
         command: scsi::Command,
     },
-    /// Work on the file system of a disk in [`crate::NodeConfig::file_systems`], in order per disk.
+    /// Accesses the file system of a disk in [`crate::NodeConfig::file_systems`]. Requests complete
+    /// in order per disk.
     FileSystem {
         disk: DiskId,
         request: FileSystemRequest,
     },
-    /// Work on the witness share: exactly one `Event::Share` per `io`.
+    /// Accesses the witness share. Completes with exactly one `Event::Share` per `io`.
     Share { io: IoId, request: ShareRequest },
-    /// Ask a resource host: at most once; an answer, `Exited`, or silence if it hangs.
+    /// Sends a command to a resource host, at most once. The host replies, reports `Exited`, or
+    /// stays silent if it hangs.
     Host { host: HostId, command: HostCommand },
-    /// Answer an administrator: delivered at most once.
+    /// Replies to an administrator's command, at most once.
     Reply {
         request: RequestId,
         reply: AdminReply,
     },
-    /// For the event log, tests and traces.
+    /// Reports a notice to the event log, tests and traces.
     Notice(Notice),
-    /// The cluster service ends: no later effect is performed, and the process and its resource
-    /// hosts end.
+    /// Ends the cluster service and its resource hosts. No later effect is performed.
     Halt(HaltReason),
 }

@@ -1,4 +1,4 @@
-//! What reaches a node from outside.
+//! The inputs of a node.
 
 use base::{DiskId, EntryScripts, HostId, IoId, NetworkId, NodeId, RequestId};
 use bottom::share::ShareOutcome;
@@ -8,7 +8,7 @@ use top::rcm::HostReport;
 
 use crate::Frame;
 
-/// Something that happened outside. Time passing is not an event: see `Node::advance`.
+/// An input from the shell. For timers, call `Node::advance` instead.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// A datagram arrived on a network.
@@ -17,30 +17,30 @@ pub enum Event {
         from: NodeId,
         frame: Frame,
     },
-    /// An operation on the node's own disk ended.
+    /// A request to the node's local disk completed.
     Disk { io: IoId, outcome: DiskOutcome },
-    /// A SCSI command ended.
+    /// A SCSI command completed.
     Scsi { io: IoId, outcome: scsi::Outcome },
-    /// A request for the file system of a clustered disk ended.
+    /// A request to the file system of a clustered disk completed.
     FileSystem { disk: DiskId, io: IoId, ok: bool },
-    /// An operation on the witness share ended.
+    /// A request to the witness share completed.
     Share { io: IoId, outcome: ShareOutcome },
-    /// An interface of this machine changed its link.
+    /// The link of a network interface went up or down.
     Interface { network: NetworkId, up: bool },
-    /// A network has hosts outside the cluster and none answers this machine's pings (`silent`), or
-    /// one does again.
+    /// All hosts outside the cluster on a network stopped answering pings (`silent`), or one
+    /// answers again.
     OutsideHosts { network: NetworkId, silent: bool },
-    /// A resource host reported.
+    /// A resource host sent a report.
     Host { host: HostId, report: HostReport },
-    /// The faults of entry points that no resource host can play have changed: those of disks and
-    /// witnesses, and I/O that is stuck. A new incarnation has none.
+    /// Replaces the injected faults that the service simulates itself, without a resource host:
+    /// entry-point faults of disks and witnesses, and stuck I/O. A restarted service has none.
     Faults(EntryScripts),
-    /// An administrator asked for something. The id is unique in the cluster; a client that got no
-    /// answer may ask any member again with the same one.
+    /// An administrator sent a command. The request id is unique in the cluster, so a client may
+    /// retry on any member with the same id.
     Admin {
         request: RequestId,
         command: AdminCommand,
     },
-    /// The service control manager asks the cluster service to stop: groups move away first.
+    /// The service control manager requests a stop. The node moves its groups away first.
     Stop,
 }

@@ -1,4 +1,4 @@
-//! What nodes say to each other: the union of all managers' messages.
+//! The messages between nodes, of all managers.
 
 use std::sync::Arc;
 
@@ -11,20 +11,21 @@ use top::{eventlog, rcm};
 /// One datagram between two nodes. Cheap to clone.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Frame {
-    /// netft's heartbeat or its reply.
+    /// A heartbeat or a heartbeat reply.
     Heartbeat(Heartbeat),
-    /// membership's gossip and regroup.
+    /// A gossip or regroup message of the membership manager.
     Membership(Arc<membership::Message>),
-    /// messaging's conversations within a view.
+    /// A segment of reliable messaging within a view.
     Segment(Segment<Payload>),
-    /// host's opening of a connection.
+    /// A message of the host manager that opens a connection.
     Host(Arc<host::Message>),
-    /// security's handshake.
+    /// A message of the security handshake.
     Security(Arc<security::Message>),
 }
 
 impl Frame {
-    /// Whether it needs no secured connection: heartbeats, and what makes a connection.
+    /// Returns whether the frame is sent without a secured connection, as heartbeats and connection
+    /// setup are.
     #[must_use]
     pub fn is_open(&self) -> bool {
         match self {
@@ -34,7 +35,7 @@ impl Frame {
     }
 }
 
-/// What messaging carries.
+/// A message that reliable messaging delivers to a manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payload {
     /// Between global update managers.

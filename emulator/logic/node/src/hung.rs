@@ -64,7 +64,8 @@ impl Node {
             .filter(|_| self.halted.is_none())
     }
 
-    /// The service's own time stands still, so that it notices its pause when it goes on.
+    /// Runs `call` at `now` and then restores the service's clock, so that the service detects the
+    /// pause when it resumes.
     fn run_disk_driver(&mut self, now: Now, call: impl FnOnce(&mut Self)) {
         if self.halted.is_some() {
             return;
@@ -78,7 +79,7 @@ impl Node {
             }
         }
         self.now = paused_at;
-        // The service takes what has waited as soon as it runs again.
+        // Queued outputs are due as soon as the service resumes.
         self.deadline = self.deadline.into_iter().chain([now.mono]).min();
     }
 }

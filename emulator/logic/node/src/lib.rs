@@ -1,8 +1,10 @@
-//! One node: the managers of all tiers, the facts between them and the router that carries every
-//! output to its reader.
+//! One cluster node as a state machine without I/O.
 //!
-//! The driving rule: after any call, drain [`Node::effects`] to the end, then sleep until
-//! [`Node::deadline`] or the next event.
+//! [`Node`] owns the managers of the `bottom`, `middle` and `top` crates, their shared facts, and
+//! the router that delivers each manager's outputs to other managers. The simulator and the real
+//! process drive the same type. Start reading at `machine.rs`; `route/mod.rs` has the router.
+//!
+//! After every call, drain [`Node::effects`], then wait until [`Node::deadline`] or the next event.
 
 mod codec;
 mod config;

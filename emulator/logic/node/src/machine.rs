@@ -1,4 +1,4 @@
-//! The node as a value: events in, effects out.
+//! The [`Node`] type, which takes events and returns effects.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -79,14 +79,14 @@ pub struct Node {
     pub(crate) eventlog: Slot<EventLog>,
     pub(crate) hops: VecDeque<Hop>,
     pub(crate) effects: Vec<Effect>,
-    /// Managers check their invariants after every call.
+    /// Whether managers check their invariants after every call.
     pub(crate) asserts: bool,
     pub(crate) deadline: Option<Timestamp>,
     pub(crate) halted: Option<HaltReason>,
 }
 
 impl Node {
-    /// Starts the cluster service in a new incarnation. `entropy` seeds everything random in it.
+    /// Starts a new incarnation of the cluster service. `entropy` seeds its random numbers.
     #[must_use]
     pub fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self {
         let me = config.me;
@@ -141,13 +141,13 @@ impl Node {
         node
     }
 
-    /// From now on every manager checks its invariants after each call and panics if one is broken,
-    /// as it always does in a debug build.
+    /// Makes every manager check its invariants after each call and panic on a violation. Debug
+    /// builds always do this.
     pub fn enable_assertions(&mut self) {
         self.asserts = true;
     }
 
-    /// Takes in one event.
+    /// Processes one event.
     pub fn handle(&mut self, now: Now, event: Event) {
         if self.halted.is_some() {
             return;
@@ -159,7 +159,7 @@ impl Node {
             frame: Frame::Heartbeat(heartbeat),
         } = event
         {
-            // Nearly all events are heartbeats, and nearly none of them changes anything.
+            // Most events are heartbeats that change nothing, so skip the router for them.
             self.heartbeat(network, from, heartbeat);
             if self.hops.is_empty() {
                 return;
@@ -170,8 +170,10 @@ impl Node {
         self.settle();
     }
 
-    /// Takes in a heartbeat that brings no news: no effect follows, and the deadline stays. Nothing
-    /// for any other, which goes to [`Self::handle`]; that takes these as well, more slowly.
+    /// Processes a heartbeat that causes no effect and leaves the deadline unchanged.
+    ///
+    /// Returns `None` for any other heartbeat, which the caller must pass to [`Self::handle`]. This
+    /// is only a fast path: `handle` accepts all heartbeats.
     #[inline]
     pub fn routine(
         &mut self,
@@ -186,7 +188,7 @@ impl Node {
         }
     }
 
-    /// Runs everything that is due at `now`; calling it early or twice does nothing.
+    /// Runs the timers that are due at `now`. An early or repeated call does nothing.
     pub fn advance(&mut self, now: Now) {
         if self.halted.is_some() {
             return;
@@ -198,8 +200,10 @@ impl Node {
         }
     }
 
-    /// A deadline that has long passed shows a pause. The managers hear of it before the events
-    /// that have waited, which could let a view open or a resource start.
+    /// Sets the clock and reports a missed deadline, which shows that the process was paused.
+    ///
+    /// The managers must learn of the pause before they see queued events, because those could open
+    /// a view or start a resource.
     fn set_time(&mut self, now: Now) {
         let before = std::mem::replace(&mut self.now, now).mono;
         if let Some(due) = self.deadline.filter(|due| *due < now.mono) {
@@ -211,19 +215,19 @@ impl Node {
         }
     }
 
-    /// When `advance` should next be called. Ask again after every `handle` and `advance`.
+    /// Returns when `advance` must next be called. Every `handle` and `advance` may change it.
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
         self.deadline
     }
 
-    /// Everything that the node wants done, oldest first. Drain it after every call.
+    /// Drains the pending effects, oldest first. Call it after every other call.
     pub fn effects(&mut self) -> impl Iterator<Item = Effect> + '_ {
         self.effects.drain(..)
     }
 
-    /// As [`Self::effects`], all at once and without moving each: `into` gets what there is and
-    /// gives its room for what comes next.
+    /// Appends all pending effects to `into`. Swaps the buffers if `into` is empty, which is faster
+    /// than [`Self::effects`].
     pub fn swap_effects(&mut self, into: &mut Vec<Effect>) {
         if into.is_empty() {
             std::mem::swap(into, &mut self.effects);
@@ -232,19 +236,19 @@ impl Node {
         }
     }
 
-    /// Why the service ended, if it has.
+    /// Returns why the service ended, or `None` if it is running.
     #[must_use]
     pub fn halted(&self) -> Option<HaltReason> {
         self.halted
     }
 
-    /// Where the quorum of its view stands.
+    /// Returns the quorum state of the node's current view.
     #[must_use]
     pub fn quorum(&self) -> QuorumState {
         self.middle.quorum
     }
 
-    /// The node's state as plain data.
+    /// Returns a snapshot of the node's state.
     #[must_use]
     pub fn snapshot(&self) -> NodeSnapshot {
         let facts = &self.middle;
@@ -303,7 +307,7 @@ impl Node {
         standings
     }
 
-    /// Says something; what has an event number goes into the event log as well.
+    /// Emits a notice, and adds it to the event log if it has an event id.
     pub(crate) fn notice(&mut self, notice: Notice) {
         if notice.event_id().is_some() {
             let input = top::eventlog::Input::Noticed(notice.clone());
@@ -312,10 +316,10 @@ impl Node {
         self.effects.push(Effect::Notice(notice));
     }
 
-    /// Ends the service: nothing is done after this.
+    /// Ends the service. The node ignores all later input.
     pub(crate) fn halt(&mut self, reason: HaltReason) {
-        // The others may be stopping as well or out of reach, and quorum is gone before this node
-        // is through: it was told to end, and stays away.
+        // A stopping node can lose quorum if the others stop too or are unreachable. Report a
+        // normal stop, so that the service is not restarted.
         let lost = matches!(
             reason,
             HaltReason::QuorumLost | HaltReason::RemovedFromMembership
@@ -330,7 +334,7 @@ impl Node {
         }
     }
 
-    /// Routes until nobody has anything to say, then finds the next deadline.
+    /// Routes all queued outputs, then computes the next deadline.
     fn settle(&mut self) {
         self.route();
         self.deadline = if self.halted.is_some() {

@@ -14,54 +14,56 @@ use middle::object::GroupRow;
 use middle::quorum::Tally;
 use top::eventlog::EventRecord;
 
-/// What a node is and knows, at one instant.
+/// The state of one node at one instant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeSnapshot {
-    /// The node.
+    /// The node's id.
     pub node: NodeId,
-    /// Its incarnation.
+    /// The incarnation of its cluster service.
     pub incarnation: Incarnation,
-    /// The release that it runs.
+    /// The Windows release that the node runs.
     pub version: Generation,
-    /// Up, paused or joining; a node that does not run has no snapshot.
+    /// Up, paused or joining. A stopped node has no snapshot.
     pub state: NodeState,
-    /// Nodes that are isolated or quarantined, as all members have it; this node itself, if it was
-    /// not let in because of that.
+    /// The nodes that the cluster has isolated or quarantined. Includes this node if its join was
+    /// refused because of quarantine.
     pub standings: BTreeMap<NodeId, NodeStanding>,
-    /// The nodes that answer its heartbeats, and itself.
+    /// This node and the nodes that answer its heartbeats.
     pub reachable: NodeSet,
-    /// The view it is in.
+    /// The id and the members of the current view.
     pub view: Option<(ViewId, NodeSet)>,
     /// Whether that view has quorum.
     pub quorum: QuorumState,
-    /// The last count of votes.
+    /// The latest vote count.
     pub tally: Option<Tally>,
-    /// The view is open: updates flow.
+    /// Whether the view is open for global updates.
     pub ready: bool,
-    /// Who may send updates.
+    /// The node that holds the global update lock.
     pub lock_owner: Option<NodeId>,
-    /// Tag of the committed replica.
+    /// The Paxos tag of the committed replica.
     pub tag: PaxosTag,
-    /// Number of the last applied update.
+    /// The number of the last applied update.
     pub applied: u64,
-    /// The committed hive, shared.
+    /// The committed hive.
     pub hive: Arc<Hive>,
-    /// Owners by the committed table.
+    /// The committed owner and state of each group.
     pub groups: SharedMap<GroupId, GroupRow>,
-    /// What this node's own resource control manager runs.
+    /// The states of the resources that this node runs.
     pub running: SharedMap<ResourceId, ResourceState>,
-    /// Its event log, other members' events included; oldest first.
+    /// The event log, oldest first, including events replicated from other members.
     pub events: Arc<Vec<EventRecord>>,
-    /// Disks whose reservation this node believes to hold.
+    /// The disks whose reservation this node believes it holds.
     pub disks: Vec<DiskId>,
-    /// This node believes to hold the witness: its disk's reservation or the lock on its share.
+    /// Whether this node believes it holds the witness disk's reservation or the witness share's
+    /// lock.
     pub witness_held: bool,
-    /// Networks that are not up, as all members have them.
+    /// The networks that are not up, in the cluster's committed state.
     pub networks: BTreeMap<NetworkId, NetworkState>,
-    /// Interfaces that are not up, as all members have them.
+    /// The interfaces that are not up, in the cluster's committed state.
     pub interfaces: BTreeMap<(NodeId, NetworkId), InterfaceState>,
     /// How this node reaches each cluster shared volume.
     pub volumes: BTreeMap<DiskId, VolumeFact>,
-    /// It has the copy on the witness disk loaded: the hive `0.Cluster` (reference section 7).
+    /// Whether the witness disk's copy of the database is loaded as the hive `0.Cluster` (reference
+    /// section 7).
     pub witness_hive: bool,
 }

@@ -1,8 +1,7 @@
-//! The virtual adapter's way through a node: packets to datagrams and back.
+//! Tunnels the virtual adapter's packets over the cluster networks.
 //!
-//! Duty: the shell gives what it reads from the adapter to `tunnel` and what it hears of others to
-//! `untunnel`; between them is the network driver's choice of a network. Nothing here is an event,
-//! because nothing of it changes the node. Serves TM-6.
+//! The shell passes outgoing packets to `tunnel`, which chooses the network, and incoming datagrams
+//! to `untunnel`. Packets are not events because they never change the node's state. Serves TM-6.
 
 use base::{NetworkId, NodeId};
 use bottom::netft::tunnel::{self, VirtualAdapter};
@@ -10,26 +9,28 @@ use bottom::netft::tunnel::{self, VirtualAdapter};
 use crate::Node;
 
 impl Node {
-    /// The addresses that this node's virtual adapter is to have.
+    /// Returns the addresses of this node's virtual adapter.
     #[must_use]
     pub fn virtual_adapter(&self) -> VirtualAdapter {
         VirtualAdapter::of(self.config.me)
     }
 
-    /// The network with the lowest metric whose route to `peer` is up.
+    /// Returns the network with the lowest metric whose route to `peer` is up.
     #[must_use]
     pub fn best_route(&self, peer: NodeId) -> Option<NetworkId> {
         self.netft.manager.best_route(peer)
     }
 
-    /// Who coordinates a shared volume, for the I/O that the shell redirects there.
+    /// Returns this node's role for a shared volume, which tells the shell where to redirect I/O.
     #[must_use]
     pub fn volume_role(&self, disk: base::DiskId) -> Option<bottom::csvfs::Role> {
         self.csvfs.manager.role(disk)
     }
 
-    /// The datagram for a packet that this machine sends through its virtual adapter: on which
-    /// network, to whom, what. Nothing when it is for nobody, or no route to them is up.
+    /// Wraps a packet from the virtual adapter, and returns the network, the receiver and the
+    /// datagram.
+    ///
+    /// Returns `None` if the packet is not addressed to a node or no route to that node is up.
     #[must_use]
     pub fn tunnel(&self, packet: &[u8]) -> Option<(NetworkId, NodeId, Vec<u8>)> {
         let (me, to) = (self.config.me, tunnel::receiver(packet)?);
@@ -37,7 +38,8 @@ impl Node {
         Some((network, to, tunnel::wrap(me, to, packet)))
     }
 
-    /// The packet that a datagram brings to this machine's virtual adapter, if it does.
+    /// Unwraps the packet in a datagram. Returns `None` if the datagram has no packet for this
+    /// node.
     #[must_use]
     pub fn untunnel<'d>(&self, datagram: &'d [u8]) -> Option<&'d [u8]> {
         tunnel::unwrap(self.config.me, datagram)

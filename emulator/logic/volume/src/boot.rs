@@ -1,25 +1,25 @@
-//! The boot sector of a FAT volume: where its tables and its root are. Everything in it is checked
-//! before it is used, because the block may hold anything.
+//! Parses the boot sector of a FAT volume. Every field is validated, because the block may contain
+//! arbitrary data.
 
 use crate::number;
 use crate::table::Partition;
 
-/// Bytes of a directory entry.
+/// The size of a directory entry in bytes.
 pub(crate) const ENTRY_BYTES: u32 = 32;
 
-/// Clusters from which on a volume is FAT16, and FAT32.
+/// The smallest number of clusters of a FAT32 volume.
 const CLUSTERS_FAT32_MIN: u32 = 65_525;
 
-/// Where the root directory is.
+/// The location of the root directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
-    /// FAT12 and FAT16: so many blocks from this one of the disk on.
+    /// FAT12 and FAT16: a fixed range of disk blocks.
     Region { lba: u64, blocks: u32 },
     /// FAT32: a chain that begins with this cluster.
     Chain { cluster: u32 },
 }
 
-/// What the boot sector says, in blocks of the disk.
+/// The layout of a FAT volume, in disk blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Boot {
     pub(crate) root: Place,
@@ -31,8 +31,8 @@ pub(crate) struct Boot {
 }
 
 impl Boot {
-    /// Reads the boot sector of the volume in `partition`. `None` if this is no FAT volume that
-    /// fits there.
+    /// Parses the boot sector of `partition`. Returns `None` unless it describes a FAT volume that
+    /// fits the partition.
     pub(crate) fn parse(block: &[u8], partition: Partition, block_bytes: u32) -> Option<Self> {
         let sector_bytes = number(block, 11, 2);
         let cluster_blocks = number(block, 13, 1);
@@ -75,12 +75,12 @@ impl Boot {
         })
     }
 
-    /// Whether the volume has this cluster.
+    /// Returns whether `cluster` is a data cluster of the volume.
     fn has(&self, cluster: u32) -> bool {
         cluster >= 2 && cluster - 2 < self.clusters
     }
 
-    /// First block of a cluster, and how many it has. `None` for a cluster the volume has not.
+    /// Returns the first block and the block count of a cluster, or `None` if it is out of range.
     pub(crate) fn cluster(&self, cluster: u32) -> Option<(u64, u32)> {
         self.has(cluster).then(|| {
             let before = u64::from(cluster - 2) * u64::from(self.cluster_blocks);
@@ -88,7 +88,8 @@ impl Boot {
         })
     }
 
-    /// The block that holds a cluster's place in the first table of a FAT32 volume, and where.
+    /// Returns the block and the byte offset of a cluster's entry in the first FAT of a FAT32
+    /// volume.
     pub(crate) fn link(&self, cluster: u32) -> (u64, usize) {
         let offset = u64::from(cluster) * 4;
         let bytes = u64::from(self.block_bytes);
@@ -97,7 +98,7 @@ impl Boot {
     }
 }
 
-/// The short field of a pair, or the long one where the short is zero.
+/// Returns the 16-bit field, or the 32-bit field if the 16-bit one is zero.
 fn either(short: u32, long: u32) -> u32 {
     if short == 0 { long } else { short }
 }

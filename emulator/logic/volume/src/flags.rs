@@ -1,24 +1,23 @@
 //! The state flags in the boot sector of a volume.
 //!
-//! FAT knows two: one for a volume that somebody has mounted, and one for a volume whose medium
-//! gave trouble. The second stands for what Windows Server calls the dirty bit: it is set where
-//! something was found to be wrong, not by every loss of power, and the next mount has the volume
-//! checked (reference section 2.1).
+//! FAT has one flag for a mounted volume and one for media errors. The second models the dirty bit
+//! of Windows Server: detected corruption sets it, a power loss alone does not, and the next mount
+//! checks the volume (reference section 2.1).
 
 use crate::Piece;
 
-/// Place of the flags: on FAT32, and on FAT12 or FAT16.
+/// The byte offset of the flags on FAT32. FAT12 and FAT16 use `FLAGS`.
 const FLAGS_FAT32: usize = 0x41;
 const FLAGS: usize = 0x25;
 const IN_USE: u8 = 1;
 const CORRUPT: u8 = 2;
 
-/// Marks a boot sector as that of a volume in use, or as cleanly left.
+/// Sets or clears the flag that marks the volume as mounted.
 pub fn mark_in_use(boot: &mut [u8], in_use: bool) {
     mark(boot, IN_USE, in_use);
 }
 
-/// Whether the boot sector says that somebody had the volume mounted and did not leave it cleanly.
+/// Returns whether the volume was mounted and not cleanly unmounted.
 #[must_use]
 pub fn is_in_use(boot: &[u8]) -> bool {
     has(boot, IN_USE)
@@ -29,14 +28,14 @@ pub fn mark_corrupt(boot: &mut [u8], corrupt: bool) {
     mark(boot, CORRUPT, corrupt);
 }
 
-/// Whether the dirty bit is set.
+/// Returns whether the dirty bit is set.
 #[must_use]
 pub fn is_corrupt(boot: &[u8]) -> bool {
     has(boot, CORRUPT)
 }
 
-/// What to write to a disk that was laid out like this, so that the dirty bit of its volume is set.
-/// Nothing where there is no volume.
+/// Returns the write that sets the dirty bit on a disk with the content `laid_out`, or `None` if
+/// the disk has no volume.
 #[must_use]
 pub fn corruption(laid_out: &[Piece], block_bytes: u32) -> Option<Piece> {
     let volume = crate::partition(&laid_out.first()?.bytes)?;
@@ -60,7 +59,7 @@ fn has(boot: &[u8], flag: u8) -> bool {
         .is_some_and(|flags| flags & flag != 0)
 }
 
-/// FAT32 has no number of blocks per table in the short field.
+/// Returns the offset of the flags. FAT32 is recognised by a zero in the 16-bit FAT size.
 fn flags_at(boot: &[u8]) -> usize {
     if crate::number(boot, 22, 2) == 0 {
         FLAGS_FAT32

@@ -1,4 +1,4 @@
-//! Laying a partition table and a volume out on a blank disk.
+//! Creates a partition table and a volume on a blank disk.
 
 use std::collections::BTreeMap;
 use std::io::{Error, ErrorKind, Read, Result as IoResult, Seek, SeekFrom, Write};
@@ -6,62 +6,62 @@ use std::io::{Error, ErrorKind, Read, Result as IoResult, Seek, SeekFrom, Write}
 use crate::shared::{SHARED_FILE, SHARED_FILE_BYTES};
 use crate::table::{self, COPY_BYTES, COPY_OFFSET, KIND_COPY, KIND_FAT, KIND_LINUX, Partition};
 
-/// Where the first partition begins, in bytes, on all but the smallest disks.
+/// The byte offset of the first partition, except on very small disks.
 const START: u64 = 1 << 20;
-/// Where a Linux partition begins, in bytes.
+/// The byte offset of the Linux partition.
 const LINUX_START: u64 = 16 << 20;
 
-/// The disk that is laid out.
+/// The size and signature of the disk to format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Disk {
-    /// How many blocks it has.
+    /// The number of blocks.
     pub blocks: u64,
-    /// How long a block is: 512 or 4096 bytes.
+    /// The block size in bytes: 512 or 4096.
     pub block_bytes: u32,
-    /// What the partition table calls the disk.
+    /// The disk signature in the partition table.
     pub signature: u32,
 }
 
-/// Whether room is kept for the copy of the cluster database.
+/// The space that formatting reserves besides the empty volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reserve {
-    /// For a disk that carries a resource's data.
+    /// None, for a data disk.
     Nothing,
-    /// For a disk witness: a partition of its own in front of the volume.
+    /// A partition before the volume for the copy of the cluster database, for a disk witness.
     Copy,
-    /// For a cluster shared volume: the file [`crate::SHARED_FILE`], whose content every node
-    /// writes in place.
+    /// The file [`crate::SHARED_FILE`], which every node writes in place, for a cluster shared
+    /// volume.
     SharedFile,
-    /// For a disk that may become either.
+    /// The partition and the file, for a disk that may become a witness or a shared volume.
     Both,
     /// As `Both`, but the volume is small and the rest of the disk is a blank Linux partition.
     Linux,
 }
 
-/// Bytes that are not zero, at an offset of the disk; whole blocks.
+/// Data to write at an offset of the disk. Blocks that no piece covers stay zero.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Piece {
-    /// Where they go, in bytes.
+    /// The byte offset on the disk.
     pub offset: u64,
-    /// What goes there.
+    /// The data.
     pub bytes: Vec<u8>,
 }
 
-/// Why a disk cannot be laid out.
+/// An error from [`format()`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
     /// The disk has no room for a volume.
     #[error("a disk of {bytes} bytes is too small for a volume: {why}")]
     TooSmall {
-        /// Its size.
+        /// The size of the disk.
         bytes: u64,
-        /// What does not fit.
+        /// The part that does not fit.
         why: String,
     },
 }
 
-/// What to write to a blank disk so that it has a partition table and an empty FAT volume with
-/// this label (at most 11 characters of it count).
+/// Returns the writes that give a blank disk a partition table and an empty FAT volume. The label
+/// is truncated to 11 characters.
 ///
 /// # Errors
 /// The disk is too small.
@@ -96,7 +96,7 @@ pub fn format(disk: Disk, label: &str, reserve: Reserve) -> Result<Vec<Piece>, F
     Ok(window.blocks.into_iter().map(piece).collect())
 }
 
-/// Makes the shared file, full of zeros, in one piece.
+/// Creates the shared file as one contiguous extent of zeros.
 fn keep_file(window: &mut Window) -> IoResult<()> {
     window.at = 0;
     let volume = fatfs::FileSystem::new(&mut *window, fatfs::FsOptions::new())?;
@@ -105,7 +105,7 @@ fn keep_file(window: &mut Window) -> IoResult<()> {
     file.flush()
 }
 
-/// The partitions of a disk; nothing if one does not fit.
+/// Returns the partitions for a disk, or `None` if one does not fit.
 fn partitions(disk: Disk, reserve: Reserve) -> Option<Vec<Partition>> {
     let block = |bytes: u64| bytes / u64::from(disk.block_bytes);
     let partition = |kind: u8, start: u64, end: u64| {
@@ -135,7 +135,7 @@ fn partitions(disk: Disk, reserve: Reserve) -> Option<Vec<Partition>> {
     })
 }
 
-/// A label as the volume keeps it: capitals, filled up with blanks.
+/// Converts a label to FAT's form: upper case, padded with spaces.
 fn padded(label: &str) -> [u8; 11] {
     let mut padded = [b' '; 11];
     let plain = |byte: u8| {
@@ -151,20 +151,21 @@ fn padded(label: &str) -> [u8; 11] {
     padded
 }
 
-/// A partition of a blank disk. Keeps the blocks that are written with something other than zeros.
+/// A sparse in-memory partition, which stores only blocks with non-zero data.
 #[derive(Debug)]
 struct Window {
-    /// First block of the partition.
+    /// The first block of the partition.
     start: u64,
     block_bytes: u64,
-    /// Bytes of the partition.
+    /// The size of the partition in bytes.
     size: u64,
     at: u64,
     blocks: BTreeMap<u64, Vec<u8>>,
 }
 
 impl Window {
-    /// The block at the present place, the place within it, and how much of `len` is in it.
+    /// Returns the block at the current position, the offset in that block, and how many of `len`
+    /// bytes fit in it.
     fn span(&self, len: usize) -> (u64, usize, usize) {
         let within = self.at % self.block_bytes;
         let room = (self.block_bytes - within).min(self.size.saturating_sub(self.at));
@@ -203,8 +204,8 @@ impl Write for Window {
     }
 }
 
-/// Nearly all that formatting writes is zeros, and comparing slices is many times faster than
-/// looking at bytes.
+/// Returns whether all bytes are zero. Formatting writes mostly zeros, and comparing slices is many
+/// times faster than testing each byte.
 fn is_blank(bytes: &[u8]) -> bool {
     const ZEROS: [u8; 512] = [0; 512];
     bytes
@@ -219,10 +220,10 @@ impl Seek for Window {
     }
 }
 
-/// Where a seek from `at` leads on a volume of `size` bytes.
+/// Returns the position after a seek from `at` on a volume of `size` bytes.
 ///
 /// # Errors
-/// When that is before its start, or no 64-bit number.
+/// The position is negative or overflows 64 bits.
 pub fn position(to: SeekFrom, at: u64, size: u64) -> IoResult<u64> {
     let at = match to {
         SeekFrom::Start(at) => Some(at),

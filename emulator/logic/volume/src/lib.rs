@@ -1,11 +1,10 @@
-//! What is on a clustered disk: a partition table with the disk's signature, and a FAT volume.
+//! The on-disk layout of a clustered disk: an MBR partition table and a FAT volume.
 //!
-//! Duty: lay both out on a blank disk ([`format()`]), and list the root of the volume block by
-//! block ([`RootReader`]), as IsAlive of a physical disk does (DISK-3). Windows Server uses NTFS;
-//! docs/adr/0008 says why a FAT volume stands for it here.
+//! [`format()`] creates both on a blank disk. [`RootReader`] lists the root directory block by
+//! block, as IsAlive of a physical disk does (DISK-3). Windows Server uses NTFS; docs/adr/0008
+//! explains why the emulator uses FAT.
 //!
-//! Deliberately not done here: files and folders. What a program keeps on the volume it writes
-//! with a library of its own.
+//! This crate does not read or write users' files. Programs use their own FAT library for that.
 
 mod boot;
 mod flags;
@@ -22,7 +21,7 @@ pub use root::{Damage, Entry, Root, RootReader, Step};
 pub use shared::{PAGE_BYTES, SHARED_FILE, SHARED_PAGES, SharedFile};
 pub use table::{COPY_BYTES, COPY_OFFSET, KIND_LINUX, Partition, Table, partition};
 
-/// Little-endian number of up to four bytes at `at`; zero where there are none.
+/// Reads a little-endian number of up to four bytes at `at`. Returns zero if it is out of range.
 fn number(bytes: &[u8], at: usize, len: usize) -> u32 {
     let digits = bytes.get(at..at + len).unwrap_or_default();
     digits

@@ -1,15 +1,15 @@
-//! Listing the root of the volume: a machine that says which blocks it needs next.
+//! A state machine that lists the root directory of a volume. The caller performs the reads.
 
 use crate::boot::{Boot, ENTRY_BYTES, Place};
 use crate::flags::is_corrupt;
 use crate::number;
 use crate::table::{self, Partition};
 
-/// Entries that a root can have; a chain that goes on longer runs in a circle.
+/// The largest number of entries in a root directory. A longer cluster chain has a cycle.
 const ENTRIES_MAX: u32 = 65_536;
-/// Blocks that are asked for at once.
+/// The largest number of blocks in one read.
 const BLOCKS_MAX: u32 = 8;
-/// Links of FAT32 from here on end a chain; only the low 28 bits count.
+/// The smallest FAT32 entry that ends a cluster chain. Only the low 28 bits of an entry count.
 const CHAIN_END: u32 = 0x0fff_fff8;
 const LINK_MASK: u32 = 0x0fff_ffff;
 
@@ -20,35 +20,35 @@ const FOLDER: u8 = 0x10;
 const NO_ATTRIBUTE: u8 = 0xc0;
 const DELETED: u8 = 0xe5;
 
-/// One name in the root.
+/// A file or folder in the root directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// The short name, such as `SHARE` or `README.TXT`.
     pub name: String,
     /// Whether it is a folder.
     pub is_folder: bool,
-    /// Bytes of the file; zero for a folder.
+    /// The size of the file in bytes, or zero for a folder.
     pub bytes: u32,
-    /// First block of its content; none where it has no content.
+    /// The first block of the content, or `None` if the file is empty.
     pub lba: Option<u64>,
 }
 
-/// The root of a volume.
+/// The listing of a volume's root directory.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Root {
     /// The signature in the disk's partition table.
     pub signature: u32,
     /// First block of the volume, which holds its boot sector.
     pub boot_lba: u64,
-    /// Its dirty bit is set: it wants to be checked.
+    /// Whether the dirty bit is set, so that the volume needs a check.
     pub is_corrupt: bool,
     /// The label of the volume; empty if it has none.
     pub label: String,
-    /// What is in it.
+    /// The files and folders.
     pub entries: Vec<Entry>,
 }
 
-/// Why there is no root to list.
+/// The reason why the root directory cannot be listed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Damage {
     /// The first block holds no partition table.
@@ -57,22 +57,22 @@ pub enum Damage {
     NoVolume,
     /// The partition holds no FAT volume that fits into it.
     NoFileSystem,
-    /// The root directory, or the chain of its clusters, makes no sense.
+    /// The root directory or its cluster chain is invalid.
     Corrupt,
 }
 
-/// What the reader wants or has found.
+/// The next read, or the result of the listing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// Read these blocks and hand them to [`RootReader::take`].
+    /// The caller must read these blocks and pass them to [`RootReader::take`].
     Read { lba: u64, blocks: u32 },
-    /// All of the root was read.
+    /// The listing is complete.
     Listed(Root),
-    /// There is nothing to read.
+    /// The listing failed.
     Damaged(Damage),
 }
 
-/// What the reader waits for.
+/// The structure that the pending read returns.
 #[derive(Clone, Copy, Debug)]
 enum State {
     Table,
@@ -81,12 +81,12 @@ enum State {
     Link(Boot, usize),
 }
 
-/// Blocks of the root: those asked for begin at `lba`; `left` of the region or cluster remain.
+/// The unread part of the root directory's region or current cluster: `left` blocks from `lba`.
 #[derive(Clone, Copy, Debug)]
 struct Extent {
     lba: u64,
     left: u32,
-    /// The cluster that they belong to, on FAT32.
+    /// The current cluster, on FAT32.
     cluster: Option<u32>,
 }
 
@@ -100,7 +100,7 @@ pub struct RootReader {
 }
 
 impl RootReader {
-    /// A reader for a disk with blocks of so many bytes, and its first step.
+    /// Returns a reader for a disk with the given block size, and its first step.
     #[must_use]
     pub fn new(block_bytes: u32) -> (Self, Step) {
         let reader = Self {
@@ -112,8 +112,8 @@ impl RootReader {
         (reader, Step::Read { lba: 0, blocks: 1 })
     }
 
-    /// Takes the blocks that the last step asked for. After `Listed` or `Damaged` the reader is
-    /// done and must not be called again.
+    /// Processes the blocks that the last step requested. Must not be called after `Listed` or
+    /// `Damaged`.
     pub fn take(&mut self, data: &[u8]) -> Step {
         match self.state {
             State::Table => self.table(data),
@@ -214,7 +214,7 @@ impl RootReader {
         }
     }
 
-    /// Takes one entry; false if it makes no sense.
+    /// Adds a directory entry to the listing. Returns `false` if the entry is invalid.
     fn entry(&mut self, boot: &Boot, entry: &[u8]) -> bool {
         let attributes = entry[ATTRIBUTES];
         if entry[0] == DELETED || attributes == LONG_NAME {
@@ -242,7 +242,7 @@ impl RootReader {
     }
 }
 
-/// Characters of a name, without the blanks that fill it up.
+/// Decodes a name and removes its padding.
 fn text(bytes: &[u8]) -> String {
     let characters: String = bytes.iter().map(|byte| char::from(*byte)).collect();
     characters.trim_end().to_owned()

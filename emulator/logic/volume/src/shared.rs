@@ -1,33 +1,31 @@
-//! What a cluster shared volume has besides other volumes: one file that every node writes in
-//! place.
+//! The file on a cluster shared volume that every node writes in place.
 //!
-//! Clauses: BOT-4. Writing a file in place needs no change of the file system, so each node may do
-//! that by itself; the mark in the boot sector is part of the file system, and only the coordinator
-//! writes it. Windows Server's way of telling content from file system is unsourced; this split is
-//! ours.
+//! Clauses: BOT-4. A write in place changes no metadata, so each node may do it directly. The flags
+//! in the boot sector are metadata, which only the coordinator writes. This division is ours: no
+//! source says how Windows Server separates data from metadata.
 
 use crate::Root;
 
 /// The file on a shared volume that nodes write to.
 pub const SHARED_FILE: &str = "SHARED.DAT";
-/// Bytes of a page, the unit in which the file is read and written.
+/// The size in bytes of a page, the unit in which the file is read and written.
 pub const PAGE_BYTES: u32 = 4096;
-/// Whole pages in the file.
+/// The number of whole pages in the file.
 pub const SHARED_PAGES: u32 = 64;
-/// One page more than are used, because the file need not begin at the border of a page.
+/// The size of the file. It has one extra page because it may not start at a page boundary.
 pub(crate) const SHARED_FILE_BYTES: usize = (SHARED_PAGES as usize + 1) * PAGE_BYTES as usize;
 
-/// Where the shared file is, in pages of the disk.
+/// The location of the shared file, in pages of the disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SharedFile {
-    /// Its first whole page.
+    /// The first whole page.
     pub page: u64,
-    /// How many whole pages it has, at most [`SHARED_PAGES`].
+    /// The number of whole pages, at most [`SHARED_PAGES`].
     pub pages: u32,
 }
 
 impl SharedFile {
-    /// Finds the file in the root of a volume on a disk with blocks of so many bytes.
+    /// Finds the shared file in a root directory, on a disk with the given block size.
     #[must_use]
     pub fn find(root: &Root, block_bytes: u32) -> Option<Self> {
         let file = root
@@ -42,7 +40,7 @@ impl SharedFile {
         (pages > 0).then_some(Self { page, pages })
     }
 
-    /// Whether a page of the disk belongs to the content of the file.
+    /// Returns whether a page of the disk is part of the file.
     #[must_use]
     pub fn has(&self, page: u64) -> bool {
         page.checked_sub(self.page)

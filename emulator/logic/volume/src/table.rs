@@ -1,24 +1,23 @@
-//! The partition table in the first block: the classic one, whose disk signature the 2003 disk
-//! driver knows its disks by (BOT-2).
+//! The MBR partition table. The 2003 disk driver identifies disks by its signature (BOT-2).
 
 use crate::number;
 
-/// Where the area for the copy of the cluster database begins on a disk witness, in bytes.
+/// The byte offset of the cluster database's copy on a disk witness.
 pub const COPY_OFFSET: u64 = 1 << 20;
-/// How long that area is, in bytes: up to where the volume begins.
+/// The size in bytes of the area for that copy, which ends where the volume begins.
 pub const COPY_BYTES: u64 = 9 << 20;
 
-/// Type of a partition that holds something other than a file system.
+/// The partition type for data without a file system.
 pub(crate) const KIND_COPY: u8 = 0xda;
-/// Types of FAT volumes: 12, 16 and 32 bit, by cylinders or by blocks.
+/// The partition types of FAT12, FAT16 and FAT32, with CHS or LBA addressing.
 const KINDS_FAT: [u8; 6] = [0x01, 0x04, 0x06, 0x0b, 0x0c, 0x0e];
-/// The type that new volumes get: FAT32 by blocks.
+/// The partition type of new volumes: FAT32 with LBA addressing.
 pub(crate) const KIND_FAT: u8 = 0x0c;
 
 /// Type of a partition with a Linux file system.
 pub const KIND_LINUX: u8 = 0x83;
 
-/// Partitions of a classic table.
+/// The number of entries in an MBR partition table.
 const SLOTS: usize = 4;
 const SLOTS_OFFSET: usize = 446;
 const SLOT_BYTES: usize = 16;
@@ -29,15 +28,15 @@ const MARK: [u8; 2] = [0x55, 0xaa];
 /// A partition, in blocks of the disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Partition {
-    /// What kind of partition it says it is.
+    /// The partition type.
     pub kind: u8,
     /// First block.
     pub lba: u32,
-    /// How many blocks it has.
+    /// The number of blocks.
     pub blocks: u32,
 }
 
-/// The first block of a disk with these partitions, at most four.
+/// Encodes the first block of a disk with up to four partitions.
 pub(crate) fn write(signature: u32, partitions: &[Partition], block_bytes: u32) -> Vec<u8> {
     let mut block = vec![0; block_bytes as usize];
     let mut put = |at: usize, bytes: &[u8]| block[at..at + bytes.len()].copy_from_slice(bytes);
@@ -45,7 +44,7 @@ pub(crate) fn write(signature: u32, partitions: &[Partition], block_bytes: u32) 
     put(MARK_OFFSET, &MARK);
     for (slot, partition) in partitions.iter().take(SLOTS).enumerate() {
         let at = SLOTS_OFFSET + slot * SLOT_BYTES;
-        // Cylinders, heads and sectors are out of range: only block numbers count.
+        // Out-of-range CHS values tell readers to use the LBA fields.
         put(at + 1, &[0xfe, 0xff, 0xff]);
         put(at + 4, &[partition.kind, 0xfe, 0xff, 0xff]);
         put(at + 8, &partition.lba.to_le_bytes());
@@ -54,17 +53,17 @@ pub(crate) fn write(signature: u32, partitions: &[Partition], block_bytes: u32) 
     block
 }
 
-/// What the first block of a disk says of it.
+/// The partition table of a disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Table {
-    /// The signature that the disk is known by.
+    /// The disk signature.
     pub signature: u32,
     /// Its partitions, at most four.
     pub partitions: Vec<Partition>,
 }
 
 impl Table {
-    /// Reads the first block of a disk; nothing if it holds no table.
+    /// Parses the first block of a disk. Returns `None` if it has no partition table.
     #[must_use]
     pub fn parse(block: &[u8]) -> Option<Self> {
         let (signature, _) = parse(block)?;
@@ -85,13 +84,14 @@ fn in_slot(block: &[u8], slot: usize) -> Partition {
     }
 }
 
-/// The first FAT partition of the table in a disk's first block, if there is one.
+/// Returns the first FAT partition in a disk's first block.
 #[must_use]
 pub fn partition(block: &[u8]) -> Option<Partition> {
     parse(block)?.1
 }
 
-/// The disk signature and the first FAT partition of a table, if that is what the block holds.
+/// Returns the disk signature and the first FAT partition, or `None` if the block has no partition
+/// table.
 pub(crate) fn parse(block: &[u8]) -> Option<(u32, Option<Partition>)> {
     if block.get(MARK_OFFSET..MARK_OFFSET + 2)? != MARK {
         return None;

@@ -1,8 +1,8 @@
-//! The trait of everything that becomes bytes.
+//! The [`Codec`] trait.
 
 use crate::{DecodeError, FRAME_LEN_MAX, Reader, Writer};
 
-/// A value with one encoding as bytes.
+/// A type with exactly one binary encoding.
 pub trait Codec: Sized {
     /// Appends the value's bytes.
     fn encode(&self, writer: &mut Writer);
@@ -14,12 +14,12 @@ pub trait Codec: Sized {
     /// more than a small multiple of the bytes given.
     fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError>;
 
-    /// Appends the items of a list. Bytes are copied in one piece instead.
+    /// Appends the items of a list. `u8` overrides this with a single copy.
     fn encode_all(items: &[Self], writer: &mut Writer) {
         items.iter().for_each(|item| item.encode(writer));
     }
 
-    /// Reads so many items of a list.
+    /// Reads `count` items of a list.
     ///
     /// # Errors
     /// As [`Self::decode`].
@@ -32,7 +32,7 @@ pub trait Codec: Sized {
         Ok(items)
     }
 
-    /// The value's bytes alone.
+    /// Encodes the value into a new buffer.
     #[must_use]
     fn to_bytes(&self) -> Vec<u8> {
         let mut writer = Writer::default();
@@ -40,10 +40,10 @@ pub trait Codec: Sized {
         writer.into_bytes()
     }
 
-    /// Reads one value that takes up all of `bytes`.
+    /// Decodes one value that takes up all of `bytes`.
     ///
     /// # Errors
-    /// When the bytes are not exactly one value of this type, or too many.
+    /// The bytes are not exactly one value of this type, or exceed [`FRAME_LEN_MAX`].
     fn from_bytes(bytes: &[u8]) -> Result<Self, DecodeError> {
         if bytes.len() > FRAME_LEN_MAX {
             return Err(DecodeError::TooLong(bytes.len()));

@@ -1,7 +1,7 @@
-//! Why bytes are not what they should be.
+//! The error of decoding.
 
-/// A refusal to decode. The sender is broken, hostile or speaks another version; the bytes are
-/// dropped.
+/// The reason why bytes cannot be decoded. The sender is faulty, hostile or of another version, and
+/// the receiver drops the bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// The bytes end inside a value.
@@ -19,9 +19,9 @@ pub enum DecodeError {
     /// An enum tag that names no variant.
     #[error("tag {tag} names no variant of {of}")]
     UnknownTag {
-        /// The enum.
+        /// The name of the enum.
         of: &'static str,
-        /// What was found.
+        /// The tag that was read.
         tag: u8,
     },
     /// A number outside its range.

@@ -1,7 +1,8 @@
-//! The edge of a node: frames to bytes for one receiver, and bytes from a network to events.
+//! Converts frames to protected datagrams and received datagrams to events.
 //!
-//! Duty: what the shell sends passes through `seal`, what it receives through `unseal`; between
-//! them is what security does. A simulator may leave both out and carry frames as values.
+//! The shell calls `seal` on each frame that it sends and `unseal` on each datagram that it
+//! receives; the security manager signs or encrypts them. A simulator may skip both and pass frames
+//! as values.
 
 use base::{NetworkId, NodeId, Notice};
 use bottom::security::{Refusal, open_frame_with};
@@ -10,9 +11,11 @@ use wire::Codec;
 use crate::{Event, Frame, Node};
 
 impl Node {
-    /// The bytes of a frame of [`crate::Effect::Send`] for one of its receivers; nothing when there
-    /// is no secured connection with it. Call it once per receiver and datagram: repeated bytes
-    /// are refused.
+    /// Encodes a frame of [`crate::Effect::Send`] for one receiver.
+    ///
+    /// Returns `None` if the frame needs a secured connection to the receiver and there is none.
+    /// Call it once per receiver and datagram, because the receiver rejects a repeated datagram as
+    /// a replay.
     pub fn seal(&mut self, to: NodeId, frame: &Frame) -> Option<Vec<u8>> {
         let me = self.config.me;
         if frame.is_open() {
@@ -21,8 +24,10 @@ impl Node {
         self.security.manager.protect(me, to, &frame.to_bytes())
     }
 
-    /// The event that bytes from a network are. Nothing when they were refused: that is counted,
-    /// and told to the event log when the count doubles.
+    /// Verifies and decodes a datagram that arrived on `network`.
+    ///
+    /// Returns `None` if the datagram is rejected. Rejections are counted, and logged each time the
+    /// count doubles.
     pub fn unseal(&mut self, network: NetworkId, bytes: &[u8]) -> Option<Event> {
         match self.try_unseal(bytes) {
             Ok((from, frame)) => Some(Event::Frame {

@@ -1,7 +1,6 @@
-//! Frames as bytes (docs/protocol/wire-format.md, docs/protocol/connections.md).
+//! The binary encoding of frames (docs/protocol/wire-format.md, docs/protocol/connections.md).
 //!
-//! Duty: the codec of the union of all messages, and the edge at which security puts protection on
-//! and takes it off. Deliberately not done here: splitting what is larger than a datagram (shell).
+//! The shell, not this module, fragments a frame that is larger than a datagram.
 
 mod bytes;
 #[cfg(test)]

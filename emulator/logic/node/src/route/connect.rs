@@ -1,4 +1,4 @@
-//! What the host manager says.
+//! Routes the outputs of the host manager.
 //!
 //! | output | goes to |
 //! | --- | --- |

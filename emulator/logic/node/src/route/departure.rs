@@ -1,4 +1,4 @@
-//! How this node goes: unannounced it is missed first, so it says why and that it does.
+//! Announces this node's departure, so that the other members need not wait for missed heartbeats.
 
 use std::sync::Arc;
 
@@ -8,8 +8,8 @@ use middle::membership;
 use crate::{Frame, Node};
 
 impl Node {
-    /// The view goes on without this node, for example because it reaches only some of the others
-    /// (event 1006).
+    /// Halts because the new view excludes this node, for example because it reaches only some
+    /// members (event 1006).
     pub(super) fn excluded(&mut self) {
         let others = self.others_in_view();
         let reached = others.intersection(self.bottom.reachable);
@@ -20,8 +20,10 @@ impl Node {
         self.leave(HaltReason::RemovedFromMembership);
     }
 
-    /// The cluster goes on without this node, and need not wait for what it runs once it knows.
-    /// Who is no longer configured has no routes: what is said goes where the others were heard.
+    /// Tells the other members that this node has stopped its resources, then halts.
+    ///
+    /// An evicted node has no routes, so the message uses the network on which each member was last
+    /// heard.
     pub(super) fn leave(&mut self, reason: HaltReason) {
         let others = self.others_in_view();
         for to in others.iter() {
@@ -31,7 +33,7 @@ impl Node {
         self.halt(reason);
     }
 
-    /// This node was stopped gracefully: nobody has to miss it first.
+    /// Tells the other members that this node stopped gracefully, then halts.
     pub(super) fn depart(&mut self) {
         let others = self.others_in_view();
         let incarnation = self.middle.incarnation;

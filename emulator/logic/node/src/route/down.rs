@@ -1,4 +1,4 @@
-//! Downward: what membership, quorum, gum and rcm ask of the tiers below and of the shell.
+//! Routes the requests of membership, quorum, gum and rcm to lower tiers and the shell.
 //!
 //! | output | goes to |
 //! | --- | --- |
@@ -197,7 +197,7 @@ impl Node {
         }
     }
 
-    /// What the file system of a shared volume says to another node's.
+    /// Sends a message to the shared-volume file system of another node.
     pub(super) fn send_to_volume(&mut self, to: NodeId, message: csvfs::Message) {
         let to = NodeSet::one(to);
         self.post(messaging::Service::Unicast, to, Payload::Csvfs(message));
@@ -252,7 +252,7 @@ impl Node {
         }
     }
 
-    /// The view is open: this node is an active member from here on.
+    /// Makes this node an active member of the view that gum has opened.
     fn opened(&mut self, formed: bool) {
         if !self.membership.manager.is_active() {
             self.notice(Notice::Joined { formed });
@@ -366,7 +366,7 @@ impl Node {
         }
     }
 
-    /// The member that owns the object that a message is about.
+    /// Returns the member that owns the object to which `message` refers.
     fn owner_of(&self, message: &rcm::Message) -> Option<NodeId> {
         let owner = self.middle.objects.owner(message.object()?)?;
         let view = self.middle.view.as_ref()?;
@@ -397,7 +397,7 @@ impl Node {
         }
     }
 
-    /// The service control manager asks for a stop.
+    /// Handles a stop request of the service control manager.
     pub(super) fn stop(&mut self) {
         if self.middle.ready {
             top!(self, rcm, handle, rcm::Input::Stop);
@@ -419,7 +419,7 @@ impl Node {
 
     fn proposal_done(&mut self, ticket: Ticket, result: Result<PaxosTag, gum::Failure>) {
         match ticket {
-            // If it failed, the next view counts again.
+            // After a failure, the next view recounts the votes.
             Ticket::Votes => {}
             Ticket::HandOver => middle!(self, quorum, handle, quorum::Input::HandedOver),
             Ticket::Topology => middle!(self, topology, handle, topology::Input::Done),

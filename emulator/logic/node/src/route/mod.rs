@@ -1,8 +1,8 @@
-//! The router: carries every output to its reader, first in, first out.
+//! The router, which delivers each manager's outputs in FIFO order.
 //!
-//! `up` carries what the tiers say upward and outward as facts and needs; `down` carries requests.
-//! No arm decides anything: it writes one fact and tells one or more managers. Every output of
-//! every manager has exactly one arm.
+//! `up` routes reports to higher tiers, and `down` routes requests to lower tiers and the shell.
+//! Each output has exactly one match arm. An arm makes no decision: it updates a fact and calls one
+//! or more managers.
 
 mod connect;
 mod departure;
@@ -60,11 +60,11 @@ macro_rules! top {
     }};
 }
 
-/// Larger clusters run without assertions. These read every group after every call, which would
-/// take time with the square of their number.
+/// The largest number of groups for which invariants are checked. The checks read every group after
+/// every call, which takes quadratic time.
 pub(crate) const ASSERTED_GROUPS_MAX: usize = 256;
 
-/// Calls one manager, lets it check itself if assertions are on, and queues what it says.
+/// Calls one manager, checks its invariants if assertions are on, and queues its outputs.
 macro_rules! call {
     ($node:ident, $cx:ident, $slot:ident, $call:ident $(, $input:expr)?) => {
         base::Manager::$call(&mut $node.$slot.manager, &mut $cx, $($input,)? &mut $node.$slot.out);
@@ -79,7 +79,7 @@ pub(crate) use {bottom, call, middle, top};
 
 macro_rules! hops {
     ($($variant:ident($output:ty)),* $(,)?) => {
-        /// One output on its way.
+        /// A queued output of one manager.
         #[derive(Clone, Debug)]
         pub(crate) enum Hop {
             $($variant($output),)*
@@ -119,19 +119,19 @@ hops!(
 );
 
 impl Node {
-    /// Drops what gum has said and messaging not heard yet: it was meant for the view before, and
-    /// the next one numbers its updates from the same number on.
+    /// Drops gum's queued messages. They belong to the previous view, and the new view reuses their
+    /// update numbers.
     pub(crate) fn void_updates(&mut self) {
         let void = |hop: &Hop| matches!(hop, Hop::Gum(gum::Output::Send { .. }));
         self.hops.retain(|hop| !void(hop));
     }
 
-    /// Opens the database; everything else follows from what it holds.
+    /// Opens the cluster database, whose content starts the other managers.
     pub(crate) fn start(&mut self) {
         middle!(self, database, handle, database::Input::Start);
     }
 
-    /// Hands an event to the manager that it is for.
+    /// Dispatches an event to its manager.
     pub(crate) fn take(&mut self, event: Event) {
         match event {
             Event::Frame {
@@ -222,7 +222,7 @@ impl Node {
         }
     }
 
-    /// The short way for heartbeats: replies go straight out, only changes are routed.
+    /// Processes a heartbeat. Replies become effects directly; only state changes are routed.
     pub(crate) fn heartbeat(
         &mut self,
         network: NetworkId,
@@ -256,7 +256,7 @@ impl Node {
         }
     }
 
-    /// Carries outputs until none is left.
+    /// Routes outputs until the queue is empty.
     pub(crate) fn route(&mut self) {
         for _ in 0..HOPS_MAX {
             let Some(hop) = self.hops.pop_front() else {
@@ -288,8 +288,8 @@ impl Node {
         unreachable!("the router did not settle: managers talk in a circle");
     }
 
-    /// Sends a frame to each of `to` over every route to it: membership must get through while a
-    /// route that has just failed still counts as up.
+    /// Sends a frame to each node in `to` over all of its routes. Membership messages must arrive
+    /// even if a failed route is still considered up.
     pub(crate) fn send_everywhere(&mut self, to: NodeSet, frame: &Frame) {
         for (network, peers) in self.netft.manager.routes() {
             let to = to.intersection(peers);
@@ -300,7 +300,7 @@ impl Node {
         }
     }
 
-    /// Sends a frame to a node over the network on which it was last heard as a stranger.
+    /// Sends a frame to a node that has no route, over the network on which it was last heard.
     pub(crate) fn send_unrouted(&mut self, to: NodeId, frame: Frame) {
         if let Some(network) = self.host.manager.path(to) {
             let to = NodeSet::one(to);
@@ -308,7 +308,7 @@ impl Node {
         }
     }
 
-    /// Sends a frame to each of `to` over the best route to it, one datagram per network.
+    /// Sends a frame to each node in `to` over its best route, with one effect per network.
     pub(crate) fn send(&mut self, to: NodeSet, frame: &Frame) {
         let mut rest = to.without(self.middle.me);
         while let Some(first) = rest.first() {

@@ -1,5 +1,5 @@
-//! What the resilience manager says of nodes that are lost or unwelcome, and the tables that it
-//! reads.
+//! Routes the outputs of the resilience manager (isolation and quarantine) and of the object
+//! manager.
 //!
 //! | output | goes to |
 //! | --- | --- |

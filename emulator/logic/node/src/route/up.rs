@@ -1,4 +1,4 @@
-//! Upward: what the bottom tier and the database report, and the facts that follow.
+//! Routes the reports of the bottom tier and the database, and updates the shared facts.
 //!
 //! | output | goes to |
 //! | --- | --- |
@@ -389,7 +389,7 @@ impl Node {
             update: update.clone(),
         };
         middle!(self, object, handle, for_objects);
-        // The tables are facts before anybody else hears of the update.
+        // Publish the object tables before other managers learn of the update.
         self.adopt_objects();
         middle!(self, quorum, handle, quorum::Input::Applied);
         middle!(
@@ -406,7 +406,7 @@ impl Node {
         top!(self, rcm, handle, rcm::Input::Applied { update });
     }
 
-    /// Writes what object has just published.
+    /// Routes the object manager's latest outputs ahead of the rest of the queue.
     fn adopt_objects(&mut self) {
         while let Some(super::Hop::Object(_)) = self.hops.back() {
             if let Some(super::Hop::Object(output)) = self.hops.pop_back() {
@@ -415,7 +415,7 @@ impl Node {
         }
     }
 
-    /// Tells topology, security, witness and clusdisk what the settings say.
+    /// Passes the current settings to topology, security, witness and clusdisk.
     pub(super) fn configure(&mut self) {
         let settings = self.middle.neighbourhood().into_owned();
         middle!(self, topology, handle, topology::Input::SettingsChanged);

@@ -1,4 +1,4 @@
-//! The witness manager, and the client of the witness share below it.
+//! Routes the outputs of the witness manager and of the witness share client.
 //!
 //! | output | goes to |
 //! | --- | --- |
