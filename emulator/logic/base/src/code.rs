@@ -1,13 +1,12 @@
-//! The Windows error numbers: the one table of them, with the names that people search for.
+//! Windows error codes with their symbolic names.
 //!
-//! Facts: reference section 9; the vendor's list of system error codes; management protocol fact
-//! sheet, section 3. Deliberately not done here: events of the event log, which have numbers of
-//! their own.
+//! Sources: reference section 9; Microsoft's list of system error codes; management protocol fact
+//! sheet, section 3. Event ids are a separate series, which is not in this table.
 
-/// A number, its name, and what it means in a cluster.
+/// An error code, its symbolic name, and its meaning in a cluster.
 pub type Row = (u32, &'static str, &'static str);
 
-/// The vendor's list.
+/// The address of Microsoft's list of error codes.
 pub const DOCUMENT: &str =
     "https://learn.microsoft.com/en-us/windows/win32/debug/system-error-codes";
 
@@ -19,10 +18,10 @@ macro_rules! codes {
             pub const $name: u32 = $number;
         )*
 
-        /// All of them.
+        /// All error codes in the table.
         pub const ALL: &[Row] = &[$(($name, stringify!($product), concat!($($meaning),*)),)*];
 
-        /// Windows Server's name of an error number.
+        /// Returns the symbolic name of an error code.
         #[must_use]
         pub fn name(code: u32) -> Option<&'static str> {
             match code {

@@ -1,8 +1,7 @@
-//! The documented defaults of a release; their values by release are in `generation`.
+//! The default settings of a release. `generation` has the values of each release.
 //!
-//! Facts: reference sections 1.1, 1.5, 2.1, 3, 4.3, 6.1, 6.2 and 13 (which outranks the
-//! others). Values that nobody could source are marked so here; they are settings and
-//! never assertions.
+//! Sources: reference sections 1.1, 1.5, 2.1, 3, 4.3, 6.1, 6.2 and 13, of which 13 takes
+//! precedence. A value marked as unsourced is a setting, and no conformance case asserts it.
 
 use std::time::Duration;
 
@@ -30,8 +29,8 @@ pub struct Defaults {
     pub cross_site_delay: Duration,
     /// CrossSiteThreshold (2016 and later).
     pub cross_site_threshold: u32,
-    /// Missed heartbeats until communication over one interface counts as lost, before the node
-    /// behind it: 2 in 2003 (section 13). Later releases have no such step.
+    /// The number of missed heartbeats after which one interface of a peer counts as lost, before
+    /// the peer itself does: 2 in 2003 (section 13). Later releases have no such step.
     pub interface_threshold: Option<u32>,
     /// How long a node of 2003 waits for silent sponsors before it forms a cluster: 27 s
     /// in a published log, the network's own time-out (section 13).
@@ -46,8 +45,8 @@ pub struct Defaults {
     pub pending_timeout: Duration,
     /// DeadlockTimeout: longest entry-point call, 5 min.
     pub deadlock_timeout: Duration,
-    /// HangRecoveryAction: what is done with a cluster service that hangs. 3, a bug check, up to
-    /// 2016; then 6, the process is killed after a dump.
+    /// HangRecoveryAction: the reaction to a hung cluster service. The default is 3 (bug check) up
+    /// to 2016, then 6 (dump and kill the process).
     pub hang_recovery_action: u32,
     /// ClusSvcHangTimeout: 60 s, and 135 s from 2022.
     pub hang_timeout: Duration,
@@ -83,13 +82,14 @@ pub struct Defaults {
     pub share_arbitration_delay: Duration,
     /// DiskArbInterval: 3 s. The owner checks and renews its reservation in this interval.
     pub disk_arbitration_interval: Duration,
-    /// How long a challenger leaves the owner to defend itself. 7 s after the reset in 2003; from
-    /// 2008 on, before it preempts, unsourced: a setting, never asserted.
+    /// How long a challenger waits for the owner to defend its reservation. In 2003 this is 7 s
+    /// after the reset. From 2008 it is the wait before preempting, which is unsourced and never
+    /// asserted.
     pub disk_challenge_wait: Duration,
     /// How nodes fence clustered disks: by SPC-2 reservations in 2003, by persistent ones since.
     pub disk_fence: DiskFence,
-    /// After a challenge by reset, how long the new reservation has to last until the disk is
-    /// used: 3 s, so that the disk is online ten seconds after the reset (2003).
+    /// How long a new reservation must last after a reset before the disk is used: 3 s, so that the
+    /// disk is online ten seconds after the reset (2003).
     pub disk_settle_wait: Duration,
     /// ClusSvcRegroupTickInMilliseconds: 300 ms.
     pub regroup_tick: Duration,
@@ -99,19 +99,19 @@ pub struct Defaults {
     pub regroup_stage_timeout: Duration,
     /// ClusSvcRegroupPruningTimeout: 5 s.
     pub regroup_pruning_timeout: Duration,
-    /// How long a cluster service that has decided to end may still be there. Unsourced: a setting
-    /// (`regroup.halt`), never asserted.
+    /// The longest time from a service's decision to halt until its process has ended. Unsourced: a
+    /// setting (`regroup.halt`), never asserted.
     pub service_halt: Duration,
     /// How long the service control manager waits before it starts a halted cluster service
     /// again. Unsourced: a setting (`service-restart`), never asserted.
     pub service_restart: Duration,
-    /// ResiliencyLevel: 2, always isolate, from 2016 on; 0, which no release has, before.
-    /// Documented is 1, which a report from the field contradicts: a setting, never asserted.
+    /// ResiliencyLevel: 2 (always isolate) from 2016; 0 stands for older releases, which lack it.
+    /// Microsoft documents 1, but a field report contradicts that, so it is never asserted.
     pub resiliency_level: u32,
     /// ResiliencyDefaultPeriod: 240 s.
     pub resiliency_period: Duration,
-    /// QuarantineThreshold: 3 unplanned departures within an hour (its page: minutes); 0 without
-    /// quarantine, before 2016.
+    /// QuarantineThreshold: 3 unplanned departures within an hour (its own page speaks of minutes).
+    /// 0 disables quarantine, as before 2016.
     pub quarantine_threshold: u32,
     /// QuarantineDuration: 7200 s; `None` (0xFFFFFFFF) until an administrator ends it.
     pub quarantine_duration: Option<Duration>,
@@ -128,8 +128,9 @@ pub struct Defaults {
 }
 
 impl Defaults {
-    /// These without the values that were captured on 2022: what Microsoft's pages say, which were
-    /// last updated for older releases. Lab files before version 3 have them.
+    /// Returns these defaults with Microsoft's documented values in place of those captured on
+    /// 2022. The documentation was last updated for older releases. Lab files before version 3 use
+    /// it.
     #[must_use]
     pub fn as_documented(self) -> Self {
         let documented = Self::OLDEST;
@@ -146,7 +147,7 @@ impl Defaults {
         }
     }
 
-    /// Those of the oldest release, to which the release table applies its changes.
+    /// The defaults of the oldest release, to which the release table applies its changes.
     pub(crate) const OLDEST: Self = Self {
         same_subnet_delay: Duration::from_millis(1_200),
         same_subnet_threshold: 6,

@@ -1,13 +1,13 @@
-//! The faults of a name server, which lab files name and the server carries out.
+//! The faults that lab files can inject into the DNS server.
 
-/// What goes wrong with a name server on purpose.
+/// An injected fault of a DNS server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DnsFault {
-    /// It answers nothing.
+    /// The server does not answer.
     Down,
     /// Every update is refused.
     RefuseUpdates,
-    /// Updates are acknowledged and forgotten.
+    /// Updates are acknowledged but not applied.
     LoseUpdates,
     /// Every update is answered with SERVFAIL.
     FailUpdates,

@@ -1,4 +1,4 @@
-//! The entry points of resource DLLs by name, and how they return (reference section 1.4).
+//! The names and results of a resource DLL's entry points (reference section 1.4).
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -6,30 +6,30 @@ use std::time::Duration;
 
 use crate::ResourceId;
 
-/// An entry point, without what it is called with.
+/// The name of an entry point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum EntryName {
-    /// Makes the instance.
+    /// Creates the resource instance.
     Open,
-    /// Removes it.
+    /// Destroys the resource instance.
     Close,
     /// Brings the resource online.
     Online,
-    /// Takes it offline.
+    /// Takes the resource offline gracefully.
     Offline,
-    /// Ends it at once.
+    /// Stops the resource immediately.
     Terminate,
     /// The quick check.
     LooksAlive,
     /// The thorough check.
     IsAlive,
-    /// Fights for the quorum resource.
+    /// Tries to take ownership of the quorum resource.
     Arbitrate,
-    /// Stops defending it.
+    /// Gives up ownership of the quorum resource.
     Release,
-    /// Carries out a control code of the resource.
+    /// Handles a control code of the resource.
     ResourceControl,
-    /// Carries out a control code of its type.
+    /// Handles a control code of the resource type.
     ResourceTypeControl,
 }
 
@@ -49,7 +49,7 @@ impl EntryName {
         Self::ResourceTypeControl,
     ];
 
-    /// IsAlive for the thorough health check, and LooksAlive for the quick one.
+    /// Returns IsAlive if `thorough` is set, and LooksAlive otherwise.
     #[must_use]
     pub fn of_check(thorough: bool) -> Self {
         if thorough {
@@ -59,7 +59,7 @@ impl EntryName {
         }
     }
 
-    /// Windows Server's name.
+    /// Returns the name that Windows Server uses.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -77,13 +77,13 @@ impl EntryName {
         }
     }
 
-    /// Whether it is one of the health checks.
+    /// Returns whether this is LooksAlive or IsAlive.
     #[must_use]
     pub fn is_check(self) -> bool {
         matches!(self, Self::LooksAlive | Self::IsAlive)
     }
 
-    /// Whether it carries out a control code.
+    /// Returns whether this entry point handles control codes.
     #[must_use]
     pub fn is_control(self) -> bool {
         matches!(self, Self::ResourceControl | Self::ResourceTypeControl)
@@ -96,40 +96,40 @@ impl fmt::Display for EntryName {
     }
 }
 
-/// How an entry point returned.
+/// The result of an entry point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EntryResult {
     /// ERROR_SUCCESS, or TRUE of a check.
     Success,
-    /// ERROR_SUCCESS of Online, or its worker's success, together with an event handle: the
-    /// resource is never asked LooksAlive, it says by itself that it has failed.
+    /// Online succeeded and returned an event handle. The resource signals its own failure, so
+    /// LooksAlive is never called.
     Watched,
-    /// ERROR_IO_PENDING: a worker goes on, and SetResourceStatus ends it.
+    /// ERROR_IO_PENDING: a worker thread continues and reports through SetResourceStatus.
     Pending,
     /// FALSE of a check, or any other error number.
     Failure { code: u32 },
 }
 
-/// What the faults of a lab make a call of an entry point do. The default changes nothing.
+/// The injected faults of one entry point. The default has none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct EntryScript {
-    /// The call takes so much longer.
+    /// The extra duration of the call.
     pub slow: Duration,
     /// The call does not return.
     pub hung: bool,
-    /// It hangs in a driver, so its host cannot be ended either.
+    /// The call hangs in a driver, so that its resource host cannot be killed either.
     pub stuck: bool,
     /// Online or Offline fails with this Windows error number.
     pub refusal: Option<u32>,
-    /// The host ends when the resource comes online.
+    /// The resource host crashes when the resource comes online.
     pub crashing: bool,
-    /// No checkpoint can be restored before Online.
+    /// Restoring checkpoints before Online fails.
     pub fails_restore: bool,
-    /// Health checks pass and fail by turns.
+    /// Health checks alternately pass and fail.
     pub flapping: bool,
-    /// The result of a health check, whatever the state of the resource.
+    /// The forced result of a health check, regardless of the resource's state.
     pub is_healthy: Option<bool>,
 }
 
-/// The scripts of the entry points on one node. One that is missing has the default.
+/// The injected faults of all entry points on one node. A missing entry has no fault.
 pub type EntryScripts = BTreeMap<(ResourceId, EntryName), EntryScript>;

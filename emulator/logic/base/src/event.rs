@@ -1,13 +1,13 @@
-//! Events of Windows Server's event log that come from one place each: what a resource or the
-//! service itself has to report beyond its states (reference section 9).
+//! Events that a resource or the cluster service logs in addition to state changes (reference
+//! section 9).
 //!
-//! Each names its number and its words once; `Notice` carries it to the logs. Where the sources
-//! give a number and no moment, it is said when this node can first know it. Deliberately not done
-//! here: levels and names of resources (event log of the top tier).
+//! Each event's id and text are declared once here, and `Notice` carries it to the logs. If the
+//! sources do not say when an event is logged, the node logs it as soon as it can detect the
+//! condition. The top tier's event log adds levels and resource names.
 
 use std::fmt;
 
-/// Declares events with their numbers and words.
+/// Declares an enum of events with their ids and texts.
 macro_rules! events {
     ($(#[$head:meta])* $name:ident {
         $($(#[$doc:meta])* $event:ident = $id:literal, $words:literal;)*
@@ -19,10 +19,10 @@ macro_rules! events {
         }
 
         impl $name {
-            /// All of them, in the order of their numbers.
+            /// All events, in the order of their ids.
             pub const ALL: &[Self] = &[$(Self::$event,)*];
 
-            /// The number under which Windows Server logs it.
+            /// Returns the event id in Windows Server.
             #[must_use]
             pub fn id(self) -> u16 {
                 match self {
@@ -30,7 +30,7 @@ macro_rules! events {
                 }
             }
 
-            /// What happened, in words.
+            /// Returns the event's text.
             #[must_use]
             pub fn label(self) -> &'static str {
                 match self {
@@ -47,7 +47,7 @@ macro_rules! events {
     };
 }
 
-/// What happened, if one of these tables has the event.
+/// Returns the text of an event id, if this crate declares it.
 #[must_use]
 pub fn event_label(id: u16) -> Option<String> {
     let resources = ResourceEvent::ALL.iter().map(|it| (it.id(), it.label()));
@@ -61,7 +61,7 @@ pub fn event_label(id: u16) -> Option<String> {
 }
 
 events! {
-    /// What happened to one resource.
+    /// An event about one resource.
     ResourceEvent {
         /// A generic application's process could not be created.
         ProgramNotStarted = 1039, "its program could not be started";
@@ -73,7 +73,7 @@ events! {
         ServiceFailed = 1042, "its service failed after its start";
         /// An address's network has no interface on this node, which is normal across subnets.
         NoInterface = 1045, "this node has no interface on its network";
-        /// A share that is online could not be looked at under its network name.
+        /// An online share could not be accessed under its network name.
         ShareUnhealthy = 1054, "the health check of its share failed";
         /// The health check of an address failed.
         AddressUnhealthy = 1077, "the health check of its address failed";
@@ -81,7 +81,7 @@ events! {
         NetworkNotForClients = 1223, "its network is not configured for clients";
         /// An entry point of a script did not return in time (2008 and later).
         ScriptTimedOut = 1232, "a call of its script did not return in time";
-        /// A script that has hung before runs nothing more on its node.
+        /// A script that has hung is not run again on its node.
         ScriptRefused = 1233, "its script has hung before, nothing of it is run";
         /// The host of a virtual machine has no link on its network (2012 R2 and later).
         NetworkDisconnected = 1255, "its protected network is disconnected";
@@ -89,7 +89,7 @@ events! {
         TypeControlTimedOut = 1265, "a control code of its type did not return in time";
         /// A share witness could not be brought online.
         WitnessNotOnline = 1563, "its share could not be got at online";
-        /// A file server's node has no server service that runs.
+        /// The server service is not running on a file server's node.
         ServerServiceStopped = 1585, "the server service does not run";
         /// The server service does not know the name that a file server's shares are scoped to.
         ServerNameMissing = 1586, "the server service does not have its network name";
@@ -99,9 +99,9 @@ events! {
 }
 
 events! {
-    /// What happened to the cluster service of one node.
+    /// An event about the cluster service of one node.
     ServiceEvent {
-        /// The service ends because some members are not reached.
+        /// The service ends because some members are unreachable.
         ConnectivityIncomplete = 1006, "not every member is reached, the service ends";
         /// The log on the quorum disk of 2003 cannot be read.
         QuorumLogCorrupt = 1019, "the quorum log is corrupt, and is reset";
@@ -109,9 +109,9 @@ events! {
         JoinFailed = 1070, "a member refuses this node, which wants to join";
         /// The local replica of the cluster database could not be written.
         DatabaseNotWritten = 1080, "the cluster database could not be written";
-        /// No cluster could be formed for as long as an arbitration may take.
+        /// No cluster was formed within the arbitration timeout.
         FormFailed = 1092, "no cluster could be formed";
-        /// Members run different releases that may meet.
+        /// The members run different but compatible releases.
         VersionsMixed = 1548, "this node runs another release than some of the others, which fit";
         /// A node outside any cluster has no interface left.
         NoConnectivity = 1553, "this node has no network connectivity";
@@ -119,7 +119,7 @@ events! {
         ConnectivityLost = 1554, "this node has lost all network connectivity";
         /// The copy of the configuration on the witness could not be updated.
         WitnessNotUpdated = 1557, "the copy on the witness could not be updated";
-        /// The witness remembers a newer configuration than this node has.
+        /// The witness records a newer configuration than this node has.
         ConfigurationOutdated = 1561, "this node does not hold the newest configuration";
         /// The periodic check of the witness share failed.
         WitnessUnhealthy = 1562, "the health check of the witness share failed";
@@ -131,9 +131,9 @@ events! {
         WitnessUnreachable = 1573, "no cluster can be formed, the witness is not reached";
         /// An administrator raised the functional level.
         FunctionalLevelRaised = 1594, "the functional level of the cluster was raised";
-        /// Some configured nodes are reached, but not all of those that run the cluster.
+        /// This node reaches some configured nodes, but not all active members.
         NotAllReached = 1652, "no cluster could be joined, some nodes are not reached";
-        /// No other node is reached.
+        /// This node reaches no other node.
         NobodyReached = 1653, "no cluster could be joined, no other node is reached";
         /// An administrator's request to raise the functional level was refused.
         FunctionalLevelKept = 1664, "the functional level of the cluster could not be raised";

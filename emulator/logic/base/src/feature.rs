@@ -9,14 +9,14 @@ use crate::Generation::{self, V2003, V2008, V2008R2, V2012, V2012R2, V2016, V202
 
 macro_rules! features {
     ($($(#[$doc:meta])+ $name:ident: $releases:expr,)+) => {
-        /// Behaviour that came or went with a release.
+        /// Behaviour that was added or removed in some release.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Feature {
             $($(#[$doc])+ $name,)+
         }
 
         impl Generation {
-            /// Whether this release behaves so.
+            /// Returns whether this release has `feature`.
             #[must_use]
             pub fn has(self, feature: Feature) -> bool {
                 match feature {
@@ -33,15 +33,16 @@ features! {
     QuorumDevice: ..=V2003,
     /// ForceQuorum takes a list of nodes, of which a majority is needed.
     ForcedNodeList: ..=V2003,
-    /// The witness share is asked only when its vote is needed.
+    /// The witness share is contacted only when its vote is needed.
     OnDemandWitness: ..=V2003,
     /// The service starts with `/fixquorum`, `/resetquorumlog` and their like.
     MscsStartOptions: ..=V2003,
-    /// Resource properties of MSCS act: SkipChkdsk, RequireKerberos, swapped health checks.
+    /// The resource properties of MSCS take effect: SkipChkdsk, RequireKerberos and swapped health
+    /// checks.
     MscsResources: ..=V2003,
     /// The cluster service of a domain member does not start unless a domain controller answers.
     NeedsControllerToStart: ..=V2008R2,
-    /// A heartbeat is missed when it is due, not when the next one is.
+    /// A heartbeat counts as missed as soon as it is due, not when the next one is due.
     HeartbeatDueAtOnce: ..=V2003,
     /// Calls into resources are watched for deadlocks by default.
     DeadlockDetection: V2008..,
@@ -53,7 +54,8 @@ features! {
     LogLevels: V2008..,
     /// The cluster log has a head and sections before its rows.
     LogSections: V2016..,
-    /// The cluster log warns after two fifths of the heartbeats that may be missed, not after two.
+    /// The cluster log warns when missed heartbeats reach two fifths of the threshold, instead of
+    /// two.
     ProportionalHeartbeatWarning: V2016..,
     /// The cluster log names a silent node in rows with the tag NETWORK.
     NetworkRows: V2022..,

@@ -21,10 +21,10 @@ macro_rules! releases {
         }
 
         impl Generation {
-            /// All, oldest first.
+            /// All releases, oldest first.
             pub const ALL: [Self; [$($label),+].len()] = [$(Self::$name),+];
 
-            /// Its name in lab files.
+            /// Returns the release's name in lab files.
             #[must_use]
             pub fn label(self) -> &'static str {
                 match self { $(Self::$name => $label,)+ }
@@ -82,7 +82,7 @@ releases! {
         defaults.same_subnet_threshold = 20;
         defaults.hang_recovery_action = 6;
     }
-    // Captured on a real cluster (docs/sources.md). That says nothing about 2016 and 2019.
+    // Captured on a real 2022 cluster (docs/sources.md); unknown for 2016 and 2019.
     V2022 "2022" {
         major = 11; build = 20_348; upgrade = Some(4);
         defaults.hang_timeout = Duration::from_secs(135);
@@ -132,19 +132,19 @@ impl Generation {
     /// The last row of the table.
     pub const NEWEST: Self = Self::ALL[Self::ALL.len() - 1];
 
-    /// The documented defaults of this release.
+    /// Returns the default settings of this release.
     #[must_use]
     pub fn defaults(self) -> Defaults {
         self.release().defaults
     }
 
-    /// The number of the forest functional level that is named after this release.
+    /// Returns the forest functional level that is named after this release.
     #[must_use]
     pub fn forest_level(self) -> u8 {
         self.release().forest_level
     }
 
-    /// The build number of its first edition.
+    /// Returns the build number of this release's first version.
     #[must_use]
     pub fn build(self) -> u32 {
         self.release().build

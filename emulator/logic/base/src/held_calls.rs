@@ -1,11 +1,12 @@
-//! The calls of one resource that faults keep from returning, as every resource host holds them.
+//! The entry-point calls of one resource that an injected fault blocks. All resource hosts use
+//! this.
 //!
-//! Resource control makes one call at a time, so a host need not queue calls behind one that hangs.
+//! Resource control makes one call at a time, so a host need not queue calls behind a blocked one.
 //! Only Terminate may overlap another call (reference section 1.2).
 
 use crate::EntryName;
 
-/// More calls than a node ever has under way for one resource.
+/// A bound above the number of concurrent calls that a node makes for one resource.
 const HELD_MAX: usize = 16;
 
 /// One call that has not returned.
@@ -13,10 +14,10 @@ const HELD_MAX: usize = 16;
 pub struct HeldCall<T> {
     /// Its entry point.
     pub entry: EntryName,
-    /// What the host needs to carry it out.
+    /// The host's data for completing the call.
     pub call: T,
-    /// Terminate has run meanwhile. The call has to fail without any effect: an Online would start
-    /// a resource that its node believes to be down.
+    /// Whether Terminate ran while the call was blocked. The call must then fail without effect, or
+    /// a late Online would start a resource that its node considers offline.
     pub is_overtaken: bool,
 }
 
@@ -31,7 +32,7 @@ impl<T> Default for HeldCalls<T> {
 }
 
 impl<T> HeldCalls<T> {
-    /// Holds a call. One beyond the bound never returns.
+    /// Blocks a call. A call beyond the bound is dropped and never returns.
     pub fn hold(&mut self, entry: EntryName, call: T) {
         if self.0.len() < HELD_MAX {
             self.0.push(HeldCall {
@@ -42,14 +43,14 @@ impl<T> HeldCalls<T> {
         }
     }
 
-    /// The host carries out a call of this entry point while the others are held.
+    /// Records that a call of `entry` ran while the held calls were blocked.
     pub fn pass(&mut self, entry: EntryName) {
         for held in &mut self.0 {
             held.is_overtaken |= entry == EntryName::Terminate;
         }
     }
 
-    /// Takes out the calls that may go on.
+    /// Removes and returns the calls for which `goes_on` is true.
     pub fn release(&mut self, goes_on: impl Fn(&HeldCall<T>) -> bool) -> Vec<HeldCall<T>> {
         self.0.extract_if(.., |held| goes_on(held)).collect()
     }

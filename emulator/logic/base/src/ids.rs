@@ -1,4 +1,4 @@
-//! Newtypes for everything that is numbered.
+//! Id types, node sets and the Paxos tag.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ impl NodeId {
     /// Node 1.
     pub const FIRST: Self = Self(1);
 
-    /// Node number `number`, if it is 1 to 64.
+    /// Returns the id for `number`, or `None` unless it is 1 to 64.
     #[must_use]
     pub const fn new(number: u8) -> Option<Self> {
         if number >= 1 && number <= 64 {
@@ -22,13 +22,13 @@ impl NodeId {
         }
     }
 
-    /// The number, 1 to 64.
+    /// Returns the node number, 1 to 64.
     #[must_use]
     pub const fn number(self) -> u8 {
         self.0
     }
 
-    /// Position in a table of 64.
+    /// Returns the zero-based index, for tables of 64 entries.
     #[must_use]
     #[inline]
     pub const fn index(self) -> usize {
@@ -53,31 +53,31 @@ impl fmt::Display for NodeId {
 pub struct NodeSet(pub u64);
 
 impl NodeSet {
-    /// No node.
+    /// The empty set.
     pub const EMPTY: Self = Self(0);
 
-    /// Just `node`.
+    /// Returns the set that contains only `node`.
     #[must_use]
     #[inline]
     pub const fn one(node: NodeId) -> Self {
         Self(1 << (node.0 - 1))
     }
 
-    /// Whether `node` is in it.
+    /// Returns whether the set contains `node`.
     #[must_use]
     #[inline]
     pub const fn contains(self, node: NodeId) -> bool {
         self.0 & (1 << (node.0 - 1)) != 0
     }
 
-    /// With `node` as well.
+    /// Returns the set with `node` added.
     #[must_use]
     #[inline]
     pub const fn with(self, node: NodeId) -> Self {
         Self(self.0 | (1 << (node.0 - 1)))
     }
 
-    /// Without `node`.
+    /// Returns the set with `node` removed.
     #[must_use]
     #[inline]
     pub const fn without(self, node: NodeId) -> Self {
@@ -90,62 +90,62 @@ impl NodeSet {
         *self = self.with(node);
     }
 
-    /// Takes `node` out.
+    /// Removes `node`.
     #[inline]
     pub fn remove(&mut self, node: NodeId) {
         *self = self.without(node);
     }
 
-    /// Nodes in either.
+    /// Returns the nodes that are in either set.
     #[must_use]
     #[inline]
     pub const fn union(self, other: Self) -> Self {
         Self(self.0 | other.0)
     }
 
-    /// Nodes in both.
+    /// Returns the nodes that are in both sets.
     #[must_use]
     #[inline]
     pub const fn intersection(self, other: Self) -> Self {
         Self(self.0 & other.0)
     }
 
-    /// Nodes in this and not in `other`.
+    /// Returns the nodes that are in this set but not in `other`.
     #[must_use]
     #[inline]
     pub const fn difference(self, other: Self) -> Self {
         Self(self.0 & !other.0)
     }
 
-    /// Whether all of this is in `other`.
+    /// Returns whether `other` contains every node of this set.
     #[must_use]
     #[inline]
     pub const fn is_subset(self, other: Self) -> bool {
         self.0 & !other.0 == 0
     }
 
-    /// How many nodes.
+    /// Returns the number of nodes.
     #[must_use]
     #[inline]
     pub const fn len(self) -> u32 {
         self.0.count_ones()
     }
 
-    /// Whether there is none.
+    /// Returns whether the set is empty.
     #[must_use]
     #[inline]
     pub const fn is_empty(self) -> bool {
         self.0 == 0
     }
 
-    /// The lowest node.
+    /// Returns the node with the lowest number.
     #[must_use]
     #[inline]
     pub fn first(self) -> Option<NodeId> {
         self.iter().next()
     }
 
-    /// The nodes in ascending order.
+    /// Iterates over the nodes in ascending order.
     #[inline]
     pub fn iter(self) -> impl Iterator<Item = NodeId> {
         let mut rest = self.0;
@@ -214,11 +214,11 @@ number!(/// One administrator's request.
 number!(/// Which life of a node this is: grows with every start of the service.
     Incarnation(u64));
 
-/// Names one membership view. Unique: the epoch is above every epoch that its members had seen, and
-/// one incarnation of a coordinator uses an epoch once.
+/// The id of a membership view. It is unique because the epoch exceeds every epoch that the members
+/// had seen, and one incarnation of a coordinator uses each epoch once.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ViewId {
-    /// Grows with every regroup.
+    /// The epoch, which increases with every regroup.
     pub epoch: u64,
     /// The node that proposed the view.
     pub coordinator: NodeId,
@@ -261,17 +261,18 @@ impl Ord for PaxosTag {
     }
 }
 
-/// Epochs from here on were begun by ForceQuorum.
+/// The first epoch of the range that ForceQuorum uses.
 const FORCED_EPOCHS: u64 = 1 << 62;
-/// Room below the time stamp of such an epoch, for the node and for the epochs that follow it.
+/// The bit position of a forced epoch's time stamp. The node and a counter are below it.
 const STAMP_SHIFT: u32 = 20;
-/// Room below its node, for the epochs that follow it.
+/// The bit position of a forced epoch's node. The counter of later epochs is below it.
 const NODE_SHIFT: u32 = 12;
 
 impl PaxosTag {
-    /// The epoch that `node` begins at `wall` by ForceQuorum: a time stamp and the node instead of
-    /// a small number, so that it is above every epoch that counted up and above whatever this
-    /// replica has seen (reference section 4.3).
+    /// Returns the epoch that `node` starts by ForceQuorum at time `wall`.
+    ///
+    /// The epoch encodes the time and the node, so it exceeds every ordinary epoch and every epoch
+    /// that this replica has seen (reference section 4.3).
     #[must_use]
     #[inline]
     pub fn forced_epoch(self, wall: WallTime, node: NodeId) -> u64 {
@@ -287,8 +288,8 @@ impl PaxosTag {
         })
     }
 
-    /// The time stamp and node of the ForceQuorum start that this replica descends from; 0 where
-    /// there never was one. Of two replicas the one with the later ForceQuorum counts.
+    /// Returns the time stamp and node of the last ForceQuorum start in this replica's history, or
+    /// 0 if there was none. Of two replicas, the one with the larger value is authoritative.
     #[must_use]
     #[inline]
     pub fn authority(self) -> u64 {
@@ -300,7 +301,7 @@ impl PaxosTag {
     }
 }
 
-/// The time stamp of a forced epoch, in milliseconds since 1970.
+/// Returns the time stamp of a forced epoch, in milliseconds since 1970.
 fn stamped_millis(epoch: u64) -> u64 {
     (epoch & !FORCED_EPOCHS) >> STAMP_SHIFT
 }

@@ -1,7 +1,8 @@
-//! Ids, time, bounded queues, randomness, the generation table and the manager trait: what every
-//! tier shares.
+//! The types that all tiers of the cluster service share: ids, time, limits, random numbers, the
+//! release table and notices.
 //!
-//! Nothing here does IO or reads a clock; time and entropy arrive as arguments.
+//! Start reading at [`Manager`], the trait of every state machine in a node. Nothing here performs
+//! I/O or reads a clock; time and entropy are arguments.
 
 pub mod code;
 mod defaults;

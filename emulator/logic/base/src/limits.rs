@@ -1,29 +1,30 @@
-//! Bounds of every queue, table and loop, in one place.
+//! The bounds of all queues, tables and loops.
 
-/// Most nodes of a cluster (Windows Server 2012 and later).
+/// The largest number of nodes in a cluster (Windows Server 2012 and later).
 pub const NODES_MAX: usize = 64;
-/// Most networks of a lab.
+/// The largest number of networks in a lab.
 pub const NETWORKS_MAX: usize = 32;
-/// Most outputs of one manager in one call, which may be about every group and resource.
+/// The largest number of outputs of one manager call, which may concern every group and resource.
 pub const OUTBOX_MAX: usize = 8 * (GROUPS_MAX + RESOURCES_MAX);
-/// Most hops the router makes for one event before it calls itself broken.
+/// The largest number of outputs that the router delivers for one event. More indicate a cycle.
 pub const HOPS_MAX: usize = 4 * OUTBOX_MAX;
-/// Most groups of a cluster: the 8,000 roles of Windows, and room for those of its volumes.
+/// The largest number of groups: the 8,000 roles of Windows, plus the groups of shared volumes.
 pub const GROUPS_MAX: usize = 8_192;
-/// Most resources of a cluster.
+/// The largest number of resources in a cluster.
 pub const RESOURCES_MAX: usize = 32_768;
-/// Most changes that one global update carries.
+/// The largest number of changes in one global update.
 pub const CHANGES_MAX: usize = 4_096;
-/// Unacknowledged messages per peer, and the default of MessageBufferLength (reference section
-/// 6.2).
+/// The largest number of unacknowledged messages per peer, and the default of MessageBufferLength
+/// (reference section 6.2).
 pub const MESSAGES_UNACKNOWLEDGED_MAX: usize = 50;
-/// Largest MessageBufferLength: good-enough multicasts of one node that some member lacks.
+/// The largest MessageBufferLength, which bounds a node's good-enough multicasts that some member
+/// has not received.
 pub const MULTICASTS_KEPT_MAX: usize = 1_000;
-/// Messages waiting behind the unacknowledged ones, per peer.
+/// The largest number of messages per peer that wait behind the unacknowledged ones.
 pub const MESSAGES_BACKLOG_MAX: usize = 16_384;
-/// Global updates waiting for the lock on one node.
+/// The largest number of global updates that wait for the lock on one node.
 pub const PROPOSALS_MAX: usize = 4_096;
-/// Log records between two checkpoints of the database.
+/// The largest number of log records between two checkpoints of the database.
 pub const LOG_RECORDS_MAX: usize = 256;
 
 const _: () = assert!(NODES_MAX <= 64, "NodeSet is a u64");

@@ -1,17 +1,18 @@
-//! The one shape that all managers of the cluster service share.
+//! The trait that all managers of the cluster service implement.
 
 use crate::{Outbox, Timestamp};
 
 /// One state machine of the cluster service.
 ///
-/// Inputs are handled to completion; outputs are requests and facts that the router carries on.
-/// Managers never call each other.
+/// A manager handles each input to completion and emits requests and facts, which the router
+/// delivers. Managers never call each other.
 pub trait Manager {
-    /// What it may see: time, facts of its tier and below, randomness.
+    /// The state that the manager may read: the time, the facts of its tier and lower tiers, and
+    /// the random number generator.
     type Context<'a>;
-    /// What it hears.
+    /// The messages that the manager receives.
     type Input;
-    /// What it says.
+    /// The messages that the manager emits.
     type Output;
 
     /// Handles one input to completion.
@@ -22,11 +23,11 @@ pub trait Manager {
         out: &mut Outbox<Self::Output>,
     );
 
-    /// When [`Manager::expire`] should next be called; calling it early does nothing. Ask again
-    /// after every `handle` and `expire`.
+    /// Returns when [`Manager::expire`] must next be called. Every `handle` and `expire` may change
+    /// it.
     fn deadline(&self) -> Option<Timestamp>;
 
-    /// Runs what is due.
+    /// Runs the timers that are due. An early call does nothing.
     fn expire(&mut self, cx: &mut Self::Context<'_>, out: &mut Outbox<Self::Output>);
 
     /// Asserts this manager's own invariants.

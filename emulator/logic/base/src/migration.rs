@@ -1,6 +1,7 @@
-//! How a virtual machine moves, and the control codes by which its host learns of it.
+//! The migration types of a virtual machine, and the control codes that announce a move to its
+//! resource host.
 //!
-//! Facts: reference section 16 (kinds of move). The control codes are our own.
+//! Source: reference section 16 (migration types). The control codes are our own.
 
 use crate::NodeId;
 
@@ -12,22 +13,22 @@ pub const PREPARE_OFFLINE: u32 = 0x0160_1008;
 /// What happens to the guest when its virtual machine moves (-MigrationType).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Migration {
-    /// It keeps running.
+    /// The guest keeps running.
     Live,
-    /// It is saved and restored.
+    /// The guest is saved and restored.
     Quick,
-    /// It is shut down or turned off, and boots on the target.
+    /// The guest is shut down or turned off, and boots on the target.
     Restart,
 }
 
 impl Migration {
-    /// The input of [`PREPARE_MOVE`].
+    /// Encodes the input of [`PREPARE_MOVE`].
     #[must_use]
     pub fn input(self, to: NodeId) -> Vec<u8> {
         vec![self as u8, to.number()]
     }
 
-    /// Reads the input of [`PREPARE_MOVE`].
+    /// Decodes the input of [`PREPARE_MOVE`].
     #[must_use]
     pub fn from_input(input: &[u8]) -> Option<(Self, NodeId)> {
         let [kind, to] = *input else { return None };

@@ -1,11 +1,11 @@
-//! Events about network names in the directory, in DNS and in NetBIOS: their numbers in words, with
-//! what to do about them.
+//! The texts and remedies of events about network names in the directory, DNS and NetBIOS.
 
 use crate::code;
 
 const NOT_DISABLED: &str = "the computer object could not be disabled";
 
-/// What an event says of any network name, if it is about one.
+/// Returns an event's text without a specific name, or `None` if the event is not about a network
+/// name.
 pub(crate) fn name_event_label(event: u16) -> Option<String> {
     let of_name = of_name(event).map(|it| format!("a network name {it}"));
     of_name.or(of_object(event.into()).map(str::to_owned))
@@ -48,7 +48,7 @@ fn of_object(event: u32) -> Option<&'static str> {
     })
 }
 
-/// What happened to the network name `name`; `status` is the error number that the event carries.
+/// Returns the text of an event about the network name `name`. `status` is the event's error code.
 #[must_use]
 pub fn name_event_text(name: &str, event: u16, status: u32) -> String {
     let Some(what) = of_name(event) else {
@@ -60,7 +60,7 @@ pub fn name_event_text(name: &str, event: u16, status: u32) -> String {
     }
 }
 
-/// What happened to the computer object of a network name, and what helps.
+/// Returns the text of an event about a network name's computer object, with a remedy.
 #[must_use]
 pub fn object_event_text(event: u32, status: u32) -> String {
     let what = of_object(event).unwrap_or(NOT_DISABLED);

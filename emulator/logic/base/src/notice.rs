@@ -1,7 +1,7 @@
-//! What a node says about itself: typed notices for the event log, the timeline and the checkers.
+//! Typed records of what happens on a node, for the event log, the timeline and the checkers.
 //!
-//! A notice says what happened, to whom, and why, as data. Its number in the event log is in
-//! `event_id`; who speaks in the cluster log, how loud, and the words are in `top::eventlog`.
+//! `event_id` maps a notice to its Windows event id. `top::eventlog` has its component, level and
+//! text in the cluster log.
 
 mod diagnostic;
 mod event_id;
@@ -30,18 +30,19 @@ pub enum Notice {
     Halted { reason: HaltReason },
     /// An interface of this node changed its link.
     InterfaceChanged { network: NetworkId, up: bool },
-    /// A network of the cluster has another state, as all members have it.
+    /// The committed state of a cluster network changed.
     NetworkState {
         network: NetworkId,
         state: NetworkState,
     },
-    /// An interface of a node has another state, as all members have it.
+    /// The committed state of a node's interface changed.
     InterfaceState {
         node: NodeId,
         network: NetworkId,
         state: InterfaceState,
     },
-    /// `peer` is heard and not connected, so this node connects to it, for the `attempt`-th time.
+    /// This node received a heartbeat from the unconnected `peer` and tries to connect. `attempt`
+    /// counts the tries.
     ConnectionTried {
         peer: NodeId,
         network: NetworkId,
@@ -51,22 +52,21 @@ pub enum Notice {
     ConnectionAccepted { peer: NodeId },
     /// The connection with `peer` is secured; its routes may come up.
     ConnectionSecured { peer: NodeId },
-    /// `peer` was not connected, or would not connect this node.
+    /// This node refused a connection from `peer`, or `peer` refused this node.
     ConnectionRefused {
         peer: NodeId,
         reason: ConnectionRefusal,
     },
     /// The connection with `peer` was not secured in time (event 1282).
     HandshakeTimedOut { peer: NodeId },
-    /// A frame was dropped by the security manager: `total` of them so far, for whatever reason.
+    /// The security manager dropped a frame. `total` counts all dropped frames so far.
     FramesRefused { total: u64 },
-    /// For the cluster log alone.
+    /// A step that appears only in the cluster log.
     Diagnostic { step: Diagnostic },
     /// Heartbeats of `peer` are answered again on `network`.
     RouteUp { network: NetworkId, peer: NodeId },
-    /// The route to `peer` over `network` is down: since its last reply, at `last_heard`, it has
-    /// left so many heartbeats in a row unanswered; fewer than the threshold where the interface
-    /// failed first.
+    /// The route to `peer` over `network` is down. `missed` heartbeats went unanswered since the
+    /// last reply at `last_heard`; this is below the threshold if the interface failed first.
     RouteDown {
         network: NetworkId,
         peer: NodeId,
@@ -83,7 +83,7 @@ pub enum Notice {
     NodeUnreachable { node: NodeId },
     /// This node starts and asks the others to let it join; 2003.
     SponsorsAsked { nodes: NodeSet },
-    /// None of them has answered from a running cluster, so this node tries to form one; 2003.
+    /// No sponsor in a running cluster answered, so this node tries to form one; 2003.
     SponsorsSilent,
     /// The last route to `peer` is down.
     PeerLost { peer: NodeId, last_heard: Timestamp },
@@ -93,15 +93,15 @@ pub enum Notice {
     Regroup { epoch: u64, stage: RegroupStage },
     /// A view was agreed on.
     ViewInstalled { view: ViewId, members: NodeSet },
-    /// The view `view` ended here, followed by `next`, with so many multicasts of each member
-    /// delivered in it.
+    /// `view` ended on this node and `next` follows it. `delivered` counts each member's multicasts
+    /// that were delivered in `view`.
     ViewClosed {
         view: ViewId,
         next: ViewId,
         delivered: BTreeMap<NodeId, u64>,
     },
-    /// The causal multicast number `sequence` of `from` was delivered; its time stamp says how many
-    /// multicasts of each other member have to come before it.
+    /// Causal multicast number `sequence` of `from` was delivered. `after` is its vector time
+    /// stamp: the number of each other member's multicasts that must precede it.
     CausallyDelivered {
         view: ViewId,
         from: NodeId,
@@ -115,20 +115,19 @@ pub enum Notice {
     NodeRemoved { node: NodeId },
     /// A node became an active member.
     NodeAdded { node: NodeId },
-    /// A node was lost and the virtual machines on it are left to it for a while (event 1673).
+    /// A node was lost, and its virtual machines are not failed over yet (event 1673).
     NodeIsolated { node: NodeId },
-    /// A node is no longer isolated: it came back, or its time is over (event 1680).
+    /// A node is no longer isolated: it rejoined, or its resiliency period expired (event 1680).
     NodeIsolationEnded { node: NodeId },
-    /// A node left too often and is kept out for a while (event 1672).
+    /// A node left the cluster too often and may not rejoin for a while (event 1672).
     NodeQuarantined { node: NodeId },
-    /// A quarantined node was not let in (event 1675).
+    /// The join of a quarantined node was refused (event 1675).
     JoinerQuarantined { node: NodeId },
-    /// This node was not let in because it is quarantined (event 1676).
+    /// This node's join was refused because it is quarantined (event 1676).
     Quarantined,
-    /// The group's virtual machines run on an isolated node, and nobody looks after them (event
-    /// 1681).
+    /// The group's virtual machines run on an isolated node and are unmonitored (event 1681).
     GroupUnmonitored { group: GroupId },
-    /// The group is looked after again, here or elsewhere (event 1682).
+    /// The group is monitored again, on the same node or another (event 1682).
     GroupMonitored { group: GroupId },
     /// A node is no longer configured (event 1011).
     NodeEvicted { node: NodeId },
@@ -142,8 +141,8 @@ pub enum Notice {
         total: u32,
         held: bool,
     },
-    /// No cluster was formed: the nodes that are here may not have the newest configuration, with
-    /// `have` of `total` votes where `needed` are (event 5398).
+    /// No cluster was formed because the nodes present may lack the newest configuration. They have
+    /// `have` of `total` votes and need `needed` (event 5398).
     NewestConfigurationAbsent { have: u32, needed: u32, total: u32 },
     /// The cluster does not know this node as a member (event 1093).
     NotAMember,
@@ -159,7 +158,7 @@ pub enum Notice {
     /// A disk of the cluster appeared on this machine, with this signature; it is offline until
     /// this node owns it.
     DiskAppeared { disk: DiskId, signature: u32 },
-    /// A disk's reservation is being fought for: somebody else's key was found on it.
+    /// This node challenges a disk that has another node's reservation key.
     DiskChallenged { disk: DiskId },
     /// The disk's reservation is held by this node.
     DiskHeld { disk: DiskId },
@@ -170,11 +169,11 @@ pub enum Notice {
     DiskWithoutReservations { disk: DiskId },
     /// A reservation that was held is gone (event 1038).
     DiskLost { disk: DiskId },
-    /// The volume of a disk could not be used when its root was listed, or not without a repair.
+    /// Listing the root directory showed that a disk's volume is unusable or needs repair.
     VolumeFailed { disk: DiskId, fault: VolumeFault },
     /// The reservation was given back.
     DiskReleased { disk: DiskId },
-    /// A cluster shared volume is reached in another way on this node (events 5120 to 5157).
+    /// This node's access mode for a cluster shared volume changed (events 5120 to 5157).
     SharedVolume { disk: DiskId, state: VolumeState },
     /// The lock of the global update manager moved.
     LockOwner { owner: NodeId },
@@ -182,7 +181,7 @@ pub enum Notice {
     UpdateCommitted { tag: PaxosTag },
     /// This node's replica was replaced or brought up to `tag`.
     Reconciled { tag: PaxosTag },
-    /// A node was chosen for a group, and why that one.
+    /// A node was chosen for a group. `placement` has the reason.
     OwnerChosen {
         group: GroupId,
         node: NodeId,
@@ -204,30 +203,29 @@ pub enum Notice {
         to: ResourceState,
         cause: StateChangeCause,
     },
-    /// A resource host was asked to call an entry point; health checks are told by notices of
-    /// their own.
+    /// A resource host was asked to call an entry point. Health checks have separate notices.
     EntryPointCalled {
         resource: ResourceId,
         host: HostId,
         entry: EntryName,
     },
-    /// An entry point returned, or the worker that it had left behind has finished.
+    /// An entry point returned, or its worker thread finished.
     EntryPointReturned {
         resource: ResourceId,
         host: HostId,
         entry: EntryName,
         result: EntryResult,
     },
-    /// LooksAlive answered no; IsAlive follows at once.
+    /// LooksAlive failed. IsAlive follows immediately.
     LooksAliveFailed { resource: ResourceId },
-    /// IsAlive answered no; the resource fails and is terminated.
+    /// IsAlive failed. The resource fails and is terminated.
     IsAliveFailed { resource: ResourceId },
-    /// IsAlive was asked, for timing cases.
+    /// IsAlive was called. Timing cases use this notice.
     IsAliveAsked {
         resource: ResourceId,
         after_looks_alive: bool,
     },
-    /// LooksAlive was asked, for timing cases.
+    /// LooksAlive was called. Timing cases use this notice.
     LooksAliveAsked { resource: ResourceId },
     /// A failed resource is started again on the same node: attempt `attempt` in the window (event
     /// 1635).
@@ -238,8 +236,7 @@ pub enum Notice {
     },
     /// An address was not taken: another machine answers for it (event 1049).
     AddressInUse { resource: ResourceId },
-    /// A share did not come online; `code` is the Windows number of what was in the way (event
-    /// 1053).
+    /// A share did not come online, with the Windows error `code` (event 1053).
     ShareNotCreated { resource: ResourceId, code: u32 },
     /// A share that is online was not found under its network name (event 1055).
     ShareNotFound { resource: ResourceId },
@@ -251,36 +248,37 @@ pub enum Notice {
     NoOwnerAvailable { group: GroupId },
     /// A move of the group waits until its target can take it.
     MoveQueued { group: GroupId, to: Option<NodeId> },
-    /// A queued move of the group did not come to its end (event 1155).
+    /// A queued move of the group failed (event 1155).
     QueuedMoveFailed { group: GroupId },
     /// The group goes offline because `by`, of a higher priority, lacks resources (event 1251).
     GroupPreempted { group: GroupId, by: GroupId },
-    /// The group stays offline: `with`, which it avoids, is on the same node.
+    /// The group stays offline because it has anti-affinity with `with`, which is on the same node.
     AntiAffinityConflict { group: GroupId, with: GroupId },
     /// The group starts only after `on`.
     GroupWaits { group: GroupId, on: GroupId },
-    /// `node` was lost and may still run the group: what no disk protects of it starts after
-    /// `span`, when that node has certainly stopped.
+    /// The lost `node` may still run the group. Resources that no disk fences start after `span`,
+    /// when that node has certainly stopped.
     LostOwnerAwaited {
         group: GroupId,
         node: NodeId,
         span: Duration,
     },
-    /// Each of these nodes is outside the view, and runs nothing any more after its time from now.
-    /// It replaces the last notice of this kind.
+    /// The time until each node outside the view has certainly stopped all its resources. Replaces
+    /// the previous notice of this kind.
     StopDeadlines { nodes: BTreeMap<NodeId, Duration> },
     /// A group could not be moved off a node that is drained (event 1137).
     DrainMoveFailed { group: GroupId },
-    /// The drain of this node has ended; if it failed, something stayed (event 1677).
+    /// The drain of this node ended. If it is not `completed`, a group remains on the node (event
+    /// 1677).
     DrainEnded { completed: bool },
-    /// A checkpoint of a resource could not be put in place before it came online (events 1024 and
-    /// 1121).
+    /// A resource's checkpoint could not be restored before Online (events 1024 and 1121).
     CheckpointNotRestored {
         resource: ResourceId,
         crypto: bool,
         name: String,
     },
-    /// A virtual server came, went or changed; every member says so. `node` is where it is or was.
+    /// A virtual server came online, went offline or changed. Every member emits this. `node` is
+    /// its current or last host.
     VirtualServer {
         name: String,
         node: NodeId,
@@ -301,14 +299,14 @@ pub enum Notice {
         entry: EntryName,
         waited: Duration,
     },
-    /// The worker of an entry point that had answered "pending" said nothing for `waited`, its
-    /// PendingTimeout; the resource is terminated.
+    /// The worker thread of a pending entry point reported no status for `waited`, its
+    /// PendingTimeout. The resource is terminated.
     PendingTimedOut {
         resource: ResourceId,
         entry: EntryName,
         waited: Duration,
     },
-    /// A share cannot be read. Its file server goes on, because `readable` can.
+    /// A share is unreadable, but its file server stays online because the share `readable` works.
     ShareTolerated {
         resource: ResourceId,
         readable: ResourceId,
@@ -319,19 +317,19 @@ pub enum Notice {
         level: u32,
         text: String,
     },
-    /// A resource has something of its own to report.
+    /// An event about a resource.
     OfResource {
         resource: ResourceId,
         event: ResourceEvent,
     },
-    /// The cluster service has something of its own to report.
+    /// An event about the cluster service.
     OfService { event: ServiceEvent },
     /// SQL Server, Hyper-V or Storage Spaces Direct report something about a resource.
     OfProduct {
         resource: ResourceId,
         event: ProductEvent,
     },
-    /// A group is not wholly online, and nothing more is done about it now (event 1205).
+    /// A group is not fully online, and the cluster takes no further action now (event 1205).
     GroupIncomplete { group: GroupId },
     /// Communication with a member was lost and is back, and it stayed a member (event 1592).
     ConnectionRestored { peer: NodeId },
@@ -339,6 +337,6 @@ pub enum Notice {
     HostStarted { host: HostId },
     /// A resource host process ended (event 1146).
     HostExited { host: HostId },
-    /// The cluster service refused something for a reason that people should see.
+    /// The cluster service refused an operation. `what` explains it to the administrator.
     Refused { what: String },
 }

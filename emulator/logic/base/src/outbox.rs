@@ -1,4 +1,4 @@
-//! What a manager says during one call, in order and bounded.
+//! The bounded output queue of a manager.
 
 use crate::limits::OUTBOX_MAX;
 
@@ -32,18 +32,18 @@ impl<T> Outbox<T> {
         items.into_iter().for_each(|item| self.push(item));
     }
 
-    /// Takes everything out, oldest first, keeping the memory for the next call.
+    /// Drains the outputs, oldest first, and keeps the allocation.
     pub fn drain(&mut self) -> impl Iterator<Item = T> + '_ {
         self.items.drain(..)
     }
 
-    /// Whether nothing was said.
+    /// Returns whether there are no outputs.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.items.is_empty()
     }
 
-    /// What was said so far, for tests and assertions.
+    /// Returns the outputs so far, for tests and assertions.
     #[must_use]
     pub fn as_slice(&self) -> &[T] {
         &self.items

@@ -1,46 +1,46 @@
-//! Why a group goes to one node and not to another, as data (reference section 3.1).
+//! The recorded reason for a group's placement (reference section 3.1).
 
 use crate::{NodeId, NodeSet};
 
-/// What a node was chosen from, and what decided.
+/// The candidates of a placement decision, and the rule that chose among them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Placement {
-    /// Possible owners that are up and take groups, without the one that gives the group away.
+    /// The possible owners that are up and not paused, except the current owner.
     pub possible: NodeSet,
     /// Preferred owners, best first.
     pub preferred: Vec<NodeId>,
-    /// Nodes that have a group which this one avoids.
+    /// The nodes that host a group with which this group has anti-affinity.
     pub avoided: NodeSet,
-    /// Nodes that were ruled out because they lack the memory for it.
+    /// The nodes that were excluded for lack of memory.
     pub full: NodeSet,
-    /// What decided among those that are left.
+    /// The rule that chose among the remaining nodes.
     pub rule: PlacementRule,
 }
 
-/// What decides between nodes that can take a group.
+/// The rule that chooses among the nodes that can host a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum PlacementRule {
-    /// There was no choice.
+    /// Only one node qualified.
     OnlyOne,
-    /// The list of preferred owners, from its top.
+    /// The first available node in the list of preferred owners.
     FirstPreferred,
-    /// The list of preferred owners, from the last owner on.
+    /// The next preferred owner after the previous owner.
     NextPreferred,
-    /// The order of node numbers, from the last owner on.
+    /// The next node by number after the previous owner.
     NextByNumber,
-    /// The order of node numbers, from the first on.
+    /// The node with the lowest number.
     FirstByNumber,
-    /// DefaultOwner: where it was last.
+    /// The group's DefaultOwner, which is its previous owner.
     LastOwner,
-    /// It starts on the node that leads the cluster.
+    /// The node that leads the cluster.
     Leader,
-    /// The core group is where the witness is.
+    /// The node that holds the witness, for the core group.
     WitnessHolder,
     /// A better preferred owner has joined.
     Failback,
-    /// Nothing: Windows Server picks one at random.
+    /// A random node, as in Windows Server.
     Random,
-    /// A node of the site that the group was at.
+    /// A node in the group's previous site.
     SameSite,
     /// A node of the group's or the cluster's PreferredSite.
     PreferredSite,
@@ -53,7 +53,7 @@ pub enum PlacementRule {
 }
 
 impl PlacementRule {
-    /// The rule in words, for a line that names the node.
+    /// Returns the rule as text, to follow the node's name in a log line.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

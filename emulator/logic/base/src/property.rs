@@ -12,36 +12,36 @@ use crate::{Defaults, Generation};
 /// 0xFFFFFFFF: inherit, never, or without limit.
 pub const NONE: u32 = u32::MAX;
 
-/// What a value may be.
+/// The type and range of a property's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
     /// One of these numbers.
     OneOf(&'static [u32]),
-    /// A DWORD between two bounds, both included, or one number beside them.
+    /// A DWORD in `min..=max`, or the special value `also`.
     Dword { min: u32, max: u32, also: u32 },
-    /// A text.
+    /// A string.
     Text,
-    /// Several texts.
+    /// A list of strings.
     Texts,
 }
 
-/// What a value is when nobody has set it.
+/// The default value of a property.
 #[derive(Clone, Copy, Debug)]
 pub enum Unset {
     /// This number.
     Dword(u32),
-    /// What the table of the generation says.
+    /// A number that depends on the release's defaults.
     Of(fn(&Defaults) -> u32),
     /// This text.
     Text(&'static str),
-    /// No text, or none at all.
+    /// An empty string or list.
     Empty,
 }
 
 /// How a lab file sets a private property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InLab {
-    /// It cannot.
+    /// Lab files cannot set it.
     No,
     /// By a key of the resource.
     Key { key: &'static str, required: bool },
@@ -51,14 +51,14 @@ pub enum InLab {
     Ignored,
 }
 
-/// One property.
+/// The declaration of one property.
 #[derive(Clone, Copy, Debug)]
 pub struct Property {
-    /// Its name in the documented spelling.
+    /// The name in its documented spelling.
     pub name: &'static str,
-    /// What it may be.
+    /// The type and range.
     pub form: Form,
-    /// What it is when nobody has set it.
+    /// The default value.
     pub unset: Unset,
     /// First generation that has it.
     pub since: Generation,
@@ -68,16 +68,16 @@ pub struct Property {
     pub writable: bool,
     /// Whether the cluster shows it to administrators.
     pub listed: bool,
-    /// Whether a resource is started with it. Its host gets the value, and it cannot be deleted.
+    /// Whether the resource host receives the value at start. Such a property cannot be deleted.
     pub starts: bool,
-    /// Whether a private property is stored and has no effect, whoever sets it.
+    /// Whether a private property is only stored and has no effect.
     pub is_only_stored: bool,
     /// How a lab file sets it.
     pub in_lab: InLab,
 }
 
 impl Property {
-    /// A property that all releases have and administrators may set.
+    /// Declares a writable property that all releases have.
     #[must_use]
     pub const fn of(name: &'static str, form: Form, unset: Unset) -> Self {
         Self {
@@ -94,87 +94,87 @@ impl Property {
         }
     }
 
-    /// A number between two bounds, both included.
+    /// Declares a number in `min..=max`.
     #[must_use]
     pub const fn dword(name: &'static str, min: u32, max: u32, default: u32) -> Self {
         let also = max;
         Self::of(name, Form::Dword { min, max, also }, Unset::Dword(default))
     }
 
-    /// A text that is empty until somebody sets it.
+    /// Declares a string that is empty by default.
     #[must_use]
     pub const fn text(name: &'static str) -> Self {
         Self::of(name, Form::Text, Unset::Empty)
     }
 
-    /// A list of texts that is empty until somebody sets it.
+    /// Declares a list of strings that is empty by default.
     #[must_use]
     pub const fn texts(name: &'static str) -> Self {
         Self::of(name, Form::Texts, Unset::Empty)
     }
 
-    /// A number that can only be read.
+    /// Declares a read-only number.
     #[must_use]
     pub const fn shown(name: &'static str) -> Self {
         Self::dword(name, 0, NONE, 0).read_only()
     }
 
-    /// A number between two bounds, or [`NONE`], which is its default.
+    /// Declares a number in `min..=max` or [`NONE`], which is its default.
     #[must_use]
     pub const fn or_none(name: &'static str, min: u32, max: u32) -> Self {
         let also = NONE;
         Self::of(name, Form::Dword { min, max, also }, Unset::Dword(NONE))
     }
 
-    /// A number between two bounds, or [`NONE`], whose default depends on the release.
+    /// Declares a number in `min..=max` or [`NONE`], whose default depends on the release.
     #[must_use]
     pub const fn table(name: &'static str, min: u32, max: u32, of: fn(&Defaults) -> u32) -> Self {
         let also = NONE;
         Self::of(name, Form::Dword { min, max, also }, Unset::Of(of))
     }
 
-    /// A documented private property that the cluster does not have; lab files may still name it.
+    /// Declares a documented private property that the emulator lacks. Lab files may still name it.
     #[must_use]
     pub const fn unmodelled(name: &'static str) -> Self {
         Self::text(name).unlisted().ignored()
     }
 
-    /// It came with this release.
+    /// Sets the first release that has the property.
     #[must_use]
     pub const fn since(mut self, generation: Generation) -> Self {
         self.since = generation;
         self
     }
 
-    /// This is the last release that has it.
+    /// Sets the last release that has the property.
     #[must_use]
     pub const fn until(mut self, generation: Generation) -> Self {
         self.until = generation;
         self
     }
 
-    /// Administrators cannot set it.
+    /// Makes the property read-only.
     #[must_use]
     pub const fn read_only(mut self) -> Self {
         self.writable = false;
         self
     }
 
-    /// Administrators neither see nor set it.
+    /// Hides the property from administrators and makes it read-only.
     #[must_use]
     pub const fn unlisted(mut self) -> Self {
         self.listed = false;
         self.read_only()
     }
 
-    /// A resource is started with it.
+    /// Passes the property to the resource host at start.
     #[must_use]
     pub const fn starts(mut self) -> Self {
         self.starts = true;
         self
     }
 
-    /// Lab files must give it, by this key of the resource.
+    /// Makes the property a required key of the resource in lab files.
     #[must_use]
     pub const fn key(mut self, key: &'static str) -> Self {
         let required = true;
@@ -182,7 +182,7 @@ impl Property {
         self
     }
 
-    /// Lab files may give it, by this key of the resource.
+    /// Makes the property an optional key of the resource in lab files.
     #[must_use]
     pub const fn optional_key(mut self, key: &'static str) -> Self {
         let required = false;
@@ -190,46 +190,47 @@ impl Property {
         self
     }
 
-    /// Lab files may give it under `properties`.
+    /// Lets lab files set the property under `properties`.
     #[must_use]
     pub const fn applied(mut self) -> Self {
         self.in_lab = InLab::Applied;
         self
     }
 
-    /// It has no effect, and lab files may give it under `properties`.
+    /// Lets lab files set the property under `properties`, but gives it no effect.
     #[must_use]
     pub const fn ignored(self) -> Self {
         self.ignored_at_start().only_stored()
     }
 
-    /// It has an effect when it is set on the running cluster, and none under `properties`.
+    /// Ignores the property under `properties` in lab files. Setting it on a running cluster still
+    /// takes effect.
     #[must_use]
     pub const fn ignored_at_start(mut self) -> Self {
         self.in_lab = InLab::Ignored;
         self
     }
 
-    /// It has no effect.
+    /// Marks the property as stored without effect.
     #[must_use]
     pub const fn only_stored(mut self) -> Self {
         self.is_only_stored = true;
         self
     }
 
-    /// Whether a release has it.
+    /// Returns whether `generation` has the property.
     #[must_use]
     pub fn is_in(&self, generation: Generation) -> bool {
         (self.since..=self.until).contains(&generation)
     }
 
-    /// Says why administrators cannot set it at all, if they cannot.
+    /// Returns an error message if the property is read-only.
     #[must_use]
     pub fn refuses_writing(&self) -> Option<String> {
         (!self.writable).then(|| format!("{} can only be read", self.name))
     }
 
-    /// Why it cannot be this number, if it cannot.
+    /// Returns an error message if `number` is not a valid value.
     #[must_use]
     pub fn refuses(&self, number: u32) -> Option<String> {
         let name = self.name;
@@ -247,7 +248,7 @@ impl Property {
         }
     }
 
-    /// The message for a value of another type.
+    /// Returns the error message for a value of the wrong type.
     #[must_use]
     pub fn expected(&self) -> String {
         let what = match self.form {

@@ -4,16 +4,16 @@
 /// reference section 6.2).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum RegroupStage {
-    /// Connectivity is gossiped until it is known or the opening timer ends.
+    /// The nodes gossip their connectivity until it is complete or the opening timeout expires.
     Opening,
     /// The coordinator has proposed a view and waits for acknowledgements.
     Closing,
-    /// Nodes that did not acknowledge are taken out and the round starts again.
+    /// Nodes that did not acknowledge are removed and the round starts again.
     Pruning,
 }
 
 impl RegroupStage {
-    /// The stage in words.
+    /// Returns the stage's name.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

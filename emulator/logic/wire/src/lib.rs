@@ -1,10 +1,10 @@
-//! Bytes of frames and of persistent records: reader, writer, the `Codec` trait and its limits.
+//! The binary encoding of frames and persistent records. Start reading at [`Codec`].
 //!
-//! Numbers are big-endian and of fixed width, collections carry their count in front, an enum its
-//! tag. Each value has exactly one encoding: what decodes encodes to the same bytes again.
-//! Implementations come from [`codec!`], so that a field or variant that was forgotten does not
-//! compile. Depth needs no limit because no type on the wire contains itself; nothing is
-//! compressed, signed or split into datagrams here.
+//! Numbers are big-endian with a fixed width, a collection starts with its count, and an enum with
+//! its tag. Each value has exactly one encoding, so decoded bytes encode to the same bytes.
+//! [`codec!`] generates the implementations and fails to compile if a field or variant is missing.
+//! No encoded type is recursive, so nesting needs no limit. Compression, signing and fragmentation
+//! are not part of this crate.
 
 mod codec;
 mod error;
@@ -22,13 +22,13 @@ pub use reader::Reader;
 pub use sample::{Sample, Source};
 pub use writer::Writer;
 
-/// Most items of one collection, bytes of one text included.
+/// The largest number of items in a collection, or of bytes in a string.
 pub const ITEMS_MAX: usize = 1 << 20;
-/// Most bytes of one frame or persistent record.
+/// The largest size in bytes of a frame or persistent record.
 pub const FRAME_LEN_MAX: usize = 16 << 20;
 
-/// CRC32C (Castagnoli, RFC 3720 section 12.1) of `parts` one after the other: finds torn and rotten
-/// bytes, and proves nothing against malice.
+/// Returns the CRC32C (Castagnoli, RFC 3720 section 12.1) of the concatenated `parts`. It detects
+/// torn writes and corruption, but not tampering.
 #[must_use]
 pub fn checksum(parts: &[&[u8]]) -> u32 {
     parts

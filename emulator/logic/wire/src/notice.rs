@@ -1,4 +1,4 @@
-//! Codecs of what nodes say about themselves, for whoever watches a node in another process.
+//! Codecs of notices, which a node process sends to the lab that observes it.
 
 use base::migration::Migration;
 use base::{

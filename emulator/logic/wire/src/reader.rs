@@ -1,27 +1,27 @@
-//! A cursor over bytes from outside.
+//! A cursor over untrusted bytes.
 
 use crate::{DecodeError, ITEMS_MAX};
 
-/// Takes values off the front of a slice; every step is checked.
+/// A cursor that reads from the front of a slice and checks every length.
 #[derive(Clone, Debug)]
 pub struct Reader<'a> {
     rest: &'a [u8],
 }
 
 impl<'a> Reader<'a> {
-    /// A reader of `bytes`.
+    /// Creates a reader at the start of `bytes`.
     #[must_use]
     pub fn new(bytes: &'a [u8]) -> Self {
         Self { rest: bytes }
     }
 
-    /// Bytes not yet read.
+    /// Returns the number of unread bytes.
     #[must_use]
     pub fn remaining(&self) -> usize {
         self.rest.len()
     }
 
-    /// The next `len` bytes.
+    /// Reads the next `len` bytes.
     ///
     /// # Errors
     /// When fewer are left.
@@ -35,7 +35,7 @@ impl<'a> Reader<'a> {
         Ok(taken)
     }
 
-    /// The next `N` bytes.
+    /// Reads the next `N` bytes.
     ///
     /// # Errors
     /// When fewer are left.
@@ -48,8 +48,8 @@ impl<'a> Reader<'a> {
         Ok(*taken)
     }
 
-    /// The count of a collection. It promises no bytes: reserve no more than
-    /// [`Reader::remaining`].
+    /// Reads the count of a collection. The count is untrusted, so callers must reserve no more
+    /// than [`Reader::remaining`].
     ///
     /// # Errors
     /// When the count is cut off or above [`ITEMS_MAX`].
@@ -61,7 +61,7 @@ impl<'a> Reader<'a> {
             .ok_or(DecodeError::TooMany(count))
     }
 
-    /// Ends reading.
+    /// Checks that all bytes were read.
     ///
     /// # Errors
     /// When bytes are left over.

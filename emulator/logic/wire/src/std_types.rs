@@ -1,5 +1,5 @@
-//! Codecs of the standard library's types. There is none for `usize`: its size is the machine's
-//! own affair.
+//! Codecs of the standard library's types. `usize` has none, because its width depends on the
+//! platform.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -87,7 +87,7 @@ impl Sample for bool {
     }
 }
 
-/// Whole nanoseconds, 64 bits; longer spans saturate.
+/// Encodes a duration as 64-bit nanoseconds. Longer durations saturate.
 impl Codec for Duration {
     fn encode(&self, writer: &mut Writer) {
         u64::try_from(self.as_nanos())
@@ -143,7 +143,7 @@ impl<T: Sample> Sample for Vec<T> {
     }
 }
 
-/// In ascending order of the keys; any other order is refused.
+/// Encodes the entries in ascending key order. Decoding rejects any other order.
 impl<K: Codec + Ord, V: Codec> Codec for BTreeMap<K, V> {
     fn encode(&self, writer: &mut Writer) {
         encode_map(self.len(), self, writer);
@@ -262,7 +262,7 @@ impl<T: Sample> Sample for Option<T> {
     }
 }
 
-/// What a pointer is to is written as if it stood there itself.
+/// Implements `Codec` for smart pointers, which encode like the value that they point to.
 macro_rules! pointers {
     ($($pointer:ident),+) => {$(
         impl<T: Codec> Codec for $pointer<T> {

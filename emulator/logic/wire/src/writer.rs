@@ -1,8 +1,8 @@
-//! Where values leave their bytes.
+//! The output buffer of encoding.
 
 use crate::ITEMS_MAX;
 
-/// Collects bytes.
+/// A growing buffer of encoded bytes.
 #[derive(Clone, Debug)]
 pub struct Writer {
     bytes: Vec<u8>,
@@ -11,14 +11,14 @@ pub struct Writer {
 impl Default for Writer {
     #[inline]
     fn default() -> Self {
-        // Room for most frames, which otherwise grow four times each.
+        // Most frames fit in 128 bytes, which saves four reallocations each.
         let bytes = Vec::with_capacity(128);
         Self { bytes }
     }
 }
 
 impl Writer {
-    /// Appends bytes as they are.
+    /// Appends raw bytes.
     #[inline]
     pub fn put(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
@@ -34,14 +34,14 @@ impl Writer {
         self.put(&count.to_be_bytes());
     }
 
-    /// Bytes so far.
+    /// Returns the bytes written so far.
     #[must_use]
     #[inline]
     pub fn as_slice(&self) -> &[u8] {
         &self.bytes
     }
 
-    /// The finished bytes.
+    /// Returns the buffer.
     #[must_use]
     #[inline]
     pub fn into_bytes(self) -> Vec<u8> {

@@ -5,15 +5,15 @@ use crate::{NetworkId, NodeId, NodeSet, PaxosTag};
 /// A step that changes no state of a cluster object. Its wording in the log is ours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Diagnostic {
-    /// The node's transaction log was read at its start: so many records after the checkpoint.
+    /// The transaction log was replayed at startup. `records` counts those after the checkpoint.
     LogReplayed { records: u64 },
-    /// A checkpoint is on disk, and the log before it is void.
+    /// A checkpoint is on disk, so earlier log records are obsolete.
     CheckpointWritten,
     /// The copy on the quorum disk was read; `adopted` if it was newer than the node's own.
     QuorumLogRead { tag: PaxosTag, adopted: bool },
     /// The opening stage of a regroup has ended with the gossip of these nodes.
     GossipHeard { epoch: u64, from: NodeSet },
-    /// Not all have replied to a request in time, so it is multicast to them again.
+    /// The nodes in `to` did not reply to a request in time, so it is sent to them again.
     RequestRepaired { request: u64, to: NodeSet },
     /// `peer` has left `missed` heartbeats in a row unanswered on a route that is still up.
     HeartbeatsMissed {

@@ -1,10 +1,10 @@
-//! Under which number the event log has a notice (reference section 9).
+//! Maps notices to Windows event ids (reference section 9).
 
 use super::Notice;
 use crate::{InterfaceState, NetworkState, ResourceState};
 
 impl Notice {
-    /// The id under which Windows Server logs this, if it has one.
+    /// Returns the id under which Windows Server logs this notice, if any.
     #[must_use]
     pub fn event_id(&self) -> Option<u16> {
         match self {

@@ -1,4 +1,4 @@
-//! Why things happened that nodes say: the reasons that notices carry as data.
+//! The reasons and results that notices carry.
 
 use std::fmt;
 
@@ -9,8 +9,8 @@ pub enum HaltReason {
     QuorumLost,
     /// The surviving view excludes this node; it must rejoin.
     RemovedFromMembership,
-    /// The local replica of the cluster database could not be written; ending avoids that it
-    /// differs from the others (event 1073).
+    /// The local replica of the cluster database could not be written. The service ends so that the
+    /// replica does not diverge (event 1073).
     DatabaseFailed,
     /// The cluster database could not be read at start: it is missing or corrupt (event 1057).
     DatabaseUnreadable,
@@ -18,11 +18,10 @@ pub enum HaltReason {
     UpdateFailed,
     /// An administrator stopped the service.
     Stopped,
-    /// Another side of the cluster was formed by ForceQuorum and is the one that counts (event
-    /// 5396); this node must rejoin.
+    /// Another partition was started with ForceQuorum and is authoritative (event 5396). This node
+    /// must rejoin.
     ForcedElsewhere,
-    /// An administrator evicted this node from the cluster; what it keeps of the cluster database
-    /// is to be removed.
+    /// An administrator evicted this node. Its replica of the cluster database must be deleted.
     Evicted,
     /// A resource host could not be ended in time. The whole machine has to stop, with bug check
     /// 0x9E.
@@ -30,13 +29,14 @@ pub enum HaltReason {
 }
 
 impl HaltReason {
-    /// Whether nobody asked for it, so that the service control manager starts it again.
+    /// Returns whether the halt is a failure, after which the service control manager restarts the
+    /// service.
     #[must_use]
     pub fn is_unplanned(self) -> bool {
         !matches!(self, Self::Stopped | Self::Evicted)
     }
 
-    /// The number of the event by which Windows Server tells of it, if it has one.
+    /// Returns the Windows event id of this halt, if any.
     #[must_use]
     pub fn event_id(self) -> Option<u16> {
         match self {
@@ -52,7 +52,7 @@ impl HaltReason {
         }
     }
 
-    /// The reason in words.
+    /// Returns the reason as text.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -75,30 +75,30 @@ impl fmt::Display for HaltReason {
     }
 }
 
-/// How an arbitration for the witness ended.
+/// The result of an arbitration for the witness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum WitnessVerdict {
     /// The witness votes for this view.
     Won,
-    /// Another node defends it.
+    /// Another node holds the witness.
     Lost,
-    /// It could not be reached.
+    /// The witness could not be reached.
     Unreachable,
 }
 
-/// What became of a virtual server.
+/// A change of a virtual server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ServerChange {
-    /// It is online now.
+    /// The server came online.
     Came,
-    /// It is no longer online.
+    /// The server went offline.
     Went,
-    /// It is online elsewhere, or made of other parts.
+    /// The server moved to another node, or its resources changed.
     Changed,
 }
 
 impl ServerChange {
-    /// The label for people and plug-ins.
+    /// Returns the label that logs and plug-ins get.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -112,20 +112,20 @@ impl ServerChange {
 /// Why a connection of another node was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ConnectionRefusal {
-    /// It speaks another version than a running cluster (event 1547), or than who would form one
-    /// with it (event 1546).
+    /// The peer's version is incompatible with the running cluster (event 1547). `FormingVersion`
+    /// is the same while the cluster forms (event 1546).
     Version,
     FormingVersion,
-    /// It belongs to another cluster.
+    /// The peer belongs to another cluster.
     ClusterName,
     /// No node of that number has that name in this cluster (event 1571).
     NodeName,
-    /// It could not prove that it belongs to the cluster (event 1570).
+    /// The peer failed authentication (event 1570).
     Unproven,
 }
 
 impl ConnectionRefusal {
-    /// The number of the event by which Windows Server tells of it, if it has one.
+    /// Returns the Windows event id of this refusal, if any.
     #[must_use]
     pub fn event_id(self) -> Option<u16> {
         match self {
@@ -137,7 +137,7 @@ impl ConnectionRefusal {
         }
     }
 
-    /// The reason in words.
+    /// Returns the reason as text.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -149,22 +149,22 @@ impl ConnectionRefusal {
     }
 }
 
-/// What was found instead of a sound volume (reference section 9, events 1034, 1035, 1037 and
-/// 1066).
+/// A defect found when a volume is mounted or checked (reference section 9, events 1034, 1035, 1037
+/// and 1066).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum VolumeFault {
-    /// The disk has no partition table, so not the signature that is expected.
+    /// The disk has no partition table, and so lacks the expected signature.
     Missing,
-    /// The disk does not let itself be read.
+    /// Reading the disk failed.
     Unreadable,
-    /// What is on it is no file system, or one that makes no sense.
+    /// The disk has no valid file system.
     Corrupt,
     /// The file system is marked as corrupt, and is checked and repaired before it is mounted.
     Repaired,
 }
 
 impl VolumeFault {
-    /// The number of the event by which Windows Server tells of it.
+    /// Returns the Windows event id of this defect.
     #[must_use]
     pub fn event_id(self) -> u16 {
         match self {

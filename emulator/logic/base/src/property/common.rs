@@ -7,11 +7,11 @@
 use super::{Form, NONE, Property, Unset, kept};
 use crate::Generation;
 
-/// How long the cluster service may hang.
+/// The property that limits how long the cluster service may hang.
 pub const HANG_TIMEOUT: &str = "ClusSvcHangTimeout";
-/// That name up to 2008 R2.
+/// The name of [`HANG_TIMEOUT`] up to 2008 R2.
 pub const HANG_TIMEOUT_BEFORE_2012: &str = "ClusSvcHeartbeatTimeout";
-/// What happens then.
+/// The property that selects the reaction to a hung cluster service.
 pub const HANG_ACTION: &str = "HangRecoveryAction";
 
 /// The kind of object that has a common property.
@@ -34,7 +34,8 @@ pub enum Owner {
 }
 
 impl Owner {
-    /// Lists its properties in all releases; one whose bounds have changed has several rows.
+    /// Lists the object's properties in all releases. A property whose bounds changed has several
+    /// rows.
     pub fn declared(self) -> impl Iterator<Item = &'static Property> + Clone {
         let table = match self {
             Self::Cluster => CLUSTER,
@@ -48,7 +49,7 @@ impl Owner {
         table.iter().chain(kept::common(self))
     }
 
-    /// Tells whether a property, in its documented spelling, is stored and has no effect.
+    /// Returns whether a property, in its documented spelling, is stored without effect.
     #[must_use]
     pub fn only_keeps(self, name: &str) -> bool {
         kept::common(self).iter().any(|it| it.name == name)
@@ -186,7 +187,7 @@ const GROUP: &[Property] = &[
     Property::dword("LockedFromMoving", 0, 1, 0).since(Generation::V2012),
     Property::dword("ResiliencyPeriod", 0, NONE, 0).since(Generation::V2016),
     Property::shown("StatusInformation").since(Generation::V2012),
-    // Worked out from the resources.
+    // Derived from the group's resources.
     Property::dword("GroupType", 0, 9_999, 9_999)
         .since(Generation::V2008R2)
         .read_only(),
@@ -241,7 +242,7 @@ const NODE: &[Property] = &[
     // The node's site. Cmdlets set it through the tree of fault domains alone.
     Property::text("FaultDomain").since(Generation::V2016),
     Property::dword("NodeWeight", 0, 1, 1),
-    // The release that the node runs; the others are worked out from the first.
+    // The node's release. The next four properties are derived from NodeHighestVersion.
     Property::shown("NodeHighestVersion"),
     Property::shown("NodeLowestVersion"),
     Property::shown("MajorVersion"),
@@ -257,10 +258,10 @@ const NODE: &[Property] = &[
         .read_only(),
 ];
 
-/// Metrics of networks (reference section 6.1).
+/// The largest metric of a network (reference section 6.1).
 const METRIC_MAX: u32 = 0x0fff_ffff;
 
-/// Our state and address beside the documented names.
+/// The documented properties of a network, plus our own `State` and `Address`.
 const NETWORK: &[Property] = &[
     Property::of("Name", Form::Text, Unset::Empty),
     Property::of("Role", Form::OneOf(&[0, 1, 3]), Unset::Dword(3)),

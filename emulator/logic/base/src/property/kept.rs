@@ -1,5 +1,4 @@
-//! Properties that are only kept: administrators read and set them by their documented names, every
-//! member has them, and nothing in the cluster goes by them.
+//! Common properties that are stored and replicated but have no effect.
 //!
 //! Names are those of Windows Server's metadata, bounds and defaults those of its pages on each
 //! property (reference section 0, sources RS, M and W; PSGC for what a cluster prints of itself).
@@ -10,7 +9,7 @@ use crate::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};
 
 const DAY_SECONDS: u32 = 24 * 60 * 60;
 
-/// A text that can only be read.
+/// Declares a read-only string.
 const fn fixed(name: &'static str, text: &'static str) -> Property {
     Property::of(name, Form::Text, Unset::Text(text)).read_only()
 }
@@ -147,7 +146,7 @@ const NETWORK: &[Property] = &[
     Property::texts("AdminExtensions"),
 ];
 
-/// The common properties of an object that are only kept.
+/// Returns the common properties of an object that have no effect.
 pub(super) fn common(owner: Owner) -> &'static [Property] {
     match owner {
         Owner::Cluster => CLUSTER,

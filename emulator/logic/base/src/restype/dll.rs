@@ -1,26 +1,27 @@
-//! A resource DLL as the program of its type. To resource control it is a plug-in; only the
-//! resource host treats it differently.
+//! Encodes a resource DLL as the program of its type. Resource control treats it as a plug-in; only
+//! the resource host knows the difference.
 
-/// No command line begins like this, and no file of Windows has a `|` in its name.
+/// The prefix that marks a DLL. No command line starts with it, and `|` is invalid in Windows file
+/// names.
 const PREFIX: &str = "dll|";
 
 /// A resource DLL that is loaded. Relative paths start at the lab file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Dll<'a> {
-    /// Its file.
+    /// The path of the DLL.
     pub path: &'a str,
     /// A batch file that runs before it is loaded.
     pub setup: Option<&'a str>,
 }
 
 impl<'a> Dll<'a> {
-    /// Whether a DllName is the path of a file to load. Any other name is only shown.
+    /// Returns whether a DllName is the path of a file to load. Any other name is only displayed.
     #[must_use]
     pub fn is_path(name: &str) -> bool {
         ["/", "./", "../"].iter().any(|it| name.starts_with(it)) && !name.contains('|')
     }
 
-    /// The DLL that the program of a type stands for, if any.
+    /// Decodes the program of a resource type. Returns `None` if it is not a DLL.
     #[must_use]
     pub fn of_program(program: &'a str) -> Option<Self> {
         let (path, setup) = program.strip_prefix(PREFIX)?.split_once('|')?;
@@ -28,7 +29,7 @@ impl<'a> Dll<'a> {
         Some(Self { path, setup })
     }
 
-    /// How it is stored as the program of its type.
+    /// Encodes the DLL as the program of its type.
     #[must_use]
     pub fn program(&self) -> String {
         format!("{PREFIX}{}|{}", self.path, self.setup.unwrap_or_default())

@@ -1,5 +1,5 @@
-//! The parameters of a resource whose type the cluster service need not understand: a program, a
-//! service, a script or a model. Its descriptor says what they mean.
+//! The parameters of a resource that is opaque to the cluster service: a program, a service, a
+//! script or a model. The type's descriptor declares them.
 
 use std::time::Duration;
 
@@ -22,22 +22,22 @@ impl Hosted {
     /// The name under which a plug-in's command line is stored: with the resource if its type is
     /// Plug-in, with the type if that is a registered one.
     pub const PROGRAM: &'static str = "Program";
-    /// Who runs a generic resource's program. This property and the next four are ours, not those
-    /// of Windows Server; they are empty unless a lab file sets them.
+    /// The user account that runs a generic resource's program. This property and the next four are
+    /// our own, and are empty unless a lab file sets them.
     pub const USER: &'static str = "ProgramUser";
-    /// Its environment variables, as a JSON object.
+    /// The program's environment variables, as a JSON object.
     pub const ENVIRONMENT: &'static str = "ProgramEnvironment";
     /// The command line of LooksAlive.
     pub const LOOKS_ALIVE: &'static str = "LooksAliveCommand";
     /// The command line of IsAlive.
     pub const IS_ALIVE: &'static str = "IsAliveCommand";
-    /// How long these two may run, in milliseconds.
+    /// The timeout of the LooksAlive and IsAlive commands, in milliseconds.
     pub const CHECK_TIMEOUT: &'static str = "CheckTimeout";
     /// How long SQL Server may send no health report, in milliseconds.
     pub const HEALTH_CHECK_TIMEOUT: &'static str = "HealthCheckTimeout";
-    /// Which troubles of SQL Server fail its resource.
+    /// The classes of SQL Server errors that fail its resource.
     pub const FAILURE_CONDITION_LEVEL: &'static str = "FailureConditionLevel";
-    /// Twice the time for which a primary replica goes on without its resource, in milliseconds.
+    /// The lease timeout in milliseconds. A primary replica runs for half of it without a renewal.
     pub const LEASE_TIMEOUT: &'static str = "LeaseTimeout";
     /// The replicas of an availability group, as `NODE:COMMIT:FAILOVER` with spaces between them.
     /// This property and those after it are ours; their times are milliseconds.
@@ -61,7 +61,8 @@ impl Hosted {
     /// How long a virtual machine stays Paused-Critical.
     pub const PAUSE_TIMEOUT: &'static str = "LabPauseTimeout";
 
-    /// A resource with the defaults of its type. A type that is not built in is a registered one.
+    /// Creates a resource with the defaults of its type. A type that is not built in counts as
+    /// registered.
     #[must_use]
     pub fn new(type_name: &str) -> Self {
         let kind = ResourceKind::from_label(type_name).unwrap_or(ResourceKind::Registered);
@@ -81,7 +82,7 @@ impl Hosted {
         }
     }
 
-    /// The same with a property set, if it is one that the resource is started with.
+    /// Sets a start property. Any other name is ignored.
     #[must_use]
     pub fn with(mut self, name: &str, value: &str) -> Self {
         if let Some((_, known)) = self.values.iter_mut().find(|it| it.0 == name) {
@@ -90,13 +91,14 @@ impl Hosted {
         self
     }
 
-    /// Its type.
+    /// Returns the resource's type.
     #[must_use]
     pub fn kind(&self) -> ResourceKind {
         ResourceKind::from_label(&self.type_name).unwrap_or(ResourceKind::Registered)
     }
 
-    /// What runs it. A registered type without a program is a model.
+    /// Returns the component that runs the resource. A registered type without a program is a
+    /// model.
     #[must_use]
     pub fn runner(&self) -> Runner {
         match self.kind() {
@@ -105,32 +107,32 @@ impl Hosted {
         }
     }
 
-    /// The value of a property that it is started with; empty for any other.
+    /// Returns the value of a start property, or an empty string for any other name.
     #[must_use]
     pub fn value(&self, name: &str) -> &str {
         let found = self.values.iter().find(|it| it.0 == name);
         found.map_or("", |it| &it.1)
     }
 
-    /// The value of a property in milliseconds, if it is set.
+    /// Returns a property in milliseconds as a duration, if it is set.
     #[must_use]
     pub fn duration(&self, name: &str) -> Option<Duration> {
         self.value(name).parse().ok().map(Duration::from_millis)
     }
 
-    /// The disk of a virtual machine's shared volume.
+    /// Returns the disk of a virtual machine's shared volume.
     #[must_use]
     pub fn volume(&self) -> Option<DiskId> {
         self.value(Self::VOLUME).parse().ok().map(DiskId)
     }
 
-    /// The protected network of a virtual machine.
+    /// Returns the protected network of a virtual machine.
     #[must_use]
     pub fn network(&self) -> Option<NetworkId> {
         self.value(Self::NETWORK).parse().ok().map(NetworkId)
     }
 
-    /// The command line of its program, script or plug-in.
+    /// Returns the command line of the resource's program, script or plug-in.
     #[must_use]
     pub fn command_line(&self) -> Option<&str> {
         match self.runner() {
@@ -141,7 +143,7 @@ impl Hosted {
         }
     }
 
-    /// The service that it stands for, by its name in the service control manager.
+    /// Returns the name of the resource's service in the service control manager.
     #[must_use]
     pub fn service(&self) -> Option<&str> {
         match self.runner() {

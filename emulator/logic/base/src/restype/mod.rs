@@ -14,7 +14,7 @@ pub use table::{HOST_RECORD_TTL_SECONDS, ResourceKind};
 use crate::Generation;
 use crate::property::{InLab, Property};
 
-/// Everything about a resource type but the code that runs it.
+/// The declaration of a resource type, without the code that runs it.
 #[derive(Clone, Copy, Debug)]
 pub struct Descriptor {
     /// Its name in Windows Server (CLUS_RESTYPE_NAME_*). In lower case and with hyphens for spaces
@@ -22,22 +22,22 @@ pub struct Descriptor {
     pub name: &'static str,
     /// Its display name, where that is not its name.
     pub display_name: Option<&'static str>,
-    /// What editors show about it, after its name, in the schema of lab files.
+    /// The help text that editors show from the schema of lab files.
     pub help: &'static str,
-    /// How error messages about its release call a resource of it.
+    /// The noun for a resource of this type in error messages about releases.
     pub noun: &'static str,
     /// The first release that has it.
     pub since: Generation,
     /// The first release that lists it, where that is later than `since`: lab files of older
     /// releases may use it as a model. `None`: it is installed with another product.
     pub listed_since: Option<Generation>,
-    /// What runs its resources.
+    /// The component that runs resources of this type.
     pub runner: Runner,
     /// Its private properties.
     pub properties: &'static [Property],
     /// The keys that it takes in lab files, besides those of its properties.
     pub keys: &'static [&'static str],
-    /// Required dependencies: of every list one type at least (reference section 3.2).
+    /// The required dependencies: at least one type from each list (reference section 3.2).
     pub requires: &'static [&'static [ResourceKind]],
     /// What LooksAlive checks in current releases.
     pub looks_alive: &'static [Check],
@@ -52,7 +52,7 @@ pub struct Descriptor {
     pub online_ms: (u64, u64),
 }
 
-/// What runs the resources of a type. Fields hold the names of private properties.
+/// The component that runs the resources of a type. Fields hold names of private properties.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Runner {
     /// The cluster disk driver.
@@ -88,7 +88,7 @@ pub enum Runner {
     Model,
 }
 
-/// One thing that a health check looks at on the node where the resource runs.
+/// One test that a health check performs on the resource's node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Check {
     /// The TCP/IP stack still has the address.
