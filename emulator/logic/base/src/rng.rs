@@ -1,4 +1,4 @@
-//! A small seeded generator (xoshiro256++), so that a seed decides every draw.
+//! A small seeded random number generator (xoshiro256++), which makes runs reproducible.
 
 /// Deterministic random numbers. Not for secrets.
 #[derive(Clone, Debug)]
@@ -7,7 +7,7 @@ pub struct Rng {
 }
 
 impl Rng {
-    /// A generator for `seed`; `stream` separates concerns that must not disturb each other.
+    /// Creates a generator from `seed`. Different values of `stream` give independent sequences.
     #[must_use]
     pub fn new(seed: u64, stream: u64) -> Self {
         let mut mix = seed ^ stream.wrapping_mul(0x9e37_79b9_7f4a_7c15);
@@ -16,7 +16,7 @@ impl Rng {
         }
     }
 
-    /// A generator from 32 bytes of entropy.
+    /// Creates a generator from 32 bytes of entropy.
     #[must_use]
     pub fn from_entropy(entropy: [u8; 32]) -> Self {
         let mut mix = 0;
@@ -30,7 +30,7 @@ impl Rng {
         }
     }
 
-    /// 64 random bits.
+    /// Returns 64 random bits.
     pub fn bits(&mut self) -> u64 {
         let s = &mut self.state;
         let result = s[0].wrapping_add(s[3]).rotate_left(23).wrapping_add(s[0]);
@@ -44,7 +44,7 @@ impl Rng {
         result
     }
 
-    /// A number below `bound`.
+    /// Returns a number below `bound`.
     ///
     /// # Panics
     /// When `bound` is zero.
@@ -54,17 +54,17 @@ impl Rng {
         u64::try_from(wide >> 64).unwrap_or(0)
     }
 
-    /// A number from `low` to `high`, both included.
+    /// Returns a number in `low..=high`.
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.below((high - low).saturating_add(1).max(1))
     }
 
-    /// True with probability `parts` in a million.
+    /// Returns `true` with the given probability.
     pub fn chance(&mut self, parts_per_million: u32) -> bool {
         self.below(1_000_000) < u64::from(parts_per_million)
     }
 
-    /// One of `items`, if there is any.
+    /// Returns a random item, or `None` if `items` is empty.
     pub fn pick<'a, T>(&mut self, items: &'a [T]) -> Option<&'a T> {
         let bound = u64::try_from(items.len()).ok().filter(|n| *n > 0)?;
         items.get(usize::try_from(self.below(bound)).ok()?)

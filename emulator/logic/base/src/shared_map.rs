@@ -1,9 +1,9 @@
-//! An ordered map whose copies share what they have in common.
+//! An ordered map whose clones share unchanged chunks.
 //!
-//! Nodes publish their tables after every change, and checkers compare each version with the one
-//! before. With 8,000 groups both have to cost what has changed, not what there is. The persistent
-//! collections on crates.io either cannot compare versions or depend on `rand`, which logic may
-//! not.
+//! Nodes publish their tables after every change, and checkers compare each version with the
+//! previous one. With 8,000 groups, both must take time in proportion to the change, not the table.
+//! The persistent collections on crates.io either cannot diff versions or depend on `rand`, which
+//! the logic crates may not use.
 
 use std::borrow::Borrow;
 use std::cmp::Ordering;
@@ -11,7 +11,7 @@ use std::fmt;
 use std::ops::Index;
 use std::sync::Arc;
 
-/// Most entries of a chunk.
+/// The largest number of entries in a chunk.
 const CHUNK_MAX: usize = 64;
 
 /// Entries in ascending order; never empty.
@@ -30,30 +30,30 @@ pub struct SharedMap<K, V> {
 pub type Difference<'a, K, V> = (&'a K, Option<&'a V>, Option<&'a V>);
 
 impl<K, V> SharedMap<K, V> {
-    /// The number of entries.
+    /// Returns the number of entries.
     #[must_use]
     pub fn len(&self) -> usize {
         self.len
     }
 
-    /// Whether it has no entries.
+    /// Returns whether the map is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// The entries in ascending order of their keys.
+    /// Iterates over the entries in ascending key order.
     #[must_use]
     pub fn iter(&self) -> Iter<'_, K, V> {
         self.iter_at((0, 0))
     }
 
-    /// The keys in ascending order.
+    /// Iterates over the keys in ascending order.
     pub fn keys(&self) -> impl Iterator<Item = &K> {
         self.iter().map(|(key, _)| key)
     }
 
-    /// The values in the order of their keys.
+    /// Iterates over the values in ascending key order.
     pub fn values(&self) -> impl Iterator<Item = &V> {
         self.iter().map(|(_, value)| value)
     }
@@ -69,7 +69,7 @@ impl<K, V> SharedMap<K, V> {
 }
 
 impl<K: Ord, V> SharedMap<K, V> {
-    /// The value of a key.
+    /// Returns the value of a key.
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
@@ -78,7 +78,7 @@ impl<K: Ord, V> SharedMap<K, V> {
         Some(&self.chunks[chunk][at].1)
     }
 
-    /// Whether it has the key.
+    /// Returns whether the map contains the key.
     pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -86,7 +86,7 @@ impl<K: Ord, V> SharedMap<K, V> {
         self.find(key).is_ok()
     }
 
-    /// The entries from `key` on, in ascending order.
+    /// Iterates over the entries whose keys are at least `key`, in ascending order.
     pub fn iter_from<Q: Ord + ?Sized>(&self, key: &Q) -> Iter<'_, K, V>
     where
         K: Borrow<Q>,
@@ -94,8 +94,8 @@ impl<K: Ord, V> SharedMap<K, V> {
         self.iter_at(self.find(key).unwrap_or_else(|place| place))
     }
 
-    /// The keys whose values differ in `after`, in ascending order. Chunks that both share are
-    /// skipped unread.
+    /// Iterates over the keys whose values differ in `after`, in ascending order. Shared chunks are
+    /// skipped without being read.
     pub fn diff<'a>(&'a self, after: &'a Self) -> impl Iterator<Item = Difference<'a, K, V>>
     where
         V: PartialEq,
@@ -105,7 +105,7 @@ impl<K: Ord, V> SharedMap<K, V> {
         std::iter::from_fn(move || (!is_same).then(|| next_difference(&mut old, &mut new))?)
     }
 
-    /// The chunk and position of a key, or those at which it belongs.
+    /// Returns the chunk and position of a key, or in `Err` the place to insert it.
     fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Result<(usize, usize), (usize, usize)>
     where
         K: Borrow<Q>,
@@ -118,7 +118,7 @@ impl<K: Ord, V> SharedMap<K, V> {
 }
 
 impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
-    /// The value of a key, to change it.
+    /// Returns a mutable reference to the value of a key.
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
@@ -127,7 +127,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         Some(&mut self.chunk_mut(chunk)[at].1)
     }
 
-    /// Sets the value of a key; returns the one before.
+    /// Sets the value of a key and returns the previous value.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         let (chunk, at) = match self.find(&key) {
             Ok((chunk, at)) => {
@@ -149,7 +149,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         None
     }
 
-    /// Removes a key; returns its value.
+    /// Removes a key and returns its value.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
@@ -171,7 +171,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
     }
 }
 
-/// The next key that only one map has, or both with different values.
+/// Returns the next key that is in only one map or has different values.
 fn next_difference<'a, K: Ord, V: PartialEq>(
     old: &mut Iter<'a, K, V>,
     new: &mut Iter<'a, K, V>,
@@ -199,7 +199,7 @@ fn next_difference<'a, K: Ord, V: PartialEq>(
     Some((key, before.map(|it| it.1), after.map(|it| it.1)))
 }
 
-/// The entries of a [`SharedMap`] in ascending order.
+/// An iterator over the entries of a [`SharedMap`] in ascending key order.
 #[derive(Debug)]
 pub struct Iter<'a, K, V> {
     entries: &'a [(K, V)],
@@ -207,7 +207,7 @@ pub struct Iter<'a, K, V> {
 }
 
 impl<'a, K, V> Iter<'a, K, V> {
-    /// What is left of the current chunk; empty only at the end of the map.
+    /// Returns the rest of the current chunk, which is empty only at the end of the map.
     fn rest(&mut self) -> &'a [(K, V)] {
         if self.entries.is_empty() {
             self.entries = self.chunks.next().map_or(&[], |it| it.as_slice());

@@ -6,28 +6,27 @@ use std::fmt;
 /// state follows from which cause is unsourced beyond what those events say.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum VolumeState {
-    /// It is not online anywhere yet, or was taken offline.
+    /// The volume is not online on any node.
     #[default]
     Offline,
-    /// The node reads and writes the disk by itself.
+    /// The node reads and writes the disk directly.
     Direct,
-    /// An administrator has everything go through the coordinator (event 5121).
+    /// An administrator redirected all I/O through the coordinator (event 5121).
     FileSystemRedirected,
-    /// The node has no way to the disk, so its reads and writes go through the coordinator (event
-    /// 5121).
+    /// The node has no path to the disk, so its I/O goes through the coordinator (event 5121).
     BlockRedirected,
-    /// Reads and writes wait for a coordinator (event 5120; 5157 where that was to be `expected`).
+    /// I/O waits for a coordinator (event 5120, or 5157 if the pause was `expected`).
     Paused { expected: bool },
-    /// Maintenance mode: the coordinator alone uses it.
+    /// Maintenance mode: only the coordinator uses the volume.
     Maintenance,
-    /// It was paused for too long (event 5142).
+    /// The volume was paused for too long (event 5142).
     Inaccessible,
-    /// Its disk failed on this node, the coordinator (event 5150).
+    /// The disk failed on this node, which is the coordinator (event 5150).
     DiskFailed,
 }
 
 impl VolumeState {
-    /// The state in words.
+    /// Returns the state's name.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -42,7 +41,7 @@ impl VolumeState {
         }
     }
 
-    /// Whether reads and writes are carried out in it, at least on the coordinator.
+    /// Returns whether I/O proceeds in this state, at least on the coordinator.
     #[must_use]
     pub fn is_usable(self) -> bool {
         match self {
@@ -54,7 +53,7 @@ impl VolumeState {
         }
     }
 
-    /// The number of the event by which Windows Server tells of it, if it has one.
+    /// Returns the Windows event id for entering this state, if any.
     #[must_use]
     pub fn event_id(self) -> Option<u16> {
         match self {

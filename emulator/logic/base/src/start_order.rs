@@ -1,9 +1,9 @@
-//! Which things can start when each waits for others.
+//! Finds the items of a dependency graph that can start.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Of things that are given with their providers, those that neither wait in a circle nor for
-/// something that is not given.
+/// Returns the items that can start, given each item with its providers. An item cannot start if it
+/// depends on a cycle or on a missing provider.
 pub fn startable<T: Ord + Copy>(all: impl Iterator<Item = (T, BTreeSet<T>)>) -> BTreeSet<T> {
     let (mut waiting, mut dependents) = (BTreeMap::new(), BTreeMap::<T, Vec<T>>::new());
     for (id, providers) in all {

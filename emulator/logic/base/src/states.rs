@@ -19,7 +19,7 @@ pub enum ResourceState {
 }
 
 impl ResourceState {
-    /// The number that the cluster API shows.
+    /// Returns the state's number in the cluster API.
     #[must_use]
     pub fn number(self) -> i32 {
         match self {
@@ -31,7 +31,7 @@ impl ResourceState {
         }
     }
 
-    /// The name as Windows Server prints it.
+    /// Returns the name that Windows Server prints.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -43,7 +43,7 @@ impl ResourceState {
         }
     }
 
-    /// Whether it is on its way between two settled states.
+    /// Returns whether the resource is coming online or going offline.
     #[must_use]
     #[inline]
     pub fn is_pending(self) -> bool {
@@ -96,7 +96,7 @@ impl GroupState {
         }
     }
 
-    /// The number that the cluster API shows.
+    /// Returns the state's number in the cluster API.
     #[must_use]
     pub fn number(self) -> i32 {
         match self {
@@ -108,7 +108,7 @@ impl GroupState {
         }
     }
 
-    /// The name as Windows Server prints it.
+    /// Returns the name that Windows Server prints.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -142,7 +142,7 @@ pub enum NodeState {
 }
 
 impl NodeState {
-    /// The name as Windows Server prints it.
+    /// Returns the name that Windows Server prints.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -160,20 +160,20 @@ impl fmt::Display for NodeState {
     }
 }
 
-/// What a machine tells of its own cluster service (GetNodeClusterState; reference section 1.3).
-/// The 0 of a machine without the service is that of no node of a lab.
+/// The state of a machine's cluster service (GetNodeClusterState; reference section 1.3). The value
+/// 0, not installed, never occurs in a lab.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum NodeClusterState {
-    /// 1: it belongs to no cluster.
+    /// 1: the machine belongs to no cluster.
     NotConfigured,
-    /// 3: it belongs to one, and its service does not run.
+    /// 3: the machine belongs to a cluster, but its service is stopped.
     NotRunning,
-    /// 19: its service runs.
+    /// 19: the service is running.
     Running,
 }
 
 impl NodeClusterState {
-    /// The Windows number.
+    /// Returns the state's number in the cluster API.
     #[must_use]
     pub fn number(self) -> u32 {
         match self {
@@ -184,21 +184,21 @@ impl NodeClusterState {
     }
 }
 
-/// What the cluster thinks of a node beside its state (bits of a node's StatusInformation,
-/// reference section 1.3; 2016 and later).
+/// Whether a node is isolated or quarantined (bits of its StatusInformation, reference section 1.3;
+/// 2016 and later).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum NodeStanding {
-    /// 0: nothing special.
+    /// 0: neither.
     #[default]
     Normal,
     /// 1: out of the membership, with virtual machines that go on running.
     Isolated,
-    /// 2: it left too often and may not come back for a while.
+    /// 2: the node left too often and may not rejoin for a while.
     Quarantined,
 }
 
 impl NodeStanding {
-    /// The bits of StatusInformation.
+    /// Returns the bits of StatusInformation.
     #[must_use]
     pub fn status_bits(self) -> u32 {
         match self {
@@ -208,7 +208,7 @@ impl NodeStanding {
         }
     }
 
-    /// The name as Windows Server prints it.
+    /// Returns the name that Windows Server prints.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -233,7 +233,7 @@ pub enum QuorumModel {
 }
 
 impl QuorumModel {
-    /// The name as Windows Server prints it.
+    /// Returns the name that Windows Server prints.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -245,13 +245,13 @@ impl QuorumModel {
     }
 }
 
-/// What the quorum manager knows of the current view.
+/// Whether the current view has quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum QuorumState {
     /// No view yet, or too few votes for it.
     #[default]
     Absent,
-    /// Exactly one vote short; the witness is being arbitrated for.
+    /// The view lacks exactly one vote and arbitrates for the witness.
     Arbitrating,
     /// The view has quorum.
     Held,
@@ -275,7 +275,7 @@ pub enum StateChangeCause {
 }
 
 impl StateChangeCause {
-    /// The label for people and JSON.
+    /// Returns the label that text and JSON output use.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -293,7 +293,7 @@ impl StateChangeCause {
 pub enum NetworkState {
     /// 0: no member of the view is attached.
     Unavailable,
-    /// 1: nobody can communicate over it.
+    /// 1: no two nodes can communicate over the network.
     Down,
     /// 2: some of the attached nodes cannot communicate with each other.
     Partitioned,
@@ -302,7 +302,7 @@ pub enum NetworkState {
 }
 
 impl NetworkState {
-    /// The state in words.
+    /// Returns the state's name.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -319,16 +319,16 @@ impl NetworkState {
 pub enum InterfaceState {
     /// 0: its node is not a member of the view.
     Unavailable,
-    /// 1: it has no link.
+    /// 1: the interface has no link.
     Failed,
-    /// 2: it has a link and reaches nobody.
+    /// 2: the interface has a link but reaches no other node.
     Unreachable,
     /// 3: it works.
     Up,
 }
 
 impl InterfaceState {
-    /// The state in words.
+    /// Returns the state's name.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

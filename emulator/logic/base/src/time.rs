@@ -1,4 +1,4 @@
-//! Time as the logic sees it: a number that enters with each call.
+//! Time values. The logic reads no clock; each call receives the time as an argument.
 
 use std::fmt;
 use std::ops::{Add, Sub};
@@ -16,14 +16,14 @@ impl Timestamp {
     /// Later than any time that can be reached.
     pub const NEVER: Self = Self(u64::MAX);
 
-    /// Time passed since `earlier`, zero if `earlier` is later.
+    /// Returns the time since `earlier`, or zero if `earlier` is later.
     #[must_use]
     #[inline]
     pub fn since(self, earlier: Self) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))
     }
 
-    /// Whole milliseconds since the clock started.
+    /// Returns the whole milliseconds since the clock started.
     #[must_use]
     pub fn as_millis(self) -> u64 {
         self.0 / 1_000_000
@@ -77,13 +77,13 @@ impl fmt::Display for WallTime {
 }
 
 impl WallTime {
-    /// The hour of the day, 0 to 23.
+    /// Returns the hour of the day, 0 to 23.
     #[must_use]
     pub fn hour_of_day(self) -> u8 {
         u8::try_from(self.0 / 3_600_000 % 24).unwrap_or(0)
     }
 
-    /// Date and time as Paxos tags have them: ``2007/12/31-15`35`55.889`` (reference section 4.3).
+    /// Formats the time as in a Paxos tag: ``2007/12/31-15`35`55.889`` (reference section 4.3).
     #[must_use]
     pub fn stamp(self) -> String {
         self.to_string().replace(':', "`")
@@ -93,7 +93,7 @@ impl WallTime {
 /// Both clocks at the moment of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Now {
-    /// The node's monotonic clock: the only one that decides anything.
+    /// The node's monotonic clock, which all timeouts use.
     pub mono: Timestamp,
     /// The node's wall clock.
     pub wall: WallTime,

@@ -10,7 +10,7 @@ pub trait TimerKind: Copy + 'static {
     /// Every timer. Of two that are due at the same time, the earlier one here fires first.
     const ALL: &'static [Self];
 
-    /// The place of this timer in [`Self::ALL`].
+    /// Returns the position of this timer in [`Self::ALL`].
     fn index(self) -> usize;
 }
 
@@ -40,8 +40,6 @@ macro_rules! timers {
 }
 
 /// An optional deadline for each of the `N` timers of `T`.
-///
-/// Setting replaces, clearing forgets; a wake-up that comes early finds nothing due.
 #[derive(Clone, Debug)]
 pub struct Timers<T, const N: usize> {
     due: [Timestamp; N],
@@ -59,12 +57,12 @@ impl<T: TimerKind, const N: usize> Default for Timers<T, N> {
 }
 
 impl<T: TimerKind, const N: usize> Timers<T, N> {
-    /// Arms a timer for `at`, replacing what was armed.
+    /// Arms a timer for `at`, replacing its previous deadline.
     pub fn set(&mut self, timer: T, at: Timestamp) {
         self.due[timer.index()] = at;
     }
 
-    /// Lets a timer fire at `at` at the latest.
+    /// Arms a timer for `at`, unless it is already armed for an earlier time.
     pub fn hasten(&mut self, timer: T, at: Timestamp) {
         self.set(timer, self.due[timer.index()].min(at));
     }
@@ -74,27 +72,28 @@ impl<T: TimerKind, const N: usize> Timers<T, N> {
         self.set(timer, Timestamp::NEVER);
     }
 
-    /// When a timer fires, if it is armed.
+    /// Returns a timer's deadline, if it is armed.
     #[must_use]
     pub fn get(&self, timer: T) -> Option<Timestamp> {
         let at = self.due[timer.index()];
         (at != Timestamp::NEVER).then_some(at)
     }
 
-    /// Whether a timer is armed.
+    /// Returns whether a timer is armed.
     #[must_use]
     pub fn is_set(&self, timer: T) -> bool {
         self.get(timer).is_some()
     }
 
-    /// The earliest armed deadline.
+    /// Returns the earliest deadline.
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
         let (_, at) = self.earliest();
         (at != Timestamp::NEVER).then_some(at)
     }
 
-    /// Disarms and names the earliest timer that is due at `now`; call until it answers `None`.
+    /// Disarms and returns the earliest timer that is due at `now`. Call it until it returns
+    /// `None`.
     pub fn pop_due(&mut self, now: Timestamp) -> Option<T> {
         let (index, at) = self.earliest();
         if at > now || at == Timestamp::NEVER {
@@ -104,8 +103,8 @@ impl<T: TimerKind, const N: usize> Timers<T, N> {
         Some(T::ALL[index])
     }
 
-    /// A plain loop: this runs several times per poll of every resource, and with iterator adapters
-    /// a whole poll took twice as long (measured).
+    /// Returns the index and deadline of the earliest timer. This runs several times per health
+    /// check, and iterator adapters doubled the measured time of a check.
     fn earliest(&self) -> (usize, Timestamp) {
         let mut earliest = (0, Timestamp::NEVER);
         for (index, at) in self.due.iter().enumerate() {

@@ -1,5 +1,4 @@
-//! Versions of the cluster service: which releases may meet in one cluster, and the numbers by
-//! which Windows Server calls them.
+//! The version numbers of the cluster service, and which releases may share a cluster.
 //!
 //! Facts, all from the vendor's published documentation: major versions and upgrade versions are
 //! the constants of its Win32 metadata (`NT51_MAJOR_VERSION` and the like); a version number is the
@@ -15,52 +14,52 @@ use crate::generation::Release;
 const BEFORE_2003: u32 = 3 << 16 | 2195;
 
 impl Generation {
-    /// The release that follows, if it is known here.
+    /// Returns the next release, if the table has one.
     #[must_use]
     pub fn next(self) -> Option<Self> {
         Self::ALL.into_iter().find(|it| *it > self)
     }
 
-    /// Whether a node of this release may be in a cluster at functional level `level`.
+    /// Returns whether a node of this release may be in a cluster at functional level `level`.
     #[must_use]
     pub fn fits(self, level: Self) -> bool {
         self == level || (level.next() == Some(self) && self.release().upgrade.is_some())
     }
 
-    /// ClusterFunctionalLevel of a cluster at this level: the major version of the cluster service.
+    /// Returns ClusterFunctionalLevel, which is the major version of the cluster service.
     #[must_use]
     pub fn functional_level(self) -> u32 {
         self.release().major
     }
 
-    /// ClusterUpgradeVersion of a cluster at this level; 0 where Windows Server has none.
+    /// Returns ClusterUpgradeVersion, or 0 for a release that has none.
     #[must_use]
     pub fn upgrade_version(self) -> u32 {
         self.release().upgrade.unwrap_or_default()
     }
 
-    /// NodeHighestVersion: the installed cluster service.
+    /// Returns NodeHighestVersion, the version of the installed cluster service.
     #[must_use]
     pub fn highest_version(self) -> u32 {
         let release = self.release();
         release.major << 16 | release.build
     }
 
-    /// NodeLowestVersion: the cluster service of the release before.
+    /// Returns NodeLowestVersion, the version of the previous release's cluster service.
     #[must_use]
     pub fn lowest_version(self) -> u32 {
         let before = Self::ALL.into_iter().rev().find(|it| *it < self);
         before.map_or(BEFORE_2003, Self::highest_version)
     }
 
-    /// The release whose NodeHighestVersion this is; builds within a release do not matter.
+    /// Returns the release of a NodeHighestVersion, ignoring the build number.
     #[must_use]
     pub fn of_version(version: u32) -> Option<Self> {
         let of_major = |it: &Self| it.functional_level() == version >> 16;
         Self::ALL.into_iter().find(of_major)
     }
 
-    /// MajorVersion, MinorVersion and BuildNumber of a node: those of its operating system.
+    /// Returns the MajorVersion, MinorVersion and BuildNumber of the operating system.
     #[must_use]
     pub fn system_version(self) -> (u32, u32, u32) {
         let Release { system, build, .. } = self.release();

@@ -1,12 +1,11 @@
-//! What a file share witness remembers of the cluster database.
+//! The state of the cluster database that a file share witness stores.
 
 use crate::{NodeId, PaxosTag};
 
-/// Names one global update: its place in the order, the node that sends it and the view in which
-/// it was first sent.
+/// The id of a global update: its sequence number, its view and its sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct UpdateKey {
-    /// Place in the one order of all updates since the database was made.
+    /// The position in the total order of all updates since the database was created.
     pub number: u64,
     /// Number of the synchronisation in whose view it was last sent.
     pub epoch: u64,
@@ -18,16 +17,18 @@ pub struct UpdateKey {
 /// documented.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct WitnessLog {
-    /// The tag of a replica that has the last update, whether that is committed yet or agreed to.
+    /// The tag of a replica that has the last update, which may be committed or only prepared.
     pub tag: PaxosTag,
-    /// That update, where the file was written before its commit. The tag alone does not tell it
-    /// from another one that was sent in its place to a view without this one's members.
+    /// The key of that update, if the file was written before the commit. The tag alone cannot
+    /// distinguish it from a competing update that a disjoint view prepared.
     pub update: Option<UpdateKey>,
 }
 
 impl WitnessLog {
-    /// Whether this is to be written over what the file says. It is not when the update in the file
-    /// was committed since: others may have agreed to it and not know that, and know it by its key.
+    /// Returns whether this log must replace the content of `file`.
+    ///
+    /// Committing the file's update is no reason to replace it: other nodes may have prepared that
+    /// update without seeing the commit, and they recognise it by its key.
     #[must_use]
     pub fn is_news_to(&self, file: &Self) -> bool {
         let other = self.update.is_some() && self.update != file.update;

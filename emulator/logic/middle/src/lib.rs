@@ -1,5 +1,9 @@
-//! The middle tier: cluster operations. Membership, quorum, ordered updates and the cluster
+//! The middle tier of the cluster service: membership, quorum, ordered updates and the cluster
 //! database.
+//!
+//! The managers run in this order when a node starts, which is also a good order for reading:
+//! [`host`] connects to peers, [`membership`] agrees on a view, [`quorum`] counts its votes, and
+//! [`gum`] synchronises the replicas in [`database`]. They share state only through [`Facts`].
 
 pub mod database;
 pub mod gum;
@@ -27,7 +31,8 @@ use base::{
 
 use settings::votes::Configuration;
 
-/// What the middle tier knows and everybody above may read. Written by the router alone.
+/// The state of the middle tier, which this tier and the top tier may read. Only the router writes
+/// it.
 #[derive(Clone, Debug)]
 pub struct Facts {
     /// This node.
@@ -40,15 +45,16 @@ pub struct Facts {
     pub version: Generation,
     /// membership: the current view, none before the first.
     pub view: Option<Arc<membership::View>>,
-    /// This node has been in an open view in this incarnation: without quorum it must end.
+    /// Whether this incarnation has been in an open view. An active node must halt if it loses
+    /// quorum.
     pub active: bool,
-    /// quorum: whether the current view has it.
+    /// quorum: whether the current view has quorum.
     pub quorum: QuorumState,
-    /// witness: how far this node has the witness, and what for.
+    /// witness: the state of this node's access to the witness.
     pub witness: witness::Status,
     /// gum: the view is quorate and synchronised, so updates flow and this node is a member.
     pub ready: bool,
-    /// gum: who may send updates now.
+    /// gum: the holder of the global update lock.
     pub lock_owner: Option<NodeId>,
     /// database: the committed hive.
     pub hive: Arc<database::Hive>,
@@ -56,18 +62,18 @@ pub struct Facts {
     pub tag: PaxosTag,
     /// database: number of the last applied update.
     pub applied: u64,
-    /// database: an update agreed to and not seen committed.
+    /// database: an update that is prepared but not known to be committed.
     pub prepared: Option<database::Update>,
-    /// database: the view that the replica was last brought to.
+    /// database: the view that the replica was last synchronised to.
     pub synchronised: membership::Synchronised,
     /// The cluster-wide settings that the hive holds, in typed form.
     pub settings: Arc<settings::Settings>,
-    /// host: on a node that is in no cluster, others that were added while it was away, as they say
-    /// themselves. They may be connected to; votes are counted by `settings` alone.
+    /// host: nodes that say they were added while this node was away. A node outside any cluster
+    /// may connect to them, but only `settings` decides the votes.
     pub introduced: BTreeMap<NodeId, settings::NodeSettings>,
     /// object: owners and states of all cluster objects.
     pub objects: Arc<object::ObjectTable>,
-    /// netft: when anything of a peer that is lost last arrived, by node index.
+    /// netft: the time of the last message from each lost peer, by node index.
     pub last_seen: [Timestamp; base::limits::NODES_MAX],
     /// resilience: nodes outside the view that keep their virtual machines, and until when.
     pub isolated: BTreeMap<NodeId, Timestamp>,
@@ -78,7 +84,7 @@ pub struct Facts {
 }
 
 impl Facts {
-    /// The facts of a node that has just started and has not read its database yet.
+    /// Creates the facts of a node that has not read its database yet.
     #[must_use]
     pub fn new(me: NodeId, incarnation: Incarnation, version: Generation) -> Self {
         Self {
@@ -107,7 +113,7 @@ impl Facts {
         }
     }
 
-    /// The members of the current view; nobody before the first.
+    /// Returns the members of the current view, or an empty set before the first view.
     #[must_use]
     pub fn members(&self) -> NodeSet {
         self.view
@@ -115,19 +121,19 @@ impl Facts {
             .map_or(NodeSet::EMPTY, |view| view.members)
     }
 
-    /// What each of them has reported in its promise.
+    /// Iterates over the members with the reports from their promises.
     pub fn reports(&self) -> impl Iterator<Item = (NodeId, &membership::MemberReport)> {
         let reports = self.view.iter().flat_map(|view| &view.reports);
         reports.map(|(node, report)| (*node, report))
     }
 
-    /// Whether this node holds the witness that the settings name.
+    /// Returns whether this node holds the configured witness.
     #[must_use]
     pub fn holds_witness(&self) -> bool {
         self.witness.is_held() && self.witness.id == self.settings.witness_id()
     }
 
-    /// Who votes, by the settings and by the update that this node has agreed to.
+    /// Returns the voters according to both the committed settings and the prepared update.
     #[must_use]
     pub fn configuration(&self) -> Configuration {
         let committed = Configuration::of(&self.settings);
@@ -149,14 +155,14 @@ impl Facts {
         }
     }
 
-    /// Whether there is a view whose nodes have no quorum without the witness.
+    /// Returns whether the current view lacks quorum without the witness.
     #[must_use]
     pub fn needs_witness(&self) -> bool {
         self.view.is_some() && !self.configuration().has_quorum(self.members(), false)
     }
 
-    /// For a view that opens: how long ago its cluster formed at least, if it did so by the vote of
-    /// the witness and without force.
+    /// Returns a lower bound on the time since the opening view's cluster formed, if it formed with
+    /// the witness's vote and without ForceQuorum.
     #[must_use]
     pub fn formed_by_witness(&self) -> Option<Duration> {
         let reports = || self.reports().map(|(_, report)| report);
@@ -167,26 +173,27 @@ impl Facts {
         (!is_forced && self.needs_witness()).then_some(Duration::ZERO)
     }
 
-    /// What a witness share has to remember of this node's replica, lest a node without what that
-    /// has agreed to goes on alone.
+    /// Returns the content that a witness share must store for this node's replica, so that a node
+    /// without the prepared update cannot continue alone.
     #[must_use]
     pub fn promise(&self) -> WitnessLog {
         database::promise(self.tag, self.prepared.as_ref())
     }
 
-    /// Whether a witness share knows of an update that this replica neither has nor has agreed to.
+    /// Returns whether a witness share records an update that this replica has neither applied nor
+    /// prepared.
     #[must_use]
     pub fn is_behind(&self, file: &WitnessLog) -> bool {
         database::is_behind(self.tag, self.prepared.as_ref(), file)
     }
 
-    /// Whether `node` may be one of the cluster's, so that there may be a connection with it.
+    /// Returns whether `node` is configured or introduced, so that a connection to it is allowed.
     #[must_use]
     pub fn knows(&self, node: NodeId) -> bool {
         self.settings.nodes.contains_key(&node) || self.introduced.contains_key(&node)
     }
 
-    /// The settings by which connections are made: with the nodes that were introduced.
+    /// Returns the settings for making connections, which include the introduced nodes.
     #[must_use]
     pub fn neighbourhood(&self) -> Cow<'_, settings::Settings> {
         if self.introduced.is_empty() {
@@ -201,7 +208,7 @@ impl Facts {
     }
 }
 
-/// What a manager of this tier sees during one call.
+/// The state that a manager of this tier may read during one call.
 #[derive(Debug)]
 pub struct Context<'a> {
     /// The time of the call.
@@ -210,6 +217,6 @@ pub struct Context<'a> {
     pub bottom: &'a bottom::Facts,
     /// Facts of this tier.
     pub facts: &'a Facts,
-    /// This node's randomness.
+    /// This node's random number generator.
     pub rng: &'a mut Rng,
 }

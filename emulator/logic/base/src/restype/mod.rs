@@ -120,25 +120,26 @@ pub enum Check {
 }
 
 impl ResourceKind {
-    /// Its name in Windows Server. A resource of a registered type has its type's own name instead.
+    /// Returns the type's name in Windows Server. A resource of a registered type uses that type's
+    /// name instead.
     #[must_use]
     pub fn label(self) -> &'static str {
         self.descriptor().name
     }
 
-    /// The built-in type of exactly this name.
+    /// Returns the built-in type with exactly this name.
     #[must_use]
     pub fn from_label(label: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|it| it.label() == label)
     }
 
-    /// What runs its resources.
+    /// Returns the component that runs resources of this type.
     #[must_use]
     pub fn runner(self) -> Runner {
         self.descriptor().runner
     }
 
-    /// Whether a cluster of this release lists the type.
+    /// Returns whether a cluster of this release lists the type.
     #[must_use]
     pub fn is_listed_in(self, generation: Generation) -> bool {
         let it = self.descriptor();
@@ -146,19 +147,19 @@ impl ResourceKind {
             .is_some_and(|listed| generation >= listed.max(it.since))
     }
 
-    /// Whether its resources keep running without the cluster service.
+    /// Returns whether this is a virtual machine, which keeps running without the cluster service.
     #[must_use]
     pub fn is_machine(self) -> bool {
         matches!(self.runner(), Runner::Machine { .. })
     }
 
-    /// Whether its resources are availability groups.
+    /// Returns whether this is an availability group.
     #[must_use]
     pub fn is_replicated(self) -> bool {
         self.runner() == Runner::SqlServer { replicated: true }
     }
 
-    /// Whether its resources are scripts.
+    /// Returns whether this is a script type.
     #[must_use]
     pub fn is_script(self) -> bool {
         matches!(self.runner(), Runner::Script { .. })
@@ -166,14 +167,14 @@ impl ResourceKind {
 }
 
 impl Descriptor {
-    /// The private property of this name, whatever its case.
+    /// Finds a private property by name, ignoring case.
     #[must_use]
     pub fn property(&self, name: &str) -> Option<&'static Property> {
         let mut properties = self.properties.iter();
         properties.find(|it| it.name.eq_ignore_ascii_case(name))
     }
 
-    /// Whether a resource of this type takes this key in lab files.
+    /// Returns whether lab files accept the key `wanted` on a resource of this type.
     #[must_use]
     pub fn takes(&self, wanted: &str) -> bool {
         let is_it = |it: &Property| matches!(it.in_lab, InLab::Key { key, .. } if key == wanted);
@@ -181,18 +182,19 @@ impl Descriptor {
     }
 }
 
-/// The keyword of lab files for the name of a type: `physical-disk` for `Physical Disk`.
+/// Converts a type's name to its keyword in lab files: `Physical Disk` to `physical-disk`.
 #[must_use]
 pub fn keyword(name: &str) -> String {
     name.to_lowercase().replace(' ', "-")
 }
 
-/// Most types that may be registered in one cluster; our limit.
+/// The largest number of registered types in one cluster. This limit is our own.
 pub const REGISTERED_MAX: usize = 64;
-/// Longest name, display name and DllName of a registered type, in bytes; our limit.
+/// The largest length in bytes of a registered type's name, display name and DllName. This limit is
+/// our own.
 pub const NAME_MAX: usize = 255;
 
-/// Why a type cannot be registered under this name, if it cannot. The name becomes a key of the
+/// Returns an error message if `name` is invalid for a resource type. The name becomes a key in the
 /// cluster database.
 #[must_use]
 pub fn invalid_name(name: &str) -> Option<String> {

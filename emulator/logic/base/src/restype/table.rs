@@ -52,7 +52,8 @@ const HEALTH_CHECK_TIMEOUT: P = P::dword(Hosted::HEALTH_CHECK_TIMEOUT, 15_000, N
     .applied();
 const GENERIC_KEYS: &[&str] = &["memory", "user", "env", "check-timeout"];
 
-/// The properties of a generic type, and ours for running and checking its program.
+/// Lists the properties of a generic type, followed by our own for running and checking its
+/// program.
 macro_rules! generic {
     ($($property:expr),+ $(,)?) => {
         &[
@@ -80,7 +81,7 @@ macro_rules! types {
             /// The built-in types.
             pub const ALL: &'static [Self] = &[$(Self::$kind),+];
 
-            /// Its entry of the table.
+            /// Returns the type's descriptor.
             #[must_use]
             pub fn descriptor(self) -> &'static Descriptor {
                 match self {

@@ -26,18 +26,18 @@ type Values = Arc<BTreeMap<String, Value>>;
 /// One change of the hive; travels in a global update.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HiveChange {
-    /// Make a key, if it is missing. Below an object that is not there it does nothing.
+    /// Creates a key if it is missing. Does nothing below an object that no longer exists.
     Create { key: String },
-    /// Set a value, making its key where it is missing. At or below an object that is not there
-    /// it does nothing: it was on its way while that was deleted.
+    /// Sets a value and creates its key if needed. Does nothing at or below a missing object, which
+    /// was deleted while the change was in flight.
     Set {
         key: String,
         name: String,
         value: Value,
     },
-    /// Delete a value.
+    /// Deletes a value.
     Unset { key: String, name: String },
-    /// Delete a key with everything below it.
+    /// Deletes a key and its subkeys.
     DeleteKey { key: String },
 }
 
@@ -57,7 +57,7 @@ impl HiveChange {
         Self::Set { key, name, value }
     }
 
-    /// Whether it may change the cluster-wide settings.
+    /// Returns whether the change may affect the cluster-wide settings.
     #[must_use]
     pub fn concerns_settings(&self) -> bool {
         let (Self::Create { key }
@@ -68,7 +68,7 @@ impl HiveChange {
     }
 }
 
-/// Whether a key is that of a group, a resource or a resource type.
+/// Returns whether a key belongs to a group, a resource or a resource type.
 fn is_of_object(key: &str) -> bool {
     key.starts_with("Groups\\") || key.starts_with("Resource")
 }
@@ -82,13 +82,13 @@ fn object_of(key: &str) -> Option<&str> {
 }
 
 impl Hive {
-    /// The value `name` of `key`.
+    /// Returns the value `name` of `key`.
     #[must_use]
     pub fn value(&self, key: &str, name: &str) -> Option<&Value> {
         self.keys.get(key)?.get(name)
     }
 
-    /// A DWORD value.
+    /// Returns a DWORD value.
     #[must_use]
     pub fn dword(&self, key: &str, name: &str) -> Option<u32> {
         match self.value(key, name)? {
@@ -97,7 +97,7 @@ impl Hive {
         }
     }
 
-    /// A text value.
+    /// Returns a string value.
     #[must_use]
     pub fn text(&self, key: &str, name: &str) -> Option<&str> {
         match self.value(key, name)? {
@@ -106,7 +106,7 @@ impl Hive {
         }
     }
 
-    /// A list of texts; empty where it is missing.
+    /// Returns a multi-string value, or an empty list if it is missing.
     #[must_use]
     pub fn texts(&self, key: &str, name: &str) -> &[String] {
         match self.value(key, name) {
@@ -115,7 +115,7 @@ impl Hive {
         }
     }
 
-    /// Names of the direct subkeys of `key`, in order.
+    /// Iterates over the names of the direct subkeys of `key`, in order.
     pub fn subkeys<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> + 'a {
         let prefix = if key.is_empty() {
             String::new()
@@ -131,7 +131,7 @@ impl Hive {
             .filter(|rest| !rest.is_empty() && !rest.contains('\\'))
     }
 
-    /// Named values of `key`, in order.
+    /// Iterates over the named values of `key`, in order.
     pub fn values<'a>(&'a self, key: &str) -> impl Iterator<Item = (&'a str, &'a Value)> + 'a {
         self.keys
             .get(key)
@@ -140,8 +140,8 @@ impl Hive {
             .map(|(name, value)| (name.as_str(), value))
     }
 
-    /// A hive of these keys and all below them. Many values of one object are read much faster
-    /// there than among thousands of keys.
+    /// Returns a hive with only these keys and their subkeys. Reading many values of one object is
+    /// much faster there than among thousands of keys.
     #[must_use]
     pub fn extract(&self, keys: &[&str]) -> Self {
         let entries = keys.iter().flat_map(|key| self.subtree(key));
@@ -151,7 +151,7 @@ impl Hive {
         Self { keys }
     }
 
-    /// A key and all below it.
+    /// Iterates over a key and its subkeys.
     fn subtree<'a>(&'a self, key: &'a str) -> impl Iterator<Item = (&'a Arc<str>, &'a Values)> {
         let below = format!("{key}\\");
         let own = self.keys.iter_from(key).next().filter(|it| **it.0 == *key);
@@ -168,14 +168,14 @@ impl Hive {
         }
     }
 
-    /// Removes a value, if it is there; its key stays.
+    /// Removes a value, but keeps its key.
     pub fn unset(&mut self, key: &str, name: &str) {
         if let Some(values) = self.keys.get_mut(key) {
             Arc::make_mut(values).remove(name);
         }
     }
 
-    /// Makes a key without values.
+    /// Creates an empty key if it is missing.
     pub fn create(&mut self, key: &str) {
         if !self.keys.contains_key(key) {
             self.keys.insert(key.into(), Arc::default());
@@ -227,7 +227,7 @@ impl Hive {
         object_of(key).is_some_and(|object| !self.keys.contains_key(object))
     }
 
-    /// The keys whose values are others than `before`; nothing if keys have come or gone.
+    /// Returns the keys whose values differ from `before`, or `None` if keys were added or removed.
     #[must_use]
     pub fn touched_since<'a>(&'a self, before: &'a Self) -> Option<Vec<&'a str>> {
         let touched = before.keys.diff(&self.keys);
@@ -236,14 +236,14 @@ impl Hive {
             .collect()
     }
 
-    /// Whether nothing but values of groups, resources and their types are others than `before`.
+    /// Returns whether only values of groups, resources and resource types differ from `before`.
     #[must_use]
     pub fn has_settings_of(&self, before: &Self) -> bool {
         self.touched_since(before)
             .is_some_and(|keys| keys.into_iter().all(is_of_object))
     }
 
-    /// The changes that make another one of this.
+    /// Returns the changes that turn this hive into `other`.
     pub fn changes_to<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = HiveChange> + 'a {
         let gone = self.keys.iter().flat_map(move |(key, values)| {
             let kept = other.keys.get(key);
@@ -275,7 +275,7 @@ impl Hive {
         gone.chain(set)
     }
 
-    /// Every key with its values, in order, for encoding and comparison.
+    /// Returns all keys with their values, for encoding and comparison.
     #[must_use]
     pub fn keys(&self) -> &SharedMap<Arc<str>, Values> {
         &self.keys

@@ -15,36 +15,36 @@ use crate::object::ObjectTable;
 #[derive(Clone, Debug)]
 pub(super) struct Installation {
     pub replica: Replica,
-    /// What to tell gum: the number of its request and the tables that came along. None for a copy
-    /// from the witness.
+    /// The number of gum's request and the object tables of its snapshot. `None` for a copy from
+    /// the witness.
     pub request: Option<(u64, Arc<ObjectTable>)>,
 }
 
-/// What gum asks for that ends in `Installed`. A later one takes the place of an earlier one.
+/// A request of gum that `Installed` answers. A later request replaces an earlier one.
 #[derive(Clone, Debug)]
 pub(super) enum Request {
-    /// Take over this replica.
+    /// Replace the local replica with this snapshot.
     Install(Snapshot),
-    /// Begin a new epoch, by ForceQuorum if there is one for that.
+    /// Begin a new epoch; `forced` is the epoch of a ForceQuorum start.
     BeginEpoch { forced: Option<u64> },
 }
 
 impl Database {
-    /// Whether another replica is on its way to the disk. What this node holds is not known until
-    /// it is there, so nothing is compared with it before.
+    /// Returns whether a replacement replica is being written. Until it is durable, nothing may be
+    /// compared with the local replica.
     pub(super) fn is_being_replaced(&self) -> bool {
         let replaced = |pending: &Pending| matches!(pending, Pending::Replaced(_));
         self.pending.iter().any(replaced)
     }
 
-    /// Remembers what gum asks for; nothing that was asked for before is answered any more.
+    /// Records a request of gum. Earlier requests are no longer answered.
     pub(super) fn ask(&mut self, request: Request) {
         self.installation += 1;
         self.unannounced = None;
         self.request = Some(request);
     }
 
-    /// Takes on what gum asked for last.
+    /// Starts gum's latest request.
     pub(super) fn serve(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         match self.request.take() {
             Some(Request::Install(snapshot)) => self.install(cx, snapshot, out),
@@ -66,7 +66,7 @@ impl Database {
         self.log(&record, pending, out);
     }
 
-    /// The record of the new epoch is on disk.
+    /// Applies a new epoch once its log record is durable.
     pub(super) fn epoch_begun(
         &mut self,
         record: &Record,
@@ -81,7 +81,7 @@ impl Database {
         }
     }
 
-    /// Takes over the view source's replica.
+    /// Installs the replica of the view's source.
     fn install(&mut self, cx: &Context<'_>, snapshot: Snapshot, out: &mut Outbox<Output>) {
         self.installed_in = cx.facts.view.as_ref().map(|view| view.id);
         let (replica, objects) = self.target(snapshot);
@@ -89,8 +89,10 @@ impl Database {
         self.replace(Installation { replica, request }, out);
     }
 
-    /// What the snapshot amounts to here: itself, or this node's own replica if that has applied
-    /// already what the snapshot carries as agreed. Content never goes back.
+    /// Returns the replica and tables to install for a snapshot.
+    ///
+    /// If this node has already applied the snapshot's prepared update, it keeps its own replica,
+    /// so that committed content never rolls back.
     fn target(&self, snapshot: Snapshot) -> (Replica, Arc<ObjectTable>) {
         let ours = &self.replica;
         if let Some(update) = &snapshot.prepared {
@@ -116,15 +118,14 @@ impl Database {
         (replica, snapshot.objects)
     }
 
-    /// Makes `installation` durable behind everything that is on its way; a commit among that no
-    /// longer counts.
+    /// Writes `installation` after all pending log writes, and cancels a commit among them.
     pub(super) fn replace(&mut self, installation: Installation, out: &mut Outbox<Output>) {
         self.committing = false;
         self.next = None;
         self.unanswered = None;
         let (ours, theirs) = (&self.replica, &installation.replica);
         let view = theirs.synchronised;
-        // What is on its way may still change the durable replica: then compare with nothing.
+        // A pending write may still change the durable replica, so it cannot be assumed equal.
         if !self.pending.is_empty() || !theirs.is_durably(ours) || self.records >= LOG_RECORDS_MAX {
             let replica = theirs.clone();
             self.checkpoint(&replica, Pending::Replaced(installation), out);
@@ -140,15 +141,15 @@ impl Database {
         self.replica = installation.replica;
         self.publish(out);
         let version = self.witness.changed();
-        // Tables and replica change together, even if gum has asked for something else since: the
-        // next report tells of both.
+        // Replace the tables with the replica even if gum has sent a newer request, because the
+        // next member report describes both.
         if let Some((number, objects)) = installation.request {
             out.push(Output::Replaced { objects });
             self.unannounced = Some(version).filter(|_| number == self.installation);
         }
     }
 
-    /// Says that the snapshot is there, once the witness copy tells of the view too.
+    /// Emits `Installed` once the witness copy also records the new view.
     pub(super) fn announce_installed(&mut self, out: &mut Outbox<Output>) {
         let written = self.witness.written();
         let kept = |version: &mut u64| written.is_none_or(|written| written >= *version);

@@ -1,4 +1,4 @@
-//! What the database manager hears and says.
+//! The inputs and outputs of the database manager.
 
 use std::sync::Arc;
 
@@ -12,30 +12,30 @@ use crate::object::{ObjectTable, StateChange};
 /// One change within a global update.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// Of the persistent database: moves the Paxos tag.
+    /// A change of the persistent hive, which advances the Paxos tag.
     Hive(HiveChange),
-    /// Of the volatile object tables.
+    /// A change of the volatile object tables.
     State(StateChange),
 }
 
-/// One global update: all of it or nothing, in one order on all nodes.
+/// One global update. It is atomic, and all nodes apply updates in the same order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Update {
-    /// Its place in the order.
+    /// The update's id and position in the order.
     pub key: UpdateKey,
-    /// The last epoch of the Paxos tag that it leads to: the next epoch when it was first sent. It
-    /// stays the same if a later view completes the update, so there is one tag for one content.
+    /// The last epoch of the resulting Paxos tag, fixed when the update is first sent. It stays the
+    /// same if a later view completes the update, so that equal content has an equal tag.
     pub tag_epoch: u64,
-    /// What it changes, in order.
+    /// The changes, in order.
     pub changes: Arc<Vec<Change>>,
 }
 
-/// A whole replica as it travels to a joiner.
+/// A complete replica, as sent to the members of a new view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Snapshot {
     /// The committed hive.
     pub hive: Arc<Hive>,
-    /// Its tag.
+    /// The hive's Paxos tag.
     pub tag: PaxosTag,
     /// The volatile tables.
     pub objects: Arc<ObjectTable>,
@@ -43,11 +43,11 @@ pub struct Snapshot {
     pub applied: u64,
     /// An update that must be committed before anything else.
     pub prepared: Option<Update>,
-    /// The view that it brings its receivers to.
+    /// The view that the receivers are synchronised to.
     pub synchronised: Synchronised,
 }
 
-/// What the database manager hears.
+/// An input of the database manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From the node at boot: open the local replica.
@@ -61,17 +61,17 @@ pub enum Input {
     Commit { number: u64 },
     /// From gum: replace the local replica by this one durably; answer `Installed`.
     Install { snapshot: Snapshot },
-    /// From gum on the node that forms the cluster: begin a new epoch durably; answer `Installed`.
-    /// `forced` is an epoch by ForceQuorum: this replica is of it from here on, so that it goes
-    /// before every other one.
+    /// From gum on the node that forms the cluster: begin a new epoch durably and answer
+    /// `Installed`. `forced` is the epoch of a ForceQuorum start, which makes this replica
+    /// authoritative.
     BeginEpoch { forced: Option<u64> },
     /// From witness: this node holds the witness disk now: read its replica and answer
     /// `WitnessReplica`. From then on every commit is written there too, until `WitnessReleased`.
     WitnessHeld { disk: DiskId },
     /// From witness: the witness disk is no longer this node's.
     WitnessReleased,
-    /// From witness: what the share remembers while this node has it open; none
-    /// once it has not.
+    /// From witness: the content of the witness share while this node has it open, or `None` after
+    /// that.
     ShareRemembers { log: Option<WitnessLog> },
     /// From witness: reads and writes of the witness replica on a disk, which may not be the
     /// witness any more.
@@ -81,14 +81,14 @@ pub enum Input {
     },
 }
 
-/// What the database manager says.
+/// An output of the database manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To txlog.
     Log(txlog::Input),
-    /// To the facts, before whatever output it makes true: the replica changed. `applied` is the
-    /// last applied update, `prepared` one that was agreed to and not seen committed, and
-    /// `synchronised` the view that the replica was last brought to.
+    /// To the facts, before any output that depends on it: the replica changed. `applied` is the
+    /// last applied update, `prepared` an update that is not known to be committed, and
+    /// `synchronised` the view that the replica was last synchronised to.
     Publish {
         hive: Arc<Hive>,
         tag: PaxosTag,
@@ -98,9 +98,9 @@ pub enum Output {
     },
     /// To the node after `Start`: the local replica is open and published.
     Opened,
-    /// To witness: what the share has to say.
+    /// To witness: store this log on the witness share.
     Remember { log: WitnessLog },
-    /// To witness: the copy on the witness disk is newer, and this node is not in it.
+    /// To witness: the copy on the witness disk is newer, and this node is evicted in it.
     WitnessBeyond,
     /// To gum: the update is durable here.
     Prepared { number: u64 },
@@ -108,7 +108,7 @@ pub enum Output {
     Applied { update: Update },
     /// To object, right after the `Publish` of a snapshot: the volatile tables that belong to it.
     Replaced { objects: Arc<ObjectTable> },
-    /// To gum: the snapshot or the new epoch that it asked for last is durable.
+    /// To gum: the snapshot or epoch of its latest request is durable.
     Installed,
     /// To the node: the local replica cannot be written or read; the service must end.
     LocalFailed { readable: bool },
@@ -118,7 +118,7 @@ pub enum Output {
     /// To witness: the witness replica was read; this node's replica is now at least as new.
     /// `adopted` if the witness copy was newer and replaced the local one.
     WitnessReplica { tag: PaxosTag, adopted: bool },
-    /// To the event log: what stands for the quorum log of 2003 is garbled, and is written anew.
+    /// To the event log: the quorum log of 2003 is corrupt and is rewritten.
     QuorumLogCorrupt,
     /// To witness: the replica on the witness could not be read or written; it is unloaded.
     WitnessFailed,

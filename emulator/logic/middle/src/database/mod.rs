@@ -1,16 +1,17 @@
-//! The database manager: the hive, its replicas and their Paxos tags (DM-1 to DM-10).
+//! The database manager, which stores this node's replica of the hive and its Paxos tag (DM-1 to
+//! DM-10).
 //!
-//! Duty: keep this node's replica durably. An update is agreed to (`Prepare`) by a log record that
-//! is on the disk before the answer, and applied (`Commit`) once a second record is; after a crash
-//! checkpoint and records give the same replica again. While this node holds the witness disk, a
-//! copy there goes along: agreement is answered only once the copy has it too, so that the next
-//! holder finds whatever was acknowledged; a witness share remembers at least the tag that it leads
-//! to. Without either, agreement is answered only while the view has quorum. A
-//! local failure ends the service; a failure of the copy unloads it and fails the witness.
+//! `Prepare` is acknowledged after a log record is on disk, and `Commit` applies the update after a
+//! second record. After a crash, the checkpoint and the records restore the same replica.
 //!
-//! Publishes hive, tag, applied and prepared. Deliberately not done here: order and agreement
-//! (gum), volatile tables (object; their changes only pass through), registry and crypto
-//! checkpoints of resources.
+//! A node that holds the witness disk also writes a copy there before it acknowledges, so the next
+//! holder finds every acknowledged update. A witness share stores only the resulting tag. Without a
+//! witness, the node acknowledges only while its view has quorum. A local write failure ends the
+//! service; a failure of the copy unloads it and fails the witness.
+//!
+//! The manager publishes the hive, the tag, and the applied and prepared updates. gum orders the
+//! updates, the object manager keeps the volatile tables, and the checkpoint manager handles
+//! resources' registry and crypto checkpoints.
 
 mod hive;
 mod install;
@@ -42,49 +43,49 @@ use reconcile::Reconcile;
 use replica::{Record, Replica};
 use witness::WitnessCopy;
 
-/// The content of a node's CLUSDB file that holds `hive` with `tag`, as setup leaves it before the
-/// first start. Use a tag above the default one, which a blank disk has.
+/// Returns the content of the CLUSDB file that setup writes for `hive` and `tag`. The tag must
+/// exceed the default tag, which a blank disk has.
 #[must_use]
 pub fn image(hive: &Hive, tag: PaxosTag) -> Vec<u8> {
     Checkpoint::new(hive, tag).image()
 }
 
-/// What the manager waits for.
+/// The life cycle of the manager.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 enum State {
-    /// For `Start`.
+    /// Waiting for `Start`.
     #[default]
     Closed,
-    /// For the log to be read.
+    /// Waiting for the log to be read.
     ExpectRecovery,
-    /// For work.
+    /// Running.
     Open,
-    /// For nothing: the local replica cannot be kept.
+    /// The local replica could not be read or written.
     Failed,
 }
 
-/// Something that txlog has been asked for.
+/// A write that txlog has not completed yet.
 #[derive(Clone, Debug)]
 enum Pending {
-    /// The record of an agreement.
+    /// The record of a prepared update.
     Prepared { key: UpdateKey },
     /// The record of a commit.
     Committed { number: u64 },
     /// The record of a new epoch.
     Epoch { record: Record, installation: u64 },
-    /// A checkpoint of a replica that replaces the local one, or the record that it is there.
+    /// The checkpoint of a replacement replica, or only the record of its view.
     Replaced(Installation),
     /// A checkpoint of the local replica, to empty the log.
     Checkpoint,
 }
 
-/// An agreement that was not answered yet.
+/// A prepared update that is not acknowledged yet.
 #[derive(Clone, Copy, Debug)]
 struct Unanswered {
     key: UpdateKey,
-    /// It is in the log, or need not be.
+    /// Whether its record is durable, or it needs none.
     logged: bool,
-    /// Which version of the witness copy has it; 0 where none need have it.
+    /// The version of the witness copy that contains it, or 0 if it is volatile.
     version: u64,
 }
 
@@ -95,35 +96,35 @@ pub struct Database {
     replica: Replica,
     /// The checkpoint that the disk probably holds.
     expected: Option<Arc<Checkpoint>>,
-    /// The prepared update is committed, and the record of that is on its way.
+    /// Whether the commit record of the prepared update is being written.
     committing: bool,
-    /// An update to agree to once the commit before it is done.
+    /// The update to prepare after the current commit.
     next: Option<Update>,
     unanswered: Option<Unanswered>,
-    /// What txlog owes, oldest first.
+    /// The writes that txlog has not completed, oldest first.
     pending: VecDeque<Pending>,
     /// Records since the last checkpoint.
     records: usize,
-    /// What gum asked for last, until the replica that it is compared with is settled.
+    /// gum's latest request, which waits while the local replica is being replaced.
     request: Option<Request>,
-    /// The view whose source's replica this node has taken over in this incarnation.
+    /// The view whose source replica this incarnation has installed.
     installed_in: Option<ViewId>,
-    /// `Installed` is to be said once the witness copy has this version.
+    /// The version that the witness copy must reach before `Installed` is emitted.
     unannounced: Option<u64>,
-    /// Numbers requests of gum that end in `Installed`; only the newest is answered.
+    /// The number of gum's latest request. Only that one is answered by `Installed`.
     installation: u64,
     witness: WitnessCopy,
     reconcile: Option<Reconcile>,
-    /// What the witness share remembers while this node has it open.
+    /// The content of the witness share while this node has it open.
     share: Option<WitnessLog>,
-    /// What it was last asked to remember.
+    /// The content that the share was last asked to store.
     asked: Option<WitnessLog>,
-    /// When to look whether the view has quorum without the witness that this node has lost.
+    /// When to check whether the view still has quorum after this node lost the witness.
     recheck: Option<Timestamp>,
 }
 
 impl Database {
-    /// A manager that does not decode its checkpoint if that is the `expected` one.
+    /// Creates a manager that skips decoding its checkpoint if it equals `expected`.
     #[must_use]
     pub fn expecting(expected: Option<Arc<Checkpoint>>) -> Self {
         Self {
@@ -132,7 +133,7 @@ impl Database {
         }
     }
 
-    /// Whether the copy on the witness disk is loaded here, as the hive `0.Cluster`.
+    /// Returns whether the witness disk's copy is loaded as the hive `0.Cluster`.
     #[must_use]
     pub fn has_witness_hive(&self) -> bool {
         self.witness.written().is_some()
@@ -192,7 +193,7 @@ impl Database {
         out.push(Output::Opened);
     }
 
-    /// The oldest thing that txlog was asked for is on disk.
+    /// Handles the completion of the oldest pending write.
     fn kept(&mut self, out: &mut Outbox<Output>) {
         match self.pending.pop_front() {
             Some(Pending::Prepared { key }) => self.logged(key),
@@ -211,14 +212,15 @@ impl Database {
         out.push(Output::LocalFailed { readable });
     }
 
-    /// Sends what the witness copy wants and says what has become true.
+    /// Starts the work that no longer has to wait, and emits the acknowledgements that have become
+    /// safe.
     fn settle(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         if !self.is_being_replaced() {
             self.serve(cx, out);
             self.compare(cx, out);
         }
         self.reconciled(out);
-        // Not over a copy that is newer, before the local replica is as new.
+        // Do not overwrite a newer witness copy before the local replica has caught up.
         let compared = matches!(self.reconcile, None | Some(Reconcile::Writing { .. }));
         if compared && !self.witness.write(&self.replica) {
             self.witness_failed(cx, out);

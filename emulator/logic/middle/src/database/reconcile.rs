@@ -1,5 +1,5 @@
-//! Bringing the local replica and the copy on the witness disk together by their
-//! Paxos tags (QRM-11, QRM-12).
+//! Reconciles the local replica with the copy on the witness disk by their Paxos tags (QRM-11,
+//! QRM-12).
 
 use base::{DiskId, Feature, Outbox, StartMode, WitnessLog};
 use bottom::clusdisk;
@@ -12,16 +12,16 @@ use crate::Context;
 use crate::membership::Reconciliation;
 use crate::settings::Settings;
 
-/// What is missing until both are one.
+/// The current step of a reconciliation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Reconcile {
     /// The slots are being read.
     Reading,
-    /// This was read, and the local replica it is compared with has to be settled.
+    /// The copy was read, and waits until the local replica is stable enough to compare.
     Found { copy: Option<Replica> },
-    /// The copy was newer: the local replica has to become durably what it says.
+    /// The copy was newer and is being written as the local replica.
     Adopting,
-    /// The copy was older or absent: this version has to be on the disk.
+    /// The copy was older or missing, and this version is being written to the witness disk.
     Writing { version: u64 },
 }
 
@@ -43,20 +43,21 @@ impl Database {
     pub(super) fn witness_released(&mut self, cx: &Context<'_>) {
         self.witness.unload();
         self.reconcile = None;
-        // Quorum hears of the loss in this same moment; look when it has decided.
+        // The quorum manager learns of the loss in the same step, so check after it has decided.
         self.recheck = Some(cx.now.mono);
     }
 
-    /// The witness share was opened or written by this node, or is its no longer.
+    /// Records the content of the witness share, or `None` when this node has lost the share.
     pub(super) fn share_remembers(&mut self, cx: &Context<'_>, log: Option<WitnessLog>) {
         if self.share.is_some() && log.is_none() {
-            // Quorum hears of the loss in this same moment; look when it has decided.
+            // The quorum manager learns of the loss in the same step, so check after it has
+            // decided.
             self.recheck = Some(cx.now.mono);
         }
         self.share = log;
     }
 
-    /// The copy is unloaded, the node goes on (DM-8).
+    /// Unloads the witness copy. The node keeps running (DM-8).
     pub(super) fn witness_failed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.witness_released(cx);
         out.push(Output::WitnessFailed);
@@ -84,7 +85,7 @@ impl Database {
         }
     }
 
-    /// Compares what was read with the local replica.
+    /// Compares the witness copy with the local replica and starts to update the older one.
     pub(super) fn compare(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let found = |reconcile: &mut Reconcile| matches!(reconcile, Reconcile::Found { .. });
         let Some(Reconcile::Found { copy }) = self.reconcile.take_if(found) else {
@@ -116,7 +117,7 @@ impl Database {
         }
     }
 
-    /// Has the local replica written to the disk, unless the copy there is the same.
+    /// Writes the local replica to the witness disk, unless the copy there is identical.
     fn overwrite(&mut self, copy: Option<&Replica>) {
         let version = if copy == Some(&self.replica.durable()) {
             self.witness.is_current()
@@ -126,8 +127,8 @@ impl Database {
         self.reconcile = Some(Reconcile::Writing { version });
     }
 
-    /// Whether this node has taken over the replica of its view's source: from then on that is the
-    /// truth, whatever was agreed to elsewhere before.
+    /// Returns whether this node has installed the replica of its view's source. That replica then
+    /// overrides any update that was prepared elsewhere before.
     fn is_installed(&self, cx: &Context<'_>) -> bool {
         let view = cx.facts.view.as_ref().map(|view| view.id);
         view.is_some() && self.installed_in == view
@@ -142,7 +143,7 @@ impl Database {
         self.replace(installation, out);
     }
 
-    /// Says so once nothing is missing.
+    /// Emits `WitnessReplica` once the reconciliation is complete.
     pub(super) fn reconciled(&mut self, out: &mut Outbox<Output>) {
         let done = match &self.reconcile {
             None | Some(Reconcile::Reading | Reconcile::Found { .. }) => false,
@@ -159,15 +160,15 @@ impl Database {
     }
 }
 
-/// Whether the copy is of a cluster from which this node was evicted, while its own replica has it
-/// in: with that copy it could neither form a cluster nor be let in by those that added it again.
+/// Returns whether this node is evicted in a newer copy but not in its own replica. If it adopted
+/// that copy, it could neither form a cluster nor join one that has added it again.
 fn leaves_out(cx: &Context<'_>, copy: &Replica) -> bool {
     let me = &cx.facts.me;
     let knows = |settings: &Settings| settings.nodes.contains_key(me);
     copy.tag > cx.facts.tag && knows(&cx.facts.settings) && !knows(&Settings::read(&copy.hive))
 }
 
-/// Whether this node brought an active member's replica into the view.
+/// Returns whether this node entered the view as an active member.
 fn was_active(cx: &Context<'_>) -> bool {
     let view = cx.facts.view.as_deref();
     view.and_then(|view| view.reports.get(&cx.facts.me))

@@ -1,4 +1,4 @@
-//! The replica: what one node keeps of the cluster database, its Paxos tag, and how both move.
+//! One node's replica of the cluster database, and the log records that change it.
 
 use std::sync::Arc;
 
@@ -8,16 +8,16 @@ use wire::{Codec, DecodeError};
 use crate::database::{Change, Hive, Update};
 use crate::membership::{Standing, Synchronised};
 
-/// The hive with all that is kept beside it.
+/// The hive with its Paxos tag and update state.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub(super) struct Replica {
     pub hive: Arc<Hive>,
     pub tag: PaxosTag,
     /// Number of the last applied update.
     pub applied: u64,
-    /// An update that was agreed to and not seen committed.
+    /// An update that is prepared but not known to be committed.
     pub prepared: Option<Update>,
-    /// The view that it was last brought to.
+    /// The view that the replica was last synchronised to.
     pub synchronised: Synchronised,
 }
 
@@ -29,7 +29,7 @@ pub struct Checkpoint {
 }
 
 impl Checkpoint {
-    /// The checkpoint of a node that has this hive and has been in no view.
+    /// Creates the checkpoint of a node that has this hive and has never been in a view.
     #[must_use]
     pub fn new(hive: &Hive, tag: PaxosTag) -> Self {
         let replica = Replica {
@@ -41,13 +41,13 @@ impl Checkpoint {
         Self { bytes, replica }
     }
 
-    /// The hive that it holds.
+    /// Returns the checkpoint's hive.
     #[must_use]
     pub fn hive(&self) -> &Arc<Hive> {
         &self.replica.hive
     }
 
-    /// The content of the hive file that holds it.
+    /// Returns the content of the hive file for this checkpoint.
     #[must_use]
     pub fn image(&self) -> Vec<u8> {
         bottom::txlog::image(&self.bytes)
@@ -57,20 +57,19 @@ impl Checkpoint {
 /// One record of the transaction log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Record {
-    /// This node has agreed to the update.
+    /// This node has prepared the update.
     Prepared { update: Update },
-    /// The update that was agreed to last is committed.
+    /// The last prepared update is committed.
     Committed { number: u64 },
-    /// The replica is that of this view, unchanged.
+    /// The replica was synchronised to this view without a change of content.
     Synchronised { view: Synchronised },
     /// A cluster formed: updates carry this epoch from here on.
     Epoch { next_epoch: u64 },
-    /// A cluster formed by ForceQuorum: the replica as it is, and updates from here on, are of this
-    /// epoch.
+    /// A cluster formed by ForceQuorum. The replica and all later updates belong to this epoch.
     Forced { epoch: u64 },
 }
 
-/// A record that cannot follow what is before it: the log is not one that this module wrote.
+/// The error for an invalid log record, or one that does not follow from the records before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Misfit;
 
@@ -81,14 +80,15 @@ impl From<DecodeError> for Misfit {
 }
 
 impl Update {
-    /// Whether it changes the persistent database, hence moves the Paxos tag and is logged.
+    /// Returns whether the update changes the hive. Only such updates are logged and advance the
+    /// Paxos tag.
     #[must_use]
     pub fn is_persistent(&self) -> bool {
         let persistent = |change: &Change| matches!(change, Change::Hive(_));
         self.changes.iter().any(persistent)
     }
 
-    /// The tag of a replica of `tag` after this update.
+    /// Returns the tag that results from applying this update to a replica with `tag`.
     #[must_use]
     pub fn tag_after(&self, tag: PaxosTag) -> PaxosTag {
         if !self.is_persistent() {
@@ -102,8 +102,8 @@ impl Update {
     }
 }
 
-/// What a witness share has to remember of a replica: the tag that it has once what it has agreed
-/// to is committed.
+/// Returns the content that a witness share must store for a replica: its tag after the prepared
+/// update is committed.
 #[must_use]
 pub fn promise(tag: PaxosTag, agreed: Option<&Update>) -> WitnessLog {
     let agreed = agreed.filter(|update| update.is_persistent());
@@ -113,7 +113,8 @@ pub fn promise(tag: PaxosTag, agreed: Option<&Update>) -> WitnessLog {
     }
 }
 
-/// Whether a witness share knows of an update that a replica neither has nor has agreed to.
+/// Returns whether a witness share records an update that a replica has neither applied nor
+/// prepared.
 #[must_use]
 pub fn is_behind(tag: PaxosTag, agreed: Option<&Update>, file: &WitnessLog) -> bool {
     file.tag > tag && *file != promise(tag, agreed)
@@ -129,12 +130,12 @@ impl Replica {
         }
     }
 
-    /// Number of the update that was agreed to.
+    /// Returns the number of the prepared update.
     pub(super) fn prepared_number(&self) -> Option<u64> {
         self.prepared.as_ref().map(|update| update.key.number)
     }
 
-    /// Applies the update that was agreed to.
+    /// Applies the prepared update and returns it.
     pub(super) fn commit(&mut self) -> Option<Update> {
         let update = self.prepared.take()?;
         if update.is_persistent() {
@@ -150,20 +151,21 @@ impl Replica {
         Some(update)
     }
 
-    /// The part that outlives the process: an update of volatile tables alone does not.
+    /// Returns the part that survives a restart, which excludes a prepared update of volatile
+    /// tables only.
     pub(super) fn durable(&self) -> Self {
         let mut durable = self.clone();
         durable.prepared = durable.prepared.filter(Update::is_persistent);
         durable
     }
 
-    /// Whether the durable parts of both are the same, but for the view.
+    /// Returns whether the durable parts of both replicas are equal, ignoring their views.
     pub(super) fn is_durably(&self, other: &Self) -> bool {
         let (ours, theirs) = (self.durable(), other.durable());
         ours.tag == theirs.tag && ours.hive == theirs.hive && ours.prepared == theirs.prepared
     }
 
-    /// What a checkpoint with the records after it amounts to.
+    /// Rebuilds the replica from a checkpoint and the records after it.
     pub(super) fn recover(
         checkpoint: Option<&[u8]>,
         records: &[Vec<u8>],
@@ -199,7 +201,7 @@ impl Replica {
         Ok(())
     }
 
-    /// A cluster formed.
+    /// Applies the record of a new epoch.
     pub(super) fn begin(&mut self, record: &Record) {
         match record {
             Record::Epoch { next_epoch } => self.tag.next_epoch = *next_epoch,

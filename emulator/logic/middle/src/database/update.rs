@@ -1,4 +1,4 @@
-//! Agreeing to one update and applying it.
+//! Prepares and commits one update on the local replica.
 
 use std::time::Duration;
 
@@ -10,11 +10,11 @@ use super::{Database, Output, Pending, Unanswered};
 use crate::Context;
 use crate::database::Update;
 
-/// How often a node without quorum looks whether it has it again, while an answer waits for that.
+/// How often a node without quorum checks for it again while an acknowledgement is waiting.
 const RECHECK_INTERVAL: Duration = Duration::from_millis(250);
 
 impl Database {
-    /// Agrees to the update, after the commit that it implies.
+    /// Prepares an update. This implies the commit of the previous one.
     pub(super) fn prepare(&mut self, update: Update, out: &mut Outbox<Output>) {
         if let Some(before) = self.replica.prepared_number()
             && before + 1 == update.key.number
@@ -28,7 +28,8 @@ impl Database {
         }
     }
 
-    /// An update out of its place is passed over: whoever sent it gets no answer.
+    /// Stores an update as prepared. An update that is out of order is ignored and not
+    /// acknowledged.
     fn agree(&mut self, update: Update, out: &mut Outbox<Output>) {
         let due = self.replica.applied + 1;
         if update.key.number != due || self.replica.prepared.is_some() {
@@ -52,7 +53,7 @@ impl Database {
         }
     }
 
-    /// The record of an agreement is on disk.
+    /// Notes that the record of a prepared update is durable.
     pub(super) fn logged(&mut self, key: UpdateKey) {
         let unanswered = self.unanswered.as_mut();
         if let Some(unanswered) = unanswered.filter(|unanswered| unanswered.key == key) {
@@ -60,10 +61,11 @@ impl Database {
         }
     }
 
-    /// Says that the update is agreed to, once log and witness copy have it, or the witness share
-    /// remembers its tag: whoever gets the share next without it must see that it is behind. A node
-    /// that has lost the witness may have lost quorum with it: it answers once that is known to
-    /// hold.
+    /// Acknowledges the prepared update once that is safe.
+    ///
+    /// The local log must have the update, and so must the witness copy. A witness share must have
+    /// its tag, so that the next holder of the share can tell that it is behind. A node that has
+    /// lost the witness may also have lost quorum, and waits until quorum is confirmed.
     pub(super) fn answer(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(unanswered) = self.unanswered.filter(|unanswered| unanswered.logged) else {
             return;
@@ -74,7 +76,7 @@ impl Database {
                 !promise(self.replica.tag, self.replica.prepared.as_ref()).is_news_to(&file)
             }
             (None, None) if self.recheck.is_some() => return,
-            // What is agreed to now must not be missing where the quorum is.
+            // The view's quorum depends on the witness, so its copy must get the update first.
             (None, None) if self.witness.is_loading() && cx.facts.needs_witness() => return,
             (None, None) => cx.facts.quorum == QuorumState::Held,
         };
@@ -87,8 +89,8 @@ impl Database {
         }
     }
 
-    /// Has the witness share remember what the local replica has durably: before, this node could
-    /// end and leave a file that nobody's replica answers to.
+    /// Writes the tag of the durable local replica to the witness share. Writing it earlier could
+    /// leave the share, after a crash, with a tag that no replica has.
     pub(super) fn inform_share(&mut self, out: &mut Outbox<Output>) {
         let Some(file) = self.share else {
             self.asked = None;
@@ -103,7 +105,7 @@ impl Database {
         }
     }
 
-    /// The update with this number is committed; one that is applied already is passed over.
+    /// Commits the prepared update with this number. An update that is already applied is ignored.
     pub(super) fn commit(&mut self, number: u64, out: &mut Outbox<Output>) {
         let prepared = self.replica.prepared.as_ref();
         let Some(update) = prepared.filter(|update| update.key.number == number) else {
@@ -118,7 +120,7 @@ impl Database {
         }
     }
 
-    /// The record of a commit is on disk. It counts unless the replica was replaced meanwhile.
+    /// Applies an update whose commit record is durable, unless the replica was replaced meanwhile.
     pub(super) fn committed(&mut self, number: u64, out: &mut Outbox<Output>) {
         if self.committing && self.replica.prepared_number() == Some(number) {
             self.committing = false;

@@ -1,7 +1,7 @@
-//! The copy on the witness disk: two slots that are written in turn, so that one is whole whenever
-//! power fails (DM-3, DM-8). Layout in docs/protocol/witness-replica.md.
+//! Reads and writes the copy of the database on the witness disk (DM-3, DM-8).
 //!
-//! Knows slots and requests; what a copy means for the local replica is decided in `reconcile`.
+//! Two slots are written alternately, so one is intact after any power failure. The layout is in
+//! docs/protocol/witness-replica.md. `reconcile` compares the copy with the local replica.
 
 use std::collections::BTreeMap;
 
@@ -19,10 +19,10 @@ const SLOT_PAGES: u64 = 1_025;
 
 const PAGE: usize = PAGE_BYTES as usize;
 
-/// What the header page of a slot says.
+/// The header page of a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Header {
-    /// Grows with every write of either slot.
+    /// A counter that increases with every write of either slot.
     serial: u64,
     len: u32,
     sum: u32,
@@ -41,7 +41,7 @@ impl Header {
         (u64::from(header.pages()) <= SLOT_PAGES).then_some(header)
     }
 
-    /// Pages of the slot that are in use, this one included.
+    /// Returns the number of used pages in the slot, including the header.
     fn pages(self) -> u32 {
         1 + self.len.div_ceil(PAGE_BYTES)
     }
@@ -56,7 +56,7 @@ impl Header {
     }
 }
 
-/// The bytes of a slot that holds `replica`; none if it does not fit.
+/// Encodes `replica` as a slot. Returns `None` if it does not fit.
 fn slot_bytes(serial: u64, replica: &Replica) -> Option<Vec<u8>> {
     let content = replica.durable().to_bytes();
     let header = Header::of(serial, &content)?;
@@ -67,7 +67,7 @@ fn slot_bytes(serial: u64, replica: &Replica) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// The replica in a slot whose header was read before.
+/// Decodes the replica in a slot with this header, and verifies its checksum.
 fn parse_slot(header: Header, bytes: &[u8]) -> Option<Replica> {
     let len = usize::try_from(header.len).ok()?;
     let content = bytes.get(PAGE..)?.get(..len)?;
@@ -76,8 +76,8 @@ fn parse_slot(header: Header, bytes: &[u8]) -> Option<Replica> {
         .then(|| Replica::from_bytes(content).ok())?
 }
 
-/// The tag of the newest whole copy on a witness disk, for those who look from outside. `read`
-/// gives the bytes of the disk at an offset.
+/// Returns the tag of the newest intact copy on a witness disk, for inspection from outside the
+/// node. `read` returns the disk's bytes at an offset.
 pub fn witness_tag(read: impl Fn(u64, usize) -> Option<Vec<u8>>) -> Option<PaxosTag> {
     let copy = |page: u64| {
         let offset = page * u64::from(PAGE_BYTES);
@@ -92,7 +92,7 @@ pub fn witness_tag(read: impl Fn(u64, usize) -> Option<Vec<u8>>) -> Option<Paxos
         .map(|(_, tag)| tag)
 }
 
-/// Bytes that spoil whatever copy a witness disk has, each with its offset.
+/// Returns the offsets and data of writes that corrupt both copies on a witness disk.
 pub fn witness_garbage() -> impl Iterator<Item = (u64, Vec<u8>)> {
     let offsets = SLOT_PAGE
         .into_iter()
@@ -100,32 +100,32 @@ pub fn witness_garbage() -> impl Iterator<Item = (u64, Vec<u8>)> {
     offsets.map(|offset| (offset, vec![0xff; PAGE]))
 }
 
-/// What the copy waits for.
+/// The state of the copy's I/O.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 enum Step {
-    /// For the disk to be held.
+    /// This node does not hold the disk.
     #[default]
     Unloaded,
-    /// For the header of slot `found.len()`.
+    /// Reading the header of slot `found.len()`.
     ExpectHeader { found: Vec<Option<Header>> },
-    /// For the first of these slots, newest first.
+    /// Reading the first of these slots, which are ordered newest first.
     ExpectBody { candidates: Vec<(usize, Header)> },
-    /// For something to write.
+    /// Idle.
     Loaded,
-    /// For this version to be on the disk.
+    /// Writing this version.
     ExpectWritten { version: u64 },
 }
 
-/// What a report led to.
+/// The result of a completed read or write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Progress {
-    /// Nothing to tell yet.
+    /// The operation is not finished.
     None,
-    /// Both slots were looked at: the newest whole copy, if there is one.
+    /// Both slots were read. Contains the newest intact copy, if any.
     Found(Option<Replica>),
     /// A version is on the disk.
     Written,
-    /// The disk refused, or the replica does not fit. The copy is unloaded.
+    /// The I/O failed, or the replica does not fit. The copy is unloaded.
     Failed,
 }
 
@@ -134,21 +134,21 @@ pub(super) enum Progress {
 pub(super) struct WitnessCopy {
     disk: Option<DiskId>,
     step: Step,
-    /// A slot holds something, and no copy.
+    /// Whether a slot has data that is not a valid copy.
     garbled: bool,
-    /// Reports still to come, by disk, for requests of before a disk was held anew.
+    /// The number of completions to ignore per disk, for requests from before the last unload.
     stale: BTreeMap<DiskId, u32>,
     /// Serial of the newest slot, and the slot to write next.
     serial: u64,
     slot: usize,
-    /// Counts changes of the local replica, and which of them is on the disk.
+    /// A counter of changes to the local replica. `written` is the value that the disk has.
     version: u64,
     written: u64,
     requests: Vec<Request>,
 }
 
 impl WitnessCopy {
-    /// Requests to send since the last call, with their disk.
+    /// Drains the queued disk requests.
     pub(super) fn take(&mut self) -> impl Iterator<Item = (DiskId, Request)> + use<> {
         let requests = std::mem::take(&mut self.requests);
         let disk = self.disk;
@@ -157,13 +157,13 @@ impl WitnessCopy {
             .filter_map(move |request| Some((disk?, request)))
     }
 
-    /// Which version is on the disk; none while no copy goes along.
+    /// Returns the version on the disk, or `None` while no copy is loaded.
     pub(super) fn written(&self) -> Option<u64> {
         let loaded = matches!(self.step, Step::Loaded | Step::ExpectWritten { .. });
         loaded.then_some(self.written)
     }
 
-    /// Whether the copy of a disk that is held is being read.
+    /// Returns whether the copy is being read.
     pub(super) fn is_loading(&self) -> bool {
         matches!(
             self.step,
@@ -171,12 +171,12 @@ impl WitnessCopy {
         )
     }
 
-    /// Whether the last look met something that is no copy.
+    /// Returns whether the last read found a corrupt slot.
     pub(super) fn is_garbled(&self) -> bool {
         self.garbled
     }
 
-    /// The disk is this node's: reads both slots.
+    /// Starts to read both slots of a disk that this node now holds.
     pub(super) fn load(&mut self, disk: DiskId) {
         self.unload();
         self.garbled = false;
@@ -185,7 +185,7 @@ impl WitnessCopy {
         self.read(0, 1);
     }
 
-    /// The disk is no longer this node's, or does not work.
+    /// Stops using the disk, because it was lost or has failed.
     pub(super) fn unload(&mut self) {
         if let Some(disk) = self.disk.filter(|_| self.is_waiting()) {
             *self.stale.entry(disk).or_default() += 1;
@@ -193,19 +193,18 @@ impl WitnessCopy {
         self.step = Step::Unloaded;
     }
 
-    /// Whether a request is under way that still matters.
+    /// Returns whether a read or write is in flight.
     fn is_waiting(&self) -> bool {
         !matches!(self.step, Step::Unloaded | Step::Loaded)
     }
 
-    /// The local replica has changed. Answers the version that the disk has to have.
+    /// Records a change of the local replica, and returns the version that the disk must reach.
     pub(super) fn changed(&mut self) -> u64 {
         self.version += 1;
         self.version
     }
 
-    /// The copy that was found is the local replica: nothing is to be written. Answers the version
-    /// of both.
+    /// Records that the copy on the disk equals the local replica, and returns their version.
     pub(super) fn is_current(&mut self) -> u64 {
         self.written = self.version;
         self.version
@@ -217,8 +216,8 @@ impl WitnessCopy {
         }
     }
 
-    /// Writes the newest state if it is not on the disk and nothing is under way. False if it
-    /// cannot be written.
+    /// Writes the replica if the disk is out of date and idle. Returns `false` if the replica does
+    /// not fit.
     pub(super) fn write(&mut self, replica: &Replica) -> bool {
         if self.step != Step::Loaded || self.written == self.version {
             return true;
@@ -235,7 +234,7 @@ impl WitnessCopy {
         true
     }
 
-    /// A read or write has ended.
+    /// Handles the completion of a read or write.
     pub(super) fn report(&mut self, disk: DiskId, report: Report) -> Progress {
         let of_ours = matches!(report, Report::Read { .. } | Report::Written { .. });
         let stale = self.stale.get_mut(&disk).filter(|left| **left > 0);
@@ -287,7 +286,7 @@ impl WitnessCopy {
             .filter_map(|(slot, header)| Some((slot, header?)))
             .collect();
         candidates.sort_by_key(|(_, header)| std::cmp::Reverse(header.serial));
-        // Above whatever either header claims, so that the next write is the newest.
+        // Use the highest serial of either header, so that the next write is the newest.
         self.serial = candidates.first().map_or(0, |(_, header)| header.serial);
         self.slot = candidates.first().map_or(0, |(slot, _)| 1 - slot);
         self.look_at(candidates)
@@ -313,7 +312,7 @@ impl WitnessCopy {
                 self.step = Step::Loaded;
                 Progress::Found(Some(replica))
             }
-            // Torn when it was written: overwrite it, the other slot is the one to keep.
+            // The write of this slot was torn. Overwrite it next and keep the other slot.
             None => {
                 self.slot = *slot;
                 self.look_at(others.to_vec())

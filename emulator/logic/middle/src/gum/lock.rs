@@ -1,4 +1,4 @@
-//! The lock: a token that names who was served and who waits.
+//! The global update lock, which is a token that members pass on.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -7,19 +7,19 @@ use base::{NodeId, NodeSet, Outbox};
 use super::{Gum, Message, Output};
 use crate::Context;
 
-/// The lock itself. There is one per view.
+/// The token. Each view has exactly one.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub(super) struct Token {
     /// How many lock requests of each member have been served.
     pub(super) served: BTreeMap<NodeId, u64>,
-    /// Who is served next, in order.
+    /// The members that get the lock next, in order.
     pub(super) waiting: VecDeque<NodeId>,
     /// Number of the next update.
     pub(super) next: u64,
 }
 
 impl Gum {
-    /// A member wants the lock.
+    /// Records a member's request for the lock.
     pub(super) fn wanted(
         &mut self,
         cx: &Context<'_>,
@@ -32,7 +32,7 @@ impl Gum {
         self.proceed(cx, out);
     }
 
-    /// The lock is here.
+    /// Takes the token from its previous holder.
     pub(super) fn locked(&mut self, cx: &Context<'_>, token: Token, out: &mut Outbox<Output>) {
         self.token = Some(token);
         self.requesting = false;
@@ -43,7 +43,7 @@ impl Gum {
         self.proceed(cx, out);
     }
 
-    /// Does what can be done next: send an update, ask for the lock, or hand it on.
+    /// Takes the next possible step: sends an update, requests the lock, or passes it on.
     pub(super) fn proceed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         if self.current.is_some() || self.claimed.is_some() {
             return;
@@ -70,8 +70,8 @@ impl Gum {
         });
     }
 
-    /// Hands the lock to whoever waits longest, unless this node has just got it and has
-    /// something to send. True when it is gone.
+    /// Passes the lock to the member that has waited longest, and returns whether it did. A node
+    /// that has just received the lock first sends one update.
     fn hand_on(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) -> bool {
         let me = cx.facts.me;
         let Some(token) = &mut self.token else {
@@ -92,8 +92,7 @@ impl Gum {
         let Some(heir) = token.waiting.pop_front() else {
             return false;
         };
-        // The heir's lock request counts as served from here on; it sends one update per lock
-        // request.
+        // The next holder sends one update for its request, which then counts as served.
         let Some(Token {
             served,
             waiting,

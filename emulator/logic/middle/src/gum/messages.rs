@@ -1,4 +1,4 @@
-//! What the global update manager hears, says and puts on the wire.
+//! The inputs, outputs and wire messages of the global update manager.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::database::{Change, Snapshot, Update};
 use crate::membership::Standing;
 use crate::messaging::Service;
 
-/// Names a proposal of this node until it is done, and the manager that made it.
+/// The id of a pending proposal on this node. The variant tells which manager made it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Ticket {
     /// Quorum adjusts the votes to the members and the witness.
@@ -19,13 +19,13 @@ pub enum Ticket {
     Topology,
     /// Resilience isolates, quarantines or readmits nodes.
     Resilience,
-    /// A proposal of resource control, by its own count.
+    /// A proposal of resource control, with its sequence number there.
     Resources(u64),
-    /// A proposal of the checkpoint manager, by its own count.
+    /// A proposal of the checkpoint manager, with its sequence number there.
     Checkpoint(u64),
 }
 
-/// Why a proposal was not carried out here.
+/// The reason why a proposal failed on this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Failure {
     /// The view has no quorum or is not synchronised; nothing was sent. Definite.
@@ -36,39 +36,39 @@ pub enum Failure {
     ViewChanged,
 }
 
-/// What travels between global update managers, within one view.
+/// A message between the global update managers of one view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// The sender's replica was reconciled with the witness copy after it had promised itself to
-    /// this view: what it holds now. Everybody picks the source with this in hand.
+    /// The sender reconciled its replica with the witness copy after its promise to this view. All
+    /// members use this new state to choose the source.
     Reconciled { standing: Standing },
     /// The view's source brings this member up to date. Answered by `Synchronised`.
     Synchronise { snapshot: Snapshot },
     /// This member's replica equals the source's, durably.
     Synchronised,
-    /// Every member is synchronised: what the snapshot carried as prepared is committed, updates
-    /// may flow and the source owns the lock. A `Prepare` of this view implies it.
+    /// Every member is synchronised. The snapshot's prepared update is committed, updates may
+    /// start, and the source holds the lock. A `Prepare` of this view implies this message.
     Open { next: u64 },
     /// The sender wants the lock: its `request`-th lock request in this view.
     LockWanted { request: u64 },
-    /// The lock moves to the receiver: what each node has had served, who waits, and the number of
-    /// the next update.
+    /// Passes the lock to the receiver, with each member's count of served requests, the queue of
+    /// waiting members, and the number of the next update.
     Lock {
         served: BTreeMap<NodeId, u64>,
         waiting: Vec<NodeId>,
         next: u64,
     },
-    /// Agree to this update durably. Implies that everything before it is committed.
+    /// Prepare this update durably. Implies that all earlier updates are committed.
     Prepare { update: Update },
-    /// The sender has agreed durably.
+    /// The sender has prepared the update durably.
     Prepared { number: u64 },
-    /// Everybody has agreed: apply it.
+    /// Enough members have prepared the update: apply it.
     Commit { number: u64 },
 }
 
 impl Message {
-    /// How it travels: updates as rounds of requests and replies, their outcome by good-enough
-    /// multicast, the lock by causal multicast (GUM-10 to GUM-12).
+    /// Returns the messaging service for this message: request and reply for prepares, good-enough
+    /// multicast for commits, and causal multicast for the lock (GUM-10 to GUM-12).
     #[must_use]
     pub fn service(&self) -> Service {
         match self {
@@ -85,7 +85,7 @@ impl Message {
     }
 }
 
-/// What the global update manager hears.
+/// An input of the global update manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From rcm, quorum, api: carry out these changes. Answered by `Done` with the same ticket.
@@ -93,19 +93,20 @@ pub enum Input {
         ticket: Ticket,
         changes: Vec<Change>,
     },
-    /// From rcm: as `Propose`, but what is to change depends on everything before it. Answered by
-    /// `Locked`, which wants `Propose` with the same ticket, or by `Done` if it comes to nothing.
+    /// From rcm: like `Propose`, for changes that depend on all earlier updates. Answered by
+    /// `Locked`, after which the caller sends `Propose` with the same ticket, or by `Done` on
+    /// failure.
     Claim { ticket: Ticket },
     /// From another member, this node included.
     Message { from: NodeId, message: Message },
-    /// From membership: this node has promised itself to a new view. From here on nothing of the
-    /// old view is answered or sent, because the promise named the replica's state.
+    /// From membership: this node has promised to join a new view. It must ignore the old view from
+    /// now on, because the promise reported the replica's state.
     Promised,
     /// From membership: the view fact changed. Updates stop until `QuorumHeld`.
     ViewInstalled,
-    /// From quorum: the view has quorum (and the local replica is reconciled with the witness):
-    /// synchronise the members. `witness` is the node whose replica was reconciled with the witness
-    /// copy, and its tag now; `forced` if it is a ForceQuorum start that holds.
+    /// From quorum: the view has quorum, so synchronise the members. `witness` is the node that
+    /// reconciled its replica with the witness copy, with its new tag. `forced` means that the
+    /// quorum comes from ForceQuorum.
     QuorumHeld {
         witness: Option<(NodeId, PaxosTag)>,
         forced: bool,
@@ -120,7 +121,7 @@ pub enum Input {
     Installed,
 }
 
-/// What the global update manager says.
+/// An output of the global update manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To messaging.
@@ -131,26 +132,27 @@ pub enum Output {
     Commit { number: u64 },
     /// To database.
     Install { snapshot: Snapshot },
-    /// To database: this node leads the forming of the cluster; by ForceQuorum if there is an epoch
-    /// for that, which goes before all others.
+    /// To database: this node leads the formation of the cluster. `forced` is the epoch of a
+    /// ForceQuorum start.
     BeginEpoch { forced: Option<u64> },
     /// To the facts: whether updates flow and who owns the lock.
     Publish {
         ready: bool,
         lock_owner: Option<NodeId>,
     },
-    /// To everybody, right after `Publish { ready: true }`: the view is open. `formed` when no
-    /// member was active before.
+    /// To all managers, right after `Publish { ready: true }`: the view is open. `formed` means
+    /// that no member was active before.
     Opened { formed: bool },
-    /// To who claimed: the lock is here and everything before it is applied; what is to change?
+    /// To the sender of `Claim`: this node holds the lock and has applied all earlier updates, so
+    /// the changes can be computed.
     Locked { ticket: Ticket },
     /// To the proposer.
     Done {
         ticket: Ticket,
         result: Result<PaxosTag, Failure>,
     },
-    /// To membership: these members did not answer in time, or claim to be active with a replica
-    /// that is behind; take them out. This node may be among them: it halts.
+    /// To membership: remove these members, which timed out or are active with an outdated replica.
+    /// If this node is among them, it halts.
     Remove { nodes: NodeSet },
 }
 

@@ -1,17 +1,21 @@
-//! The global update manager: one lock, one order, all or nothing (GUM-1 to GUM-13).
+//! The global update manager, which applies updates atomically and in one order on all members
+//! (GUM-1 to GUM-13).
 //!
-//! Duty: bring the members of a quorate view to one replica, then carry updates to all of them in
-//! one order. Only the lock owner sends. An update is agreed to durably by every member before
-//! anybody applies it; a member that does not answer is taken out of the membership. The lock is a
-//! token: lock requests go to everybody, the owner hands it on with the list of who waits (after
-//! Suzuki and Kasami), so nobody waits for ever.
+//! It first synchronises the members of a view with quorum to one replica. After that, only the
+//! holder of the lock sends updates, by two-phase commit. The lock is a token: requests go to all
+//! members, and the holder passes it on with the queue of waiting members (after Suzuki and
+//! Kasami), so no member starves.
 //!
-//! Where DatabaseReadWriteMode says so, a majority is enough: of the members and by the votes of
-//! the nodes, so that every later view with quorum has a member that agreed. A member that is
-//! slower than that catches up in the order of the updates.
+//! For example, node 1 holds the lock and sends `Prepare` to nodes 1, 2 and 3. Each logs the update
+//! and replies `Prepared`, and only then does node 1 send `Commit`. If node 3 does not reply in
+//! time, it is removed from the membership. If node 1 fails between the two phases, the next view's
+//! source carries the prepared update in its snapshot, and nodes 2 and 3 both commit it.
 //!
-//! Publishes `ready` and the lock owner. Deliberately not done here: keeping anything
-//! (database).
+//! DatabaseReadWriteMode may let a majority commit. It must be a majority both of the members and
+//! of the nodes' votes, so that every later view with quorum has a member that prepared the update.
+//! Slower members catch up in order.
+//!
+//! The manager publishes `ready` and the lock owner. The database manager stores the data.
 
 mod lock;
 mod messages;
@@ -35,19 +39,20 @@ use crate::membership::{Standing, View};
 use lock::Token;
 use update::Current;
 
-/// Messages that wait until this member's view is open.
+/// The largest number of messages that wait for this member's view to open.
 const EARLY_MAX: usize = 4_096;
 
-/// Where this member stands in the current view.
+/// This member's progress in the current view.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 enum Phase {
     /// No view, or no quorum in it.
     #[default]
     Closed,
-    /// Promised to another view: whatever the old one still says is void, even that it has quorum,
-    /// because the promise named the replica's state.
+    /// This node has promised to join another view. It ignores the old view, including its quorum,
+    /// because the promise reported the replica's state.
     Promised,
-    /// Quorate; waiting for what the witness copy brought to one member.
+    /// The view has quorum; waiting for `node` to report its replica after reconciling with the
+    /// witness.
     ExpectReconciled { node: NodeId },
     /// As source of a cluster about to form: waiting for the new epoch to be durable.
     ExpectEpoch,
@@ -55,9 +60,9 @@ enum Phase {
     ExpectSnapshot,
     /// Waiting for the snapshot to be durable.
     ExpectInstalled,
-    /// Waiting for every other member to be as far.
+    /// Waiting for all other members to install the snapshot.
     ExpectOpen,
-    /// Waiting for the update that the snapshot carried as agreed to be applied.
+    /// Waiting for the snapshot's prepared update to be applied.
     ExpectLast { number: u64 },
     /// Updates flow.
     Open,
@@ -81,26 +86,27 @@ pub struct Gum {
     forced: bool,
     /// As source: members that are not synchronised yet.
     awaiting: NodeSet,
-    /// What came before this member was ready for it.
+    /// Messages that arrived before this member was ready for them.
     early: VecDeque<(NodeId, Message)>,
-    /// The lock, while it is here.
+    /// The lock, while this node holds it.
     token: Option<Token>,
     /// How many requests for the lock each member has made in this view.
     lock_requests: BTreeMap<NodeId, u64>,
-    /// This node has asked and not been served.
+    /// Whether this node is waiting for the lock.
     requesting: bool,
-    /// What this node wants to send; without changes where they are yet to be worked out.
+    /// This node's queued proposals. The changes are `None` for a claim, whose changes are computed
+    /// under the lock.
     proposals: VecDeque<(Ticket, Option<Vec<Change>>)>,
-    /// The changes of this proposal are being worked out; the lock is here.
+    /// The claim whose changes are being computed while this node holds the lock.
     claimed: Option<Ticket>,
     current: Option<Current>,
-    /// Who waits for the local database to agree to which update.
+    /// The sender of each update that the local database is preparing.
     asked: BTreeMap<u64, NodeId>,
-    /// Updates that came before the ones that go before them.
+    /// Updates that arrived out of order.
     ahead: BTreeMap<u64, (NodeId, Update)>,
-    /// Everything up to this number is committed, as far as this member was told.
+    /// The highest update number that this member knows to be committed.
     committed: u64,
-    /// Updates that the local database has agreed to while the view's quorum was in doubt.
+    /// Prepared updates that are not acknowledged while the view's quorum is in doubt.
     withheld: BTreeSet<u64>,
     timers: Timers<Timer, { Timer::COUNT }>,
 }
@@ -122,7 +128,7 @@ impl Gum {
         self.timers.set(Timer::Reply, cx.now.mono + timeout);
     }
 
-    /// Nothing of the old view is answered or sent from here on.
+    /// Closes the view and fails its pending proposals.
     fn close(&mut self, phase: Phase, out: &mut Outbox<Output>) {
         let current = self.current.take();
         let sent = current.map(|current| (current.ticket, Failure::ViewChanged));
@@ -178,8 +184,8 @@ impl Gum {
         }
     }
 
-    /// Tells who asked that this member agrees, unless the view has just lost the witness that it
-    /// rests on: whoever has got that may be going on without this view.
+    /// Acknowledges the prepared updates, unless the view is arbitrating for its witness. Another
+    /// partition may win the witness and continue without this view.
     fn agree(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         if cx.facts.quorum == QuorumState::Arbitrating {
             return;
@@ -205,7 +211,7 @@ impl Gum {
             return;
         }
         if !self.is_ready_for(&message) {
-            // Members that keep to the protocol stay far below the bound; others get no answer.
+            // Correct members stay far below the bound. Messages beyond it are dropped.
             if self.early.len() < EARLY_MAX {
                 self.early.push_back((from, message));
             }
@@ -244,11 +250,11 @@ impl Gum {
         }
     }
 
-    /// Whether the phase has come for this message; what is too early waits.
+    /// Returns whether the current phase can handle `message`.
     fn is_ready_for(&self, message: &Message) -> bool {
         match message {
             Message::Reconciled { .. } => matches!(self.phase, Phase::ExpectReconciled { .. }),
-            // A second one makes an update that was agreed to one of this view.
+            // A second snapshot renews the prepared update with this view's epoch.
             Message::Synchronise { .. } => {
                 matches!(self.phase, Phase::ExpectSnapshot | Phase::ExpectOpen)
             }
@@ -258,7 +264,7 @@ impl Gum {
         }
     }
 
-    /// Handles what waited and whose phase has come, in the order of arrival.
+    /// Handles the queued messages that the current phase accepts, in order of arrival.
     fn replay(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         while let Some(place) = self.early.iter().position(|(_, m)| self.is_ready_for(m)) {
             if let Some((from, message)) = self.early.remove(place) {
@@ -296,7 +302,7 @@ impl Manager for Gum {
             Input::Applied { update } => {
                 self.applied(cx, &update, out);
                 self.catch_up(cx, out);
-                // What is to be worked out here may have waited for this one.
+                // A claim may have been waiting for this update to be applied.
                 if matches!(self.proposals.front(), Some((_, None))) {
                     self.proceed(cx, out);
                 }

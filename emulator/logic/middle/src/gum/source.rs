@@ -5,14 +5,14 @@ use base::{NodeId, NodeSet};
 use crate::membership::{Standing, View};
 use crate::settings::votes::Configuration;
 
-/// What a member knows beyond the reports of its view.
+/// A member's own state, in addition to the reports in its view.
 #[derive(Clone, Copy, Debug)]
 pub struct Own {
     /// The member.
     pub node: NodeId,
-    /// Who votes, by its replica.
+    /// The voters according to its replica.
     pub configuration: Configuration,
-    /// The members of the view that its replica was last brought to.
+    /// The members of the view that its replica was last synchronised to.
     pub last_members: NodeSet,
     /// The new view has quorum by ForceQuorum.
     pub is_forced: bool,
@@ -22,8 +22,8 @@ pub struct Own {
 /// with the witness since its report.
 ///
 /// # Errors
-/// These active members have to end first, because the cluster has or may have gone on without
-/// them.
+/// Returns the active members that must halt first, because the cluster has or may have continued
+/// without them.
 pub fn choose_source(
     view: &View,
     fresh: Option<(NodeId, Standing)>,
@@ -39,9 +39,11 @@ pub fn choose_source(
     }
 }
 
-/// Whether this node is active, and its last view may have committed an update without any of the
-/// active members of the new one. Those who agreed have restarted since: they have the update only
-/// if it was persistent, so no replica proves that the volatile tables here are complete.
+/// Returns whether this node is active and its last view may have committed an update that no
+/// active member of the new view has.
+///
+/// The members that prepared such an update have restarted since, and kept it only if it was
+/// persistent. So no replica proves that this node's volatile tables are complete.
 fn may_have_missed_updates(view: &View, own: &Own) -> bool {
     let active = view.active();
     active.contains(own.node)

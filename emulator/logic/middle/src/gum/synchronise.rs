@@ -1,4 +1,4 @@
-//! From a quorate view to an open one: choose a source, bring everybody to its replica.
+//! Opens a view with quorum: chooses a source and synchronises all members to its replica.
 
 use std::sync::Arc;
 
@@ -10,8 +10,8 @@ use crate::database::Update;
 use crate::membership::{Synchronised, View};
 
 impl Gum {
-    /// The view has quorum. `witness` is the member that reconciled its replica with the witness
-    /// copy after it had promised itself.
+    /// Starts the synchronisation of a view with quorum. `witness` is the member that reconciled
+    /// its replica with the witness copy after its promise.
     pub(super) fn quorate(
         &mut self,
         cx: &Context<'_>,
@@ -63,7 +63,7 @@ impl Gum {
         self.number = Self::next_number(cx, view, fresh);
         self.formed = view.active().is_empty();
         let forced = self.forced_epoch(cx, view);
-        // Whoever was brought to another view meanwhile must not seem to be beyond this one.
+        // A replica that was synchronised to another view meanwhile must not appear newer.
         self.number = self.number.max(forced.unwrap_or_default());
         if source != cx.facts.me {
             self.phase = Phase::ExpectSnapshot;
@@ -75,17 +75,17 @@ impl Gum {
         }
     }
 
-    /// The epoch that this view begins because quorum was forced, if it does.
+    /// Returns the epoch that this view begins because quorum was forced, if any.
     ///
-    /// A forced start makes its node's replica the source even where the votes are enough, so it
-    /// must get ahead of all other replicas. A cluster that runs without enough votes may split,
-    /// and then every part goes on: each gets an epoch of its own, so that one gives way when they
-    /// meet.
+    /// A forced start makes its node's replica the source even if the votes suffice, so that
+    /// replica must outrank all others. A cluster that runs without enough votes may split, and
+    /// every partition then continues. Each gets its own epoch, so that one yields when they meet.
     fn forced_epoch(&self, cx: &Context<'_>, view: &View) -> Option<u64> {
         let has_shrunk = !cx.facts.synchronised.members.is_subset(view.members);
         let wall = match self.formed {
             true => view.forced().map(|_| cx.now.wall)?,
-            // No administrator has spoken again, so a later forced start elsewhere stays ahead.
+            // No administrator forced quorum again, so a later forced start elsewhere must outrank
+            // this.
             false => (self.forced && has_shrunk).then_some(WallTime(0))?,
         };
         let tags = view.reports.values().map(|report| report.tag);
@@ -93,7 +93,7 @@ impl Gum {
         Some(newest.forced_epoch(wall, cx.facts.me))
     }
 
-    /// A number above every synchronisation that the members and the witness know of.
+    /// Returns a synchronisation number above all that the members and the witness know.
     fn next_number(cx: &Context<'_>, view: &View, fresh: Option<(NodeId, Standing)>) -> u64 {
         let reported = view.reports.values().map(|report| report.synchronised);
         let known = reported.chain(fresh.map(|(_, standing)| standing.synchronised));
@@ -101,9 +101,9 @@ impl Gum {
         1 + known.map(|view| view.epoch).max().unwrap_or_default()
     }
 
-    /// As source: send everybody, this node included, the replica.
+    /// Sends this node's replica, as the source, to all members including itself.
     fn bring_together(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        // A cluster that forms starts with nothing owned by anybody.
+        // In a newly formed cluster, no group has an owner.
         let objects = if self.formed {
             Arc::default()
         } else {
@@ -130,13 +130,13 @@ impl Gum {
         }
     }
 
-    /// What this node has agreed to and not seen committed: as it was sent at first, and once all
-    /// members know durably of this view, as an update of this view.
+    /// Returns this node's prepared update for the snapshot. It keeps its original key until all
+    /// members have durably recorded this view, and then gets this view's epoch.
     ///
-    /// Were its old epoch kept, somebody outside this view might hold another update of the same
-    /// number and a higher epoch, and win with it later although this one was committed. Were the
-    /// new one given at once, a member that forgets this view in a crash could take part in
-    /// another one whose update has a lower epoch.
+    /// If it kept the old epoch, a node outside this view could hold another update with the same
+    /// number and a higher epoch, which would later override this committed one. If it got the new
+    /// epoch at once, a member that forgets this view in a crash could join another view whose
+    /// update has a lower epoch.
     fn carried(&self, cx: &Context<'_>) -> Option<Update> {
         let agreed = cx.facts.prepared.clone()?;
         if cx.facts.synchronised != self.synchronised_now(cx) {
@@ -157,7 +157,7 @@ impl Gum {
         }
     }
 
-    /// The local replica is durable.
+    /// Continues the synchronisation once the snapshot or the new epoch is durable.
     pub(super) fn installed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         match (&self.phase, self.source) {
             (Phase::ExpectEpoch, _) => self.bring_together(cx, out),
@@ -174,7 +174,7 @@ impl Gum {
         self.replay(cx, out);
     }
 
-    /// As source: one more member is there.
+    /// Records, on the source, that a member has installed the snapshot.
     pub(super) fn synchronised(
         &mut self,
         cx: &Context<'_>,
@@ -196,10 +196,10 @@ impl Gum {
         }
     }
 
-    /// Everybody is there.
+    /// Commits the snapshot's prepared update, if any, and opens the view.
     pub(super) fn open(&mut self, cx: &Context<'_>, next: u64, out: &mut Outbox<Output>) {
         if self.source == Some(cx.facts.me) {
-            // The lock starts at the source; kept aside until the view is open here.
+            // The source gets the lock first. Queue it until the view is open here.
             self.early.push_front((
                 cx.facts.me,
                 Message::Lock {
@@ -219,7 +219,7 @@ impl Gum {
         }
     }
 
-    /// The view is open on this member.
+    /// Marks the view as open on this member.
     pub(super) fn opened(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.phase = Phase::Open;
         out.push(Output::Publish {

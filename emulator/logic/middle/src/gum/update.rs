@@ -1,4 +1,4 @@
-//! One update: agreed to by everybody, then applied by everybody.
+//! The two-phase commit of one update.
 
 use std::sync::Arc;
 
@@ -14,21 +14,22 @@ use crate::settings::votes::Configuration;
 pub(super) struct Current {
     pub(super) ticket: Ticket,
     pub(super) number: u64,
-    /// Members that have agreed durably.
+    /// The members that have prepared the update durably.
     pub(super) agreed: NodeSet,
-    /// Enough have.
+    /// Whether enough members have prepared it and `Commit` was sent.
     committed: bool,
 }
 
 impl Gum {
-    /// Sends the next proposal; the lock is here.
+    /// Starts the next proposal. This node must hold the lock.
     pub(super) fn begin(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(token) = &self.token else {
             return;
         };
         match self.proposals.front() {
             None => return,
-            // Members that are slower than a majority may have the lock before the last update.
+            // With majority commits, a slow member may get the lock before it has applied the last
+            // update.
             Some((_, None)) if cx.facts.applied + 1 < token.next => return,
             Some(_) => {}
         }
@@ -42,7 +43,7 @@ impl Gum {
         }
     }
 
-    /// The changes of a claimed proposal are known; there may be none.
+    /// Sends the changes of a claimed proposal, or completes it if there are none.
     pub(super) fn worked_out(
         &mut self,
         cx: &Context<'_>,
@@ -96,7 +97,7 @@ impl Gum {
         Self::to_all(cx, Message::Prepare { update }, out);
     }
 
-    /// The lock owner asks this member to agree.
+    /// Handles a `Prepare` from the lock holder.
     pub(super) fn prepare(
         &mut self,
         cx: &Context<'_>,
@@ -105,7 +106,7 @@ impl Gum {
         out: &mut Outbox<Output>,
     ) {
         if update.key.number > due(cx) {
-            // Others were faster with the ones before: their agreement was enough.
+            // A majority committed the earlier updates before this member received them.
             if self.ahead.len() < super::EARLY_MAX {
                 self.ahead.insert(update.key.number, (from, update));
             }
@@ -121,14 +122,14 @@ impl Gum {
         out.push(Output::Prepare { update });
     }
 
-    /// Takes up what had come too early, once it is due.
+    /// Prepares an update that arrived out of order, once it is next.
     pub(super) fn catch_up(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         if let Some((from, update)) = self.ahead.remove(&due(cx)) {
             self.prepare(cx, from, update, out);
         }
     }
 
-    /// A member has agreed.
+    /// Counts a member's acknowledgement, and sends `Commit` when there are enough.
     pub(super) fn agreed(
         &mut self,
         cx: &Context<'_>,
@@ -152,7 +153,7 @@ impl Gum {
         }
     }
 
-    /// An update is applied here.
+    /// Completes the proposal, or the opening of the view, that waited for this update.
     pub(super) fn applied(&mut self, cx: &Context<'_>, update: &Update, out: &mut Outbox<Output>) {
         let number = update.key.number;
         if self.phase == (Phase::ExpectLast { number }) {
@@ -169,7 +170,7 @@ impl Gum {
     }
 }
 
-/// The number of the update that this member can agree to next.
+/// Returns the number of the update that this member can prepare next.
 fn due(cx: &Context<'_>) -> u64 {
     let agreed = cx.facts.prepared.as_ref().map(|update| update.key.number);
     agreed.unwrap_or(cx.facts.applied).max(cx.facts.applied) + 1

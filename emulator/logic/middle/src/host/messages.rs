@@ -1,33 +1,33 @@
-//! What the host manager hears, says and puts on the wire.
+//! The inputs, outputs and wire messages of the host manager.
 
 use base::{ConnectionRefusal, Generation, Incarnation, NetworkId, NodeId, Notice, PaxosTag};
 use bottom::security::{Ends, Refusal};
 
 use crate::settings::NodeSettings;
 
-/// What opens a connection; in Windows Server a TCP connection to port 3343.
+/// A message that sets up a connection. Windows Server uses TCP port 3343 for this.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// A node asks to be connected.
+    /// A request for a connection.
     Connect {
-        /// Version of the frames that it speaks.
+        /// The sender's version of the wire format.
         version: u32,
-        /// The release that it runs.
+        /// The sender's Windows release.
         release: Generation,
-        /// The functional level of its cluster, as far as it knows.
+        /// The cluster's functional level in the sender's replica.
         level: Generation,
-        /// It is a member of a cluster that runs.
+        /// Whether the sender is an active member of a cluster.
         active: bool,
-        /// The cluster that it belongs to.
+        /// The name of the sender's cluster.
         cluster: String,
-        /// Its node name.
+        /// The sender's node name.
         name: String,
-        /// Both ends, as far as it knows.
+        /// The nodes and incarnations of both ends, as the sender knows them.
         ends: Ends,
-        /// Counts its requests towards the same end: a copy that comes late is told by it.
+        /// A counter of requests between these ends, by which a late duplicate is recognised.
         attempt: u64,
     },
-    /// It may not, and why.
+    /// The refusal of a connection.
     Refused {
         ends: Ends,
         reason: ConnectionRefusal,
@@ -40,23 +40,24 @@ pub enum Message {
     NoMember {
         ends: Ends,
         tag: PaxosTag,
-        /// Both, signed with the cluster's secret: the receiver may give up its database for this.
+        /// The signature of `ends` and `tag` with the cluster's secret. It is needed because the
+        /// receiver may delete its database in response.
         proof: [u8; 32],
     },
-    /// What the sender's replica says of the sender itself.
+    /// The sender's own entry in its replica.
     Introduction {
-        /// The cluster that it belongs to.
+        /// The name of the sender's cluster.
         cluster: String,
-        /// Its name and where it is attached.
+        /// The sender's name and interfaces.
         node: NodeSettings,
     },
 }
 
-/// What the host manager hears.
+/// An input of the host manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From netft: an incarnation of `peer` is on the network that was not admitted; said with each
-    /// of its heartbeats.
+    /// From netft: a heartbeat arrived from an incarnation of `peer` that is not admitted. Repeated
+    /// for each heartbeat.
     Stranger {
         network: NetworkId,
         peer: NodeId,
@@ -73,11 +74,11 @@ pub enum Input {
         peer: NodeId,
         incarnation: Incarnation,
     },
-    /// From security: `peer` could not prove itself.
+    /// From security: `peer` failed authentication.
     Unproven { peer: NodeId, refusal: Refusal },
 }
 
-/// What the host manager says.
+/// An output of the host manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To the peer, over the network on which it was heard.
@@ -96,8 +97,8 @@ pub enum Output {
         peer: NodeId,
         incarnation: Incarnation,
     },
-    /// To the facts, then to those that connect: a node that the replica does not know may be one
-    /// of the cluster.
+    /// To the facts, then to the managers that make connections: a node that the replica does not
+    /// know may belong to the cluster.
     Introduced {
         node: NodeId,
         settings: NodeSettings,

@@ -1,14 +1,12 @@
-//! The host manager: who may connect (HM-1 to HM-7; port 3343, handshake time-out with
-//! event 1282, events 1070, 1546, 1547, 1570 and 1571, reference sections 6.1, 6.2 and 9).
+//! The host manager, which opens and validates connections between nodes (HM-1 to HM-7).
 //!
-//! Duty: open a connection to each incarnation of a node that turns up, validate those that others
-//! open (frames, release, cluster name, node name), and hand what is sound to security, then to
-//! netft, which hands it on to membership. Of two nodes the one with the lower number connects, so
-//! that they never connect to each other at the same time (who does is unsourced). What is not
-//! secured within the handshake time-out is dropped.
+//! It connects to each new incarnation of a node, and checks the wire version, release, cluster
+//! name and node name of incoming requests. A valid connection goes to security, then to netft,
+//! which reports it to membership. The node with the lower number connects, so that two nodes never
+//! connect to each other at once; which node does so in Windows is unsourced. A connection that is
+//! not secured within the handshake timeout is dropped (event 1282).
 //!
-//! Reads settings. Deliberately not done here: proofs and keys (security), sockets (shell), who
-//! becomes a member (membership).
+//! Sources: reference sections 6.1, 6.2 and 9 (port 3343; events 1070, 1546, 1547, 1570 and 1571).
 
 mod messages;
 #[cfg(test)]
@@ -27,38 +25,38 @@ pub use messages::{Input, Message, Output};
 
 use crate::Context;
 
-/// Version of the frames that this emulator speaks. Both ends must have the same.
+/// The version of the emulator's wire format. Both ends must have the same.
 pub const VERSION: u32 = 11;
-/// The port that connections are opened to, TCP, and heartbeats are sent to, UDP.
+/// The TCP port of connections and the UDP port of heartbeats.
 pub const PORT: u16 = 3343;
-/// A request that nobody answered is repeated with the next heartbeat after so long.
+/// The time after which the next heartbeat triggers a retry of an unanswered request.
 const RETRY_AFTER: Duration = Duration::from_millis(900);
 
-/// What is known of a peer's connection.
+/// The state of the connection to one peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Peer {
-    /// Where it was last heard.
+    /// The network on which the peer was last heard.
     network: NetworkId,
-    /// How often this node has asked, or been asked, for a connection between these incarnations.
+    /// The number of connection attempts between these incarnations.
     attempt: u64,
     /// The ends of those attempts.
     ends: Option<Ends>,
-    /// The incarnation that the connection is with. Only what was proven counts against another
-    /// claim.
+    /// The authenticated incarnation of the peer. Only this one can rule out an older incarnation's
+    /// request.
     secured: Option<Incarnation>,
     state: State,
 }
 
-/// What it waits for.
+/// The progress of a handshake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
-    /// Nothing: no connection is being made.
+    /// No handshake is running.
     Idle,
-    /// Security's output.
+    /// Waiting for the security manager's result.
     ExpectSecured {
-        /// When it has taken too long.
+        /// The handshake's deadline.
         until: Timestamp,
-        /// When it was last asked for.
+        /// The time of the last request.
         asked: Timestamp,
     },
 }
@@ -67,18 +65,18 @@ enum State {
 #[derive(Clone, Debug, Default)]
 pub struct Host {
     peers: BTreeMap<NodeId, Peer>,
-    /// It was said in this incarnation that the cluster does not know this node.
+    /// Whether this incarnation has logged that the cluster does not know this node.
     disowned: bool,
-    /// When the first connection has taken too long; asked for with every heartbeat.
+    /// The earliest handshake deadline. It is cached because every heartbeat reads it.
     due: Option<Timestamp>,
-    /// It was said in this incarnation that another node refuses this one.
+    /// Whether this incarnation has logged that its join was refused.
     told: bool,
     /// Refusals that were logged: requests are repeated every second, and one notice is enough.
     refusals: BTreeMap<NodeId, (Incarnation, ConnectionRefusal)>,
 }
 
 impl Host {
-    /// The network on which `peer` was last heard.
+    /// Returns the network on which `peer` was last heard.
     #[must_use]
     pub fn path(&self, peer: NodeId) -> Option<NetworkId> {
         self.peers.get(&peer).map(|it| it.network)
@@ -212,7 +210,7 @@ impl Host {
         }
     }
 
-    /// Another node will not be connected with this one.
+    /// Handles a peer's refusal of this node's request.
     fn was_refused(
         &mut self,
         cx: &Context<'_>,
@@ -236,7 +234,7 @@ impl Host {
         }
     }
 
-    /// Says who this node is, as far as its replica knows that.
+    /// Sends this node's own entry in its replica to a peer.
     fn introduce(cx: &Context<'_>, network: NetworkId, to: NodeId, out: &mut Outbox<Output>) {
         let settings = &cx.facts.settings;
         if let Some(node) = settings.nodes.get(&cx.facts.me) {
@@ -252,8 +250,7 @@ impl Host {
         }
     }
 
-    /// Tells the event log that there is no connection with this incarnation of a peer, once for a
-    /// reason.
+    /// Logs a refused connection, once per incarnation of the peer and reason.
     fn say_refused(
         &mut self,
         (peer, incarnation): (NodeId, Incarnation),
@@ -265,8 +262,8 @@ impl Host {
         }
     }
 
-    /// A member does not know this node, whichever end it is: it was evicted, or has another name.
-    /// True if this incarnation was meant and is in no cluster.
+    /// Handles a member's reply that this node is unknown, because it was evicted or has another
+    /// name. Returns whether the reply concerns this incarnation and this node is in no cluster.
     fn disowned(&mut self, cx: &Context<'_>, ends: Ends, out: &mut Outbox<Output>) -> bool {
         let me = (cx.facts.me, cx.facts.incarnation);
         let is_meant = (ends.connector == me || ends.acceptor == me) && !cx.facts.active;
@@ -294,7 +291,7 @@ impl Host {
         });
     }
 
-    /// The raw connection is sound: on to security.
+    /// Passes a validated request on to the security manager.
     fn accept(
         &mut self,
         cx: &Context<'_>,
@@ -305,7 +302,7 @@ impl Host {
         out: &mut Outbox<Output>,
     ) {
         let me = (cx.facts.me, cx.facts.incarnation);
-        // Another incarnation of this node was meant, or the wrong one of the two asks.
+        // Ignore a request for another incarnation of this node, or from the higher-numbered node.
         if ends.acceptor != me || ends.connector.0 != from || from >= me.0 {
             return;
         }
@@ -343,7 +340,7 @@ impl Host {
     }
 }
 
-/// How long a connection may take to be secured.
+/// Returns the handshake timeout.
 fn timeout(cx: &Context<'_>) -> Duration {
     cx.facts.settings.generation.defaults().handshake_timeout
 }
@@ -352,14 +349,15 @@ fn refused(peer: NodeId, reason: ConnectionRefusal) -> Output {
     Output::Notice(Notice::ConnectionRefused { peer, reason })
 }
 
-/// Whether a node of `release` and this one may be in one cluster. The newer one of the levels that
-/// they know is the cluster's: it only ever rises, and the other end may have been away since.
+/// Returns whether a node of `release` may share a cluster with this node. The higher of the two
+/// known functional levels applies, because the level only rises and either node may have missed
+/// that.
 fn may_meet(cx: &Context<'_>, release: Generation, level: Generation) -> bool {
     let level = level.max(cx.facts.settings.generation);
     release.fits(level) && cx.facts.version.fits(level)
 }
 
-/// What the names say against a raw connection.
+/// Returns the reason to refuse a request with a wrong cluster name or node name.
 fn stranger_by_name(
     cx: &Context<'_>,
     from: NodeId,
@@ -425,8 +423,8 @@ impl Manager for Host {
     }
 }
 
-/// What a node that is no member hears. Whether this node itself is still one, only an active one
-/// knows.
+/// Returns the reply to a node that the replica does not know. Only an active member can be sure
+/// that the node is evicted.
 fn unknown(cx: &Context<'_>, ends: Ends) -> Message {
     if !cx.facts.active {
         return Message::Unknown;

@@ -1,4 +1,4 @@
-//! Who can be together: of the nodes that gossiped, those that all reach each other.
+//! Chooses the members of a view: a fully connected subset of the nodes that gossiped.
 
 use std::collections::BTreeMap;
 
@@ -6,15 +6,15 @@ use base::{NodeId, NodeSet};
 
 use super::Gossip;
 
-/// The rows of those that may be together now: while nobody is active, nodes that only join are
-/// left out, because there is nothing to join.
+/// Returns the gossip of the nodes that may be in a view. While no node is active, nodes that may
+/// only join are excluded, because there is no cluster to join.
 pub(super) fn eligible(gossip: &BTreeMap<NodeId, Gossip>) -> BTreeMap<NodeId, Gossip> {
     let running = gossip.values().any(|row| row.active);
     let rows = gossip.iter().filter(|(_, row)| running || !row.joins_only);
     rows.map(|(node, row)| (*node, *row)).collect()
 }
 
-/// Everybody that is connected to `me` over any number of hops, as far as gossip tells.
+/// Returns the nodes that `me` reaches over any number of hops, according to the gossip.
 pub(super) fn component(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> NodeSet {
     let mut found = NodeSet::one(me);
     loop {
@@ -29,7 +29,7 @@ pub(super) fn component(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> NodeSe
     }
 }
 
-/// Whether everybody in `component` has gossiped and has heard everybody else.
+/// Returns whether every node in `component` has gossiped and has heard all the others.
 pub(super) fn is_complete(component: NodeSet, gossip: &BTreeMap<NodeId, Gossip>) -> bool {
     component.iter().all(|node| {
         gossip
@@ -38,8 +38,9 @@ pub(super) fn is_complete(component: NodeSet, gossip: &BTreeMap<NodeId, Gossip>)
     })
 }
 
-/// The node that proposes: the lowest active one that gossiped to this node, or the lowest while
-/// none is active; a preferred one before others, because it is in the view that it proposes.
+/// Returns the node that proposes the view: the lowest active node that is linked to `me`, or the
+/// lowest linked node if none is active. A node at PreferredSite comes first, because the
+/// coordinator is always in its own view.
 pub(super) fn coordinator(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> NodeId {
     let linked = |node: NodeId| node == me || are_linked(me, node, gossip);
     let active = gossip
@@ -52,9 +53,12 @@ pub(super) fn coordinator(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> Node
     first.unwrap_or(me)
 }
 
-/// A set with `me` in which everybody reaches everybody, built from the best connected active
-/// nodes first, of equal ones from those of PreferredSite. Not always the largest
-/// such set; complete meshes come out whole.
+/// Returns a fully connected set that contains `me`.
+///
+/// Nodes are added greedily: active ones first, then the best connected, then those at
+/// PreferredSite. The result is not always the largest such set, but a complete mesh is kept whole.
+/// For example, if node 1 reaches nodes 2 and 3, which cannot reach each other, node 1 chooses
+/// nodes 1 and 2.
 pub(super) fn clique(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> NodeSet {
     let links = |node: NodeId| {
         gossip
@@ -79,8 +83,8 @@ pub(super) fn clique(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> NodeSet {
         })
 }
 
-/// By the node's own report: replicas may differ in PreferredSite, and nodes that disagree about
-/// the coordinator never install a view.
+/// Returns whether a node reports that it is at PreferredSite. Replicas may differ in that setting,
+/// and nodes that disagree about the coordinator never install a view.
 fn is_preferred(node: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> bool {
     gossip.get(&node).is_some_and(|row| row.preferred)
 }

@@ -1,4 +1,4 @@
-//! Who is let in, who is told that it is out, and who looks for a cluster again.
+//! Admits joining nodes, notifies excluded ones, and retries this node's own join.
 
 use std::cmp::Ordering;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::Context;
 const JOIN_INTERVAL: Duration = Duration::from_secs(3);
 /// How long a joiner that did not answer is left out. Unsourced: a setting of this emulator.
 const REMOVED_FOR: Duration = Duration::from_secs(60);
-/// How often an active node outside the view is told so.
+/// How often `Excluded` is sent to an active node outside the view.
 pub(super) const EXCLUDE_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Membership {
@@ -26,8 +26,8 @@ impl Membership {
             self.tick(cx, out);
             self.assess(cx, out);
         } else if self.is_settled(cx) {
-            // A joiner will gossip and be taken in then; a node that believes to be a member of
-            // this cluster although the view has gone on without it must hear of that.
+            // A joining node will gossip and be admitted then. A node that wrongly believes it is
+            // still a member must be told.
             if !cx.facts.members().contains(peer) {
                 self.strangers.insert(peer);
                 self.timers
@@ -65,8 +65,8 @@ impl Membership {
         }
     }
 
-    /// A view that was about to open is given up if the other nodes have had the time for a regroup
-    /// without this one: its quorum is of before the pause.
+    /// Abandons a view that was about to open if this node was paused long enough for the others to
+    /// regroup without it. The view's quorum is then out of date.
     pub(super) fn paused(
         &mut self,
         cx: &mut Context<'_>,
@@ -79,7 +79,7 @@ impl Membership {
         }
     }
 
-    /// Remembers a member that is lost, in case it comes back before it is taken out.
+    /// Records a lost member, in case it returns before it is removed.
     fn note_lost(&mut self, cx: &Context<'_>, peer: NodeId) {
         let view = cx.facts.view.as_ref().filter(|_| self.active);
         if let Some(report) = view.and_then(|view| view.reports.get(&peer)) {
@@ -90,8 +90,7 @@ impl Membership {
         }
     }
 
-    /// Members that were lost and are in the next view in the same incarnation: communication with
-    /// them was broken and is back (event 1592).
+    /// Logs event 1592 for each lost member that is in the new view with the same incarnation.
     pub(super) fn tell_restored(&mut self, view: &View, out: &mut Outbox<Output>) {
         for (peer, reported) in std::mem::take(&mut self.lost) {
             let report = view.reports.get(&peer);
@@ -124,12 +123,12 @@ impl Membership {
                 authority,
                 formed,
             } if self.active => {
-                // Views count from 1 again in each cluster that forms. Those that this node has
-                // tried since it opened one say nothing.
+                // View epochs restart at 1 in each new cluster, and views that this node tried but
+                // never opened do not count.
                 let (own, theirs) = formed_in(cx).zip(formed).unwrap_or_default();
                 let is_newer = (own, self.opened) < (theirs, view.epoch);
-                // A cluster that formed from the witness's copy shares the forced start of the one
-                // that wrote it, but not its epochs. The one that still lacks votes gives way.
+                // A cluster that formed from the witness copy shares the writer's forced start but
+                // not its epochs. The side that still lacks votes yields.
                 let yields = cx.facts.settings.fix_quorum
                     && members.intersection(cx.facts.members()).is_empty();
                 let left_out = (is_newer || yields) && !members.contains(cx.facts.me);
@@ -152,8 +151,8 @@ impl Membership {
         }
     }
 
-    /// A member of a view that has not opened here has gone on in a later one. That view will never
-    /// open, and nothing else would end it while the member answers heartbeats.
+    /// Starts a regroup if a member of this node's unopened view has moved on to a later view. The
+    /// old view can never open, and nothing else would end it while that member answers heartbeats.
     fn excluded_while_joining(
         &mut self,
         cx: &mut Context<'_>,
@@ -167,8 +166,8 @@ impl Membership {
         }
     }
 
-    /// Whether two active sides have met, of which one descends from a later ForceQuorum: that one
-    /// stays, and nothing of the two is brought together.
+    /// Resolves the meeting of two active partitions with different ForceQuorum starts, and returns
+    /// whether it did. The later start survives; the partitions are never merged.
     fn met_another_side(
         &mut self,
         cx: &Context<'_>,
@@ -216,10 +215,10 @@ impl Membership {
         }
     }
 
-    /// Whether `from` was taken out and this is still the incarnation in which it was. An
-    /// incarnation that never was a member does not end by being left out; after a while it may try
-    /// once more. Nor does a node that is no member keep those out for ever whom it once had to do
-    /// without.
+    /// Returns whether `from` was removed and is still in the same incarnation.
+    ///
+    /// The ban expires unless both nodes are active. A node that was never a member does not halt
+    /// when it is excluded, so it must be allowed to try again.
     fn keeps_out(&mut self, cx: &Context<'_>, from: NodeId, gossip: &Gossip) -> bool {
         let Some((reported, at)) = self.removed.get(&from).copied() else {
             return false;
@@ -232,7 +231,7 @@ impl Membership {
         !another && !again
     }
 
-    /// Whether `from` is in the view with an earlier incarnation.
+    /// Returns whether the view has an earlier incarnation of `from`.
     pub(super) fn is_new_incarnation(
         &self,
         cx: &Context<'_>,
@@ -247,7 +246,7 @@ impl Membership {
         report.is_some_and(|report| report.incarnation != gossip.incarnation)
     }
 
-    /// Takes members out of the view.
+    /// Removes members from the view by starting a regroup.
     pub(super) fn remove(
         &mut self,
         cx: &mut Context<'_>,
@@ -263,8 +262,8 @@ impl Membership {
         self.open(cx, self.epoch + 1, out);
     }
 
-    /// The set of configured nodes may have changed: an evicted member leaves the view, and this
-    /// node ends if it is the one.
+    /// Handles evictions after a change of the settings. An evicted member leaves the view, and
+    /// this node halts if it is evicted itself.
     pub(super) fn reconfigured(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         let now = cx.facts.settings.configured();
         let evicted = std::mem::replace(&mut self.configured, now).difference(now);
@@ -281,7 +280,7 @@ impl Membership {
         }
     }
 
-    /// Somebody outside the open view gossips.
+    /// Handles gossip from a node outside the open view.
     fn knocked(
         &mut self,
         cx: &mut Context<'_>,
@@ -302,8 +301,8 @@ impl Membership {
         }
     }
 
-    /// A view has opened. After a forced start another side may be active on nodes that were
-    /// reachable all along, and two settled sides do not gossip.
+    /// Probes reachable non-members after a forced start. They may be active in another partition,
+    /// and two stable partitions do not gossip.
     pub(super) fn seek_other_sides(&mut self, cx: &Context<'_>) {
         let outside = cx.bottom.reachable.difference(cx.facts.members());
         if cx.facts.tag.authority() > 0 && !outside.is_empty() {
@@ -313,7 +312,7 @@ impl Membership {
 
     fn exclude_soon(&mut self, cx: &Context<'_>, nodes: NodeSet) {
         self.strangers = self.strangers.union(nodes);
-        // Not put off by every message of theirs.
+        // Their messages must not postpone the timer.
         if !self.timers.is_set(Timer::Exclude) {
             self.arm(cx, Timer::Exclude, EXCLUDE_INTERVAL);
         }
@@ -343,15 +342,15 @@ impl Membership {
         }
     }
 
-    /// After a view: a node that is in no running cluster goes on looking for one.
+    /// Schedules the next join attempt if this node is in no running cluster.
     pub(super) fn rearm_join(&mut self, cx: &Context<'_>) {
         if !self.active {
             self.timers.set(Timer::Join, cx.now.mono + JOIN_INTERVAL);
         }
     }
 
-    /// Members that the newest replica of a view without quorum does not know: they were evicted
-    /// and do not know it. They bring no vote, and keep out whoever does not know them either.
+    /// Returns the members that the newest replica of a view without quorum has evicted. They add
+    /// no vote, and they keep out the nodes that do not know them either.
     fn useless(cx: &Context<'_>) -> NodeSet {
         let configured = cx.facts.settings.configured();
         let view = cx.facts.view.as_deref();
@@ -373,12 +372,13 @@ impl Membership {
     }
 }
 
-/// The epoch in which this node's cluster formed. Forced sides take theirs without agreement.
+/// Returns the epoch in which this node's cluster formed, or `None` under ForceQuorum, whose epochs
+/// are chosen without agreement.
 fn formed_in(cx: &Context<'_>) -> Option<u64> {
     (!cx.facts.settings.fix_quorum).then_some(cx.facts.tag.next_epoch)
 }
 
-/// Whether a node that was taken out then may be tried once more.
+/// Returns whether a node that was removed at `taken_out` may try to join again.
 pub(super) fn is_over(cx: &Context<'_>, taken_out: Timestamp) -> bool {
     cx.now.mono.since(taken_out) >= REMOVED_FOR
 }

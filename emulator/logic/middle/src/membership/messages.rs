@@ -1,4 +1,4 @@
-//! What membership hears, says and puts on the wire.
+//! The inputs, outputs and wire messages of the membership manager.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use base::{Incarnation, NodeId, NodeSet, Notice, ViewId};
 
 use crate::membership::{MemberReport, View};
 
-/// What one node tells in the opening stage.
+/// The state that a node announces in the opening stage of a regroup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gossip {
     /// The sender's incarnation.
@@ -20,22 +20,22 @@ pub struct Gossip {
     pub(super) active: bool,
     /// The ForceQuorum start that the sender's replica descends from (`PaxosTag::authority`).
     pub(super) authority: u64,
-    /// The sender was told not to form a cluster and is in none.
+    /// The sender was started with PreventQuorum and is in no cluster.
     pub(super) joins_only: bool,
-    /// An administrator started the sender so that its quarantine ends.
+    /// The sender was started with ClearQuarantine.
     pub(super) clears_quarantine: bool,
-    /// Its own replica has it at the PreferredSite.
+    /// The sender is at PreferredSite according to its own replica.
     pub(super) preferred: bool,
 }
 
-/// A membership datagram. All are repeated each tick until they have had their effect.
+/// A membership datagram. Each is retransmitted every tick until it takes effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// Opening: what the sender can reach in this regroup, and what it is.
+    /// Opening: the sender's connectivity and state in this regroup.
     Gossip {
         /// The regroup's number; the highest wins.
         epoch: u64,
-        /// What the sender reports.
+        /// The sender's state.
         gossip: Gossip,
     },
     /// Closing: the coordinator proposes a view; answered by `Promise`.
@@ -62,7 +62,7 @@ pub enum Message {
     Left { incarnation: Incarnation },
 }
 
-/// What membership hears.
+/// An input of the membership manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From the node, once the database is open.
@@ -83,7 +83,7 @@ pub enum Input {
     /// From messaging: the multicasts of the old view are repaired, so this node may promise itself
     /// to the view that was named.
     Repaired { next: ViewId },
-    /// From the node, before it handles anything else: it has stood still for this long.
+    /// From the node, before any other input: the process was paused for this long.
     Paused { after: Duration },
     /// From gum: this node is an active member now.
     Opened,
@@ -91,7 +91,7 @@ pub enum Input {
     SettingsChanged,
 }
 
-/// What membership says.
+/// An output of the membership manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To netft, over the best route to each.
