@@ -1,16 +1,23 @@
 //! The membership manager: gossip, regroup and join (MM-1 to MM-13).
 //!
-//! Duty: bring all nodes that can all reach each other to one view, in stages. Opening gossips who
-//! reaches whom; closing lets one coordinator propose a view that every member promises itself to;
-//! members that do not answer are pruned by a new round. Promises name the state of each member's
-//! replica, so that whoever opens the view knows what its members bring. Serves MM-1 to MM-11. The
-//! join policy: a node outside a running cluster is taken in by the view's leader once it reaches
-//! every member; an active node that the surviving view leaves out is told and must rejoin. A node
-//! that was told not to form waits for a cluster to join; of two active sides the one that descends
-//! from the later ForceQuorum stays, the other one ends (reference section 4.3).
+//! A regroup brings a fully connected set of nodes to one view, in stages. In the opening stage the
+//! nodes gossip their connectivity. In the closing stage a coordinator proposes a view, and each
+//! member promises to join it. Members that do not answer are pruned by a new round. Each promise
+//! reports the state of the member's replica, from which the view's source is chosen. Serves MM-1
+//! to MM-11.
 //!
-//! Publishes the view. Deliberately not done here: votes (quorum), bringing replicas together
-//! (gum), whom to quarantine (resilience).
+//! For example, nodes 1 and 2 of three miss node 3's heartbeats. Both gossip that they reach {1,
+//! 2}. Node 1, the lowest active node, proposes that view, node 2 promises, and node 1 installs it
+//! on both. If node 3 is only cut off, it installs the view {3}, finds that it has no quorum, and
+//! halts.
+//!
+//! The view's leader admits a joining node once that node reaches every member. An active node that
+//! the surviving view excludes is told so and must rejoin. A node started with PreventQuorum waits
+//! for a cluster to join. Of two active partitions, the one with the later ForceQuorum start
+//! survives (reference section 4.3).
+//!
+//! The manager publishes the view. The quorum manager counts its votes, gum synchronises its
+//! replicas, and the resilience manager decides on quarantine.
 
 mod clique;
 mod join;
@@ -32,43 +39,43 @@ pub use view::{Departures, MemberReport, Reconciliation, Standing, Synchronised,
 
 use crate::Context;
 
-/// What the manager waits for.
+/// The stage of the manager.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 enum State {
-    /// For the database to open.
+    /// Waiting for the database to open.
     #[default]
     Dormant,
     /// In a view, or alone between two attempts to find others.
     Stable,
-    /// For everybody's gossip of this epoch.
+    /// Waiting for all nodes' gossip of this epoch.
     ExpectGossip,
-    /// For the coordinator's proposal.
+    /// Waiting for the coordinator's proposal.
     ExpectProposal,
-    /// As coordinator: for everybody's promise.
+    /// As coordinator: waiting for all members' promises.
     ExpectPromises {
         view: ViewId,
         members: NodeSet,
         promises: BTreeMap<NodeId, MemberReport>,
     },
-    /// As a member of a proposed view: for the repair of the old view's multicasts.
+    /// As a member of a proposed view: waiting for the repair of the old view's multicasts.
     ExpectRepair { view: ViewId, members: NodeSet },
-    /// For the view that this node has promised itself to.
+    /// Waiting for the view that this node has promised to join.
     ExpectInstall { view: ViewId },
 }
 
 base::timers! {
     enum Timer {
-        /// Repeat what is unanswered.
+        /// Retransmits unanswered messages.
         Tick,
-        /// The opening stage has lasted long enough.
+        /// The timeout of the opening stage.
         Opening,
-        /// The closing stage has lasted long enough.
+        /// The timeout of the closing stage.
         Stage,
-        /// A node outside any cluster looks for one again.
+        /// The next join attempt of a node outside any cluster.
         Join,
-        /// Tell active nodes outside the view that they are out.
+        /// Sends `Excluded` to active nodes outside the view.
         Exclude,
-        /// An active node has been without quorum for as long as the others wait for it to end.
+        /// An active node without quorum must halt, because the others assume by now that it has.
         Undecided,
     }
 }
@@ -81,37 +88,37 @@ pub struct Membership {
     epoch: u64,
     /// Gossip of the current epoch, this node's included.
     gossip: BTreeMap<NodeId, Gossip>,
-    /// The last view promised to.
+    /// The last view that this node promised to join.
     promised: Option<ViewId>,
-    /// The nodes that were configured when this node last looked.
+    /// The configured nodes at the last check, to detect evictions.
     configured: NodeSet,
-    /// As coordinator: members that have not said that they installed the view.
+    /// As coordinator: the members that have not confirmed the view.
     uninstalled: NodeSet,
-    /// Nodes outside the view that were heard of and not known to be joining.
+    /// Reachable nodes outside the view that are not known to be joining.
     strangers: NodeSet,
     /// Members that were lost since the last view, with the incarnation that they had in it.
     lost: BTreeMap<NodeId, base::Incarnation>,
-    /// Nodes taken out because they did not answer, with the incarnation in which they were and
-    /// when; see `keeps_out`.
+    /// The nodes that were removed for not answering, with their incarnation and the time; see
+    /// `keeps_out`.
     removed: BTreeMap<NodeId, (Option<base::Incarnation>, Timestamp)>,
-    /// Quarantined nodes that were turned away, with the incarnation in which they were.
+    /// The quarantined nodes whose join was refused, with their incarnation.
     turned_away: BTreeMap<NodeId, base::Incarnation>,
-    /// This node was turned away in this incarnation.
+    /// Whether this incarnation's join was refused because of quarantine.
     quarantined: bool,
     active: bool,
     /// The epoch of the last view that opened with this node; 0 before the first.
     opened: u64,
     /// When an active node began to look for a view with quorum.
     undecided_since: Timestamp,
-    /// When this node last lost a member that had not said that it goes.
+    /// When this node last lost a member that had not announced its stop.
     lost_at: Option<Timestamp>,
     /// When the opening stage ends at the latest.
     opening_ends: Timestamp,
     /// When this incarnation began to look for others.
     started: Timestamp,
-    /// Until when it waits for a sponsor before it forms a cluster.
+    /// The time until which this node waits for a sponsor before it forms a cluster.
     sponsors_due: Option<Timestamp>,
-    /// The ForceQuorum start that the cluster this node is active in rests on.
+    /// The node list of the ForceQuorum start on which this node's cluster depends.
     forced: Option<NodeSet>,
     /// When that cluster formed, if it did so by the vote of the witness.
     formed_by_witness: Option<Timestamp>,
@@ -119,13 +126,13 @@ pub struct Membership {
 }
 
 impl Membership {
-    /// Whether this node has been in an open view in this incarnation.
+    /// Returns whether this incarnation has been in an open view.
     #[must_use]
     pub fn is_active(&self) -> bool {
         self.active
     }
 
-    /// Whether this node wants to join and is kept out, because it is quarantined.
+    /// Returns whether quarantine keeps this node from joining.
     #[must_use]
     pub fn is_quarantined(&self) -> bool {
         self.quarantined && !self.active
@@ -135,12 +142,12 @@ impl Membership {
         self.timers.set(timer, cx.now.mono + span);
     }
 
-    /// Whether this node is in a view that has quorum and is open.
+    /// Returns whether this node is in an open view with quorum.
     fn is_settled(&self, cx: &Context<'_>) -> bool {
         self.state == State::Stable && self.active && cx.facts.ready
     }
 
-    /// Whether this node speaks for its open view towards those outside.
+    /// Returns whether this node is the leader of an open view, which answers non-members.
     fn leads(&self, cx: &Context<'_>) -> bool {
         self.is_settled(cx)
             && cx
@@ -164,8 +171,8 @@ impl Membership {
         self.timers.clear(Timer::Tick);
         self.lost_at = None;
         self.state = State::Stable;
-        // Former members that can still be reached may not have noticed that they are out, also
-        // those of a view that this one follows at once.
+        // Reachable former members may not know that they are excluded. That includes the members
+        // of a view that was replaced immediately.
         self.strangers = self.strangers.union(gone).difference(view.members);
         if !gone.is_empty() {
             self.arm(cx, Timer::Exclude, join::EXCLUDE_INTERVAL);
@@ -185,7 +192,7 @@ impl Membership {
     }
 }
 
-/// Tells of the members that a new view lacks and that went silently.
+/// Logs the removal of the members in `gone` that did not announce their stop.
 fn tell_removed(cx: &Context<'_>, gone: NodeSet, out: &mut Outbox<Output>) {
     let defaults = cx.facts.settings.generation.defaults();
     for node in gone.iter().filter(|node| !has_left(cx, *node)) {
@@ -196,7 +203,7 @@ fn tell_removed(cx: &Context<'_>, gone: NodeSet, out: &mut Outbox<Output>) {
     }
 }
 
-/// Whether a member of the view has said that it stops: it is gone, not lost (event 1135).
+/// Returns whether a member has announced its stop, so that event 1135 is not logged for it.
 fn has_left(cx: &Context<'_>, node: NodeId) -> bool {
     let view = cx.facts.view.as_ref();
     let report = view.and_then(|view| view.reports.get(&node));
@@ -226,7 +233,7 @@ impl Manager for Membership {
             Input::Remove { nodes } if nodes.contains(cx.facts.me) => out.push(Output::Excluded),
             Input::Remove { nodes } => self.remove(cx, nodes, out),
             Input::Arbitrating => self.allow_arbitration(cx),
-            // Of a view that this node has left already, the message comes too late.
+            // During a regroup, the message is about a view that this node has left.
             Input::QuorumHeld { forced } if self.state == State::Stable => {
                 self.timers.clear(Timer::Undecided);
                 self.forced = forced;
@@ -241,7 +248,7 @@ impl Manager for Membership {
                 }
                 self.opened = cx.facts.view.as_ref().map_or(0, |view| view.id.epoch);
                 self.timers.clear(Timer::Join);
-                // The newest replica may not know a member that was evicted while it was away.
+                // The newest replica may lack a member that was evicted while it was away.
                 self.configured = self.configured.union(cx.facts.members());
                 self.seek_other_sides(cx);
                 self.reconfigured(cx, out);
@@ -266,7 +273,7 @@ impl Manager for Membership {
                 }
                 Timer::Join => self.join_again(cx, out),
                 Timer::Exclude => self.exclude(cx, out),
-                // The survivors may have gone on: what this node still runs must end with it.
+                // The survivors may have taken over, so this node must stop its resources.
                 Timer::Undecided => out.push(Output::Excluded),
             }
         }

@@ -6,8 +6,10 @@ use super::{Gossip, Membership, Message, Output};
 use crate::Context;
 
 impl Membership {
-    /// Whether `from` has to stay out; it is told so by the view's leader. If an administrator
-    /// started it so that this ends, the leader sees to that, and the node knocks again.
+    /// Returns whether quarantine keeps `from` out, and if so lets the leader tell it.
+    ///
+    /// If the node was started with ClearQuarantine, the leader ends the quarantine instead, and
+    /// the node's next attempt succeeds.
     pub(super) fn quarantines(
         &mut self,
         cx: &Context<'_>,
@@ -37,9 +39,11 @@ impl Membership {
         true
     }
 
-    /// `members` without nodes that have restarted since the current view, if the others have
-    /// quorum. Only a node that is outside a view can be quarantined, so one that returns during
-    /// the regroup that removes it has to join in the next one.
+    /// Returns `members` without the nodes that restarted since the current view, if the others
+    /// have quorum.
+    ///
+    /// Only a node outside a view can be quarantined, so a node that returns during the regroup
+    /// that removes it must join in the next one.
     pub(super) fn without_restarted(&self, cx: &Context<'_>, members: NodeSet) -> NodeSet {
         let settings = &cx.facts.settings;
         let has_restarted = |node: &NodeId| {
@@ -54,7 +58,7 @@ impl Membership {
         }
     }
 
-    /// The leader of the cluster that this node wants to join has turned it away.
+    /// Handles the leader's refusal of this node's join because of quarantine.
     pub(super) fn told_of_quarantine(&mut self, out: &mut Outbox<Output>) {
         if !self.active && !std::mem::replace(&mut self.quarantined, true) {
             out.push(Output::Notice(Notice::Quarantined));

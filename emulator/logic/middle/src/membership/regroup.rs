@@ -27,7 +27,7 @@ impl Membership {
         }
         let view = cx.facts.view.as_ref();
         if view.is_none_or(|view| view.id.epoch != self.opened) {
-            // A view that is still being opened is given up, not finished after a freeze.
+            // Abandon a view that is still opening, so that it is not completed after a pause.
             out.push(Output::Promised);
         }
         self.epoch = epoch;
@@ -42,7 +42,8 @@ impl Membership {
         self.assess(cx, out);
     }
 
-    /// The view needs the witness: QuorumArbitrationTimeMax comes on top, once.
+    /// Extends the time to find quorum by QuorumArbitrationTimeMax, once, because the view needs
+    /// the witness.
     pub(super) fn allow_arbitration(&mut self, cx: &Context<'_>) {
         if self.timers.is_set(Timer::Undecided) {
             let settings = &cx.facts.settings;
@@ -53,7 +54,7 @@ impl Membership {
         }
     }
 
-    /// Repeats what this stage has to say.
+    /// Retransmits the message of the current stage.
     pub(super) fn tick(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         let me = cx.facts.me;
         match &self.state {
@@ -107,8 +108,8 @@ impl Membership {
         self.arm(cx, Timer::Tick, tick);
     }
 
-    /// Those of `nodes` that were not taken out, or long enough ago by a node that is in no running
-    /// cluster itself: it has to speak first, because it is the one that looks for others.
+    /// Returns `nodes` without those that this node has removed. A node outside any cluster lets
+    /// the ban expire, because it must send the first gossip to find the others.
     fn welcome(&self, cx: &Context<'_>, nodes: NodeSet) -> NodeSet {
         let over = |at| !self.active && is_over(cx, at);
         let barred = self.removed.iter().filter(|(_, (_, at))| !over(*at));
@@ -134,9 +135,10 @@ impl Membership {
         }
     }
 
-    /// Whether this node may not take part in forming a cluster: by ForceQuorum, or because it was
-    /// only added to one and hears nobody who has been in it. A node that it does not know was
-    /// evicted before, and has not heard of that.
+    /// Returns whether this node may join a cluster but not form one.
+    ///
+    /// That is so under PreventQuorum, or if the node has never been a member and hears no former
+    /// member. A peer that its replica does not know was evicted earlier and does not count.
     fn joins_only(&self, cx: &Context<'_>) -> bool {
         let is_newcomer = cx.facts.synchronised == Synchronised::default()
             && NodeSettings::is_newcomer(&cx.facts.hive, cx.facts.me);
@@ -148,7 +150,7 @@ impl Membership {
             || (is_newcomer && !self.gossip.iter().any(may_form))
     }
 
-    /// Takes in gossip of the current epoch.
+    /// Processes gossip of the current epoch.
     pub(super) fn hear(
         &mut self,
         cx: &mut Context<'_>,
@@ -164,8 +166,8 @@ impl Membership {
         let knew = self.has_heard_all(cx);
         let message = self.own_gossip(cx);
         self.assess(cx, out);
-        // The others wait for this very message, and the next tick is far away. Where the stage
-        // lasts its time anyhow, as while nodes start one after the other, a tick is soon enough.
+        // The others are waiting for this message, so do not wait for the next tick. A tick is soon
+        // enough if the stage runs to its timeout anyway, as when nodes start one by one.
         let is_news = !knew && self.state == State::ExpectGossip && self.has_heard_all(cx);
         if is_news && self.may_end_early(cx) {
             let to = clique::component(cx.facts.me, &self.gossip).without(cx.facts.me);
@@ -173,22 +175,22 @@ impl Membership {
         }
     }
 
-    /// Whether this node's own row says that it has heard everybody it may be connected to.
+    /// Returns whether this node has the gossip of every node that it may be connected to.
     fn has_heard_all(&self, cx: &Context<'_>) -> bool {
         let component = clique::component(cx.facts.me, &self.gossip);
         let own = self.gossip.get(&cx.facts.me);
         own.is_some_and(|row| component.is_subset(row.heard))
     }
 
-    /// Ends the opening stage once everybody has heard everybody: the one that proposes lets the
-    /// ticks pass that a regroup takes, the others wait for it.
+    /// Ends the opening stage once every node has heard every other. The coordinator first waits
+    /// for the minimum duration of a regroup.
     pub(super) fn assess(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         let component = clique::component(cx.facts.me, &self.gossip);
         if !clique::is_complete(component, &self.gossip) || !self.may_end_early(cx) {
             self.timers.set(Timer::Opening, self.opening_ends);
             return;
         }
-        // Others may not yet know that this node has heard them all: say so before closing.
+        // Tell the others that this node has heard them all before closing.
         let message = self.own_gossip(cx);
         let to = component.without(cx.facts.me);
         out.push(Output::Send { to, message });
@@ -201,8 +203,8 @@ impl Membership {
         }
     }
 
-    /// When a round of so many survivors may close. However late the last loss is noticed, they are
-    /// in time for those that count on it.
+    /// Returns the earliest end of a round with this many survivors. The result is capped, so that
+    /// a loss that is noticed late cannot delay the view beyond the time that other nodes assume.
     fn least_end(&self, cx: &Context<'_>, survivors: u32) -> Timestamp {
         let times = cx.facts.settings.regroup;
         let latest = self.undecided_since + times.least(u32::MAX);
@@ -210,29 +212,29 @@ impl Membership {
         self.lost_at.map_or(cx.now.mono, least)
     }
 
-    /// Whether this node is the one that proposes a view.
+    /// Returns whether this node is the coordinator.
     fn proposes(&self, cx: &Context<'_>) -> bool {
         let me = cx.facts.me;
         let eligible = clique::eligible(&self.gossip);
         eligible.contains_key(&me) && clique::coordinator(me, &eligible) == me
     }
 
-    /// Whether the opening stage need not last its time. Without an active member this is a cluster
-    /// about to form: whoever else is configured gets the whole stage to show up.
+    /// Returns whether the opening stage may end before its timeout. While a cluster forms, absent
+    /// configured nodes get the whole stage to appear.
     pub(super) fn may_end_early(&self, cx: &Context<'_>) -> bool {
         let everybody = || cx.facts.settings.nodes.keys().copied().collect::<NodeSet>();
         let running = self.gossip.values().any(|row| row.active);
         running || everybody().is_subset(clique::component(cx.facts.me, &self.gossip))
     }
 
-    /// The closing stage: propose, or wait for the proposal.
+    /// Starts the closing stage: proposes a view, or waits for the proposal.
     pub(super) fn close(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         let me = cx.facts.me;
         self.own_gossip(cx);
         self.timers.clear(Timer::Opening);
         let eligible = clique::eligible(&self.gossip);
         if !eligible.contains_key(&me) {
-            // Nothing to join yet.
+            // There is no cluster to join yet.
             self.state = State::Stable;
             self.timers.clear(Timer::Tick);
             return self.rearm_join(cx);
@@ -273,8 +275,8 @@ impl Membership {
         out.push(Output::Repair { next, members });
     }
 
-    /// The old view's multicasts are repaired: from here on this node is bound to the new one. The
-    /// promise comes after the repair, because it names what the replica holds.
+    /// Promises to join the new view once the old view's multicasts are repaired. The promise must
+    /// follow the repair, because it reports the state of the replica.
     pub(super) fn repaired(
         &mut self,
         cx: &mut Context<'_>,
@@ -302,7 +304,7 @@ impl Membership {
         out.push(Output::Promised);
     }
 
-    /// A coordinator proposes.
+    /// Handles a coordinator's proposal.
     pub(super) fn proposed(
         &mut self,
         cx: &mut Context<'_>,
@@ -337,7 +339,7 @@ impl Membership {
         out.push(Output::Repair { next, members });
     }
 
-    /// A member promised.
+    /// Handles a member's promise.
     pub(super) fn promised_by(
         &mut self,
         cx: &mut Context<'_>,
@@ -359,7 +361,7 @@ impl Membership {
         }
     }
 
-    /// A member that still promises has not seen the view.
+    /// Resends the view to a member that repeats its promise.
     fn install_again(&self, cx: &Context<'_>, to: NodeId, id: ViewId, out: &mut Outbox<Output>) {
         if let Some(view) = cx.facts.view.as_ref().filter(|view| view.id == id) {
             let message = Message::Install {
@@ -372,7 +374,7 @@ impl Membership {
         }
     }
 
-    /// As coordinator: install once everybody has promised.
+    /// As coordinator: installs the view once all members have promised.
     fn conclude(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         let State::ExpectPromises {
             view,
@@ -405,7 +407,7 @@ impl Membership {
         }
     }
 
-    /// The coordinator says that everybody has promised.
+    /// Handles the coordinator's `Install`.
     pub(super) fn installed(
         &mut self,
         cx: &mut Context<'_>,
@@ -431,7 +433,7 @@ impl Membership {
         });
     }
 
-    /// What this node brings into a view.
+    /// Returns this node's report for its promise.
     fn report(&self, cx: &Context<'_>) -> MemberReport {
         let departures = cx.facts.departures.iter();
         MemberReport {
@@ -451,8 +453,8 @@ impl Membership {
         }
     }
 
-    /// The nodes with which this node forces quorum, if it does. In 2003 a list of nodes stands for
-    /// the votes of a majority node set, and FixQuorum for a quorum disk.
+    /// Returns the nodes with which this node forces quorum, if it does. In 2003, a node list
+    /// replaces the votes of a majority node set, and FixQuorum replaces a quorum disk.
     pub(super) fn forced_quorum_nodes(&self, cx: &Context<'_>) -> Option<NodeSet> {
         if self.active {
             return self.forced;

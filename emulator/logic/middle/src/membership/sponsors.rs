@@ -1,5 +1,5 @@
-//! Join before form: a node of 2003 asks all others to be its sponsor, and forms a cluster only
-//! when each has said that it is in none or has failed to answer (reference section 13).
+//! Join before form: a 2003 node asks all others to sponsor it. It forms a cluster only after each
+//! has replied that it is in none, or has timed out (reference section 13).
 
 use base::{Notice, Outbox};
 
@@ -7,7 +7,8 @@ use super::{Membership, Output, Timer};
 use crate::Context;
 
 impl Membership {
-    /// This incarnation begins. One that an administrator has told to form waits for nobody.
+    /// Starts the wait for sponsors. A node that an administrator forces to form a cluster does not
+    /// wait.
     pub(super) fn ask_sponsors(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let settings = &cx.facts.settings;
         let nodes = self.configured.without(cx.facts.me);
@@ -19,7 +20,8 @@ impl Membership {
         }
     }
 
-    /// The opening stage has lasted its time; it goes on while a sponsor may still answer.
+    /// Handles the timeout of the opening stage, which is extended while a sponsor may still
+    /// answer.
     pub(super) fn opening_over(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         if let Some(due) = self.sponsors_due.filter(|_| !self.may_end_early(cx)) {
             if cx.now.mono < due {

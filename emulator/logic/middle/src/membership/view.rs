@@ -1,4 +1,4 @@
-//! The view: which nodes agreed to be together, and what each brought along.
+//! The membership view: its members and the state that each reported.
 
 #[cfg(test)]
 mod tests;
@@ -8,29 +8,29 @@ use std::time::Duration;
 
 use base::{Incarnation, NodeId, NodeSet, PaxosTag, UpdateKey, ViewId};
 
-/// What a member told of itself when it agreed to a view.
+/// The state that a member reported in its promise.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberReport {
     /// Which incarnation of the node this is.
     pub incarnation: Incarnation,
-    /// It was an active member of a quorate view in this incarnation; its replica is the truth.
+    /// Whether this incarnation has been an active member of a view with quorum. Such a member's
+    /// replica takes precedence.
     pub active: bool,
     /// Tag of its committed replica.
     pub tag: PaxosTag,
     /// Number of the last update it applied (volatile ones count as well), 0 before the first.
     pub applied: u64,
-    /// An update that it has agreed to and not seen committed.
+    /// An update that the member has prepared but not seen committed.
     pub prepared: Option<UpdateKey>,
-    /// The view that its replica was last brought to.
+    /// The view that its replica was last synchronised to.
     pub synchronised: Synchronised,
-    /// It holds the reservation of the witness disk or the lock on the witness share.
+    /// Whether it holds the reservation of the witness disk or the lock on the witness share.
     pub holds_witness: bool,
-    /// A ForceQuorum start stands for the votes that this member lacks: it was started to form a
-    /// cluster by force, or it is active in one that has not got enough votes since. The nodes that
-    /// 2003 counts the majority among.
+    /// Set if the member was started with ForceQuorum, or is active in a forced cluster that still
+    /// lacks votes. Contains the nodes among which 2003 counts the majority.
     pub forced: Option<NodeSet>,
-    /// How long nothing has come from each node that it cannot reach; since its own start, if it
-    /// never heard that node. A node that was evicted is listed for as long as it may still run.
+    /// The time since the last message from each unreachable node, or since this member's start if
+    /// there was none. An evicted node is listed for as long as it may still run.
     pub silent: BTreeMap<NodeId, Duration>,
     /// How long ago its cluster formed, if it did so by the vote of the witness.
     pub formed_by_witness: Option<Duration>,
@@ -38,15 +38,15 @@ pub struct MemberReport {
     pub departures: Departures<Duration>,
 }
 
-/// Something about each incarnation that has left its cluster without having been asked to.
+/// A value for each incarnation that left its cluster unexpectedly.
 pub type Departures<T> = BTreeMap<(NodeId, Incarnation), T>;
 
-/// Which view a replica was last brought to. Kept durably: members of a view that opened have it,
-/// so whoever was left out can be told from it.
+/// The view that a replica was last synchronised to. It is stored durably by all members of a view
+/// that opened, so it shows which nodes were excluded.
 ///
-/// View epochs start anew when nodes do; this number does not. A view's source takes one above
-/// every number that its members and the witness bring, and a later quorate view shares one of
-/// these.
+/// View epochs restart when nodes do, but this number does not. A view's source chooses a number
+/// above those of all members and the witness, and every later view with quorum includes one of
+/// them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Synchronised {
     /// Number of the synchronisation; 0 before the first.
@@ -56,38 +56,38 @@ pub struct Synchronised {
 }
 
 impl Synchronised {
-    /// Whether this view did without `node` and may have come after `own`. Two views get the same
-    /// number if the first was given up before any member of the second had heard of it.
+    /// Returns whether this view excluded `node` and may be later than `own`. Two views get the
+    /// same number if the first was abandoned before any member of the second learned of it.
     #[must_use]
     pub fn is_beyond(self, node: NodeId, own: Self) -> bool {
         self.epoch >= own.epoch && self != own && !self.members.contains(node)
     }
 }
 
-/// How far a replica is. Ordered: the greatest of a view's holds every update that may have been
+/// The progress of a replica. The greatest standing in a view has every update that may have been
 /// acknowledged.
 ///
-/// Of two updates that were agreed to in the same place, the one sent in the later epoch counts:
-/// its sender knew of the other if that could have been committed (as the highest ballot of Paxos).
+/// Of two prepared updates with the same number, the one from the later epoch wins, like the
+/// highest ballot in Paxos: its sender knew of the other if that could have been committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Standing {
     /// Tag of the committed replica.
     pub tag: PaxosTag,
     /// Number of the last applied update.
     pub applied: u64,
-    /// An update that was agreed to and not seen committed.
+    /// An update that is prepared but not known to be committed.
     pub prepared: Option<UpdateKey>,
-    /// The view that it was last brought to.
+    /// The view that the replica was last synchronised to.
     pub synchronised: Synchronised,
 }
 
-/// What a node does about the copy on a witness disk that it has got.
+/// The action of a node that has acquired a witness disk and read its copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reconciliation {
-    /// The cluster went on without this member. It leaves the copy alone and rejoins, because
-    /// taking the copy would hide that its volatile tables are outdated.
+    /// The cluster continued without this member. It must rejoin and leave the copy alone, because
+    /// adopting the copy would hide that its volatile tables are outdated.
     Rejoin,
-    /// The copy has applied the update that this member has agreed to: commit it.
+    /// The copy has applied this member's prepared update, so the member commits it.
     Commit,
     /// The copy replaces the local replica.
     Adopt,
@@ -118,10 +118,12 @@ impl Standing {
         }
     }
 
-    /// Whether this replica shows that others went on without `node`, which is active and has
-    /// `own`: it was brought to a later view that the node is not in (one that the node is in has
-    /// not opened without it), took part in a later formation of the cluster, or holds an update
-    /// that the node has neither applied nor agreed to.
+    /// Returns whether this replica shows that the cluster continued without the active `node`,
+    /// whose standing is `own`.
+    ///
+    /// That is so if this replica was synchronised to a later view without the node, took part in a
+    /// later formation of the cluster, or has an update that the node has neither applied nor
+    /// prepared. A later view that includes the node cannot have opened without it.
     #[must_use]
     pub fn is_without(&self, node: NodeId, own: &Self) -> bool {
         let agreed = own.prepared.map(|key| key.number);
@@ -134,7 +136,7 @@ impl Standing {
 }
 
 impl MemberReport {
-    /// How far the member's replica is.
+    /// Returns the progress of the member's replica.
     #[must_use]
     pub fn standing(&self) -> Standing {
         Standing {
@@ -149,16 +151,16 @@ impl MemberReport {
 /// One membership view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct View {
-    /// Its unique name.
+    /// The view's unique id.
     pub id: ViewId,
-    /// Who is in it.
+    /// The members.
     pub members: NodeSet,
-    /// What each member brought along.
+    /// Each member's report.
     pub reports: BTreeMap<NodeId, MemberReport>,
 }
 
 impl View {
-    /// Members that were active before this view.
+    /// Returns the members that were active before this view.
     #[must_use]
     pub fn active(&self) -> NodeSet {
         self.reports
@@ -168,7 +170,7 @@ impl View {
             .collect()
     }
 
-    /// The member that holds the witness, if any.
+    /// Returns the member that holds the witness, if any.
     #[must_use]
     pub fn witness_holder(&self) -> Option<NodeId> {
         self.reports
@@ -177,23 +179,24 @@ impl View {
             .map(|(node, _)| *node)
     }
 
-    /// How long before the view was installed the last datagram of a node outside it may have
-    /// reached a member: until then that node may have believed to be together with that member.
+    /// Returns how long before the view's installation a member last heard from `outsider`, or zero
+    /// if a member still reaches it. Until then the outsider may have considered itself a member.
     #[must_use]
     pub fn silence(&self, outsider: NodeId) -> Duration {
         self.silence_to_all(outsider).unwrap_or_default()
     }
 
-    /// The same if no member reaches that node any more.
+    /// Like [`Self::silence`], but returns `None` if a member still reaches the node.
     #[must_use]
     pub fn silence_to_all(&self, outsider: NodeId) -> Option<Duration> {
         let heard = |report: &MemberReport| report.silent.get(&outsider).copied();
         self.reports.values().map(heard).min().flatten()
     }
 
-    /// The member whose replica the others are brought to: active before not, then one that is to
-    /// form the cluster by ForceQuorum, newest standing, lowest number. `fresh` replaces what one
-    /// member reported.
+    /// Returns the member whose replica the others copy.
+    ///
+    /// Active members rank first, then a member that forms the cluster by ForceQuorum, then the
+    /// newest standing, then the lowest number. `fresh` replaces one member's reported standing.
     #[must_use]
     pub fn source(&self, fresh: Option<(NodeId, Standing)>) -> NodeId {
         let rank = |(node, report): &(&NodeId, &MemberReport)| {
@@ -207,9 +210,8 @@ impl View {
         best.map_or(self.id.coordinator, |(node, _)| *node)
     }
 
-    /// Members that claim to be active although others have gone on without them: a node that was
-    /// frozen, for example, and never learnt of the views since. Their volatile tables are worth
-    /// nothing.
+    /// Returns the members that claim to be active although the cluster continued without them,
+    /// such as a frozen node that missed later views. Their volatile tables are outdated.
     #[must_use]
     pub fn outdated(&self, fresh: Option<(NodeId, Standing)>) -> NodeSet {
         let fresh = fresh.map(|(_, standing)| standing);
@@ -226,9 +228,8 @@ impl View {
             .collect()
     }
 
-    /// The nodes whose ForceQuorum lets the view go on without enough votes, by its members; none
-    /// without ForceQuorum. A node that was told to form by force and has found a cluster simply
-    /// joins it.
+    /// Returns the node list of the ForceQuorum start that lets this view run without enough votes,
+    /// if any. A forced node that finds a running cluster joins it normally.
     #[must_use]
     pub fn forced(&self) -> Option<NodeSet> {
         let forming = self.active().is_empty();
@@ -238,8 +239,7 @@ impl View {
         forced_reports.reduce(NodeSet::union)
     }
 
-    /// The node that speaks for the view: the lowest active member, or the lowest member while
-    /// nobody is active.
+    /// Returns the view's leader: the lowest active member, or the lowest member if none is active.
     #[must_use]
     pub fn leader(&self) -> NodeId {
         self.active()

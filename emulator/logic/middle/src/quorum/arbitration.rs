@@ -1,5 +1,10 @@
-//! The vote of the witness: who arbitrates for it, and what a view does that loses it (QRM-3 to
-//! QRM-5; reference sections 5.1 and 13).
+//! Arbitration for the witness's vote, and recovery when a view loses it (QRM-3 to QRM-5; reference
+//! sections 5.1 and 13).
+//!
+//! For example, two nodes and a witness disk have three votes, and the network between the nodes
+//! fails. Each node installs a view of its own, which is one vote short, and arbitrates. Node 1
+//! holds the reservation and defends it, so it has two votes and keeps quorum. Node 2 loses the
+//! challenge and halts. Had node 1 lost power instead, node 2 would have won the disk.
 
 use std::time::Duration;
 
@@ -9,19 +14,19 @@ use super::{Configuration, Message, Output, Quorum, State, Tally, Timer};
 use crate::Context;
 use crate::witness::{Claim, Event, Input as WitnessInput};
 
-/// How soon a witness that was released and is needed must be with another member.
+/// The time within which another member must acquire a released witness that the view needs.
 const VACANCY: Duration = Duration::from_secs(1);
 
 /// Why this node arbitrates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Arbitration {
-    /// This member has asked for it, and waits for the answer.
+    /// This member requested the arbitration and waits for the result.
     For(NodeId),
     /// This node has lost the witness of its open view, and is the first to try again.
     Retry,
 }
 
-/// When an arbitration that begins now has lasted QuorumArbitrationTimeMax.
+/// Returns the deadline of an arbitration that starts now (QuorumArbitrationTimeMax).
 pub(super) fn deadline(cx: &Context<'_>) -> Timestamp {
     let defaults = cx.facts.settings.generation.defaults();
     cx.now.mono + defaults.quorum_arbitration_time_max
@@ -41,14 +46,14 @@ fn log_needed(Tally { have, needed, .. }: Tally, out: &mut Outbox<Output>) {
     out.push(Output::Notice(Notice::WitnessNeeded { have, needed }));
 }
 
-/// The votes of the view without the witness, if they are one short.
+/// Returns the view's votes without the witness, if exactly one is missing.
 fn one_short(cx: &Context<'_>) -> Option<Tally> {
     let tally = cx.facts.configuration().tally(cx.facts.members(), false);
     tally.is_one_short().then_some(tally)
 }
 
 impl Quorum {
-    /// Whether this node has announced that it holds the witness.
+    /// Returns whether this node has announced that it holds the witness.
     pub(super) fn holds(&self, cx: &Context<'_>) -> bool {
         self.holders.contains(cx.facts.me)
     }
@@ -75,31 +80,34 @@ impl Quorum {
         }
     }
 
-    /// Whether the view has no quorum by its nodes alone.
+    /// Returns whether the view lacks quorum without the witness.
     pub(super) fn needs_witness(&self, cx: &Context<'_>) -> bool {
         self.forced.is_none() && cx.facts.needs_witness()
     }
 
-    /// Whether the view has quorum by the vote of the witness.
+    /// Returns whether the view's quorum depends on the witness's vote.
     fn rests_on_witness(&self, cx: &Context<'_>) -> bool {
         self.state == State::Held && self.needs_witness(cx)
     }
 
-    /// Whether it does, and nobody is known to hold the witness.
+    /// Returns whether quorum depends on the witness and no member is known to hold it.
     pub(super) fn is_vacant(&self, cx: &Context<'_>) -> bool {
         self.holders.is_empty() && self.rests_on_witness(cx)
     }
 
-    /// Whether the open view is vacant, or an eviction has taken a vote that even the witness
-    /// cannot make up for. The regroup that follows an eviction ends such a view.
+    /// Returns whether the open view needs a witness that no member holds, or an eviction has
+    /// removed a vote that the witness cannot replace. The regroup after the eviction ends such a
+    /// view.
     pub(super) fn is_in_doubt(&self, cx: &Context<'_>) -> bool {
         let is_lost = || !Configuration::of(&cx.facts.settings).may_survive(cx.facts.members());
         self.rests_on_witness(cx) && (self.holders.is_empty() || is_lost())
     }
 
-    /// Whether the witness may be tried for its vote. A quorum disk that counts alone always is,
-    /// and any disk by nodes that form a cluster. A failed witness that a member holds is back,
-    /// even if the update that says so has not come yet.
+    /// Returns whether the view may arbitrate for the witness.
+    ///
+    /// The disk of the Disk Only model always qualifies, and so does any disk while a cluster
+    /// forms. A failed witness that a member holds again qualifies before the update that records
+    /// this.
     pub(super) fn may_vote(&self, cx: &Context<'_>, forming: bool) -> bool {
         let settings = &cx.facts.settings;
         let is_out = if forming {
@@ -110,8 +118,8 @@ impl Quorum {
         !is_out || settings.model == QuorumModel::DiskOnly
     }
 
-    /// A view was installed. Former members challenge the quorum disk of 2003, unless they have
-    /// announced that they stop.
+    /// Notes, for a new view, that lost members may challenge the quorum disk of 2003. Members that
+    /// announced their stop do not.
     pub(super) fn note_challengers(&mut self, cx: &Context<'_>) {
         let settings = &cx.facts.settings;
         let reports = cx.facts.reports();
@@ -139,8 +147,8 @@ impl Quorum {
         self.timers.set(Timer::Vacancy, cx.now.mono + VACANCY);
     }
 
-    /// As arbiter: gets the witness. The owner of a contested quorum disk has won only when the
-    /// challengers have had their time (QuorumArbitrationTimeMin).
+    /// Acquires the witness as the view's arbiter. The owner of a contested quorum disk wins only
+    /// after the challengers have had QuorumArbitrationTimeMin.
     pub(super) fn asked_to_arbitrate(
         &mut self,
         cx: &Context<'_>,
@@ -196,7 +204,7 @@ impl Quorum {
                 self.publish(cx, out);
             }
             Event::ReservationLost | Event::Failed => {}
-            // If the view needs it, another member has it soon, or this one takes it again.
+            // If the view needs the witness and no other member acquires it soon, this one retries.
             Event::Released => {
                 if self.arbitration.is_some() || self.rests_on_witness(cx) {
                     self.await_holder(cx);
@@ -206,8 +214,8 @@ impl Quorum {
         }
     }
 
-    /// In 2003 the owner of the quorum disk is the cluster, and ends at once without its
-    /// reservation. Later releases try once more.
+    /// Returns whether losing the disk's reservation halts this node immediately, as for the quorum
+    /// disk of 2003. Later releases retry once.
     fn ends_with_quorum_disk(&self, cx: &Context<'_>) -> bool {
         let settings = &cx.facts.settings;
         let is_cluster = settings.model == QuorumModel::DiskOnly && self.forced.is_none();
@@ -231,9 +239,9 @@ impl Quorum {
         }
     }
 
-    /// The open view has lost the witness, and this node tries for it first.
+    /// Tries to reacquire the witness that this node has lost in an open view.
     fn retry(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        // Votes may have come to the cluster since, so that the witness alone does not help.
+        // Votes may have been added since, so that the witness is no longer enough.
         let Some(tally) = one_short(cx) else {
             return self.give_up(cx, out);
         };
@@ -244,14 +252,16 @@ impl Quorum {
         acquire(cx, out);
     }
 
-    /// Whether this member has lost the witness of its open view and waits for others to get it.
+    /// Returns whether this member has lost the witness of its open view and waits for others to
+    /// try.
     pub(super) fn is_passing_on(&self) -> bool {
         let retries = self.arbitration == Some(Arbitration::Retry);
         self.state == State::ExpectWitness && !retries && !self.tried.is_empty()
     }
 
-    /// Asks the next member to try: the services end only if none gets the witness in time. One
-    /// that has announced that it holds the witness comes first, because all others would lose.
+    /// Asks the next member to acquire the witness. The services halt only if no member succeeds in
+    /// time. A member that has announced that it holds the witness is asked first, because all
+    /// others would lose.
     pub(super) fn pass_on(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let untried = cx.facts.members().difference(self.tried);
         let next = untried
@@ -266,14 +276,14 @@ impl Quorum {
         out.push(Output::Send { to, message });
     }
 
-    /// A member has the witness of the open view again.
+    /// Restores quorum after a member has reacquired the witness.
     pub(super) fn regained(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.timers.clear(Timer::Arbitration);
         self.state = State::Held;
         self.publish(cx, out);
     }
 
-    /// No member has announced in time that it holds the witness that was released.
+    /// Retries the arbitration after no member has acquired the released witness in time.
     pub(super) fn still_vacant(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         if self.arbitration.is_none() {
             if self.is_vacant(cx) {
@@ -289,9 +299,10 @@ impl Quorum {
     }
 }
 
-/// Where no cluster runs, nobody restarts a share that has failed. Nodes that would form one try it
-/// when they have nobody to wait for, or have waited for WitnessRestartInterval. Nobody waits for a
-/// node that was added and has never been a member.
+/// Returns whether nodes that form a cluster may try a witness share that is marked as failed.
+///
+/// No running cluster restarts the share, so they try it when all configured nodes are present, or
+/// after WitnessRestartInterval. A node that has never been a member is not awaited.
 fn is_restart_due(cx: &Context<'_>) -> bool {
     let settings = &cx.facts.settings;
     let interval = settings.generation.defaults().witness_restart_interval;

@@ -6,21 +6,21 @@ use super::{Configuration, Tally};
 use crate::membership::View;
 use crate::settings::Settings;
 
-/// What the decider knows of the witness.
+/// The state of the witness, as the deciding member knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WitnessVote {
-    /// A member has won it for this view.
+    /// A member has won the witness for this view.
     Won,
-    /// It may be arbitrated for.
+    /// The view may arbitrate for the witness.
     Untried,
-    /// Its resource has failed or is kept offline.
+    /// The witness resource has failed or is kept offline.
     OutOfService,
 }
 
-/// What follows from the votes of a view.
+/// The result of counting a view's votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decision {
-    /// The view has quorum if this count has.
+    /// The tally decides whether the view has quorum.
     Counted(Tally),
     /// Votes are missing, and quorum was forced; `held` tells whether that is enough.
     Forced { tally: Tally, held: bool },

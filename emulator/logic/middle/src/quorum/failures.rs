@@ -1,8 +1,8 @@
-//! What the event log hears of a cluster that is not formed, and of its witness (reference
-//! section 9: events 1092, 1562, 1564, 1573, 1652, 1653 and 1658).
+//! Logs failures to form a cluster and failures of the witness (reference section 9: events 1092,
+//! 1562, 1564, 1573, 1652, 1653 and 1658).
 //!
-//! When Windows gives up is unsourced. Here a node says so when it has waited for as long as an
-//! arbitration may take, once in each incarnation, and goes on looking for a cluster.
+//! When Windows gives up is unsourced. Here a node logs the failure once per incarnation, after the
+//! arbitration timeout, and keeps looking for a cluster.
 
 use base::{Notice, Outbox, ServiceEvent, WitnessVerdict};
 
@@ -11,14 +11,14 @@ use crate::Context;
 use crate::settings::Witness;
 
 impl Quorum {
-    /// Says something of this service once in its incarnation.
+    /// Logs an event once per incarnation.
     fn tell_once(&mut self, event: ServiceEvent, out: &mut Outbox<Output>) {
         if self.failures.insert(event) {
             out.push(Output::Notice(Notice::OfService { event }));
         }
     }
 
-    /// This node has waited in vain for a cluster, by itself or with those that it reaches.
+    /// Logs that no cluster was formed in time, and whether other nodes are reachable.
     pub(super) fn tell_not_formed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let others = cx.facts.settings.configured().without(cx.facts.me);
         let reached = others.intersection(cx.bottom.reachable);
@@ -34,7 +34,7 @@ impl Quorum {
         self.tell_once(ServiceEvent::FormFailed, out);
     }
 
-    /// Logs how an arbitration for the vote has ended.
+    /// Logs the result of an arbitration.
     pub(super) fn log_verdict(
         &mut self,
         cx: &Context<'_>,
@@ -61,7 +61,7 @@ impl Quorum {
         }
     }
 
-    /// Logs that a witness that was held does not work any more.
+    /// Logs the failure of a witness that this node held.
     pub(super) fn log_failure(cx: &Context<'_>, out: &mut Outbox<Output>) {
         if cx.facts.settings.witness == Witness::Share {
             let event = ServiceEvent::WitnessUnhealthy;

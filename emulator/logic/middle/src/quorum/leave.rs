@@ -1,5 +1,5 @@
-//! A planned stop: the others know of it, and the vote of the node that goes is with them before it
-//! does (reference section 4.2: a graceful stop of the voter hands the vote over).
+//! A graceful stop: the node announces it and hands its vote over before it ends (reference section
+//! 4.2).
 
 use std::time::Duration;
 
@@ -9,11 +9,11 @@ use super::{Output, Quorum, Timer};
 use crate::Context;
 use crate::gum::Ticket;
 
-/// How long a node that stops waits for that. Unsourced: a setting of this emulator.
+/// How long a stopping node waits for the handover. Unsourced: a setting of this emulator.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Quorum {
-    /// This node stops and runs nothing any more.
+    /// Starts the handover once this node has stopped all its resources.
     pub(super) fn leave(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.leaving = true;
         let staying = Self::staying(cx).without(cx.facts.me);
@@ -26,8 +26,8 @@ impl Quorum {
         out.push(Output::Claim { ticket });
     }
 
-    /// Members of the view that are neither about to leave it nor evicted. `NodeLeaving` of an
-    /// earlier incarnation is ignored: the update that carries it may be completed only now.
+    /// Returns the members that are neither leaving nor evicted. `NodeLeaving` of an earlier
+    /// incarnation is ignored, because its update may have been completed only now.
     pub(super) fn staying(cx: &Context<'_>) -> NodeSet {
         let (reports, leaving) = (cx.facts.reports(), &cx.facts.objects.leaving);
         let stays = reports.filter(|(node, it)| leaving.get(node) != Some(&it.incarnation));
@@ -35,7 +35,7 @@ impl Quorum {
         staying.intersection(cx.facts.settings.configured())
     }
 
-    /// Nothing keeps a node that stops any more.
+    /// Lets a stopping node end.
     pub(super) fn left(&mut self, out: &mut Outbox<Output>) {
         if std::mem::take(&mut self.leaving) {
             out.push(Output::Left);

@@ -1,4 +1,4 @@
-//! What the quorum manager hears, says and tells the other members.
+//! The inputs, outputs and wire messages of the quorum manager.
 
 use base::{NodeId, NodeSet, Notice, PaxosTag, QuorumState};
 
@@ -7,18 +7,18 @@ use crate::gum::Ticket;
 use crate::quorum::Tally;
 use crate::witness::{Event, Input as WitnessInput};
 
-/// What travels between quorum managers, within one view.
+/// A message between the quorum managers of one view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// From the decider to everybody: the member that holds the witness, or else the decider, is
-    /// to get it for this view.
+    /// From the decider to all members: `arbiter` must acquire the witness for this view. The
+    /// arbiter is the current holder, or else the decider.
     Arbitrate { arbiter: NodeId, tally: Tally },
     /// The arbiter of the view has the witness; its replica is reconciled with the witness copy,
     /// whose settings may change the votes.
     WitnessWon { tag: PaxosTag },
     /// The arbiter could not get the witness.
     WitnessLost,
-    /// The sender holds the witness since now, or no longer.
+    /// The sender has acquired or lost the witness.
     WitnessHolder { held: bool },
     /// The decider has counted. `fresh` is the member whose replica was reconciled with the
     /// witness copy, and its tag now. `forced` is set if quorum is forced: the
@@ -31,7 +31,7 @@ pub enum Message {
     },
 }
 
-/// What the quorum manager hears.
+/// An input of the quorum manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From membership: the view fact changed.
@@ -48,16 +48,16 @@ pub enum Input {
     SettingsChanged,
     /// From database: an update was applied, and all facts show it.
     Applied,
-    /// From rcm: this node stops gracefully and runs nothing any more. Answered by `Left`, once its
-    /// vote is with the others where votes are dynamic.
+    /// From rcm: this node stops gracefully and has stopped all resources. Answered by `Left`,
+    /// after the handover of its vote under dynamic quorum.
     Leave,
-    /// From gum: the lock that was claimed is here. Answered by `Propose`.
+    /// From gum: the claimed lock is held. Answered by `Propose`.
     Locked { ticket: Ticket },
-    /// From gum: the update for [`Ticket::HandOver`] is over.
+    /// From gum: the update for [`Ticket::HandOver`] has ended.
     HandedOver,
 }
 
-/// What the quorum manager says.
+/// An output of the quorum manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To the facts.
@@ -80,12 +80,12 @@ pub enum Output {
     QuorumLost,
     /// To gum: an update is due. Answered by `Locked`.
     Claim { ticket: Ticket },
-    /// To gum: what it changes, which may have come to nothing.
+    /// To gum: the changes of the claimed update, which may be empty.
     Propose {
         ticket: Ticket,
         changes: Vec<Change>,
     },
-    /// To the node: the cluster needs nothing more of this node; it may end.
+    /// To the node: the handover is complete, so the service may end.
     Left,
 }
 

@@ -1,21 +1,19 @@
-//! The quorum manager: votes, models and the witness (QRM-1 to QRM-12).
+//! The quorum manager, which decides whether each view has quorum (QRM-1 to QRM-12).
 //!
-//! Duty: decide for each view whether it has quorum. One member decides, the one whose replica the
-//! others will be brought to, because its settings are the newest; it counts by the model and, when
-//! exactly one vote is missing, has the witness arbitrated for. A view without quorum ends the
-//! cluster service on every active member; nodes that were not active keep looking for others.
-//! After the view is open the leader adjusts the dynamic weights (reference section 4.2).
+//! One member decides: the view's source, because it has the newest settings. It counts the votes
+//! by the quorum model, and starts an arbitration for the witness if exactly one is missing. Active
+//! members of a view without quorum halt; other nodes keep looking for a cluster. After the view
+//! opens, the leader adjusts the dynamic weights (reference section 4.2).
 //!
-//! A witness whose resource has failed or is kept offline has no vote and is not tried until it is
-//! online again (section 13). The database remembers that, so that a share that has failed forms no
-//! cluster before a retry is due; a disk does, with its copy of the database. 2003 always tries it.
+//! A witness whose resource has failed or is kept offline has no vote until it is online again
+//! (section 13). The database records this, so a failed share forms no cluster before a retry is
+//! due. A disk may, because it has a copy of the database. 2003 always tries the witness.
 //!
-//! Forced quorum (ForceQuorum) replaces missing votes until there are enough; until then no weight
-//! is adjusted (reference section 4.3).
+//! ForceQuorum replaces missing votes until there are enough, and no weight is adjusted meanwhile
+//! (reference section 4.3).
 //!
-//! Publishes the quorum state and the tally. Deliberately not done here: holding the witness
-//! (witness), forming a cluster by force or not at all (membership), and the database of such a
-//! cluster (gum, database).
+//! The manager publishes the quorum state and the tally. The witness manager holds the witness, and
+//! membership decides which nodes may form a cluster.
 
 mod arbitration;
 mod decision;
@@ -46,7 +44,7 @@ use crate::settings::votes::WitnessId;
 use crate::witness::Input as WitnessInput;
 use arbitration::Arbitration;
 
-/// Where the decision on the current view stands.
+/// The progress of the decision for the current view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 enum State {
     /// No view, or a view without quorum.
@@ -62,13 +60,13 @@ enum State {
 
 base::timers! {
     enum Timer {
-        /// The arbitration has lasted QuorumArbitrationTimeMax.
+        /// The timeout of an arbitration (QuorumArbitrationTimeMax).
         Arbitration,
         /// A node that could not form a cluster tries again.
         Retry,
-        /// The witness that this node gave back must be with another member by now.
+        /// The deadline for another member to acquire the witness that this node released.
         Vacancy,
-        /// A node that stops waits no longer for its vote to be with the others.
+        /// The timeout of a stopping node's handover of its vote.
         Leave,
         /// The owner of the quorum disk has waited out QuorumArbitrationTimeMin.
         Defence,
@@ -79,7 +77,7 @@ base::timers! {
 #[derive(Clone, Debug, Default)]
 pub struct Quorum {
     state: State,
-    /// What this node arbitrates for.
+    /// The reason for this node's current arbitration.
     arbitration: Option<Arbitration>,
     /// After this node has lost the witness of its open view: the members that have tried for it.
     tried: NodeSet,
@@ -92,16 +90,16 @@ pub struct Quorum {
     /// The nodes named when quorum was forced, while the view depends on that.
     forced: Option<NodeSet>,
     tally: Option<Tally>,
-    /// The count with which no cluster was formed, as last told.
+    /// The last logged tally with which no cluster could form.
     unformed: Option<Tally>,
     /// The witness of the settings as last seen, to notice a change.
     last_witness: Option<WitnessId>,
-    /// Votes have changed since the weights were last looked at: two nodes that stop at the same
-    /// time each hand their votes over as if the other one stayed.
+    /// Whether votes changed since the weights were last checked. Two nodes that stop at the same
+    /// time each hand over their vote as if the other stayed.
     stale: bool,
     /// This node is stopping.
     leaving: bool,
-    /// What was said in this incarnation of forming that failed.
+    /// The events about failed formation that this incarnation has logged.
     failures: BTreeSet<ServiceEvent>,
     /// The members of the last view, with their incarnations.
     members: BTreeMap<NodeId, Incarnation>,
@@ -111,7 +109,7 @@ pub struct Quorum {
 }
 
 impl Quorum {
-    /// The last count.
+    /// Returns the latest vote count.
     #[must_use]
     pub fn tally(&self) -> Option<Tally> {
         self.tally
@@ -139,13 +137,13 @@ impl Quorum {
         out.push(Output::Publish { state });
     }
 
-    /// The count that is reported. It leaves out a pending change, which may never be committed.
+    /// Returns the tally to report. It excludes a prepared change, which may never be committed.
     fn votes_present(&self, cx: &Context<'_>) -> Tally {
         let committed = Configuration::of(&cx.facts.settings);
         committed.tally(cx.facts.members(), self.witness_known_held(cx))
     }
 
-    /// Whether some member of the view holds the witness, as far as this node knows.
+    /// Returns whether any member is known to hold the witness.
     fn witness_known_held(&self, cx: &Context<'_>) -> bool {
         !self.holders.is_empty() || self.fresh.is_some_and(|(node, _)| node != cx.facts.me)
     }
@@ -162,8 +160,7 @@ impl Quorum {
         self.consider(cx, out);
     }
 
-    /// Votes or holders have changed: forced quorum may end, and the view may be in doubt or out of
-    /// it.
+    /// Updates the quorum state after the votes or the witness's holders have changed.
     fn reassess(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.unforce(cx, out);
         if self.state == State::Held {
@@ -182,21 +179,22 @@ impl Quorum {
             .replace(witness)
             .is_some_and(|last| last != witness)
         {
-            // What others have announced stands: they may have the new witness already.
+            // Keep the others' announcements, because they may already hold the new witness.
             self.announce_holding(cx, out);
             self.fresh = None;
         } else if cx.facts.quorum == QuorumState::Held
             && self.is_vacant(cx)
             && cx.facts.members().first() == Some(cx.facts.me)
         {
-            // It was free before the view needed it, so nobody waits for its next holder.
+            // The witness was released before the view needed it, so no timer waits for a new
+            // holder.
             self.await_holder(cx);
         }
         self.reassess(cx, out);
     }
 
-    /// Whether the view has quorum is open, or open again. Who holds the witness is known from the
-    /// view's beginning and by what its members have said since.
+    /// Starts or restarts the decision for the current view. The known holders of the witness are
+    /// kept.
     fn consider(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.timers = Timers::default();
         self.left(out);
@@ -218,7 +216,7 @@ impl Quorum {
         }
     }
 
-    /// As decider: count, and try the witness when exactly one vote is missing.
+    /// As decider: counts the votes, and arbitrates for the witness if exactly one is missing.
     fn decide(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = Self::view(cx) else { return };
         let witness = match self.fresh {
@@ -308,8 +306,8 @@ impl Quorum {
         }
     }
 
-    /// As decider: the witness is not to be had, or not needed any more. The votes may be others
-    /// than when it was asked for: the last update of the view before may have come through since.
+    /// As decider: decides without the witness, which is unavailable or no longer needed. The votes
+    /// are counted again, because the previous view's last update may have been applied since.
     fn give_up(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         if let Some(view) = Self::view(cx) {
             let tally = cx.facts.configuration().tally(view.members, false);
@@ -362,7 +360,7 @@ impl Quorum {
         self.timers.set(Timer::Retry, arbitration::deadline(cx));
     }
 
-    /// A cluster that does not form says why, once for each count (12 R2 and later).
+    /// Logs why no cluster forms, once for each tally (2012 R2 and later).
     fn tell_unformed(&mut self, cx: &Context<'_>, tally: Tally, out: &mut Outbox<Output>) {
         let told = self.unformed.replace(tally) == Some(tally);
         if told || !cx.facts.settings.generation.has(Feature::FormationEvents) {
@@ -380,7 +378,7 @@ impl Quorum {
         }));
     }
 
-    /// What the decider's count is told as.
+    /// Returns the notice for the decider's tally.
     fn counted(&self, tally: Tally, held: bool) -> Notice {
         let Tally {
             have,
@@ -415,7 +413,7 @@ impl Manager for Quorum {
             Input::Witness(event) => self.witness_event(cx, event, out),
             Input::WitnessServes { serves } => {
                 self.witness_is_out = !serves;
-                // If this change meets another one, the next update brings it about.
+                // If this change races with another, the next applied update triggers a new check.
                 self.stale = true;
                 if self.state == State::Held {
                     self.tend(cx, out);

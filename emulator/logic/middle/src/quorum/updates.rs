@@ -1,7 +1,7 @@
-//! What quorum writes into the database.
+//! The quorum manager's updates of the database.
 //!
-//! It is worked out under the update lock: votes that were shared out before an eviction would give
-//! one to a node that is gone, and nobody could form the cluster again.
+//! They are computed under the update lock. Weights computed before an eviction could give a vote
+//! to the evicted node, after which the cluster could never form again.
 
 use base::{NodeSet, Outbox, Rng};
 
@@ -14,8 +14,8 @@ use crate::object::StateChange;
 use crate::settings::Witness;
 
 impl Quorum {
-    /// As the lowest of those that stay in an open view: brings what the database says of votes in
-    /// line with it.
+    /// Claims an update if the votes in the database do not match the open view. Only the lowest
+    /// staying member does this.
     pub(super) fn tend(&self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let staying = Self::staying(cx);
         let active = Self::view(cx).map_or(NodeSet::EMPTY, View::active);
@@ -54,7 +54,8 @@ impl Quorum {
         changes
     }
 
-    /// An unannounced stop logs event 1135, and counts as unplanned from 2016 on.
+    /// Returns the changes that hand over this node's vote and announce its stop. An unannounced
+    /// stop logs event 1135, and counts as unplanned from 2016 on.
     fn hand_over(&self, cx: &Context<'_>, rng: &mut Rng) -> Vec<Change> {
         let (node, incarnation) = (cx.facts.me, cx.facts.incarnation);
         let mut changes = self.votes_for(cx, Self::staying(cx).without(node), rng);
@@ -65,7 +66,8 @@ impl Quorum {
         changes
     }
 
-    /// Votes are left alone while quorum is forced, and when nobody stays.
+    /// Returns the weight changes for the `staying` members. There are none while quorum is forced
+    /// or if no member stays.
     fn votes_for(&self, cx: &Context<'_>, staying: NodeSet, rng: &mut Rng) -> Vec<Change> {
         if self.forced.is_some() || staying.is_empty() {
             return Vec::new();

@@ -1,13 +1,15 @@
-//! Dynamic quorum and dynamic witness: which votes to give and take after a view opened
-//! (reference section 4.2).
+//! Dynamic quorum and dynamic witness: adjusts the votes after a view opens (reference section
+//! 4.2).
 //!
-//! The survivors of a proven majority become the new base. From 2012 R2 on the total is kept odd:
-//! an even number of voting nodes has the witness vote, or without a witness one node loses its
-//! vote; an odd number silences the witness. A witness that failed or is offline counts as none.
-//! With one that works the total stays at three at least: the last node and the witness are two of
-//! them (section 13). 2012 only takes the votes of lost nodes. Which node loses its vote where
-//! LowerQuorumPriorityNodeID is unset is random in Windows Server, but none of PreferredSite as
-//! long as there are others (2016 and later); here a node without a vote stays the one.
+//! The members of a view with quorum become the new voters. 2012 only removes the votes of lost
+//! nodes. From 2012 R2 the total is kept odd: the witness votes only if an even number of nodes do,
+//! and without a witness one of those nodes loses its vote. A failed or offline witness counts as
+//! none. With a working witness the total stays at least three, two of which are the last node and
+//! the witness (section 13).
+//!
+//! If LowerQuorumPriorityNodeID is unset, Windows Server picks the node that loses its vote at
+//! random, outside PreferredSite if possible (2016 and later). The emulator keeps that choice while
+//! the node has no vote.
 
 use base::{NodeId, NodeSet, QuorumModel, Rng};
 
@@ -15,8 +17,8 @@ use super::Vote;
 use crate::database::{Change, HiveChange};
 use crate::settings::{NodeSettings, Settings, Witness};
 
-/// The changes that bring the weights in line with a view of these members, none if they are.
-/// `witness_serves`: the witness is neither failed nor kept offline.
+/// Returns the weight changes for a view of `members`. `witness_serves` means that the witness is
+/// neither failed nor kept offline.
 #[must_use]
 pub fn adjust(
     settings: &Settings,
@@ -34,7 +36,7 @@ pub fn adjust(
         .map(|(node, _)| *node)
         .collect();
     if voters.is_empty() {
-        // Without a node that votes, nobody could form the cluster again.
+        // Without a voting node, the cluster could never form again.
         return Vec::new();
     }
     let has_witness = settings.witness != Witness::None;
@@ -57,14 +59,14 @@ pub fn adjust(
     if settled {
         return Vec::new();
     }
-    // All of them: changes that others have under way must not mix with these.
+    // Set every weight, so that concurrent changes cannot mix with these.
     let nodes = nodes.map(|(node, _)| Vote::Node(*node).set(has_vote(node)));
     let witness = witness.map(|given| Vote::Witness.set(given));
     nodes.chain(witness).map(Change::Hive).collect()
 }
 
-/// The node that keeps its vote although it is lost, because `last` alone with the witness would
-/// have fewer than three votes: one that has a vote now, before others.
+/// Returns the lost node that keeps its vote because `last` and the witness would have fewer than
+/// three. A node that has a vote now is preferred.
 fn lost_voter(settings: &Settings, last: NodeId) -> Option<NodeId> {
     let known = settings.nodes.iter();
     let others = known.filter(|(node, known)| {
@@ -74,7 +76,7 @@ fn lost_voter(settings: &Settings, last: NodeId) -> Option<NodeId> {
     first.map(|(node, _)| *node)
 }
 
-/// The node among an even number of voters that loses its vote.
+/// Returns the node that loses its vote among an even number of voters.
 fn silenced(settings: &Settings, voters: &[NodeId], rng: &mut Rng) -> Option<NodeId> {
     let lower = settings
         .lower_priority_node
@@ -94,7 +96,7 @@ fn silenced(settings: &Settings, voters: &[NodeId], rng: &mut Rng) -> Option<Nod
     lower.or(already).or_else(|| rng.pick(&others).copied())
 }
 
-/// A node that was added is a member for the first time, and votes from now on.
+/// Returns the change that lets an added node vote once it has become a member.
 pub(super) fn welcome(node: NodeId) -> Change {
     Change::Hive(HiveChange::Unset {
         key: NodeSettings::key(node),
