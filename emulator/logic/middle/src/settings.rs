@@ -33,14 +33,14 @@ use crate::database::{Hive, Value};
 /// How often heartbeats go out and how many may be missed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Heartbeat {
-    /// Time between two.
+    /// The interval between two heartbeats.
     pub delay: Duration,
-    /// Missed ones until the route is down.
+    /// The number of missed heartbeats after which the route is down.
     pub threshold: u32,
 }
 
 impl Heartbeat {
-    /// Delay times threshold.
+    /// Returns the detection time: delay times threshold.
     #[must_use]
     pub fn detection(self) -> Duration {
         self.delay * self.threshold
@@ -105,7 +105,7 @@ pub struct Settings {
     pub read_write_mode: ReadWriteMode,
     /// SecurityLevel.
     pub security_level: SecurityLevel,
-    /// What only the nodes of this cluster know.
+    /// The shared secret with which the nodes authenticate each other.
     pub secret: Secret,
     /// Times of a regroup.
     pub regroup: Regroup,
@@ -117,14 +117,14 @@ pub struct Settings {
     pub resiliency: Resiliency,
 }
 
-/// The release that the cluster behaves like, if the hive says so.
+/// Returns the cluster's functional level from the hive.
 #[must_use]
 pub fn functional_level(hive: &Hive) -> Option<Generation> {
     hive.text("", "Generation")?.parse().ok()
 }
 
 impl Settings {
-    /// Settings of `generation` with its defaults and nothing configured.
+    /// Returns the defaults of `generation`, without nodes or networks.
     #[must_use]
     pub fn blank(generation: Generation) -> Self {
         let defaults = generation.defaults();
@@ -160,13 +160,13 @@ impl Settings {
         }
     }
 
-    /// Which witness it is.
+    /// Returns the identity of the configured witness.
     #[must_use]
     pub fn witness_id(&self) -> votes::WitnessId {
         (self.witness, self.witness_endpoint)
     }
 
-    /// Name of a node, or its number where it is not configured.
+    /// Returns a node's name, or a name made from its number if it is not configured.
     #[must_use]
     pub fn node_name(&self, node: NodeId) -> String {
         self.nodes
@@ -174,13 +174,13 @@ impl Settings {
             .map_or_else(|| format!("node {node}"), |known| known.name.clone())
     }
 
-    /// The nodes of the preferred site; nobody without one.
+    /// Returns the nodes at PreferredSite, or an empty set if it is unset.
     #[must_use]
     pub fn preferred_nodes(&self) -> NodeSet {
         self.nodes_at(&self.preferred_site)
     }
 
-    /// The nodes of a site, whose name is compared without case; nobody for an empty name.
+    /// Returns the nodes of a site, ignoring case. An empty name matches no node.
     #[must_use]
     pub fn nodes_at(&self, site: &str) -> NodeSet {
         let of_site = self
@@ -191,7 +191,7 @@ impl Settings {
         nodes.filter(|_| !site.is_empty()).collect()
     }
 
-    /// Heartbeat settings that apply between two nodes.
+    /// Returns the heartbeat settings that apply between two nodes.
     #[must_use]
     pub fn heartbeat(&self, a: NodeId, b: NodeId) -> Heartbeat {
         match self.distance(a, b) {
@@ -201,7 +201,7 @@ impl Settings {
         }
     }
 
-    /// How far apart two nodes are.
+    /// Returns the distance between two nodes.
     #[must_use]
     pub fn distance(&self, a: NodeId, b: NodeId) -> Distance {
         let site = |node| self.nodes.get(&node).map_or("", |it| it.site.as_str());
@@ -214,7 +214,7 @@ impl Settings {
         }
     }
 
-    /// The longest time from a node's last heartbeat to the moment when others call it lost.
+    /// Returns the longest time from any node's last heartbeat until the others consider it lost.
     #[must_use]
     pub fn detection_max(&self) -> Duration {
         let from = |one: &NodeId| {
@@ -225,8 +225,8 @@ impl Settings {
         longest.unwrap_or_else(|| self.same_subnet.detection())
     }
 
-    /// The longest that this node takes to detect that it hears nothing any more: the heartbeats
-    /// that may be missed, and two that are on their way.
+    /// Returns the longest time that `node` takes to detect that it is cut off: the heartbeats that
+    /// may be missed, plus two in flight.
     #[must_use]
     pub fn detection_by(&self, node: NodeId) -> Duration {
         let others = self.nodes.keys().filter(|other| **other != node);
@@ -235,7 +235,7 @@ impl Settings {
         waits.max().unwrap_or_default()
     }
 
-    /// Reads what the hive holds; what is missing keeps the generation's default.
+    /// Reads the settings from the hive. Missing values keep the release's defaults.
     #[must_use]
     pub fn read(hive: &Hive) -> Self {
         let mut settings = Self::blank(functional_level(hive).unwrap_or_default());
@@ -331,7 +331,7 @@ impl Settings {
         self.witness_endpoint = u8::try_from(endpoint.saturating_sub(1)).unwrap_or(u8::MAX);
         self.model = match (hive.text("Quorum", "Type"), self.witness) {
             (Some("No Majority"), _) => QuorumModel::DiskOnly,
-            // Windows Server has no word of its own for a majority of nodes and a cloud.
+            // Windows Server has no separate model for a node majority with a cloud witness.
             (_, Witness::None | Witness::Cloud) => QuorumModel::NodeMajority,
             (_, Witness::Disk(_)) => QuorumModel::NodeAndDiskMajority,
             (_, Witness::Share) => QuorumModel::NodeAndFileShareMajority,

@@ -1,8 +1,7 @@
-//! Causal order: time stamps decide when a multicast may be delivered (MSG-14 to MSG-16).
+//! Delivers multicasts in causal order by their vector time stamps (MSG-14 to MSG-16).
 //!
-//! Duty: let a multicast through only after the earlier ones of its sender, and a causal one only
-//! after everything that its sender had delivered. What has to wait is held, in its sender's
-//! order. Deliberately not done here: getting hold of what is missing (`gem`, `repair`).
+//! A multicast is delivered after its sender's earlier ones. A causal multicast also waits for
+//! everything that its sender had delivered. `gem` and `repair` obtain missing messages.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -12,7 +11,7 @@ use base::limits::MESSAGES_BACKLOG_MAX;
 
 use super::messages::{Multicast, Stamp};
 
-/// What was delivered in one view, and what waits.
+/// The delivered and the held multicasts of one view.
 #[derive(Clone, Debug)]
 pub(super) struct Causal<P> {
     delivered: BTreeMap<NodeId, u64>,
@@ -29,29 +28,29 @@ impl<P> Default for Causal<P> {
 }
 
 impl<P> Causal<P> {
-    /// How many multicasts of each member were delivered.
+    /// Returns the number of delivered multicasts of each member.
     pub(super) fn delivered(&self) -> &BTreeMap<NodeId, u64> {
         &self.delivered
     }
 
-    /// The time stamp of a multicast that `me` sends now.
+    /// Returns the time stamp for a multicast that `me` sends now.
     pub(super) fn stamp(&self, me: NodeId) -> Stamp {
         let others = self.delivered.iter().filter(|(node, _)| **node != me);
         Stamp(others.map(|(node, count)| (*node, *count)).collect())
     }
 
-    /// Whether another multicast of `origin` can be taken in.
+    /// Returns whether the queue of `origin` has room for another multicast.
     pub(super) fn has_room(&self, origin: NodeId) -> bool {
         let held = self.held.get(&origin).map_or(0, VecDeque::len);
         held < MESSAGES_BACKLOG_MAX
     }
 
-    /// Takes the next multicast of `origin` in.
+    /// Queues the next multicast of `origin`.
     pub(super) fn offer(&mut self, origin: NodeId, multicast: Arc<Multicast<P>>) {
         self.held.entry(origin).or_default().push_back(multicast);
     }
 
-    /// Takes out a multicast that may be delivered now; call until there is none.
+    /// Removes and returns a multicast that may be delivered now. Call it until it returns `None`.
     pub(super) fn next(&mut self) -> Option<(NodeId, Arc<Multicast<P>>)> {
         let delivered = &self.delivered;
         let due = |queue: &VecDeque<Arc<Multicast<P>>>| {
@@ -64,7 +63,7 @@ impl<P> Causal<P> {
         Some((origin, multicast))
     }
 
-    /// A member whose multicast too many others wait for.
+    /// Returns the member whose missing multicast blocks a full queue.
     pub(super) fn culprit(&self) -> Option<NodeId> {
         let full = |queue: &&VecDeque<_>| queue.len() >= MESSAGES_BACKLOG_MAX;
         let first = self.held.values().find(full)?.front()?;
@@ -78,7 +77,7 @@ impl<P> Causal<P> {
     }
 }
 
-/// Whether everything that the stamp names was delivered.
+/// Returns whether all multicasts that `stamp` counts were delivered.
 fn has_passed(delivered: &BTreeMap<NodeId, u64>, stamp: &Stamp) -> bool {
     let mut wanted = stamp.0.iter();
     wanted.all(|(node, count)| delivered.get(node).copied().unwrap_or_default() >= *count)

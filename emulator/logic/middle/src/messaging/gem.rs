@@ -1,10 +1,9 @@
-//! Good-enough multicast: numbered within the view, kept until every member has it (MSG-9 to
-//! MSG-13; MessageBufferLength, reference section 6.2).
+//! Good-enough multicast: messages are numbered within the view and buffered until every member has
+//! them (MSG-9 to MSG-13; MessageBufferLength, reference section 6.2).
 //!
-//! Duty: number this node's multicasts, keep at most MessageBufferLength of them that some member
-//! lacks, and keep what came from others until its sender says that everybody has it. What is kept
-//! is what a repair can bring to others. Deliberately not done here: the way over the wire
-//! (`unicast`), the order among senders (`causal`), the repair itself (`repair`).
+//! A node has at most MessageBufferLength unacknowledged multicasts. It buffers other nodes'
+//! multicasts until their sender reports them as stable, so that `repair` can forward them.
+//! `unicast` transmits them and `causal` orders them.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -14,12 +13,12 @@ use base::{NodeId, NodeSet};
 
 use super::messages::{Multicast, Round, Stamp};
 
-/// What was received of one member, this node included.
+/// The multicasts received from one member, which may be this node.
 #[derive(Clone, Debug)]
 struct Stream<P> {
     /// Everything up to this number was received.
     received: u64,
-    /// The last of it, up to number `received`: some member may lack it.
+    /// The latest multicasts up to `received`, which some member may still lack.
     kept: VecDeque<Arc<Multicast<P>>>,
 }
 
@@ -61,7 +60,7 @@ impl<P> Default for Stream<P> {
 }
 
 impl<P> Stream<P> {
-    /// Takes the next one in; whether it was the next one.
+    /// Appends a multicast if it is the next in sequence, and returns whether it was.
     fn take(&mut self, multicast: &Arc<Multicast<P>>) -> bool {
         if multicast.sequence != self.received + 1 {
             return false;
@@ -72,35 +71,36 @@ impl<P> Stream<P> {
         true
     }
 
-    /// Everybody has what is up to `stable`.
+    /// Drops the multicasts up to `stable`, which all members have.
     fn forget(&mut self, stable: u64) {
         self.kept.retain(|multicast| multicast.sequence > stable);
     }
 }
 
 impl<P> Gem<P> {
-    /// How many multicasts of each member have been received.
+    /// Returns the number of received multicasts of each member.
     pub(super) fn received(&self) -> BTreeMap<NodeId, u64> {
         let streams = self.streams.iter();
         streams.map(|(node, it)| (*node, it.received)).collect()
     }
 
-    /// Everything of this node up to this number is at every one of `others`.
+    /// Returns the highest number up to which all of `others` have this node's multicasts.
     fn stable(&self, me: NodeId, others: NodeSet) -> u64 {
         let sent = self.streams.get(&me).map_or(0, |stream| stream.received);
         let known = |node| self.acknowledged.get(&node).copied().unwrap_or_default();
         others.iter().map(known).min().unwrap_or(sent)
     }
 
-    /// Takes on a multicast of this node. It waits for `release` until it may be sent; where too
-    /// much waits it is dropped, and the laggards have to go.
+    /// Queues a multicast of this node for `release`. If the backlog is full it is dropped, and the
+    /// caller must report the slow members.
     pub(super) fn send(&mut self, draft: Draft<P>) {
         if self.backlog.len() < MESSAGES_BACKLOG_MAX {
             self.backlog.push_back(draft);
         }
     }
 
-    /// Numbers what waited longest, unless `length` are on their way; call until there is nothing.
+    /// Numbers and returns the oldest queued multicast, unless `length` are unacknowledged. Call it
+    /// until it returns `None`.
     pub(super) fn release(
         &mut self,
         me: NodeId,
@@ -129,7 +129,7 @@ impl<P> Gem<P> {
         Some(multicast)
     }
 
-    /// Members that keep the window shut while too much waits behind it.
+    /// Returns the members that block the send window while the backlog is full.
     pub(super) fn laggards(&self, me: NodeId, others: NodeSet) -> NodeSet {
         if self.backlog.len() < MESSAGES_BACKLOG_MAX {
             return NodeSet::EMPTY;
@@ -139,18 +139,18 @@ impl<P> Gem<P> {
         others.iter().filter(late).collect()
     }
 
-    /// A member has this node's multicasts up to `sequence`.
+    /// Records that a member has this node's multicasts up to `sequence`.
     pub(super) fn acknowledged(&mut self, from: NodeId, sequence: u64) {
         let known = self.acknowledged.entry(from).or_default();
         *known = (*known).max(sequence);
     }
 
-    /// A multicast of `origin` arrived; whether it is new and the next one.
+    /// Stores a multicast of `origin` if it is the next in sequence, and returns whether it was.
     pub(super) fn receive(&mut self, origin: NodeId, multicast: &Arc<Multicast<P>>) -> bool {
         self.streams.entry(origin).or_default().take(multicast)
     }
 
-    /// What is kept of `origin` after number `after`, in order.
+    /// Iterates over the buffered multicasts of `origin` after number `after`.
     pub(super) fn kept(
         &self,
         origin: NodeId,
@@ -161,7 +161,7 @@ impl<P> Gem<P> {
         kept.filter(move |multicast| multicast.sequence > after)
     }
 
-    /// The view ends: what waits is not sent any more.
+    /// Drops the unsent multicasts at the end of the view.
     pub(super) fn close(&mut self) {
         self.backlog.clear();
     }

@@ -1,11 +1,11 @@
-//! What messaging hears, says and puts on the wire; generic over the payload.
+//! The inputs, outputs and wire messages of messaging, generic over the payload.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use base::{NodeId, NodeSet, ViewId};
 
-/// How a message travels (MSG-3). Its sender chooses.
+/// The delivery guarantee that the sender chooses for a message (MSG-3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Service {
     /// Reliable unicast to each addressee, in the order of the sends; to several it is the raw
@@ -14,7 +14,7 @@ pub enum Service {
     /// Good-enough multicast: numbered within the view, kept until every member has it, and
     /// repaired when the view ends.
     GoodEnough,
-    /// Good-enough multicast that is delivered nowhere before what its sender had delivered.
+    /// Good-enough multicast that is delivered only after everything that its sender had delivered.
     Causal,
     /// The request of a round of multicast request-reply. Request ids of one sender ascend within
     /// a view.
@@ -27,29 +27,29 @@ pub enum Service {
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Stamp(pub BTreeMap<NodeId, u64>);
 
-/// Which round a message belongs to.
+/// The id of a request-reply round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Round {
     /// The request id.
     pub request: u64,
-    /// The lowest request of the same asker that still waits for a reply: what is below is over.
+    /// The sender's oldest request that still waits for a reply. Earlier rounds are complete.
     pub oldest: u64,
 }
 
 /// A good-enough multicast.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Multicast<P> {
-    /// Its place among its sender's multicasts in the view, from 1.
+    /// The position among its sender's multicasts in the view, from 1.
     pub sequence: u64,
-    /// Everything of its sender up to here is at every member.
+    /// The number up to which all members have the sender's multicasts.
     pub stable: u64,
     /// Members that the payload is for; all members receive the message.
     pub to: NodeSet,
-    /// What has to be delivered first, if it is causal.
+    /// The vector time stamp of a causal multicast.
     pub after: Option<Stamp>,
-    /// The round that it repairs, if it is a request again.
+    /// The round, if this retransmits a request.
     pub round: Option<Round>,
-    /// What it says.
+    /// The message.
     pub payload: Arc<P>,
 }
 
@@ -62,10 +62,10 @@ pub struct Reply<P> {
     pub payload: Arc<P>,
 }
 
-/// What reliable unicast carries. Cheap to clone.
+/// The payload of reliable unicast. Cheap to clone.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Packet<P> {
-    /// A message of its own.
+    /// A plain message.
     Message(Arc<P>),
     /// The reply to a request of the receiver.
     Reply(Arc<Reply<P>>),
@@ -83,14 +83,14 @@ impl<P> Clone for Packet<P> {
     }
 }
 
-/// Where a member stands in the repair that ends its view.
+/// A member's progress in the repair that ends its view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RepairReport {
     /// The view that it is still in.
     pub view: Option<ViewId>,
     /// How many multicasts of each member it has received in that view.
     pub received: BTreeMap<NodeId, u64>,
-    /// Whose report of this repair it has.
+    /// The nodes whose reports of this repair it has.
     pub heard: NodeSet,
 }
 
@@ -101,15 +101,16 @@ pub struct Forward<P> {
     pub next: ViewId,
     /// The view that ends.
     pub view: ViewId,
-    /// Whose multicast it is.
+    /// The original sender.
     pub origin: NodeId,
     /// The multicast.
     pub multicast: Arc<Multicast<P>>,
 }
 
-/// What travels between two nodes; small, because heartbeats share its queues. Segments of another
-/// view are not acknowledged, so what is meant for a newer view is sent again until the receiver is
-/// in it, and what belongs to an older view dies.
+/// A datagram between two nodes. The type is kept small because heartbeats share its queues.
+///
+/// A segment of another view is not acknowledged. So a segment of a newer view is retransmitted
+/// until the receiver has installed that view, and one of an older view is dropped.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Segment<P> {
     /// Packet `sequence` (from 1, per direction and view) with everything up to `acknowledged`
@@ -122,7 +123,7 @@ pub enum Segment<P> {
     },
     /// Everything up to `acknowledged` was received.
     Acknowledge { view: ViewId, acknowledged: u64 },
-    /// A round's request on its first way; nobody acknowledges it but by the reply.
+    /// The first transmission of a request. Only the reply acknowledges it.
     Request {
         view: ViewId,
         round: Round,
@@ -133,11 +134,11 @@ pub enum Segment<P> {
         next: ViewId,
         report: Arc<RepairReport>,
     },
-    /// A multicast that the receiver lacks, on the way to a repair's end.
+    /// A multicast that the receiver lacks, forwarded during a repair.
     Forward(Arc<Forward<P>>),
 }
 
-/// What messaging hears.
+/// An input of messaging.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input<P> {
     /// From any manager: deliver `payload` to every node of `to`, this node included if it is
@@ -149,15 +150,14 @@ pub enum Input<P> {
     },
     /// From the wire.
     Segment { from: NodeId, segment: Segment<P> },
-    /// From membership: the view is about to be followed by `next` with these members. Nothing of
-    /// it is sent any more; `Repaired` follows when this node has every multicast that somebody
-    /// who goes along has.
+    /// From membership: `next` with these members is about to replace the view. Sending stops, and
+    /// `Repaired` follows when this node has every multicast that any continuing member has.
     Repair { next: ViewId, members: NodeSet },
     /// From membership: the view fact changed; everything starts anew.
     ViewInstalled,
 }
 
-/// What messaging says.
+/// An output of messaging.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output<P> {
     /// To netft; may be lost. Over the best route, or over every route that is up while the view

@@ -1,15 +1,14 @@
-//! Messaging: all that members of a view say to each other (MSG-1 to MSG-19; reference section
-//! 6.2).
+//! Reliable messaging between the members of a view (MSG-1 to MSG-19; reference section 6.2).
 //!
-//! Duty: offer reliable unicast, raw multicast (a unicast to each), good-enough multicast with its
-//! repair, causal multicast, and multicast request-reply. Messages of one view are delivered in
-//! that view only: segments name it, and a segment of another view is neither delivered nor
-//! acknowledged, so the sender repeats it until the receiver has installed the view too. A peer
-//! that acknowledges nothing for long, or cannot keep up, is reported to membership. Before a view
-//! ends, all who go along receive the same multicasts, and membership hears when that is done.
+//! The services are reliable unicast, raw multicast (a unicast to each member), good-enough
+//! multicast, causal multicast and multicast request-reply. A message is delivered only in the view
+//! in which it was sent. A segment of another view is not acknowledged, so the sender retransmits
+//! it until the receiver has installed that view. Membership is told of a peer that stops
+//! acknowledging or cannot keep up. Before a view ends, a repair gives all continuing members the
+//! same multicasts.
 //!
-//! Reads the view. Nothing travels and no deadline is set while nothing is said. Deliberately not
-//! done here: finding the owner of an object (`object`; the router asks it), signing (security).
+//! An idle manager sends nothing and sets no timer. The router resolves the owner of an object, and
+//! the security manager signs frames.
 
 mod causal;
 mod gem;
@@ -39,28 +38,28 @@ use repair::Repair;
 use request_reply::Rounds;
 use unicast::Conversation;
 
-/// How long an acknowledgement waits for a message that can carry it.
+/// How long an acknowledgement waits to be piggybacked on a message.
 const ACKNOWLEDGE_DELAY: Duration = Duration::from_millis(20);
 
 base::timers! {
     enum Timer {
-        /// Send what is unacknowledged again.
+        /// Retransmits unacknowledged messages.
         Retransmit,
-        /// Acknowledge what nothing has carried.
+        /// Sends acknowledgements that were not piggybacked.
         Acknowledge,
-        /// A round has waited long enough for its first way.
+        /// Retransmits a request whose replies are overdue.
         Round,
-        /// Say again where this node stands in the repair.
+        /// Retransmits this node's repair report.
         Repair,
     }
 }
 
-/// The manager's state. `P` is what it carries.
+/// The messaging manager, for payloads of type `P`.
 #[derive(Clone, Debug)]
 pub struct Messaging<P> {
-    /// The view that all of this belongs to.
+    /// The view to which the other fields belong.
     view: Option<ViewId>,
-    /// With every other member of the view that was talked with.
+    /// The unicast state for each member that this node has exchanged messages with.
     conversations: BTreeMap<NodeId, Conversation<P>>,
     gem: Gem<P>,
     causal: Causal<P>,
@@ -69,7 +68,7 @@ pub struct Messaging<P> {
     accused: NodeSet,
     /// The repair that ends the view.
     repair: Option<Repair>,
-    /// What each node last told of a repair, this node's or one that it has not heard of yet.
+    /// Each node's latest repair report, which may be for a repair that has not begun here.
     reports: BTreeMap<NodeId, (ViewId, RepairReport)>,
     timers: Timers<Timer, { Timer::COUNT }>,
 }
@@ -135,7 +134,7 @@ impl<P> Messaging<P> {
         self.arm();
     }
 
-    /// Sets the deadlines to when the first of the unacknowledged and of the rounds are due.
+    /// Sets the timers to the earliest retransmission and the earliest overdue round.
     fn arm(&mut self) {
         let conversations = self.conversations.values();
         let retransmit = conversations.filter_map(Conversation::retransmit_at).min();

@@ -1,4 +1,4 @@
-//! What comes in from the wire while the view lasts.
+//! Handles received segments.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::Context;
 use crate::membership::View;
 
 impl<P> Messaging<P> {
-    /// Takes in a segment, if it belongs to this node's view or to its repair.
+    /// Processes a segment if it belongs to the current view or its repair.
     pub(super) fn receive(
         &mut self,
         cx: &Context<'_>,
@@ -40,7 +40,7 @@ impl<P> Messaging<P> {
         }
     }
 
-    /// Takes in a segment of the view while it lasts.
+    /// Processes a segment of the current view before its repair begins.
     fn converse(
         &mut self,
         cx: &Context<'_>,
@@ -116,7 +116,7 @@ impl<P> Messaging<P> {
         }
     }
 
-    /// Acknowledges at once what should not wait, and the rest soon.
+    /// Sends an urgent acknowledgement now, or arms the timer for a delayed one.
     fn owe(&mut self, cx: &Context<'_>, view: &View, from: NodeId, out: &mut Outbox<Output<P>>) {
         let conversation = self.conversation(view.id, from);
         if conversation.owes_much() {

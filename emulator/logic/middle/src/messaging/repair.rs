@@ -1,8 +1,8 @@
-//! The repair that ends a view: whoever goes along has delivered the same multicasts (MSG-13).
+//! The repair that ends a view, after which all continuing members have delivered the same
+//! multicasts (MSG-13).
 //!
-//! Duty: tell the others what was received in the view that ends, learn what they received, and
-//! find out who has to send what to whom. Of several nodes that have a multicast the lowest sends
-//! it. Deliberately not done here: assessing who goes along (membership).
+//! The members exchange their counts of received multicasts. Of the nodes that have a missing
+//! multicast, the lowest forwards it. Membership decides which members continue.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,25 +18,25 @@ use crate::Context;
 pub(super) struct Repair {
     /// The view that will follow.
     pub(super) next: ViewId,
-    /// Its members.
+    /// The members of the next view.
     pub(super) members: NodeSet,
-    /// The members that may still be in this node's view: without their report it does not end.
+    /// The members that may still be in this node's view. The repair needs their reports.
     pub(super) awaited: NodeSet,
-    /// What the others told.
+    /// The other members' reports.
     pub(super) reports: BTreeMap<NodeId, RepairReport>,
-    /// All reports have come, and everybody was sent once what it lacks.
+    /// Whether all reports have arrived and each member was sent its missing multicasts once.
     pub(super) forwarded: bool,
-    /// This node has everything.
+    /// Whether this node has all multicasts.
     pub(super) done: bool,
 }
 
 impl Repair {
-    /// Whose reports are here.
+    /// Returns the nodes whose reports have arrived.
     pub(super) fn heard(&self) -> NodeSet {
         self.reports.keys().copied().collect()
     }
 
-    /// Reports of those who are in the view that ends here, once all have come.
+    /// Returns the reports of the members of `view`, or `None` until all have arrived.
     fn peers(&self, view: ViewId) -> Option<impl Iterator<Item = (NodeId, &RepairReport)>> {
         let here = move |(_, report): &(&NodeId, &RepairReport)| report.view == Some(view);
         let peers = self.reports.iter().filter(here);
@@ -44,7 +44,7 @@ impl Repair {
         complete.then(|| peers.map(|(node, report)| (*node, report)))
     }
 
-    /// How many multicasts of each member all of them must have in the end.
+    /// Returns the number of each member's multicasts that all members must have after the repair.
     pub(super) fn target(
         &self,
         view: ViewId,
@@ -60,7 +60,8 @@ impl Repair {
         Some(target)
     }
 
-    /// What `me` has to send to `peer`: from each origin everything after the number.
+    /// Returns the multicasts that `me` must forward to `peer`: for each origin, those after the
+    /// given number.
     pub(super) fn owed(
         &self,
         view: ViewId,
@@ -90,7 +91,7 @@ impl Repair {
 }
 
 impl<P> Messaging<P> {
-    /// Ends the view: nothing of it is sent or taken in any more but what the repair brings.
+    /// Starts the repair. From here on, only repair segments are sent or accepted.
     pub(super) fn begin_repair(
         &mut self,
         cx: &Context<'_>,
@@ -120,7 +121,7 @@ impl<P> Messaging<P> {
         self.proceed_with_repair(cx, None, out);
     }
 
-    /// Tells everybody who goes along where this node stands, until it is done.
+    /// Sends this node's report to all continuing members, until its repair is done.
     pub(super) fn tick_repair(&mut self, cx: &Context<'_>, out: &mut Outbox<Output<P>>) {
         let Some(repair) = self.repair.as_ref().filter(|repair| !repair.done) else {
             return;
@@ -141,8 +142,8 @@ impl<P> Messaging<P> {
         }
     }
 
-    /// Another node tells where it stands. It may be ahead of the proposal that this node waits
-    /// for, so its report is kept.
+    /// Handles another node's report. It is stored even if the proposal for its view has not
+    /// arrived yet.
     pub(super) fn reported(
         &mut self,
         cx: &Context<'_>,
@@ -172,7 +173,7 @@ impl<P> Messaging<P> {
         }
     }
 
-    /// Sends others what they lack, and ends the repair once this node lacks nothing.
+    /// Forwards missing multicasts, and completes the repair once this node has all.
     fn proceed_with_repair(
         &mut self,
         cx: &Context<'_>,
@@ -230,7 +231,7 @@ impl<P> Messaging<P> {
         }
     }
 
-    /// Somebody who goes along sends what this node lacks.
+    /// Handles a multicast that another member forwards.
     pub(super) fn forwarded(
         &mut self,
         cx: &Context<'_>,

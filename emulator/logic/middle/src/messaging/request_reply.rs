@@ -1,9 +1,8 @@
-//! Multicast request-reply: rounds by request id (MSG-17 to MSG-19).
+//! Multicast request-reply, in rounds identified by request id (MSG-17 to MSG-19).
 //!
-//! Duty: remember who still owes a reply to which request of this node, and which requests of
-//! others were heard, so that a request that comes twice counts once. The first way of a request
-//! is one datagram to each; whoever does not answer in time is asked again by good-enough
-//! multicast. Deliberately not done here: giving up (the asker knows how long it can wait).
+//! The module tracks the missing replies to this node's requests, and detects duplicates of other
+//! nodes' requests. A request is first sent as one datagram to each member, and retransmitted by
+//! good-enough multicast if a reply is late. The caller handles timeouts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,7 +13,7 @@ use base::{NodeId, NodeSet, Timestamp};
 
 use super::messages::Round;
 
-/// A round that is not answered by all after so long is repaired.
+/// The time after which a request with missing replies is retransmitted.
 const REPAIR_AFTER: Duration = Duration::from_millis(250);
 
 /// A request of this node.
@@ -23,7 +22,7 @@ struct Open<P> {
     payload: Arc<P>,
     to: NodeSet,
     awaited: NodeSet,
-    /// When it is asked again by multicast; never twice.
+    /// When the request is retransmitted by multicast, which happens at most once.
     repair_at: Option<Timestamp>,
 }
 
@@ -83,7 +82,7 @@ impl<P> Rounds<P> {
         }
     }
 
-    /// A reply arrived; whether it was awaited.
+    /// Records a reply, and returns whether it was awaited.
     pub(super) fn replied(&mut self, from: NodeId, request: u64) -> bool {
         let Some(open) = self.open.get_mut(&request) else {
             return false;
@@ -96,19 +95,19 @@ impl<P> Rounds<P> {
         awaited
     }
 
-    /// A request of `asker` arrived; whether it came for the first time.
+    /// Records a request of `asker`, and returns whether it is new.
     pub(super) fn hear(&mut self, asker: NodeId, round: Round) -> bool {
         let heard = self.heard.entry(asker).or_default();
         heard.oldest = heard.oldest.max(round.oldest);
         let oldest = heard.oldest;
         heard.requests.retain(|request| *request >= oldest);
-        // Whoever keeps more rounds open than it may is not answered.
+        // A node that exceeds the limit of open rounds gets no answer.
         round.request >= oldest
             && heard.requests.len() < MESSAGES_UNACKNOWLEDGED_MAX
             && heard.requests.insert(round.request)
     }
 
-    /// Takes out a round that is due to be repaired: whom it is for and what it asks.
+    /// Returns a round that is due for retransmission, with its receivers and payload.
     pub(super) fn repair(&mut self, now: Timestamp) -> Option<(Round, NodeSet, Arc<P>)> {
         let due = |open: &Open<P>| open.repair_at.is_some_and(|at| at <= now);
         let (request, open) = self.open.iter_mut().find(|(_, open)| due(open))?;
@@ -117,7 +116,7 @@ impl<P> Rounds<P> {
         Some((self.round(request), to, payload))
     }
 
-    /// When a round is due to be repaired.
+    /// Returns when the next round is due for retransmission.
     pub(super) fn repair_at(&self) -> Option<Timestamp> {
         self.open.values().filter_map(|open| open.repair_at).min()
     }

@@ -1,4 +1,4 @@
-//! The services: how each kind of message goes out.
+//! Sends a message by each of the services.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::Context;
 use crate::membership::View;
 
 impl<P> Messaging<P> {
-    /// Reliable unicast to one, raw multicast to several.
+    /// Sends a message to each node in `to` by reliable unicast.
     pub(super) fn unicast(
         &mut self,
         cx: &Context<'_>,
@@ -31,7 +31,7 @@ impl<P> Messaging<P> {
         }
     }
 
-    /// Puts a packet into the conversation with another member.
+    /// Sends a packet to another member by reliable unicast.
     pub(super) fn post(
         &mut self,
         cx: &Context<'_>,
@@ -83,7 +83,7 @@ impl<P> Messaging<P> {
         }
     }
 
-    /// Delivers the multicasts whose time has come.
+    /// Delivers the multicasts whose predecessors have been delivered.
     pub(super) fn deliver_multicasts(&mut self, cx: &Context<'_>, out: &mut Outbox<Output<P>>) {
         while let Some((from, multicast)) = self.causal.next() {
             if let (Some(after), Some(view)) = (multicast.after.clone(), &cx.facts.view) {
@@ -151,7 +151,7 @@ impl<P> Messaging<P> {
         }
     }
 
-    /// Asks again by good-enough multicast where a round has waited long enough.
+    /// Retransmits overdue requests by good-enough multicast.
     pub(super) fn repair_rounds(
         &mut self,
         cx: &Context<'_>,

@@ -1,7 +1,5 @@
-//! Reliable unicast: what this node says to one member of the view and hears from it, numbered,
-//! in order, acknowledged and sent again (MSG-7).
-//!
-//! Deliberately not done here: what the packets mean.
+//! Reliable unicast to and from one member, with sequence numbers, acknowledgements and
+//! retransmission (MSG-7).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -12,20 +10,21 @@ use base::{Timestamp, ViewId};
 use super::messages::{Packet, Segment};
 use crate::settings::Settings;
 
-/// What is unacknowledged is sent again this often.
+/// The interval at which unacknowledged messages are retransmitted.
 pub(super) const RETRANSMIT_INTERVAL: Duration = Duration::from_millis(250);
-/// A peer that acknowledges nothing for so long does not work, unless heartbeats tolerate more.
+/// The time without an acknowledgement after which a peer is unresponsive, unless the heartbeat
+/// settings allow more.
 const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(30);
-/// How much longer than for heartbeats a peer is waited for: it answers over a dead route until it
-/// has missed them all.
+/// The margin beyond the heartbeat timeout. A peer replies over a dead route until it has missed
+/// all heartbeats on it.
 const AFTER_DETECTION: Duration = Duration::from_secs(10);
-/// Received messages that are acknowledged without waiting for something to carry it.
+/// The number of received messages after which an acknowledgement is sent without delay.
 const UNACKNOWLEDGED_RECEIVED_MAX: u64 = 16;
 
-/// What an acknowledgement led to.
+/// The effects of an acknowledgement.
 #[derive(Debug)]
 pub(super) struct Progress<P> {
-    /// What may be sent now.
+    /// The segments that now fit in the send window.
     pub(super) released: Vec<Segment<P>>,
     /// The last multicast that the peer has now, if the acknowledgement covered one.
     pub(super) multicast: Option<u64>,
@@ -44,17 +43,17 @@ pub(super) struct Conversation<P> {
     received: u64,
     /// Received ahead of one that is missing.
     early: BTreeMap<u64, Packet<P>>,
-    /// What the peer was last told of `received`.
+    /// The value of `received` that was last acknowledged to the peer.
     told: u64,
-    /// A repeated message shows that an acknowledgement was lost.
+    /// Whether a duplicate arrived, which shows that an acknowledgement was lost.
     repeated: bool,
-    /// When the unacknowledged were last sent again, or the first of them was sent.
+    /// The time of the last retransmission, or of the first unacknowledged transmission.
     transmitted: Timestamp,
     /// When the peer last acknowledged something, or had nothing to acknowledge.
     progress: Timestamp,
-    /// All that is unacknowledged was sent again since then.
+    /// Whether the whole window was retransmitted since the last progress.
     resent: bool,
-    /// The peer was given up; nothing more is sent in this view.
+    /// Whether the peer is considered unresponsive. Nothing more is sent to it in this view.
     broken: bool,
 }
 
@@ -76,7 +75,8 @@ impl<P> Conversation<P> {
         }
     }
 
-    /// Takes a message on. Answers the segment to transmit, or nothing while it has to wait.
+    /// Queues a message. Returns the segment to transmit, or `None` if the window is full or the
+    /// peer is unresponsive.
     pub(super) fn send(&mut self, now: Timestamp, packet: Packet<P>) -> Option<Segment<P>> {
         if self.broken {
             return None;
@@ -109,7 +109,7 @@ impl<P> Conversation<P> {
         }
     }
 
-    /// The peer has everything up to `acknowledged`.
+    /// Handles the peer's acknowledgement of all messages up to `acknowledged`.
     pub(super) fn acknowledged(&mut self, now: Timestamp, acknowledged: u64) -> Progress<P> {
         let mut progress = Progress {
             released: Vec::new(),
@@ -139,7 +139,7 @@ impl<P> Conversation<P> {
         u64::try_from(self.unacknowledged.len()).unwrap_or(u64::MAX)
     }
 
-    /// Message `sequence` arrived. Answers what can be delivered now, in order.
+    /// Stores message `sequence`, and returns the messages that can now be delivered in order.
     pub(super) fn receive(&mut self, sequence: u64, packet: Packet<P>) -> Vec<Packet<P>> {
         let window = u64::try_from(MESSAGES_UNACKNOWLEDGED_MAX).unwrap_or(u64::MAX);
         if sequence <= self.received {
@@ -158,12 +158,12 @@ impl<P> Conversation<P> {
         ready
     }
 
-    /// Whether the peer should learn what was received.
+    /// Returns whether an acknowledgement is due.
     pub(super) fn owes(&self) -> bool {
         self.repeated || self.received > self.told
     }
 
-    /// Whether it should learn it at once.
+    /// Returns whether an acknowledgement is due without delay.
     pub(super) fn owes_much(&self) -> bool {
         self.repeated || self.received - self.told >= UNACKNOWLEDGED_RECEIVED_MAX
     }
@@ -177,14 +177,14 @@ impl<P> Conversation<P> {
         }
     }
 
-    /// When the unacknowledged are sent again.
+    /// Returns the time of the next retransmission.
     pub(super) fn retransmit_at(&self) -> Option<Timestamp> {
         let waits = !self.broken && !self.unacknowledged.is_empty();
         waits.then(|| self.transmitted + RETRANSMIT_INTERVAL)
     }
 
-    /// Everything once, and then only the oldest until the peer acknowledges something: on a path
-    /// that delays by seconds, whole windows would pile up.
+    /// Returns the segments to retransmit: the whole window once, then only the oldest until the
+    /// peer acknowledges something. On a path with seconds of delay, whole windows would pile up.
     pub(super) fn retransmit(&mut self, now: Timestamp) -> Vec<Segment<P>> {
         self.transmitted = now;
         let oldest = self.sent - self.unacknowledged_count();
@@ -199,7 +199,8 @@ impl<P> Conversation<P> {
             .collect()
     }
 
-    /// Gives the peer up if it does not work. True once.
+    /// Marks the peer as unresponsive after a timeout or an overflow of the backlog. Returns `true`
+    /// only the first time.
     pub(super) fn give_up(&mut self, now: Timestamp, settings: &Settings) -> bool {
         let beats = [
             settings.same_subnet,

@@ -1,9 +1,8 @@
-//! The object manager: in-memory tables of the cluster's objects, kept equal on all nodes by
-//! global updates (OM-1 to OM-6).
+//! The object manager, which keeps the in-memory tables of owners and states (OM-1 to OM-6).
 //!
-//! Duty: apply the volatile part of each committed update and publish the tables, so that anybody
-//! can ask who owns what; the router asks before it hands messaging a message about an object.
-//! Publishes the object table. Deliberately not done here: what is persistent (database).
+//! It applies the volatile part of each committed global update and publishes the tables, so they
+//! are equal on all nodes. The router uses them to address a message to an object's owner. The
+//! database manager keeps the persistent state.
 
 mod owner;
 mod resource_rows;
@@ -22,7 +21,7 @@ pub use table::{CORE_GROUP, FailoverCount, GroupRow, InterfaceRow, ObjectTable, 
 use crate::Context;
 use crate::database::{Change, Update};
 
-/// What the object manager hears.
+/// An input of the object manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From database: a committed update.
@@ -31,7 +30,7 @@ pub enum Input {
     Replace { objects: Arc<ObjectTable> },
 }
 
-/// What the object manager says.
+/// An output of the object manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To the facts.

@@ -1,4 +1,4 @@
-//! Which node acts for an object: what messaging needs to route (OM-3, OM-4).
+//! Finds the node that owns an object, for routing messages (OM-3, OM-4).
 
 use base::{GroupId, NetworkId, NodeId, ResourceId};
 
@@ -18,14 +18,14 @@ pub enum Object {
 }
 
 impl ObjectTable {
-    /// The owner of the core group, and so of the witness resource.
+    /// Returns the owner of the core group, which contains the witness resource.
     #[must_use]
     pub fn core_owner(&self) -> Option<NodeId> {
         self.owner(Object::Group(CORE_GROUP))
     }
 
-    /// The node that owns an object; nobody for a group that never had an owner, and for a
-    /// resource of which nothing was heard yet.
+    /// Returns the owner of an object. Returns `None` for a group that never had one, and for a
+    /// resource that has not reported a state.
     #[must_use]
     pub fn owner(&self, object: Object) -> Option<NodeId> {
         match object {

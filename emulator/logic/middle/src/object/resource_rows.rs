@@ -5,7 +5,7 @@ use std::ops::Deref;
 use base::{GroupId, ResourceId, ResourceState, SharedMap};
 use wire::{Codec, DecodeError, Reader, Sample, Source, Writer};
 
-/// A resource as all members know it.
+/// The replicated state of a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ResourceRow {
     /// Its group.

@@ -1,4 +1,4 @@
-//! Owners and states of groups, resources and nodes, and the changes that move them.
+//! The tables of owners and states of groups, resources and nodes, and their changes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -41,30 +41,30 @@ pub enum StateChange {
     },
     /// A move of the group waits until this node, or with none the best one, can take it.
     MoveQueued { group: GroupId, to: Option<NodeId> },
-    /// The group's next owner, named in the same update, gets it by rules of its own: it goes back
-    /// to `back` if it does not come online there, and `beside` groups that it avoids.
+    /// Special rules for the move that the same update makes. The group returns to `back` if it
+    /// does not come online on the new owner, and `beside` overrides anti-affinity.
     MoveRuled {
         group: GroupId,
         back: Option<NodeId>,
         beside: bool,
     },
-    /// The queued move of the group is over, one way or the other.
+    /// The group's queued move has completed or failed.
     MoveUnqueued { group: GroupId },
-    /// A resource of the group found no room on this node, and nobody makes any.
+    /// A resource of the group lacks capacity on this node, and no group is preempted for it.
     NoRoom { group: GroupId, node: NodeId },
     /// A node is isolated or quarantined, or no longer.
     NodeStanding {
         node: NodeId,
         standing: NodeStanding,
     },
-    /// Nothing: whoever sees it carried out has everything before it.
+    /// No change. A node that has applied this has applied all earlier updates.
     Barrier,
     /// How often the group has failed over because of its resources, as its owner counts.
     GroupFailovers {
         group: GroupId,
         count: FailoverCount,
     },
-    /// What a node sees of its interface on a network.
+    /// A node's report on its own interface on a network.
     Interface {
         node: NodeId,
         network: NetworkId,
@@ -78,38 +78,38 @@ pub enum StateChange {
     RequestCommitted { request: RequestId },
 }
 
-/// Failovers of a group within one window. It travels with the group, so that a new owner goes on
-/// counting; an age instead of a time, because no clock is compared between nodes.
+/// The failovers of a group within its FailoverPeriod. The count is replicated so that a new owner
+/// continues it. It has an age instead of a start time, because nodes' clocks are never compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct FailoverCount {
     /// Failovers in the window.
     pub count: u32,
-    /// How long ago the window began when this was told.
+    /// The time since the period began, when the count was reported.
     pub age: Duration,
 }
 
-/// A group as all members know it.
+/// The replicated state of a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GroupRow {
-    /// The node that runs it or would.
+    /// The node that hosts the group, whether or not it is online.
     pub owner: NodeId,
-    /// Why it is there.
+    /// The reason for the last change of owner.
     pub cause: StateChangeCause,
 }
 
 /// An interface as its own node reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct InterfaceRow {
-    /// It has a link.
+    /// Whether the interface has a link.
     pub linked: bool,
     /// Members of the view that it does not reach.
     pub unreached: NodeSet,
-    /// It misses a member, and hosts outside the cluster do not answer its pings either.
+    /// Whether it misses a member and also gets no ping reply from hosts outside the cluster.
     pub cut_off: bool,
 }
 
 impl InterfaceRow {
-    /// Nothing is wrong with it.
+    /// The report of a healthy interface.
     pub const SOUND: Self = Self {
         linked: true,
         unreached: NodeSet::EMPTY,
@@ -136,28 +136,28 @@ pub struct ObjectTable {
     pub standings: BTreeMap<NodeId, NodeStanding>,
     /// Failovers of groups that have failed over since the cluster formed.
     pub failovers: BTreeMap<GroupId, FailoverCount>,
-    /// Interfaces that something is wrong with.
+    /// The interfaces that are not healthy.
     pub interfaces: BTreeMap<(NodeId, NetworkId), InterfaceRow>,
     /// The latest requests that must not be carried out twice, oldest first.
     pub requests: Vec<RequestId>,
 }
 
 impl ObjectTable {
-    /// What a node last reported of its interface.
+    /// Returns a node's latest report on its interface.
     #[must_use]
     pub fn interface(&self, node: NodeId, network: NetworkId) -> InterfaceRow {
         let known = self.interfaces.get(&(node, network));
         known.copied().unwrap_or(InterfaceRow::SOUND)
     }
 
-    /// What the cluster thinks of a node.
+    /// Returns whether a node is isolated or quarantined.
     #[must_use]
     pub fn standing(&self, node: NodeId) -> NodeStanding {
         self.standings.get(&node).copied().unwrap_or_default()
     }
 
-    /// Applies one change. A state of a resource whose group has no owner is dropped: it was on
-    /// its way while the group was removed.
+    /// Applies one change. The state of a resource whose group has no owner is dropped, because the
+    /// group was deleted while the change was in flight.
     pub fn apply(&mut self, change: &StateChange) {
         match change {
             StateChange::GroupOwner {
@@ -257,7 +257,8 @@ impl ObjectTable {
         }
     }
 
-    /// Something of `group` has ended on a node: there may be room for others now.
+    /// Notes that a resource of `group` stopped on `node`, which may free capacity for other
+    /// groups.
     fn ended_on(&mut self, node: NodeId, group: GroupId) {
         let others = self.full.iter_mut().filter(|(other, _)| **other != group);
         others.for_each(|(_, full)| full.remove(node));

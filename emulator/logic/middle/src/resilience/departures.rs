@@ -1,4 +1,4 @@
-//! Counts how often each node has left the cluster within an hour without having been asked to.
+//! Counts each node's unplanned departures within the last hour.
 //!
 //! Every promise of a regroup carries its sender's count, so a node that restarts learns it again.
 
@@ -10,10 +10,10 @@ use crate::membership::{Departures, View};
 
 /// The time within which departures are counted (QuarantineThreshold).
 const WITHIN: Duration = Duration::from_secs(3_600);
-/// Most departures that are remembered of a node; a higher threshold is never reached.
+/// The largest number of departures stored per node. A higher threshold is never reached.
 pub(super) const KEPT_MAX: usize = 64;
 
-/// Until when each departure counts.
+/// The expiry time of each departure.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Count(Departures<Timestamp>);
 
@@ -46,7 +46,7 @@ impl Count {
         }
     }
 
-    /// Forgets the departures of a node.
+    /// Clears the departures of a node.
     pub(super) fn clear(&mut self, node: NodeId) {
         self.0.retain(|who, _| who.0 != node);
     }

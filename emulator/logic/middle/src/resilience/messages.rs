@@ -1,4 +1,4 @@
-//! What the resilience manager hears and says.
+//! The inputs and outputs of the resilience manager.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use base::{NodeId, Notice, Timestamp};
 use crate::database::Change;
 use crate::membership::Departures;
 
-/// What the resilience manager hears.
+/// An input of the resilience manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From membership: the view fact is new.
@@ -22,7 +22,7 @@ pub enum Input {
     Done,
 }
 
-/// What the resilience manager says.
+/// An output of the resilience manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To the facts: nodes outside the view that keep their virtual machines, and until when; and

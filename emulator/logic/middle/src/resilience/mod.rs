@@ -1,15 +1,13 @@
-//! The resilience manager: nodes that are lost and may come back, or came and went too often
-//! (isolation and quarantine of 2016 and later; reference section 6.3).
+//! The resilience manager: isolation and quarantine of 2016 and later (reference section 6.3).
 //!
-//! Duty: notice who leaves without having been asked to; let a lost node that runs virtual machines
-//! keep them for ResiliencyDefaultPeriod (isolated); keep a node that left QuarantineThreshold
-//! times within an hour out for QuarantineDuration (quarantined), a quarter of the nodes at most,
-//! but always one. Every member counts; the view's leader has the outcome written into
-//! the object table by a global update, so that a new leader goes on where the old one was.
+//! A lost node that runs virtual machines is isolated, and keeps them for ResiliencyDefaultPeriod.
+//! A node that leaves unexpectedly QuarantineThreshold times within an hour is quarantined for
+//! QuarantineDuration. At most a quarter of the nodes, but at least one, may be quarantined. Every
+//! member counts departures, and the leader writes the result to the object table, so that a new
+//! leader can continue.
 //!
-//! Publishes the isolated nodes. Deliberately not done here: refusing those in quarantine
-//! (membership), what becomes of groups (rcm). Neither outlives the cluster: a cluster that forms
-//! anew has forgotten both, because nothing is sourced about that.
+//! The manager publishes the isolated nodes. Membership refuses quarantined nodes, and rcm handles
+//! the groups. A cluster that forms again forgets both states, because no source says otherwise.
 
 mod departures;
 mod messages;
@@ -31,9 +29,10 @@ use crate::database::{Change, Hive};
 use crate::object::StateChange;
 use crate::{Context, Facts};
 
-/// One in so many nodes may be in quarantine at once; secondary sources, so not asserted.
+/// One in this many nodes may be quarantined at once. Only secondary sources state it, so it is not
+/// asserted.
 const QUARANTINED_SHARE: usize = 4;
-/// How long a group of virtual machines is left to a node that was lost (seconds).
+/// The group property for how long a lost node keeps the group's virtual machines, in seconds.
 const GROUP_PERIOD: &str = "ResiliencyPeriod";
 
 base::timers! {
@@ -54,15 +53,16 @@ pub struct Resilience {
     isolated: BTreeMap<NodeId, Timestamp>,
     /// Until when a node is quarantined, from when this node heard of it.
     quarantined: BTreeMap<NodeId, Timestamp>,
-    /// Standings as last told to the event log.
+    /// The standings that were last logged.
     told: BTreeMap<NodeId, NodeStanding>,
-    /// A proposal is on its way.
+    /// Whether a proposal is pending.
     proposed: bool,
     timers: Timers<Timer, { Timer::COUNT }>,
 }
 
 impl Resilience {
-    /// Counts who has left since the last open view, and lets them keep their virtual machines.
+    /// Counts the nodes that left since the last open view, and isolates those with virtual
+    /// machines.
     fn view_installed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = &cx.facts.view else {
             return;
@@ -102,16 +102,16 @@ impl Resilience {
         self.known = incarnations
             .map(|(node, report)| (*node, report.incarnation))
             .collect();
-        // Who is back is not isolated any more.
+        // A node that has rejoined is no longer isolated.
         let known = &self.known;
         self.isolated.retain(|node, _| !known.contains_key(node));
         self.publish(out);
-        // What was proposed in the view before has ended with it.
+        // The previous view's proposal ended with that view.
         self.proposed = false;
         self.tend(cx, out);
     }
 
-    /// What the table says is new.
+    /// Adopts and logs changed standings from the object table.
     fn objects_changed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let standings = &cx.facts.objects.standings;
         if *standings == self.told {
@@ -142,7 +142,7 @@ impl Resilience {
                 let duration = resiliency.quarantine_duration;
                 let until = duration.map_or(Timestamp::NEVER, |span| now + span);
                 self.quarantined.insert(node, until);
-                // Its virtual machines are needed elsewhere.
+                // A quarantined node's virtual machines must fail over.
                 self.isolated.remove(&node);
             }
             NodeStanding::Isolated => {
@@ -159,7 +159,7 @@ impl Resilience {
         }
     }
 
-    /// As leader of an open view: brings the table in line with what is so.
+    /// As leader of an open view: proposes the standings that differ from the object table.
     fn tend(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.arm();
         let facts = cx.facts;
@@ -186,7 +186,7 @@ impl Resilience {
         }
     }
 
-    /// What the table ought to say of a node.
+    /// Returns the standing that a node should have now.
     fn wanted(&self, cx: &Context<'_>, node: NodeId, room: &mut usize) -> NodeStanding {
         let (now, facts) = (cx.now.mono, cx.facts);
         let lasts = |table: &BTreeMap<NodeId, Timestamp>| {
@@ -213,7 +213,7 @@ impl Resilience {
         }
     }
 
-    /// How many more nodes may be quarantined.
+    /// Returns how many more nodes may be quarantined.
     fn room(&self, facts: &Facts) -> usize {
         let most = (facts.settings.nodes.len() / QUARANTINED_SHARE).max(1);
         let standings = facts.objects.standings.values();
@@ -229,8 +229,8 @@ impl Resilience {
         }
     }
 
-    /// The time of somebody is over. Those in quarantine stay in the table until the leader has
-    /// taken them out.
+    /// Expires isolations and quarantines. The object table keeps them until the leader proposes
+    /// the change.
     fn due(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let now = cx.now.mono;
         self.isolated.retain(|_, until| *until > now);
@@ -277,7 +277,7 @@ impl Manager for Resilience {
     }
 }
 
-/// What is said when a node's standing changes.
+/// Returns the notices for a change of a node's standing.
 fn notices(node: NodeId, was: NodeStanding, is: NodeStanding) -> Vec<Notice> {
     let ended = (was == NodeStanding::Isolated).then_some(Notice::NodeIsolationEnded { node });
     let begun = match is {
@@ -288,12 +288,12 @@ fn notices(node: NodeId, was: NodeStanding, is: NodeStanding) -> Vec<Notice> {
     ended.into_iter().chain(begun).collect()
 }
 
-/// Whether a node owns a group with a virtual machine in it.
+/// Returns whether a node owns a group with a virtual machine.
 fn runs_machines(facts: &Facts, node: NodeId) -> bool {
     groups_of_machines(facts, node).next().is_some()
 }
 
-/// The groups of virtual machines that a node owns; one with several comes several times.
+/// Iterates over a node's groups, once for each virtual machine in them.
 fn groups_of_machines(facts: &Facts, node: NodeId) -> impl Iterator<Item = GroupId> {
     let hive = &facts.hive;
     let machines = hive.subkeys("Resources").filter_map(|id| {
@@ -307,8 +307,8 @@ fn groups_of_machines(facts: &Facts, node: NodeId) -> impl Iterator<Item = Group
     })
 }
 
-/// How long the virtual machines of a group are left to a node that was lost: ResiliencyPeriod of
-/// the group, or that of the cluster where it is 0.
+/// Returns how long a lost node keeps a group's virtual machines: the group's ResiliencyPeriod, or
+/// the cluster's default if that is 0.
 #[must_use]
 pub fn period_of(facts: &Facts, group: GroupId) -> Duration {
     let own = facts.hive.dword(&format!("Groups\\{group}"), GROUP_PERIOD);
@@ -317,7 +317,7 @@ pub fn period_of(facts: &Facts, group: GroupId) -> Duration {
     own.unwrap_or(facts.settings.resiliency.period)
 }
 
-/// A lost node is isolated until the last of its groups is taken from it.
+/// Returns how long a lost node stays isolated, which is the longest period of its groups.
 #[must_use]
 pub fn longest_period(facts: &Facts, node: NodeId) -> Duration {
     let periods = groups_of_machines(facts, node).map(|group| period_of(facts, group));

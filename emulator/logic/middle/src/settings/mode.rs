@@ -1,4 +1,5 @@
-//! DatabaseReadWriteMode: whom an update and a read of the cluster database wait for.
+//! DatabaseReadWriteMode, which sets how many members an update or a read of the database waits
+//! for.
 
 /// DatabaseReadWriteMode (2012 R2 and later; reference section 6.2).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -13,7 +14,7 @@ pub enum ReadWriteMode {
 }
 
 impl ReadWriteMode {
-    /// The mode of this number; an unknown one is the default.
+    /// Returns the mode with this number, or the default for an unknown number.
     #[must_use]
     pub fn from_number(number: u32) -> Self {
         match number {

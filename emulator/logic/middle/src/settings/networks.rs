@@ -1,4 +1,4 @@
-//! Networks of the cluster, and who is tried over which.
+//! The cluster's networks, and which peers a node tries over each.
 
 use base::{NetworkId, NodeId, NodeSet};
 
@@ -18,7 +18,7 @@ pub enum NetworkRole {
 }
 
 impl NetworkRole {
-    /// The number of the Role property.
+    /// Returns the value of the Role property.
     #[must_use]
     pub fn number(self) -> u32 {
         match self {
@@ -28,8 +28,8 @@ impl NetworkRole {
         }
     }
 
-    /// What Windows Server calls an automatic metric: networks of the cluster alone are preferred
-    /// over those that clients use (reference section 6.1). The numbers themselves are unsourced.
+    /// Returns the automatic metric, which prefers cluster-only networks to those that clients use
+    /// (reference section 6.1). The numbers are unsourced.
     #[must_use]
     pub fn automatic_metric(self, network: NetworkId) -> u32 {
         let base = match self {
@@ -39,7 +39,7 @@ impl NetworkRole {
         base + u32::from(network.0)
     }
 
-    /// The role of this number.
+    /// Returns the role with this number.
     #[must_use]
     pub fn from_number(number: u32) -> Self {
         match number {
@@ -66,7 +66,7 @@ pub struct NetworkSettings {
 }
 
 impl NetworkSettings {
-    /// The network that the hive has under this number.
+    /// Reads the network with this number from the hive.
     pub(super) fn read(hive: &Hive, number: &str) -> Self {
         let key = format!("Networks\\{number}");
         Self {
@@ -124,14 +124,14 @@ impl CrossSubnetRoutes {
 }
 
 impl Settings {
-    /// The nodes of the cluster, whether they run or not.
+    /// Returns all configured nodes, whether or not they run.
     #[must_use]
     pub fn configured(&self) -> NodeSet {
         self.nodes.keys().copied().collect()
     }
 
-    /// Whether two nodes have interfaces on one network that the cluster may use, as far as their
-    /// interfaces are known.
+    /// Returns whether two nodes share a network that the cluster may use. Nodes with unknown
+    /// interfaces are assumed to.
     #[must_use]
     pub fn share_network(&self, a: NodeId, b: NodeId) -> bool {
         self.share_network_that(a, b, |role| role != NetworkRole::None)
@@ -153,9 +153,10 @@ impl Settings {
         shared.any(|network| other.contains_key(network))
     }
 
-    /// Peers that `me` tries over its interface on `network`: those attached to it, and those that
-    /// have an interface on another one of the same role, which a router may join, as far as
-    /// PlumbAllCrossSubnetRoutes lets them.
+    /// Returns the peers that `me` tries over its interface on `network`.
+    ///
+    /// These are the attached nodes and, if PlumbAllCrossSubnetRoutes allows, nodes on another
+    /// network of the same role, which a router may connect.
     #[must_use]
     pub fn peers_over(&self, me: NodeId, network: NetworkId) -> NodeSet {
         let role = |network: &NetworkId| self.networks.get(network).map(|known| known.role);
@@ -173,7 +174,7 @@ impl Settings {
         self.attached(network).union(beyond.collect())
     }
 
-    /// Nodes with an interface on `network`.
+    /// Returns the nodes with an interface on `network`.
     #[must_use]
     pub fn attached(&self, network: NetworkId) -> NodeSet {
         let on = self

@@ -30,18 +30,18 @@ impl NodeSettings {
     /// The value that a node has until it is a member for the first time.
     pub(crate) const NEWCOMER: &'static str = "Newcomer";
 
-    /// Marks a node that is added. It has no vote before it is a member: those of several could
-    /// outnumber the nodes that run the cluster.
+    /// Marks a node as newly added. It has no vote until it is a member, because several added
+    /// nodes could otherwise outvote the running ones.
     pub fn mark_newcomer(hive: &mut Hive, node: NodeId) {
         hive.set(&Self::key(node), Self::NEWCOMER, Value::Dword(1));
     }
 
-    /// Whether a node was added and has not been a member yet.
+    /// Returns whether a node was added and has never been a member.
     pub(crate) fn is_newcomer(hive: &Hive, node: NodeId) -> bool {
         hive.dword(&Self::key(node), Self::NEWCOMER) == Some(1)
     }
 
-    /// The key of a node.
+    /// Returns a node's key in the hive.
     #[must_use]
     pub fn key(node: NodeId) -> String {
         format!("Nodes\\{node}")

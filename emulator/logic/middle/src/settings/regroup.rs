@@ -1,5 +1,4 @@
-//! How long the stages of a regroup take (reference section 6.2), and how long a service that has
-//! decided to end may still be there.
+//! The timeouts of a regroup (reference section 6.2) and of a halting service.
 
 use std::time::Duration;
 
@@ -10,14 +9,14 @@ use crate::database::{Hive, Value};
 /// Times of a regroup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Regroup {
-    /// ClusSvcRegroupTickInMilliseconds: what was said is said again.
+    /// ClusSvcRegroupTickInMilliseconds: the retransmission interval.
     pub tick: Duration,
     /// ClusSvcRegroupOpeningTimeout: how long nodes wait to have heard each other.
     pub opening: Duration,
     /// ClusSvcRegroupStageTimeout: how long they wait for proposal, promises and view.
     pub stage: Duration,
-    /// A service that has decided to end is gone after this, and its resources with it. Windows
-    /// Server documents no such time: a setting, never asserted.
+    /// The longest time from a service's decision to halt until it and its resources have stopped.
+    /// Windows Server documents no such time: a setting, never asserted.
     pub halt: Duration,
     /// A regroup that lost a member ends as soon as all have answered. Windows Server takes ticks.
     pub early: bool,
@@ -26,14 +25,14 @@ pub struct Regroup {
     pub awaits_lost_owner: bool,
 }
 
-/// In the database, beside Windows Server's own values.
+/// The names of our own values in the hive.
 const HALT: &str = "ServiceHaltInMilliseconds";
 const EARLY: &str = "RegroupEndsEarly";
-/// A database without it has the wait, as all of earlier releases do.
+/// Disables the wait for a lost owner. Databases of earlier releases lack it, and so keep the wait.
 const NO_WAIT: &str = "NoWaitForLostOwner";
 
 impl Regroup {
-    /// The generation's times.
+    /// Returns the release's default timeouts.
     #[must_use]
     pub(super) fn of(defaults: &Defaults) -> Self {
         Self {
@@ -46,10 +45,11 @@ impl Regroup {
         }
     }
 
-    /// How long after a loss so many survivors agree on a view at the soonest, though all answer at
-    /// once: two ticks for one of them, fourteen for six, as two logs of real clusters have it
-    /// (reference section 13), in between in proportion; two ticks less than an opening stage at
-    /// most, so that they are in time whatever comes after it.
+    /// Returns the minimum time from the loss of a node until `survivors` nodes agree on a view.
+    ///
+    /// Two logs of real clusters show two ticks for one survivor and fourteen for six (reference
+    /// section 13); other sizes are interpolated. The result is capped at two ticks below the
+    /// opening timeout, so that the later stages finish in time.
     #[must_use]
     pub fn least(self, survivors: u32) -> Duration {
         if self.early {
@@ -59,17 +59,20 @@ impl Regroup {
         in_proportion.min(self.opening.saturating_sub(self.tick * 2))
     }
 
-    /// How much longer than one opening stage an active node may be without quorum: a few ticks, so
-    /// that proposal, promise, installation and decision may each be lost once or late; one second
-    /// at Windows Server's tick. The wait before unfenced groups start allows for it.
+    /// Returns how much longer than one opening stage an active node may lack quorum.
+    ///
+    /// This lets the proposal, promise, installation and decision each be lost or late once, and is
+    /// one second at the default tick. The wait for a lost owner includes it.
     #[must_use]
     pub fn undecided_slack(self) -> Duration {
         self.tick * 10 / 3
     }
 
-    /// The timeout of the closing stage. A node that `awaits_forming` by another one allows for a
-    /// whole opening stage: the proposer may be waiting for a node whose eviction it has missed,
-    /// and each new round would start that wait again.
+    /// Returns the timeout of the closing stage.
+    ///
+    /// A node that waits for another to form the cluster (`awaits_forming`) allows a whole opening
+    /// stage. The coordinator may be waiting for a node whose eviction it missed, and each new
+    /// round would restart that wait.
     pub(crate) fn closing(&self, awaits_forming: bool) -> Duration {
         if awaits_forming {
             self.stage.max(self.opening)
@@ -78,14 +81,13 @@ impl Regroup {
         }
     }
 
-    /// How long an active node may be without quorum where no witness can help.
+    /// Returns how long an active node may lack quorum if it does not arbitrate for a witness.
     #[must_use]
     pub fn undecided_max(self) -> Duration {
         self.opening + self.undecided_slack()
     }
 
-    /// What is missing in the hive stays as it is; what is out of the documented bounds counts as
-    /// the nearest that is not.
+    /// Reads the values that the hive has, and clamps them to their documented bounds.
     pub(super) fn read(&mut self, hive: &Hive) {
         let number = |(name, least, most): (&str, u32, u32)| {
             let set = hive.dword("", name);

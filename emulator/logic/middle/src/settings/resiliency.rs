@@ -26,7 +26,7 @@ pub struct Resiliency {
 }
 
 impl Resiliency {
-    /// What holds where nobody has set anything.
+    /// Returns the release's default settings.
     #[must_use]
     pub fn of(defaults: &Defaults) -> Self {
         Self {
@@ -37,13 +37,13 @@ impl Resiliency {
         }
     }
 
-    /// Whether a node that is lost keeps its virtual machines for a while.
+    /// Returns whether a lost node keeps its virtual machines for a while.
     #[must_use]
     pub fn isolates(&self) -> bool {
         self.level >= 2 && !self.period.is_zero()
     }
 
-    /// Reads what the hive holds over what is set already.
+    /// Reads the values that the hive has, and keeps the others.
     pub(super) fn read(&mut self, hive: &Hive) {
         let seconds = |name| hive.dword("", name);
         let span = |seconds: u32| Duration::from_secs(seconds.into());
@@ -56,7 +56,7 @@ impl Resiliency {
         }
     }
 
-    /// Writes what differs from the generation's defaults, as nobody else has set anything.
+    /// Writes the values that differ from the release's defaults.
     pub(super) fn write(&self, hive: &mut Hive, defaults: &Defaults) {
         let seconds = |span: Duration| u32::try_from(span.as_secs()).unwrap_or(FOREVER - 1);
         let usual = Self::of(defaults);

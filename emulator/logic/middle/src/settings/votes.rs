@@ -1,5 +1,5 @@
-//! The voting configuration, and every question about quorum (QRM-7 to QRM-10; reference section
-//! 4.1). docs/protocol/regroup.md has the rule and the argument for its safety.
+//! The voting configuration and all quorum calculations (QRM-7 to QRM-10; reference section 4.1).
+//! docs/protocol/regroup.md has the rule and its safety argument.
 
 use base::{NodeId, NodeSet, QuorumModel};
 
@@ -18,13 +18,14 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Whether the votes suffice.
+    /// Returns whether the votes suffice.
     #[must_use]
     pub fn has_quorum(self) -> bool {
         self.total > 0 && self.have >= self.needed
     }
 
-    /// Whether exactly one vote is missing: the only case in which the witness is tried.
+    /// Returns whether exactly one vote is missing, which is the only case in which the witness is
+    /// tried.
     #[must_use]
     pub fn is_one_short(self) -> bool {
         self.have + 1 == self.needed
@@ -34,7 +35,7 @@ impl Tally {
 /// Identifies a witness: its kind, and the endpoint of a file share or cloud account.
 pub type WitnessId = (Witness, u8);
 
-/// Who votes under one version of the settings.
+/// The voters under one version of the settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Voters {
     /// The nodes with a vote; none if the disk counts alone.
@@ -94,7 +95,7 @@ pub struct Configuration {
 }
 
 impl Configuration {
-    /// The configuration of these settings, with no change pending.
+    /// Returns the configuration of these settings, with no change pending.
     #[must_use]
     pub fn of(settings: &Settings) -> Self {
         Self {
@@ -104,7 +105,7 @@ impl Configuration {
         }
     }
 
-    /// The same with a pending change to `next`.
+    /// Adds a pending change to the settings `next`.
     ///
     /// A change that only the new witness can give quorum is left out, because no view could
     /// complete it. Such a change is accepted only while quorum is forced.
@@ -121,7 +122,7 @@ impl Configuration {
         (self.committed.nodes, self.committed.witness.is_some())
     }
 
-    /// The same if only `nodes` had votes.
+    /// Restricts the voters to `nodes`.
     #[must_use]
     pub fn among(mut self, nodes: NodeSet) -> Self {
         for voters in [&mut self.committed].into_iter().chain(&mut self.pending) {
@@ -130,13 +131,14 @@ impl Configuration {
         self
     }
 
-    /// Whether `nodes`, with the witness if one of them holds it, have quorum.
+    /// Returns whether `nodes` have quorum, counting the witness if one of them holds it.
     #[must_use]
     pub fn has_quorum(&self, nodes: NodeSet, witness_held: bool) -> bool {
         self.tally(nodes, witness_held).has_quorum()
     }
 
-    /// The count that decides [`Self::has_quorum`]: the pending one if it lacks more votes.
+    /// Returns the tally that decides [`Self::has_quorum`], which is the pending one if that lacks
+    /// more votes.
     #[must_use]
     pub fn tally(&self, nodes: NodeSet, witness_held: bool) -> Tally {
         let count = |voters: Voters| voters.tally(nodes, witness_held.then_some(self.witness));
@@ -148,9 +150,11 @@ impl Configuration {
             .unwrap_or(committed)
     }
 
-    /// Whether `nodes` are to arbitrate for the witness: exactly one vote is missing, and the
-    /// witness has it. Nodes that are `forming` a cluster also try a disk without a vote, because
-    /// its copy of the database may have newer votes than they do.
+    /// Returns whether `nodes` must arbitrate for the witness, because its vote is the only one
+    /// missing.
+    ///
+    /// Nodes that are `forming` a cluster also try a disk without a vote, because its copy of the
+    /// database may have newer weights.
     #[must_use]
     pub fn calls_for_witness(&self, nodes: NodeSet, forming: bool) -> bool {
         let has_copy = matches!(self.witness, (Witness::Disk(_), _));
@@ -158,7 +162,8 @@ impl Configuration {
             && (self.has_quorum(nodes, true) || forming && has_copy)
     }
 
-    /// Whether `nodes` could go on as the cluster at best: with any witness, or on forced quorum.
+    /// Returns whether `nodes` could keep quorum in the best case: with the witness, or by
+    /// ForceQuorum.
     #[must_use]
     pub fn may_survive(&self, nodes: NodeSet) -> bool {
         let may =
@@ -166,15 +171,15 @@ impl Configuration {
         may(self.committed) && self.pending.is_none_or(may)
     }
 
-    /// Whether a view of `members` commits an update once `agreed` have agreed to it.
-    /// The pending voters have no say: that update is the one that brings them in.
+    /// Returns whether a view of `members` commits an update that `agreed` have prepared. Pending
+    /// voters do not count, because this is the update that adds them.
     #[must_use]
     pub fn can_commit(&self, members: NodeSet, agreed: NodeSet) -> bool {
         self.committed.can_commit(members, agreed)
     }
 
-    /// Whether a view of `members` may have committed a further update, which none of `unaware`
-    /// has agreed to.
+    /// Returns whether a view of `members` may have committed another update that no node in
+    /// `unaware` has prepared.
     #[must_use]
     pub fn may_commit_without(&self, members: NodeSet, unaware: NodeSet) -> bool {
         let others = members.difference(unaware);
@@ -193,8 +198,8 @@ pub enum Vote {
 }
 
 impl Vote {
-    /// The change of the database that gives this vote or takes it. In a running cluster nothing
-    /// else writes these values.
+    /// Returns the change that grants or removes this vote. In a running cluster nothing else
+    /// writes these values.
     #[must_use]
     pub fn set(self, given: bool) -> HiveChange {
         match self {
@@ -204,8 +209,8 @@ impl Vote {
     }
 }
 
-/// The nodes that have a vote now: by their configured one, unless dynamic quorum has taken it
-/// away, and not before they were members.
+/// Returns the nodes that have a vote now. That excludes nodes without a configured vote, nodes
+/// whose vote dynamic quorum has removed, and nodes that have never been members.
 #[must_use]
 pub fn voters(settings: &Settings) -> NodeSet {
     let votes = |known: &NodeSettings| {
@@ -216,7 +221,7 @@ pub fn voters(settings: &Settings) -> NodeSet {
     nodes.difference(settings.newcomers)
 }
 
-/// Whether the witness has a vote now.
+/// Returns whether the witness has a vote now.
 #[must_use]
 pub fn witness_votes(settings: &Settings) -> bool {
     let follows = settings.dynamic_quorum && settings.dynamic_witness;

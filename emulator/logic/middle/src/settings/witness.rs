@@ -1,11 +1,11 @@
-//! What votes beside the nodes.
+//! The kinds of quorum witness.
 
 use base::DiskId;
 
-/// What votes beside the nodes.
+/// The configured quorum witness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Witness {
-    /// Nothing.
+    /// No witness.
     #[default]
     None,
     /// A clustered disk, held by reservation, with a copy of the database.
@@ -17,10 +17,11 @@ pub enum Witness {
 }
 
 impl Witness {
-    /// The value beside it that says that its resource has failed or is kept offline.
+    /// The hive value that records that the witness resource has failed or is kept offline.
     pub(crate) const FAILED: &str = "WitnessFailed";
 
-    /// The value under the key `Quorum` that names it, with its number; none without a witness.
+    /// Returns the name and number of the witness's value under the key `Quorum`, or `None` without
+    /// a witness.
     #[must_use]
     pub fn value(self, endpoint: u8) -> Option<(&'static str, u32)> {
         match self {
@@ -31,7 +32,7 @@ impl Witness {
         }
     }
 
-    /// Whether it is one file that its holder keeps open: a share, or a blob in a cloud.
+    /// Returns whether the witness is a file that its holder keeps open: a share or a cloud blob.
     #[must_use]
     pub fn is_file(self) -> bool {
         matches!(self, Self::Share | Self::Cloud)

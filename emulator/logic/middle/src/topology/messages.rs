@@ -1,11 +1,11 @@
-//! What the topology manager hears and says.
+//! The inputs and outputs of the topology manager.
 
 use base::{NetworkId, NodeId, Notice};
 use bottom::netft::{Network, Peer};
 
 use crate::database::Change;
 
-/// What the topology manager hears.
+/// An input of the topology manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From database: the settings fact is new.
@@ -29,10 +29,10 @@ pub enum Input {
     Done,
 }
 
-/// What the topology manager says.
+/// An output of the topology manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
-    /// To netft: whom to watch over what.
+    /// To netft: the peers to monitor, and the networks to use.
     Configure {
         peers: Vec<Peer>,
         networks: Vec<Network>,
@@ -40,7 +40,7 @@ pub enum Output {
     /// To rcm: an interface of this node works, or no longer; the flag that IP Address resources
     /// read.
     Interface { network: NetworkId, up: bool },
-    /// To gum: what this node sees of its interfaces.
+    /// To gum: this node's report on its interfaces.
     Propose { changes: Vec<Change> },
     /// To the event log.
     Notice(Notice),

@@ -1,14 +1,13 @@
-//! The topology manager: networks and interfaces of the cluster (TM-1 to TM-7;
+//! The topology manager, which tracks the cluster's networks and interfaces (TM-1 to TM-7;
 //! reference sections 1.3, 6.1 and 9).
 //!
-//! Duty: tell netft whom to watch over which network and with which thresholds; hear from it which
-//! routes work; let all nodes know what each sees of its own interfaces, by global updates and only
-//! where something is wrong, so that every node works out the same states; and pass on to resource
-//! control when an interface fails here, which is what an IP Address resource's health rests on.
+//! It configures netft's peers, networks and thresholds, and learns from netft which routes work.
+//! Each node reports its unhealthy interfaces by global update, so all nodes compute the same
+//! states. The manager tells resource control when a local interface fails, which decides the
+//! health of IP Address resources.
 //!
-//! Reads settings, view, object table and `ready`. Deliberately not done here: asking failed routes
-//! again (netft never stops), choosing among working routes (netft, by metric), validating
-//! administrators' requests for roles and metrics (resource control takes them in).
+//! netft retries failed routes and chooses among working ones. Resource control validates
+//! administrators' changes of roles and metrics.
 
 mod messages;
 mod state;
@@ -32,11 +31,11 @@ use crate::object::{InterfaceRow, StateChange};
 use crate::settings::NetworkRole;
 use crate::{Context, Facts};
 
-/// Routes fail one after the other, and one report speaks for all that do within this time.
-/// Unsourced: a setting of this emulator, asserted nowhere.
+/// The delay that batches route failures into one report. Unsourced: a setting of this emulator,
+/// never asserted.
 const REPORT_AFTER: Duration = Duration::from_millis(100);
-/// Routes that come up do so one by one and may fail again at first: that they work is told later.
-/// Unsourced like the other.
+/// The delay before recovered routes are reported, because they come up one by one and may fail
+/// again. Also unsourced.
 const SETTLED_AFTER: Duration = Duration::from_secs(3);
 
 base::timers! {
@@ -46,7 +45,7 @@ base::timers! {
     }
 }
 
-/// Interfaces that something is wrong with.
+/// The reports of unhealthy interfaces.
 type Rows = BTreeMap<(NodeId, NetworkId), InterfaceRow>;
 
 /// The states of networks and interfaces that are not up, as every member works them out.
@@ -58,8 +57,8 @@ pub struct States {
     pub interfaces: BTreeMap<(NodeId, NetworkId), InterfaceState>,
 }
 
-/// What is not up among the networks that the cluster uses (network and interface state queries,
-/// TM-3).
+/// Returns the networks and interfaces that are not up, among the networks that the cluster uses
+/// (TM-3).
 #[must_use]
 pub fn states(facts: &Facts) -> States {
     let mut states = States::default();
@@ -76,7 +75,7 @@ pub fn states(facts: &Facts) -> States {
             view: members,
             objects: &facts.objects,
         };
-        // Most of the time nobody has anything to report.
+        // Usually no node has reported a problem.
         let mut reports = facts.objects.interfaces.keys();
         let quiet = !reports.any(|(node, on)| on == network && segment.members.contains(*node));
         for node in attached.iter() {
@@ -103,14 +102,14 @@ pub fn states(facts: &Facts) -> States {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Interface {
     linked: bool,
-    /// Addresses work on it, as resource control was told.
+    /// The state that was last reported to resource control.
     works: bool,
     /// Peers whose heartbeats are answered on it.
     routes: NodeSet,
     /// Peers that have ever answered on it. One behind a router is missed only if it is among
     /// them, because two subnets need not be joined at all.
     answered: NodeSet,
-    /// No host outside the cluster answers on it.
+    /// Whether all hosts outside the cluster have stopped answering pings.
     silent: bool,
 }
 
@@ -118,20 +117,20 @@ struct Interface {
 #[derive(Clone, Debug, Default)]
 pub struct Topology {
     interfaces: BTreeMap<NetworkId, Interface>,
-    /// A report is on its way.
+    /// Whether a report is pending.
     proposed: bool,
-    /// What the states below were worked out from.
+    /// The view and the reports from which the states below were computed.
     told: Option<(ViewId, Rows)>,
-    /// States as last told to the event log.
+    /// The states that were last logged.
     networks: BTreeMap<NetworkId, NetworkState>,
     states: BTreeMap<(NodeId, NetworkId), InterfaceState>,
-    /// It was said that no network of the cluster is left.
+    /// Whether the loss of all cluster networks was logged.
     left_over: bool,
     timers: Timers<Timer, { Timer::COUNT }>,
 }
 
 impl Topology {
-    /// The manager of a machine with interfaces on these networks, all of them linked.
+    /// Creates the manager for a machine with linked interfaces on these networks.
     #[must_use]
     pub fn new(interfaces: &[NetworkId]) -> Self {
         let interface = Interface {
@@ -184,7 +183,7 @@ impl Topology {
         });
     }
 
-    /// Looks again soon at what this node has to report.
+    /// Schedules a report, unless one is scheduled or pending.
     fn arm(&mut self, cx: &Context<'_>, after: Duration) {
         if cx.facts.ready && !self.proposed && !self.timers.is_set(Timer::Report) {
             self.timers.set(Timer::Report, cx.now.mono + after);
@@ -211,8 +210,8 @@ impl Topology {
         }
     }
 
-    /// All have agreed on the state of an interface of this node, which may have a link and have
-    /// failed. It says nothing if what they know of the link (`linked`) is out of date.
+    /// Passes the agreed state of a local interface to resource control. An interface with a link
+    /// may still have failed. The state is ignored if its `linked` is out of date.
     fn note_state(
         &mut self,
         network: NetworkId,
@@ -228,7 +227,7 @@ impl Topology {
         }
     }
 
-    /// Says once when no network of the cluster is left.
+    /// Logs the loss of all cluster networks once.
     fn tell_left_over(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let event = self.left_over(cx);
         let known = std::mem::replace(&mut self.left_over, event.is_some());
@@ -237,8 +236,8 @@ impl Topology {
         }
     }
 
-    /// What is wrong with the interfaces that are left, if no network of the cluster is (events
-    /// 1553, 1554 and 1569).
+    /// Returns the event to log if no interface on a cluster network has a link (1553, 1554 or
+    /// 1569).
     fn left_over(&self, cx: &Context<'_>) -> Option<ServiceEvent> {
         let networks = &cx.facts.settings.networks;
         let mut left = self.interfaces.iter().filter(|(_, it)| it.linked);
@@ -264,7 +263,7 @@ impl Topology {
         }
     }
 
-    /// All networks, with the members of the view that are attached.
+    /// Iterates over all networks with their attached members.
     fn segments<'a>(cx: &Context<'a>) -> impl Iterator<Item = Segment<'a>> {
         let (settings, objects) = (&cx.facts.settings, &*cx.facts.objects);
         let view = cx.facts.view.as_ref();
@@ -277,8 +276,8 @@ impl Topology {
         })
     }
 
-    /// Proposes what the others do not know yet. Who is not reached at all is lost, or this node
-    /// is: the next view says so.
+    /// Proposes this node's changed interface reports. A peer that is unreachable on all networks
+    /// is left to the next regroup.
     fn report(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         if !cx.facts.ready || self.proposed {
             return;
@@ -320,13 +319,13 @@ impl Topology {
         }
     }
 
-    /// Tells the event log what has changed.
+    /// Logs the changed states of networks and interfaces.
     fn tell(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = cx.facts.view.as_ref().filter(|_| cx.facts.ready) else {
             return;
         };
         let rows = &cx.facts.objects.interfaces;
-        // Most updates are about something else.
+        // Most updates do not concern interfaces.
         if matches!(&self.told, Some((of, known)) if *of == view.id && known == rows) {
             return;
         }
@@ -357,7 +356,7 @@ impl Topology {
     }
 }
 
-/// Whether the cluster's own traffic may use a network.
+/// Returns whether cluster traffic may use a network.
 fn is_used(cx: &Context<'_>, network: NetworkId) -> bool {
     let known = cx.facts.settings.networks.get(&network);
     known.is_some_and(|it| it.role != NetworkRole::None)

@@ -1,11 +1,11 @@
-//! States of interfaces and networks, worked out by every node alike from what all have reported
-//! (reference section 1.3; events 1127, 1129 and 1130, section 9).
+//! Computes the states of interfaces and networks from all members' reports, identically on every
+//! node (reference section 1.3; events 1127, 1129 and 1130, section 9).
 
 use base::{InterfaceState, NetworkId, NetworkState, NodeId, NodeSet};
 
 use crate::object::{InterfaceRow, ObjectTable};
 
-/// One network of a view: who is attached, and what they report.
+/// One network in a view, with its attached members and their reports.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Segment<'a> {
     pub(super) network: NetworkId,
@@ -26,19 +26,21 @@ impl Segment<'_> {
         linked.filter(|node| self.row(*node).linked).collect()
     }
 
-    /// Whether two nodes with a link reach each other.
+    /// Returns whether two nodes with a link reach each other.
     fn are_joined(self, a: NodeId, b: NodeId) -> bool {
         let misses = |from, to| self.row(from).unreached.contains(to);
         !misses(a, b) && !misses(b, a)
     }
 
-    /// Whether the cluster has two members, and only a router leads from here to the other.
+    /// Returns whether the cluster has two members and only one is attached to this network.
     pub(super) fn is_routed_pair(self) -> bool {
         self.view.len() == 2 && self.members.len() == 1
     }
 
-    /// The state of one node's interface (section 13). Two nodes on one subnet that lose each other
-    /// ping outside hosts to find the broken side. Across a router nobody can tell: both fail.
+    /// Returns the state of a node's interface (section 13).
+    ///
+    /// Two nodes on one subnet that lose each other ping outside hosts to find the broken side.
+    /// Across a router the side cannot be determined, so both interfaces fail.
     pub(super) fn interface(self, node: NodeId) -> InterfaceState {
         self.interface_among(node, self.linked())
     }
@@ -63,7 +65,7 @@ impl Segment<'_> {
         self.is_routed_pair() && !self.row(node).unreached.intersection(self.view).is_empty()
     }
 
-    /// The state of the network.
+    /// Returns the state of the network.
     pub(super) fn network(self) -> NetworkState {
         let linked = self.linked();
         let works = |node: NodeId| self.interface_among(node, linked) == InterfaceState::Up;

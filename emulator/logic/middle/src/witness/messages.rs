@@ -6,25 +6,26 @@ use bottom::{clusdisk, share};
 use crate::database::{Input as DatabaseInput, Update};
 use crate::settings::votes::WitnessId;
 
-/// How far this node has the witness.
+/// The state of this node's access to the witness.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum State {
-    /// It does not have it.
+    /// The node does not hold the witness.
     #[default]
     Free,
-    /// It arbitrates for the reservation or the lock.
+    /// The node arbitrates for the reservation or the lock.
     Acquiring,
-    /// It has the disk, and compares the copy of the database there with its own replica.
+    /// The node holds the disk, and compares the copy of the database there with its own replica.
     Reconciling,
-    /// It has the witness, and its replica is at least as new as the witness knows.
+    /// The node holds the witness, and its replica is at least as new as the witness's.
     Held,
-    /// It has the disk, but the copy there cannot be read or written, so the disk has no vote.
+    /// The node holds the disk, but the copy there cannot be read or written, so the disk has no
+    /// vote.
     Unusable,
-    /// It gives the disk back, and has it until the disk answers.
+    /// The node is releasing the disk, and holds it until the disk confirms.
     Releasing,
 }
 
-/// What this node has the witness for. The latest claim replaces an earlier one.
+/// The purpose for which this node holds the witness. A new claim replaces the previous one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Claim {
     /// The witness resource of the core group, which releases it when it goes offline.
@@ -35,19 +36,19 @@ pub enum Claim {
     OpenView,
 }
 
-/// What the witness manager publishes.
+/// The published state of the witness manager.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Status {
     /// The witness that the other fields are about.
     pub id: WitnessId,
-    /// How far this node has it.
+    /// The state of this node's access.
     pub state: State,
-    /// What for; none once it is given up.
+    /// The purpose, or `None` after a release.
     pub claim: Option<Claim>,
 }
 
 impl Status {
-    /// Whether this node holds the witness with its vote.
+    /// Returns whether this node holds the witness with its vote.
     #[must_use]
     pub fn is_held(&self) -> bool {
         matches!(
@@ -56,7 +57,7 @@ impl Status {
         )
     }
 
-    /// Whether this node has the device for a view, and no resource has taken it over.
+    /// Returns whether this node holds the device for a view, and no resource has taken it over.
     #[must_use]
     pub fn is_kept_for_view(&self) -> bool {
         let has_device = matches!(
@@ -71,24 +72,25 @@ impl Status {
     }
 }
 
-/// What happened to the witness at this node.
+/// A change of this node's access to the witness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// It is held, or is confirmed to be. `Reconciled` follows.
+    /// The witness was acquired, or is confirmed as held. `Reconciled` follows.
     Acquired,
-    /// The local replica has `tag`, and is at least as new as the witness knows.
+    /// The local replica has `tag`, and is at least as new as the witness's.
     Reconciled { tag: PaxosTag },
-    /// Another node has it, it knows a newer configuration, or it is `unreachable`.
+    /// Another node holds the witness, or the witness records a newer configuration, or it is
+    /// `unreachable`.
     NotAcquired { unreachable: bool },
     /// The reservation of the disk is gone.
     ReservationLost,
     /// The lock on the share is gone, or the copy on the disk cannot be read or written.
     Failed,
-    /// It was given back.
+    /// The witness was released.
     Released,
 }
 
-/// What the witness manager hears.
+/// An input of the witness manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// From the router: the settings may name another witness.
@@ -123,10 +125,10 @@ pub enum Input {
     CopyFailed,
 }
 
-/// What the witness manager says.
+/// An output of the witness manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
-    /// To the facts, before the events that it makes true.
+    /// To the facts, before the events that depend on it.
     Publish(Status),
     /// To quorum and rcm.
     Event(Event),

@@ -1,12 +1,13 @@
-//! The witness manager: acquires and releases the witness of this node (QRM-3 to QRM-5, DM-8).
+//! The witness manager, which acquires and releases the witness on this node (QRM-3 to QRM-5,
+//! DM-8).
 //!
-//! Duty: be the only one to reserve the witness disk or lock the share, and give every other
-//! manager one account of who has it. Quorum claims it for its vote, and the witness resource of
-//! the core group for as long as it is online. A witness that only a view has claimed is released
-//! when the core group goes to another member, whose resource then takes it.
+//! No other manager reserves the witness disk or locks the share, so all see one state. The quorum
+//! manager claims the witness for its vote, and the core group's witness resource claims it while
+//! it is online. A witness that only a view has claimed is released when the core group moves to
+//! another member, whose resource then acquires it.
 //!
-//! Publishes [`Status`]. Deliberately not done here: when the vote is needed (quorum), what the
-//! copy of the database holds (database), and moving the core group to the holder (rcm).
+//! The manager publishes [`Status`]. The database manager handles the copy on the witness, and rcm
+//! moves the core group to the holder.
 
 mod messages;
 #[cfg(test)]
@@ -58,7 +59,7 @@ impl WitnessManager {
         self.ask(clusdisk::Request::Arbitrate { for_quorum }, of_share, out);
     }
 
-    /// Drops the claim and has the device released. A disk reports when it is.
+    /// Drops the claim and requests the release of the device. A disk confirms later.
     fn give_up(&mut self, state: State, out: &mut Outbox<Output>) {
         self.set(state, None, out);
         self.ask(clusdisk::Request::Release, share::Input::Release, out);
@@ -73,7 +74,8 @@ impl WitnessManager {
         }
     }
 
-    /// The witness knows a newer configuration, so its vote is not this node's to use.
+    /// Releases a witness that records a newer configuration, because this node may not use its
+    /// vote.
     fn outdated(&mut self, out: &mut Outbox<Output>) {
         self.give_up(State::Free, out);
         let event = ServiceEvent::ConfigurationOutdated;
@@ -92,8 +94,8 @@ impl WitnessManager {
         }
     }
 
-    /// Whether the witness was claimed for a view that has been replaced by one that opened without
-    /// it. The owner of the core group needs it then.
+    /// Returns whether the witness was claimed for a view whose successor has opened without it.
+    /// The owner of the core group then needs the witness.
     fn comes_too_late(&self, cx: &Context<'_>) -> bool {
         self.status.claim == Some(Claim::OpeningView) && cx.facts.ready && !owns_core_group(cx)
     }
@@ -107,7 +109,8 @@ impl WitnessManager {
         use clusdisk::Report;
         let (is_transfer, disk, report) = (report.is_transfer(), report.disk, report.report);
         match report {
-            // Also of a disk that has been the witness: database waits for each answer.
+            // This includes a former witness disk, because the database manager awaits every
+            // completion.
             _ if is_transfer => {
                 out.push(Output::Database(DatabaseInput::WitnessReport {
                     disk,
@@ -115,7 +118,7 @@ impl WitnessManager {
                 }));
             }
             _ if self.status.id.0 != Witness::Disk(disk) => {}
-            // The answer to an earlier request, which the release overtakes.
+            // This answers a request from before the release.
             Report::Held if self.status.state == State::Releasing => {}
             Report::Held if self.comes_too_late(cx) => self.release(out),
             Report::Held => {
@@ -130,12 +133,12 @@ impl WitnessManager {
                 out.push(Output::Database(DatabaseInput::WitnessReleased));
             }
             Report::Released => {
-                // A claim that came after the release waits behind it.
+                // A claim that was made after the release is still pending.
                 let state = self.status.claim.map_or(State::Free, |_| State::Acquiring);
                 self.report(state, Event::Released, out);
                 out.push(Output::Database(DatabaseInput::WitnessReleased));
             }
-            // The rest is about the volume on the disk.
+            // Other reports concern the volume on the disk.
             _ => {}
         }
     }
@@ -167,8 +170,8 @@ fn owns_core_group(cx: &Context<'_>) -> bool {
     cx.facts.objects.core_owner() == Some(cx.facts.me)
 }
 
-/// Whether an update gives the core group to another member. One of an earlier view may name a node
-/// that is gone.
+/// Returns whether an update gives the core group to another member. An update from an earlier view
+/// may name a node that has left.
 fn moves_core_group_away(cx: &Context<'_>, update: &Update) -> bool {
     let others = cx.facts.members().without(cx.facts.me);
     update.changes.iter().any(|change| match change {
