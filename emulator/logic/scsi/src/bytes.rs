@@ -1,27 +1,27 @@
-//! Big-endian fields read and written without ever running off the end.
+//! Bounds-checked reads of big-endian fields.
 
-/// Bytes from outside that do not hold what they should.
+/// The error for a malformed structure received from another party.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{what} is malformed: {why}")]
 pub struct Malformed {
-    /// Which structure was being read.
+    /// The name of the structure.
     pub what: &'static str,
-    /// What is wrong with it.
+    /// The defect.
     pub why: &'static str,
 }
 
-/// The 16-bit field at `at`; a field that lies beyond the end reads as zero, as SPC wants for a
+/// Reads the 16-bit field at `at`. A field beyond the end reads as zero, as SPC requires for a
 /// structure that is shorter than its newest definition.
 pub fn be16(bytes: &[u8], at: usize) -> u16 {
     u16::from_be_bytes(array(bytes, at))
 }
 
-/// The 32-bit field at `at`; zero beyond the end.
+/// Reads the 32-bit field at `at`, or zero beyond the end.
 pub fn be32(bytes: &[u8], at: usize) -> u32 {
     u32::from_be_bytes(array(bytes, at))
 }
 
-/// The 64-bit field at `at`; zero beyond the end.
+/// Reads the 64-bit field at `at`, or zero beyond the end.
 pub fn be64(bytes: &[u8], at: usize) -> u64 {
     u64::from_be_bytes(array(bytes, at))
 }

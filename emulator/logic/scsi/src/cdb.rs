@@ -10,7 +10,7 @@ pub struct Cdb {
 }
 
 impl Cdb {
-    /// A block of `length` bytes (at most 16) that starts with `opcode` and is zero beyond.
+    /// Creates a zeroed block of `length` bytes (at most 16) that starts with `opcode`.
     pub fn new(opcode: u8, length: u8) -> Self {
         assert!(length <= 16, "no command here is longer than 16 bytes");
         let mut bytes = [0; 16];
@@ -24,7 +24,7 @@ impl Cdb {
         self
     }
 
-    /// The bytes as they go on the wire.
+    /// Returns the encoded block.
     pub fn as_bytes(&self) -> &[u8] {
         &self.bytes[..usize::from(self.length)]
     }

@@ -6,36 +6,36 @@ use crate::bytes::{Malformed, be32, be64};
 use crate::cdb::{Cdb, opcode};
 use crate::pr;
 
-/// A command, typed. [`Command::cdb`] and [`Command::data_out`] are what goes on the wire.
+/// A SCSI command. [`Command::cdb`] and [`Command::data_out`] encode it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Command {
-    /// Is the unit there, and is anything pending for this nexus?
+    /// TEST UNIT READY, which also reports a pending unit attention.
     TestUnitReady,
-    /// Standard data, or a vital product data page.
+    /// INQUIRY for standard data or a vital product data page.
     Inquiry {
         /// The page; absent for standard data.
         page: Option<u8>,
     },
-    /// All units of the target.
+    /// REPORT LUNS.
     ReportLuns,
-    /// Block count and size; read the answer with [`Capacity::parse`].
+    /// READ CAPACITY(16). Parse the response with [`Capacity::parse`].
     ReadCapacity16,
     /// READ(16).
     Read {
         /// First block.
         lba: u64,
-        /// How many blocks.
+        /// The number of blocks.
         blocks: u32,
-        /// How long a block is, in bytes: what the initiator expects back is counted in bytes.
+        /// The block size in bytes, from which the expected transfer length is computed.
         block_bytes: u32,
     },
     /// WRITE(16).
     Write {
         /// First block.
         lba: u64,
-        /// How many blocks `data` is.
+        /// The number of blocks in `data`.
         blocks: u32,
-        /// What to write.
+        /// The data to write.
         data: Vec<u8>,
         /// Force unit access: durable before GOOD.
         fua: bool,
@@ -53,11 +53,12 @@ pub enum Command {
     Release6,
 }
 
-/// Room for answers whose length is not known before: all but the largest READ FULL STATUS.
+/// The allocation length for responses of unknown size. Only the largest READ FULL STATUS exceeds
+/// it.
 const ALLOCATION: u16 = 8192;
 
 impl Command {
-    /// The command descriptor block.
+    /// Returns the command descriptor block.
     pub fn cdb(&self) -> Cdb {
         match self {
             Self::TestUnitReady => Cdb::new(opcode::TEST_UNIT_READY, 6),
@@ -80,7 +81,7 @@ impl Command {
         }
     }
 
-    /// The data that goes with it; empty for most.
+    /// Returns the Data-Out buffer, which is empty for most commands.
     pub fn data_out(&self) -> Cow<'_, [u8]> {
         match self {
             Self::Write { data, .. } => Cow::Borrowed(data),
@@ -89,7 +90,7 @@ impl Command {
         }
     }
 
-    /// How many bytes may come back at most.
+    /// Returns the largest number of bytes that the response may have.
     pub fn data_in_bytes_max(&self) -> u32 {
         match self {
             Self::Inquiry { .. } => 255,
@@ -118,17 +119,17 @@ fn medium(code: u8, flags: u8, lba: u64, blocks: u32) -> Cdb {
         .with(10, &blocks.to_be_bytes())
 }
 
-/// What READ CAPACITY(16) tells.
+/// The response to READ CAPACITY(16).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Capacity {
-    /// How many blocks the unit has.
+    /// The number of blocks.
     pub blocks: u64,
-    /// How long one is, in bytes.
+    /// The block size in bytes.
     pub block_bytes: u32,
 }
 
 impl Capacity {
-    /// Reads the answer.
+    /// Parses the response.
     pub fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
         if bytes.len() < 12 {
             return Err(Malformed {

@@ -1,4 +1,4 @@
-//! The names that initiators, targets and units go by (SPC-4 TransportIDs; RFC 7143).
+//! The identifiers of initiators, targets and logical units (SPC-4 TransportIDs; RFC 7143).
 
 use std::fmt;
 
@@ -19,8 +19,8 @@ impl fmt::Debug for Isid {
     }
 }
 
-/// An initiator port: iSCSI name and ISID. Registrations belong to it, together with the target
-/// port that it came in by, and not to a session or connection.
+/// An initiator port: an iSCSI name and an ISID. A registration belongs to the pair of initiator
+/// port and target port, not to a session or connection.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct InitiatorPort {
     /// The iSCSI name, such as `iqn.2024-01.example:node-1`.
@@ -30,7 +30,7 @@ pub struct InitiatorPort {
 }
 
 impl InitiatorPort {
-    /// A port of the initiator `name`.
+    /// Creates a port of the initiator `name`.
     pub fn new(name: impl Into<String>, isid: Isid) -> Self {
         Self {
             name: name.into(),
@@ -60,8 +60,8 @@ impl fmt::Display for TargetPort {
     }
 }
 
-/// An I_T nexus as its target numbers it: one initiator port at one target port. The number
-/// stays the same when that initiator port comes back.
+/// The target's number for an I_T nexus, which is one initiator port at one target port. The number
+/// stays the same when the initiator port reconnects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NexusId(pub u32);
 
@@ -70,8 +70,8 @@ pub struct NexusId(pub u32);
 pub struct Lun(pub u16);
 
 impl Lun {
-    /// The eight bytes of single-level addressing (SAM-5 4.7): peripheral device addressing up
-    /// to 255, flat space addressing up to 16383.
+    /// Encodes the number by single-level addressing (SAM-5 4.7): peripheral device addressing up
+    /// to 255, and flat space addressing up to 16383.
     pub fn to_bytes(self) -> [u8; 8] {
         let [high, low] = self.0.to_be_bytes();
         let first = if self.0 < 256 {
@@ -82,7 +82,7 @@ impl Lun {
         [first, low, 0, 0, 0, 0, 0, 0]
     }
 
-    /// The number in eight bytes of single-level addressing; `None` for every other method.
+    /// Decodes single-level addressing. Returns `None` for any other method.
     pub fn from_bytes(bytes: [u8; 8]) -> Option<Self> {
         let [first, second, rest @ ..] = bytes;
         if rest != [0; 6] {
@@ -113,7 +113,7 @@ pub struct TransportId {
 /// Why bytes are not an iSCSI TransportID.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TransportIdError {
-    /// The TransportID ends before its own length says so.
+    /// The TransportID is shorter than its length field.
     #[error("the TransportID ends before its own length says so")]
     Truncated,
     /// The TransportID is not for iSCSI or its format is reserved.
@@ -132,7 +132,7 @@ const NAME_LENGTH_MAX: usize = 223;
 const SEPARATOR: &str = ",i,0x";
 
 impl TransportId {
-    /// The bytes, zero padded (SPC-4, TransportID).
+    /// Encodes the TransportID, padded with zeros (SPC-4).
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = vec![if self.isid.is_some() { 0x45 } else { 0x05 }, 0, 0, 0];
         bytes.extend(self.name.as_bytes());
@@ -146,7 +146,7 @@ impl TransportId {
         bytes
     }
 
-    /// Reads the TransportID at the front of `bytes`, and says how many bytes it takes.
+    /// Parses the TransportID at the front of `bytes`, and returns it with its length in bytes.
     pub fn parse(bytes: &[u8]) -> Result<(Self, usize), TransportIdError> {
         let Some((&[format, _, high, low], rest)) = bytes.split_first_chunk() else {
             return Err(TransportIdError::Truncated);
@@ -197,7 +197,7 @@ impl From<&InitiatorPort> for TransportId {
     }
 }
 
-/// Twelve hexadecimal digits of either case.
+/// Parses an ISID of twelve hexadecimal digits in either case.
 fn parse_isid(digits: &str) -> Option<Isid> {
     if digits.len() != 12 || !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
         return None;

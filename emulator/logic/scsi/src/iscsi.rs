@@ -1,7 +1,8 @@
-//! iSCSI without sockets: PDUs, login and session machines of both ends (RFC 7143).
+//! iSCSI without sockets: PDUs, and the login and session state machines of both ends (RFC 7143).
 //!
-//! Bytes go in, bytes and events come out. One connection a session (MaxConnections = 1), error
-//! recovery level 0: what is lost is lost with its connection, and the initiator logs in again.
+//! The caller passes in received bytes and gets bytes to send and events. A session has one
+//! connection (MaxConnections = 1) and error recovery level 0, so after an error the initiator logs
+//! in again.
 
 pub mod chap;
 pub mod frame;

@@ -1,9 +1,9 @@
-//! SCSI as bytes and types: commands, outcomes, sense data, reservation parameter lists, and the
-//! names that initiators and targets go by.
+//! The types and encodings of SCSI and iSCSI: commands, results, sense data, reservation parameter
+//! lists and identifiers. Start reading at [`Command`] and [`Outcome`].
 //!
-//! Serves DISK-1 and DISK-2 by SPC-4 (PERSISTENT RESERVE IN and OUT) and RFC 7143.
-//! Not done here: deciding anything. What a logical unit answers is `target`; when a node
-//! sends what is the cluster disk driver.
+//! Serves DISK-1 and DISK-2 by SPC-4 (PERSISTENT RESERVE IN and OUT) and RFC 7143. The `target`
+//! crate implements a logical unit's behaviour, and the cluster disk driver decides which commands
+//! a node sends.
 
 mod bytes;
 pub mod cdb;

@@ -1,4 +1,4 @@
-//! What became of a command, as its sender sees it.
+//! The result of a command, as its initiator sees it.
 
 use crate::sense::Sense;
 
@@ -6,24 +6,24 @@ use crate::sense::Sense;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Status {
-    /// Done as asked.
+    /// The command succeeded.
     Good = 0x00,
-    /// Not done, or done with something to say: sense data follows.
+    /// The command failed or has a condition to report. Sense data follows.
     CheckCondition = 0x02,
-    /// COMPARE AND the like: condition met (PRE-FETCH: all blocks fit the cache).
+    /// A condition was met; for PRE-FETCH, all blocks fit in the cache.
     ConditionMet = 0x04,
     /// Try again later.
     Busy = 0x08,
-    /// Another nexus' reservation stands in the way. No sense data, nothing touched.
+    /// Another nexus holds a conflicting reservation. There is no sense data and no effect.
     ReservationConflict = 0x18,
     /// The unit's queue is full.
     TaskSetFull = 0x28,
-    /// Aborted on behalf of another nexus, and the unit was told to say so (TAS = 1).
+    /// Another nexus aborted the command, and the unit is set to report that (TAS = 1).
     TaskAborted = 0x40,
 }
 
 impl Status {
-    /// The status for a byte from the wire.
+    /// Decodes a status byte.
     pub fn from_byte(byte: u8) -> Option<Self> {
         Some(match byte {
             0x00 => Self::Good,
@@ -38,10 +38,10 @@ impl Status {
     }
 }
 
-/// What became of a command: exactly one of these for each command sent.
+/// The result of a command. Each command sent has exactly one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// Done; the data that came back, empty for commands that return none.
+    /// The command succeeded, with its data if it returns any.
     Good(Vec<u8>),
     /// Refused because of a reservation. Nothing was transferred or changed.
     ReservationConflict,
@@ -53,11 +53,11 @@ pub enum Outcome {
     TaskSetFull,
     /// Aborted on behalf of another nexus. It may or may not have been carried out.
     TaskAborted,
-    /// No answer came and none will: the path is gone. It may or may not have been carried out.
+    /// The path was lost before a response arrived. The command may or may not have run.
     PathLost,
 }
 
-/// For people, as the end of a sentence.
+/// Formats the result as the last clause of an error message.
 impl std::fmt::Display for Outcome {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
@@ -73,8 +73,8 @@ impl std::fmt::Display for Outcome {
 }
 
 impl Outcome {
-    /// The outcome that a status with its sense and data stands for. A CHECK CONDITION without
-    /// sense data is reported as an aborted command, because nothing better is known of it.
+    /// Builds the result from a status, sense data and data. CHECK CONDITION without sense data is
+    /// reported as an aborted command.
     pub fn from_parts(status: Status, sense: Option<Sense>, data_in: Vec<u8>) -> Self {
         match status {
             Status::Good | Status::ConditionMet => Self::Good(data_in),
@@ -86,7 +86,7 @@ impl Outcome {
         }
     }
 
-    /// The data, if the command was done.
+    /// Returns the data if the command succeeded.
     pub fn good(&self) -> Option<&[u8]> {
         match self {
             Self::Good(data) => Some(data),
@@ -94,13 +94,12 @@ impl Outcome {
         }
     }
 
-    /// Whether this only reports that something happened before the command, which was not
-    /// looked at: send it again.
+    /// Returns whether this is a unit attention. The command did not run and should be retried.
     pub fn is_unit_attention(&self) -> bool {
         matches!(self, Self::CheckCondition(sense) if sense.is_unit_attention())
     }
 
-    /// Whether the unit does not know the command at all.
+    /// Returns whether the unit does not support the operation code.
     pub fn is_invalid_operation(&self) -> bool {
         let unknown = crate::sense::asc::INVALID_OPERATION_CODE;
         matches!(self, Self::CheckCondition(sense) if sense.additional == unknown)

@@ -2,7 +2,7 @@
 
 use crate::bytes::{Malformed, be32, be64};
 
-/// The general kind of trouble (SPC-4 table 48).
+/// The general class of an error (SPC-4 table 48).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 #[expect(missing_docs, reason = "the standard's own names")]
@@ -26,7 +26,7 @@ pub enum SenseKey {
 }
 
 impl SenseKey {
-    /// The key in the low four bits of `byte`.
+    /// Decodes the key in the low four bits of `byte`.
     pub fn from_bits(byte: u8) -> Self {
         const ALL: [SenseKey; 16] = [
             SenseKey::NoSense,
@@ -60,7 +60,7 @@ impl std::fmt::Debug for Additional {
     }
 }
 
-/// The name of the code, and its numbers.
+/// Formats the code's name and numbers.
 impl std::fmt::Display for Additional {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if let Some(name) = asc::name(*self) {
@@ -73,11 +73,11 @@ impl std::fmt::Display for Additional {
 /// Why a command ended in CHECK CONDITION.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sense {
-    /// The general kind of trouble.
+    /// The general class of the error.
     pub key: SenseKey,
-    /// The exact trouble.
+    /// The specific error.
     pub additional: Additional,
-    /// A block address or another number that belongs to the trouble.
+    /// The INFORMATION field, usually a block address.
     pub information: Option<u64>,
     /// The three bytes of sense key specific data, SKSV bit included.
     pub specific: Option<[u8; 3]>,
@@ -87,7 +87,7 @@ impl Sense {
     /// A CHECK CONDITION that came without sense data.
     pub const UNKNOWN: Self = Self::new(SenseKey::AbortedCommand, asc::NO_ADDITIONAL);
 
-    /// Sense without information or sense key specific data.
+    /// Creates sense data without the optional fields.
     pub const fn new(key: SenseKey, additional: Additional) -> Self {
         Self {
             key,
@@ -97,29 +97,29 @@ impl Sense {
         }
     }
 
-    /// The command or its parameters are wrong.
+    /// Creates ILLEGAL REQUEST sense data.
     pub const fn illegal(additional: Additional) -> Self {
         Self::new(SenseKey::IllegalRequest, additional)
     }
 
-    /// Something happened before the command, which was not looked at.
+    /// Creates UNIT ATTENTION sense data.
     pub const fn attention(additional: Additional) -> Self {
         Self::new(SenseKey::UnitAttention, additional)
     }
 
-    /// The same with a number that belongs to the trouble.
+    /// Sets the INFORMATION field.
     pub const fn with_information(mut self, information: u64) -> Self {
         self.information = Some(information);
         self
     }
 
-    /// Whether this reports an event rather than trouble with the command.
+    /// Returns whether this is a unit attention, which reports an earlier event.
     pub fn is_unit_attention(&self) -> bool {
         self.key == SenseKey::UnitAttention
     }
 
-    /// 18 bytes of fixed format. Information that needs more than 32 bits is left out there, as
-    /// SPC-4 4.5.3 asks by way of the VALID bit.
+    /// Encodes the 18 bytes of fixed format. Information that exceeds 32 bits is omitted and VALID
+    /// is clear, as SPC-4 4.5.3 requires.
     pub fn to_fixed(&self) -> [u8; 18] {
         let mut bytes = [0; 18];
         bytes[0] = 0x70;
@@ -135,7 +135,7 @@ impl Sense {
         bytes
     }
 
-    /// Descriptor format: information and sense key specific descriptors as needed.
+    /// Encodes descriptor format, with the information and sense key specific descriptors if set.
     pub fn to_descriptor(&self) -> Vec<u8> {
         let mut bytes = vec![
             0x72,
@@ -158,7 +158,7 @@ impl Sense {
         bytes
     }
 
-    /// Reads either format.
+    /// Parses fixed or descriptor format.
     pub fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
         let byte = |at: usize| bytes.get(at).copied().unwrap_or(0);
         match byte(0) & 0x7f {
@@ -184,7 +184,7 @@ impl Sense {
     }
 }
 
-/// The first descriptor of `kind`, its two header bytes included.
+/// Returns the first descriptor of `kind`, including its two header bytes.
 fn descriptor(bytes: &[u8], kind: u8) -> Option<&[u8]> {
     let mut rest = bytes.get(8..)?;
     while let [this, length, ..] = rest {
@@ -206,7 +206,7 @@ pub mod asc {
             $(#[doc = concat!("ASC ", stringify!($code), ", ASCQ ", stringify!($qualifier), ".")]
             pub const $name: Additional = Additional($code, $qualifier);)*
 
-            /// What a code is called here.
+            /// Returns the name of a code.
             pub(super) fn name(code: Additional) -> Option<&'static str> {
                 match code {
                     $(Additional($code, $qualifier) => Some(stringify!($name)),)*

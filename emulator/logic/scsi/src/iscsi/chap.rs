@@ -1,10 +1,10 @@
-//! CHAP (RFC 7143 12.1.3, RFC 1994) with MD5, which every iSCSI end must have, and with SHA-256,
-//! which is registered beside it (IANA, PPP authentication algorithms, number 7).
+//! CHAP (RFC 7143 12.1.3, RFC 1994) with MD5, which iSCSI requires, and with SHA-256 (IANA, PPP
+//! authentication algorithms, number 7).
 
 use md5::{Digest, Md5};
 use sha2::Sha256;
 
-/// Who one is and what proves it.
+/// A CHAP name and secret.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Credentials {
     /// CHAP_N.
@@ -22,24 +22,24 @@ impl std::fmt::Debug for Credentials {
     }
 }
 
-/// How long a challenge is that we make.
+/// The length in bytes of the challenges that we send.
 pub const CHALLENGE_BYTES: usize = 16;
 
-/// What a response is made with.
+/// The hash algorithm of a CHAP response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Algorithm {
-    /// 5.
+    /// MD5, number 5.
     Md5,
-    /// 7.
+    /// SHA-256, number 7.
     Sha256,
 }
 
 impl Algorithm {
-    /// What our initiator offers in CHAP_A: a target that stumbles over numbers it does not know,
-    /// as tgt does, takes this one.
+    /// Our initiator's CHAP_A. It offers only MD5, because some targets, such as tgt, fail on
+    /// unknown numbers.
     pub const OFFER: &str = "5";
 
-    /// The number that names it in CHAP_A.
+    /// Returns the algorithm's number in CHAP_A.
     pub const fn number(self) -> &'static str {
         match self {
             Self::Md5 => "5",
@@ -47,18 +47,18 @@ impl Algorithm {
         }
     }
 
-    /// The algorithm with this number.
+    /// Returns the algorithm with this number.
     pub fn from_number(number: &str) -> Option<Self> {
         let known = [Self::Sha256, Self::Md5];
         known.into_iter().find(|it| it.number() == number)
     }
 
-    /// The first one of a list that we know: the list is in the order of its sender's preference.
+    /// Returns the first known algorithm of an offer, which is in the sender's order of preference.
     pub fn choose(offer: &str) -> Option<Self> {
         offer.split(',').find_map(Self::from_number)
     }
 
-    /// The response to a challenge.
+    /// Computes the response to a challenge.
     pub fn response(self, identifier: u8, secret: &str, challenge: &[u8]) -> Vec<u8> {
         let parts = [&[identifier], secret.as_bytes(), challenge];
         match self {
@@ -74,7 +74,7 @@ fn digest<D: Digest>(parts: [&[u8]; 3]) -> Vec<u8> {
     digest.finalize().to_vec()
 }
 
-/// Whether two responses are equal, in time that does not tell where they differ.
+/// Compares two responses in constant time.
 pub fn is_equal(one: &[u8], other: &[u8]) -> bool {
     one.len() == other.len() && one.iter().zip(other).fold(0, |all, (a, b)| all | (a ^ b)) == 0
 }

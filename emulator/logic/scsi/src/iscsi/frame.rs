@@ -1,4 +1,4 @@
-//! Cutting a byte stream into PDUs and putting PDUs into one, with digests.
+//! Splits a byte stream into PDUs and encodes PDUs, with digests.
 
 use super::pdu::{HEADER_BYTES, Header};
 
@@ -11,18 +11,18 @@ pub struct Framing {
     pub data_digest: bool,
 }
 
-/// A PDU as it stands in the stream.
+/// A PDU in the receive buffer.
 #[derive(Debug, Clone, Copy)]
 pub struct Frame<'a> {
     /// The basic header segment.
     pub header: Header,
     /// The data segment without padding.
     pub data: &'a [u8],
-    /// How many bytes of the stream it takes.
+    /// The PDU's total length in the stream, in bytes.
     pub length: usize,
 }
 
-/// Why a stream cannot be cut further.
+/// An error that ends the parsing of a stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
     /// The header digest is wrong, so nothing in the header can be trusted.
@@ -31,24 +31,24 @@ pub enum FrameError {
     /// The data digest is wrong.
     #[error("the data digest of a PDU is wrong")]
     DataDigest(Header),
-    /// The data segment is longer than the receiver said it takes.
+    /// The data segment exceeds the receiver's MaxRecvDataSegmentLength.
     #[error("the data segment is longer than the receiver said it takes")]
     TooLong(Header),
 }
 
-/// What cutting found.
+/// The result of [`Framing::cut`].
 #[derive(Debug, Clone, Copy)]
 pub enum Cut<'a> {
     /// A whole PDU at the front.
     Frame(Frame<'a>),
-    /// So many bytes, from the front, are needed before it can be said more.
+    /// The PDU is incomplete. At least this many bytes are needed in total.
     Need(usize),
 }
 
 const DIGEST: usize = 4;
 
 impl Framing {
-    /// The PDU at the front of `bytes`, whose data segment may be `data_max` long.
+    /// Parses the PDU at the front of `bytes`. Its data segment may have at most `data_max` bytes.
     pub fn cut<'a>(&self, bytes: &'a [u8], data_max: usize) -> Result<Cut<'a>, FrameError> {
         let Some(header) = bytes.first_chunk::<HEADER_BYTES>() else {
             return Ok(Cut::Need(HEADER_BYTES));
@@ -82,12 +82,12 @@ impl Framing {
         }))
     }
 
-    /// How many bytes stand between a header and its data.
+    /// Returns the number of bytes between a header and its data.
     pub fn gap(&self) -> usize {
         if self.header_digest { DIGEST } else { 0 }
     }
 
-    /// How many bytes a PDU with so much data takes.
+    /// Returns the total length of a PDU with `data` bytes of data.
     pub fn pdu_bytes(&self, data: usize) -> usize {
         let digest = if self.data_digest && data > 0 {
             DIGEST
@@ -97,15 +97,15 @@ impl Framing {
         HEADER_BYTES + self.gap() + data.next_multiple_of(4) + digest
     }
 
-    /// Finishes a PDU whose header place is at `at` in `out` and whose data, if any, follows the
-    /// gap and ends with `out`: writes the header, padding and digests.
+    /// Writes the header, padding and digests of the PDU that starts at `at` and whose data ends
+    /// `out`.
     pub fn finish(&self, out: &mut Vec<u8>, at: usize, header: Header) {
         let data = out.len() - (at + HEADER_BYTES + self.gap());
         out.resize(at + self.pdu_bytes(data), 0);
         self.seal(&mut out[at..], header, data);
     }
 
-    /// Writes header, padding and digests around so much data.
+    /// Writes the header, padding and digests around `data` bytes of data.
     fn seal(&self, pdu: &mut [u8], mut header: Header, data: usize) {
         let start = HEADER_BYTES + self.gap();
         let padded = start + data.next_multiple_of(4);
@@ -122,7 +122,7 @@ impl Framing {
         }
     }
 
-    /// Appends the header, with its digest, of a PDU with so much data.
+    /// Appends the header and header digest of a PDU with `data` bytes of data.
     pub fn put_header(&self, out: &mut Vec<u8>, mut header: Header, data: usize) {
         header.set_data_bytes(data);
         out.extend_from_slice(&header.0);
@@ -131,7 +131,7 @@ impl Framing {
         }
     }
 
-    /// Appends what follows the data of a PDU that lies in `out`: padding and digest.
+    /// Appends the padding and digest for the data in the range `data` of `out`.
     pub fn put_tail(&self, out: &mut Vec<u8>, data: std::ops::Range<usize>) {
         let padding = data.len().next_multiple_of(4) - data.len();
         let digested = self.data_digest && !data.is_empty();
@@ -150,7 +150,7 @@ impl Framing {
         self.finish(out, at, header);
     }
 
-    /// Makes room for a header, and says where.
+    /// Reserves space for a header, and returns its offset.
     pub fn start(&self, out: &mut Vec<u8>) -> usize {
         let at = out.len();
         out.resize(at + HEADER_BYTES + self.gap(), 0);
@@ -158,7 +158,7 @@ impl Framing {
     }
 }
 
-/// Whether the last four bytes are the digest of those before.
+/// Returns whether the last four bytes are the digest of the others.
 fn is_right(bytes: &[u8]) -> bool {
     match bytes.split_last_chunk::<DIGEST>() {
         Some((body, digest)) => crc32c::crc32c(body) == u32::from_le_bytes(*digest),

@@ -1,8 +1,8 @@
-//! The initiator's end: login and session in one machine, for one connection.
+//! The initiator's state machine for one connection, from login to logout.
 //!
-//! Bytes go in with [`Initiator::receive`], events come out of [`Initiator::events`], what is to
-//! be sent gathers in [`Initiator::output`]. Deadlines and reconnecting are the caller's: an
-//! initiator that is dropped and made anew with the same identity is the same I_T nexus.
+//! Pass received bytes to [`Initiator::receive`], read [`Initiator::events`], and send
+//! [`Initiator::output`]. The caller handles timeouts and reconnects. A new initiator with the same
+//! identity is the same I_T nexus.
 
 mod answers;
 
@@ -17,11 +17,11 @@ use crate::command::Command;
 use crate::identity::Lun;
 use crate::outcome::Outcome;
 
-/// A command or request under way, as the initiator numbers it.
+/// The initiator task tag of a pending command or request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Tag(pub u32);
 
-/// What happened.
+/// An event of the connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
     /// Login is done; commands may be sent.
@@ -32,15 +32,15 @@ pub enum Event {
     Managed(Tag, u8),
     /// The answer to SendTargets: names and their addresses with portal groups.
     Targets(Vec<(String, Vec<String>)>),
-    /// The target answered a ping.
+    /// The target answered a NOP-Out ping.
     Pong(Tag),
     /// The target wants the initiator to log out, or will drop the connection.
     AskedToLogOut,
-    /// The target has taken note of the logout.
+    /// The target has confirmed the logout.
     LoggedOut,
 }
 
-/// Why a connection cannot go on.
+/// An error that ends the connection.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ConnectionError {
     /// The login failed.
@@ -52,12 +52,12 @@ pub enum ConnectionError {
     /// The target rejected a PDU, with this reason code.
     #[error("the target rejected a PDU with reason {0:#04x}")]
     Rejected(u8),
-    /// The target does not keep to the protocol.
+    /// The target violated the protocol.
     #[error("the target does not keep to the protocol: {0}")]
     Protocol(&'static str),
 }
 
-/// Most commands under way at once, whatever the target would take.
+/// The largest number of pending commands, even if the target's window is larger.
 pub const COMMANDS_MAX: usize = 256;
 
 #[derive(Debug)]
@@ -66,7 +66,7 @@ enum Phase {
     Full,
 }
 
-/// A command under way.
+/// A pending command or request.
 #[derive(Debug)]
 struct Pending {
     lun: Lun,
@@ -91,12 +91,12 @@ pub struct Initiator {
     pending: BTreeMap<Tag, Pending>,
     text: Vec<u8>,
     events: VecDeque<Event>,
-    /// What is to be sent.
+    /// The bytes to send.
     pub output: Vec<u8>,
 }
 
 impl Initiator {
-    /// Begins to log in. `entropy` makes the challenge of mutual CHAP.
+    /// Starts a login. `entropy` is the identifier and challenge for mutual CHAP.
     pub fn connect(identity: Identity, entropy: [u8; 17]) -> Self {
         let mut output = Vec::new();
         let parameters = identity.parameters;
@@ -116,13 +116,13 @@ impl Initiator {
         }
     }
 
-    /// Takes what happened since the last call.
+    /// Drains the events since the last call.
     pub fn events(&mut self) -> impl Iterator<Item = Event> + '_ {
         self.events.drain(..)
     }
 
-    /// Takes bytes from the target; returns how many of them are done with. An error ends the
-    /// connection, and every command under way has then lost its path.
+    /// Processes bytes from the target, and returns how many were consumed. An error ends the
+    /// connection and all pending commands.
     pub fn receive(&mut self, bytes: &[u8]) -> Result<usize, ConnectionError> {
         let data_max = usize::try_from(self.parameters.receive_bytes_max).unwrap_or(usize::MAX);
         let mut done = 0;
@@ -154,7 +154,7 @@ impl Initiator {
         Ok(())
     }
 
-    /// Data-Out PDUs of one burst.
+    /// Sends the Data-Out PDUs of one burst.
     fn send_burst(&mut self, tag: Tag, lun: Lun, transfer: u32, from: usize, data: &[u8]) {
         let piece = usize::try_from(self.parameters.send_bytes_max & !3).unwrap_or(512);
         let pieces = data.len().div_ceil(piece).max(1);
@@ -171,7 +171,7 @@ impl Initiator {
         }
     }
 
-    /// How many commands the target takes now.
+    /// Returns how many more commands the target accepts now.
     pub fn room(&self) -> usize {
         let window = self
             .max_command_number
@@ -182,24 +182,24 @@ impl Initiator {
         (window as usize).min(COMMANDS_MAX.saturating_sub(commands))
     }
 
-    /// What was agreed at login; before that, what is asked for.
+    /// Returns the negotiated parameters, or the proposed ones before login completes.
     pub fn parameters(&self) -> &Parameters {
         &self.parameters
     }
 
-    /// Whether login is done.
+    /// Returns whether login is complete.
     pub fn is_logged_in(&self) -> bool {
         matches!(self.phase, Phase::Full)
     }
 
-    /// Sends a command. `None`: not logged in, or the target takes no more now.
+    /// Sends a command. Returns `None` before login or while the command window is full.
     pub fn submit(&mut self, lun: Lun, command: &Command) -> Option<Tag> {
         let data_in_max = usize::try_from(command.data_in_bytes_max()).unwrap_or(usize::MAX);
         let data_out = command.data_out();
         self.submit_raw(lun, command.cdb().as_bytes(), &data_out, data_in_max)
     }
 
-    /// The same for a command given as bytes.
+    /// Like [`Self::submit`], for a command given as bytes.
     pub fn submit_raw(
         &mut self,
         lun: Lun,
@@ -275,8 +275,8 @@ impl Initiator {
         tag
     }
 
-    /// Sends a task management function (RFC 7143 11.5.1): 1 ABORT TASK to 7 TARGET COLD RESET.
-    /// The first is about a command, `referenced`, which the target knows by its number as well.
+    /// Sends a task management function (RFC 7143 11.5.1), from 1 ABORT TASK to 7 TARGET COLD
+    /// RESET. `referenced` is the command that ABORT TASK aborts.
     pub fn manage(&mut self, lun: Lun, function: u8, referenced: Option<Tag>) -> Tag {
         let tag = self.new_tag();
         let mut header = Header::new(Opcode::TaskManagement, FINAL | function, tag.0);
@@ -301,7 +301,7 @@ impl Initiator {
         tag
     }
 
-    /// Asks for the targets, in a discovery session.
+    /// Sends SendTargets in a discovery session.
     pub fn send_targets(&mut self) -> Tag {
         let tag = self.new_tag();
         let mut header = Header::new(Opcode::Text, FINAL, tag.0);
@@ -321,8 +321,8 @@ impl Initiator {
         self.send(header, &[]);
     }
 
-    /// Forgets a command whose deadline has passed, after ABORT TASK. A response that still
-    /// comes ends the connection, so the caller reconnects rather than risk a mix-up.
+    /// Drops a timed-out command after ABORT TASK. A late response then ends the connection, so
+    /// that the caller reconnects instead of mismatching it.
     pub fn give_up(&mut self, tag: Tag) -> bool {
         self.pending.remove(&tag).is_some()
     }

@@ -1,4 +1,4 @@
-//! Login, both ends: stages, status codes, and what both agree on (RFC 7143 section 6.3).
+//! The login phase of both ends: stages and status codes (RFC 7143 section 6.3).
 
 mod requester;
 mod responder;
@@ -13,7 +13,7 @@ pub enum LoginStatus {
     /// The initiator made an error.
     #[error("the initiator made an error")]
     InitiatorError = 0x0200,
-    /// The initiator could not prove who it is.
+    /// The initiator failed authentication.
     #[error("the initiator could not prove who it is: check user and secret")]
     AuthenticationFailure = 0x0201,
     /// There is no such target.
@@ -39,7 +39,7 @@ pub enum LoginStatus {
     OutOfResources = 0x0302,
 }
 
-/// CSG and NSG.
+/// A login stage, as in the fields CSG and NSG.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
     Security = 0,

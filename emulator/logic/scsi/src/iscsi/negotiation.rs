@@ -1,9 +1,9 @@
-//! Operational parameters and how both ends come to agree on them (RFC 7143 section 13).
+//! The negotiation of operational parameters (RFC 7143 section 13).
 
 use super::frame::Framing;
 use super::text;
 
-/// What one end proposes, and after login what holds.
+/// The operational parameters: one end's proposal, or the negotiated values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Parameters {
     /// HeaderDigest=CRC32C.
@@ -31,7 +31,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// What a tuned end proposes.
+    /// Returns the parameters that our ends propose, which are tuned for throughput.
     fn default() -> Self {
         Self {
             header_digest: false,
@@ -53,19 +53,19 @@ impl Default for Parameters {
 pub const DEFAULT_SEGMENT_BYTES: u32 = 8192;
 const BYTES: std::ops::RangeInclusive<u32> = 512..=0x00ff_ffff;
 
-/// What is said to a key.
+/// The response to a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Answer {
-    /// This value.
+    /// Respond with this value.
     Say(String),
-    /// Nothing: the key only declares.
+    /// No response, because the key is declarative.
     Nothing,
-    /// That the key is not known.
+    /// Respond with NotUnderstood.
     NotUnderstood,
 }
 
 impl Parameters {
-    /// What holds for keys that nobody negotiates (RFC 7143 section 13).
+    /// The defaults for keys that are not negotiated (RFC 7143 section 13).
     pub const UNSAID: Self = Self {
         header_digest: false,
         data_digest: false,
@@ -80,7 +80,7 @@ impl Parameters {
         time_to_retain: 20,
     };
 
-    /// The framing that holds after login.
+    /// Returns the framing that applies after login.
     pub fn framing(&self) -> Framing {
         Framing {
             header_digest: self.header_digest,
@@ -88,8 +88,8 @@ impl Parameters {
         }
     }
 
-    /// Responds to a key that the other end proposes or declares: what `self` wants and the
-    /// other end proposes becomes what is agreed.
+    /// Negotiates one key that the other end proposes or declares, against the preferences in
+    /// `self`, and stores the result in `agreed`.
     pub fn respond(
         &self,
         agreed: &mut Self,
@@ -141,7 +141,7 @@ impl Parameters {
         Ok(Answer::Say(answer))
     }
 
-    /// Takes over what the other end answered to our own proposal.
+    /// Stores the other end's response to our proposal in `agreed`.
     pub fn accept(
         &self,
         agreed: &mut Self,
@@ -154,7 +154,7 @@ impl Parameters {
         self.respond(agreed, key, value).map(|_| ())
     }
 
-    /// Everything an initiator proposes for a normal session.
+    /// Returns the keys and values that an initiator proposes for a normal session.
     pub fn proposal(&self) -> Vec<(&'static str, String)> {
         let digest = |on: bool| if on { "CRC32C,None" } else { "None,CRC32C" }.to_owned();
         vec![
@@ -179,12 +179,13 @@ impl Parameters {
     }
 }
 
-/// A value that the key cannot have.
+/// The error for an invalid value of a key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}={1} cannot be")]
 pub struct NegotiationError(pub String, pub String);
 
-/// Keys that make no sense in a discovery session (RFC 7143 section 13, RFC 7144 7.1.1).
+/// Returns whether a key is irrelevant in a discovery session (RFC 7143 section 13, RFC 7144
+/// 7.1.1).
 pub fn is_irrelevant_in_discovery(key: &str) -> bool {
     matches!(
         key,
@@ -201,8 +202,8 @@ pub fn is_irrelevant_in_discovery(key: &str) -> bool {
     )
 }
 
-/// Keys that are no parameters but have their place elsewhere: out of place they are rejected, and
-/// nobody may call them not understood (RFC 7143 6.2).
+/// Returns whether a key is known but is no operational parameter. In the wrong place such a key
+/// gets Reject, never NotUnderstood (RFC 7143 6.2).
 pub fn belongs_elsewhere(key: &str) -> bool {
     matches!(
         key,
@@ -218,7 +219,7 @@ pub fn belongs_elsewhere(key: &str) -> bool {
     )
 }
 
-/// Keys with one answer, whatever is proposed within their range.
+/// Returns the responder for a key whose result is fixed for every valid proposal.
 fn fixed(key: &str) -> Option<fn(&str) -> Option<String>> {
     let answer: fn(&str) -> Option<String> = match key {
         "MaxConnections" => |value| small(value, 1).map(|_| "1".into()),
@@ -229,7 +230,7 @@ fn fixed(key: &str) -> Option<fn(&str) -> Option<String>> {
         },
         // The outcome is the OR of both ends' values, and ours is Yes.
         "DataPDUInOrder" | "DataSequenceInOrder" => |value| yes_or_no(value).map(|_| word(true)),
-        // Markers are obsolete; who asks for none is not refused.
+        // Markers are obsolete, so the answer is always No.
         "IFMarker" | "OFMarker" => |value| yes_or_no(value).map(|_| word(false)),
         "IFMarkInt" | "OFMarkInt" => |_| None,
         "TaskReporting" => |value| {
@@ -283,7 +284,7 @@ fn seconds(value: &str) -> Option<u16> {
     small(value, 0).filter(|it| *it <= 3600)
 }
 
-/// The first of the proposed digests that we know.
+/// Chooses the first known digest of a proposal.
 fn digest(agreed: &mut bool, proposed: &str) -> Option<String> {
     let known = |word: &str| match word {
         "CRC32C" => Some(true),

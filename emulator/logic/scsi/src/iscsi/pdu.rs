@@ -4,14 +4,14 @@ use crate::bytes::{be16, be32};
 
 /// The length of a basic header segment.
 pub const HEADER_BYTES: usize = 48;
-/// A tag that stands for none.
+/// The reserved tag value that means no tag.
 pub const NO_TAG: u32 = u32::MAX;
 /// The final bit of byte 1.
 pub const FINAL: u8 = 0x80;
-/// The immediate bit of byte 0: the PDU takes no place in the order of commands.
+/// The immediate bit of byte 0: the PDU does not advance CmdSN.
 pub const IMMEDIATE: u8 = 0x40;
 
-/// What a PDU is.
+/// The type of a PDU.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 #[expect(missing_docs, reason = "RFC 7143's own names")]
@@ -37,7 +37,7 @@ pub enum Opcode {
 }
 
 impl Opcode {
-    /// The opcode in the low six bits of a header's first byte.
+    /// Decodes the opcode in the low six bits of a header's first byte.
     pub fn from_bits(byte: u8) -> Option<Self> {
         Some(match byte & 0x3f {
             0x00 => Self::NopOut,
@@ -80,7 +80,7 @@ impl std::fmt::Debug for Header {
 }
 
 impl Header {
-    /// A header that is zero but for opcode, flags and tag.
+    /// Creates a header that is zero except for opcode, flags and tag.
     pub fn new(opcode: Opcode, flags: u8, task_tag: u32) -> Self {
         let mut header = Self([0; HEADER_BYTES]);
         header.0[0] = opcode as u8;
@@ -89,32 +89,32 @@ impl Header {
         header
     }
 
-    /// What it is; `None` for a code that RFC 7143 does not know.
+    /// Returns the opcode, or `None` if RFC 7143 does not define it.
     pub fn opcode(&self) -> Option<Opcode> {
         Opcode::from_bits(self.0[0])
     }
 
-    /// Whether it takes no place in the order of commands.
+    /// Returns whether the immediate bit is set.
     pub fn is_immediate(&self) -> bool {
         self.0[0] & IMMEDIATE != 0
     }
 
-    /// Byte 1.
+    /// Returns the flags in byte 1.
     pub fn flags(&self) -> u8 {
         self.0[1]
     }
 
-    /// Whether the final bit is set.
+    /// Returns whether the final bit is set.
     pub fn is_final(&self) -> bool {
         self.0[1] & FINAL != 0
     }
 
-    /// The length of the additional header segments, in bytes.
+    /// Returns the length of the additional header segments in bytes.
     pub fn additional_bytes(&self) -> usize {
         usize::from(self.0[4]) * 4
     }
 
-    /// The length of the data segment, without padding.
+    /// Returns the length of the data segment, without padding.
     pub fn data_bytes(&self) -> usize {
         usize::from(self.0[5]) << 16 | usize::from(self.0[6]) << 8 | usize::from(self.0[7])
     }
@@ -125,24 +125,24 @@ impl Header {
         self.0[5..8].copy_from_slice(&[a, b, c]);
     }
 
-    /// The logical unit number, eight bytes.
+    /// Returns the LUN field.
     pub fn lun(&self) -> [u8; 8] {
         let mut lun = [0; 8];
         lun.copy_from_slice(&self.0[8..16]);
         lun
     }
 
-    /// The initiator task tag.
+    /// Returns the initiator task tag.
     pub fn task_tag(&self) -> u32 {
         self.get32(16)
     }
 
-    /// A 32-bit field.
+    /// Reads a 32-bit field.
     pub fn get32(&self, at: usize) -> u32 {
         be32(&self.0, at)
     }
 
-    /// A 16-bit field.
+    /// Reads a 16-bit field.
     pub fn get16(&self, at: usize) -> u16 {
         be16(&self.0, at)
     }
@@ -158,7 +158,7 @@ impl Header {
     }
 }
 
-/// Serial number arithmetic (RFC 1982): whether `a` comes before `b`.
+/// Returns whether `a` precedes `b` in serial number arithmetic (RFC 1982).
 pub fn precedes(a: u32, b: u32) -> bool {
     a != b && b.wrapping_sub(a) < 1 << 31
 }

@@ -1,8 +1,8 @@
-//! The target's end of a session in its full feature phase.
+//! The target's state machine for a session in the full feature phase.
 //!
-//! Bytes go in with [`TargetSession::step`], which says what to do; what is to be sent gathers in
-//! [`TargetSession::output`]. Keeps the order of commands, asks for data, cuts data into PDUs,
-//! counts residuals. Not done here: commands themselves, and who may log in.
+//! Pass received bytes to [`TargetSession::step`], act on its result, and send
+//! [`TargetSession::output`]. The session orders commands, requests write data, splits read data
+//! into PDUs and computes residuals. The caller executes the commands.
 
 mod landing;
 mod output;
@@ -24,34 +24,34 @@ use super::login::LoggedIn;
 use super::negotiation::Parameters;
 use super::pdu::{FINAL, Header, NO_TAG, Opcode, precedes};
 
-/// How many commands may be under way: the window that the initiator is told.
+/// The command window: the largest number of pending commands.
 pub const COMMANDS_MAX: u32 = 128;
-/// How many bytes of data for writes are gathered at once, over all commands of a session.
+/// The largest number of bytes of write data that a session buffers at once.
 pub const GATHERED_BYTES_MAX: usize = 64 << 20;
 
-/// What the bytes at the front ask for.
+/// The result of [`TargetSession::step`].
 #[derive(Debug)]
 pub enum Step<'a> {
-    /// Nothing yet: so many bytes, from the front, are needed first; none where
-    /// [`TargetSession::landing`] wants some.
+    /// At least this many bytes are needed in total. Zero means that [`TargetSession::landing`]
+    /// takes the next bytes.
     Need(usize),
-    /// Nothing more: it has been seen to.
+    /// The session has handled the PDU itself.
     Handled,
     /// A command, perhaps with data.
     Command(Command<'a>),
     /// A command whose data is complete now.
     Gathered(Transfer),
-    /// A command whose data came out of order or too much of it: answer with a failure. What
-    /// still comes of its data is ignored.
+    /// A command whose data was out of order or too long. Answer it with a failure; the rest of its
+    /// data is ignored.
     Garbled(Transfer),
     /// A task management function; answer with [`TargetSession::managed`].
     Manage(Manage),
     /// SendTargets; answer with [`TargetSession::send_text`].
     SendTargets {
-        /// The target that is asked for; absent: all that the session may be told of.
+        /// The requested target, or `None` for all that the session may see.
         name: Option<String>,
     },
-    /// The session ends; send what has gathered, then close the connection.
+    /// The session ends. Send the pending output, then close the connection.
     Close(CloseReason),
 }
 
@@ -64,55 +64,55 @@ pub enum CloseReason {
     /// A digest was wrong.
     #[error("a digest was wrong")]
     Digest,
-    /// The initiator does not keep to the protocol.
+    /// The initiator violated the protocol.
     #[error("the initiator does not keep to the protocol")]
     Protocol,
 }
 
-/// A command as it came.
+/// A received SCSI command.
 #[derive(Debug, Clone, Copy)]
 pub struct Command<'a> {
-    /// What to answer to.
+    /// The task, for the response.
     pub task: Task,
-    /// The unit, eight bytes.
+    /// The LUN field.
     pub lun: [u8; 8],
     /// The command descriptor block, padded with zeros.
     pub cdb: [u8; 16],
-    /// The data that came with it.
+    /// The immediate data.
     pub data: &'a [u8],
     /// Whether unsolicited data follows.
     more: bool,
 }
 
-/// What a response needs to know of its command.
+/// The fields of a command that its response needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Task {
     /// The initiator's tag.
     pub tag: u32,
-    /// Whether data is to come back.
+    /// Whether the command returns data.
     pub reads: bool,
-    /// Whether data comes with it.
+    /// Whether the command sends data.
     pub writes: bool,
-    /// How many bytes the initiator has or expects.
+    /// The expected data transfer length in bytes.
     pub expected: u32,
     /// How many R2T the session has sent for it.
     requests: u32,
 }
 
-/// A task management function as it came.
+/// A received task management function.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Manage {
     /// The tag to answer with.
     pub tag: u32,
     /// The function: 1 ABORT TASK to 7 TARGET COLD RESET.
     pub function: u8,
-    /// The unit, eight bytes.
+    /// The LUN field.
     pub lun: [u8; 8],
     /// The task that ABORT TASK is about.
     pub referenced: u32,
 }
 
-/// What became of a task management function (RFC 7143 11.6.1).
+/// The response code of a task management function (RFC 7143 11.6.1).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Managed {
@@ -122,7 +122,7 @@ pub enum Managed {
     NoSuchTask = 1,
     /// There is no such unit.
     NoSuchUnit = 2,
-    /// Commands stay with their connection.
+    /// Task reassignment is not supported.
     NotReassigned = 4,
     /// Not supported.
     NotSupported = 5,
@@ -151,25 +151,25 @@ pub struct TargetSession {
     command_number: u32,
     next_transfer_tag: u32,
     transfers: BTreeMap<u32, Transfer>,
-    /// Commands that wait for room before their data is asked for.
+    /// The commands that wait for buffer space before their data is requested.
     queue: VecDeque<u32>,
     gathered_bytes: usize,
-    /// A long data segment that is received straight to where it belongs.
+    /// A long data segment that is being received directly into its command's buffer.
     landing: Option<Landing>,
-    /// Where a segment goes whose command was aborted under way.
+    /// A scratch buffer for the rest of a segment whose command was aborted.
     lost: Vec<u8>,
     /// Buffers of commands that have ended.
     spare: Vec<Vec<u8>>,
-    /// Text that goes on with the initiator's next request.
+    /// A text negotiation that continues with the initiator's next request.
     text: Option<TextTask>,
-    /// A ping that has not been answered.
+    /// Whether a ping is unanswered.
     pinged: bool,
-    /// What is to be sent.
+    /// The bytes to send.
     pub output: Output,
 }
 
 impl TargetSession {
-    /// The session that a login has established.
+    /// Creates the session that a login has established.
     pub fn new(login: &LoggedIn) -> Self {
         Self {
             parameters: login.parameters,
@@ -190,7 +190,7 @@ impl TargetSession {
         }
     }
 
-    /// Looks at the front of `bytes`; returns how many of them are done with.
+    /// Processes the PDU at the front of `bytes`, and returns how many bytes were consumed.
     pub fn step<'a>(&mut self, bytes: &'a [u8]) -> (usize, Step<'a>) {
         if self.landing.is_some() {
             return (0, self.land());
@@ -240,8 +240,8 @@ impl TargetSession {
         }
     }
 
-    /// A command number outside the window is ignored (RFC 7143 4.2.2.1). One inside, but not
-    /// the next, cannot be: there is one connection and it keeps its order.
+    /// Classifies a CmdSN. One outside the window is ignored (RFC 7143 4.2.2.1). A gap inside the
+    /// window is an error, because the single connection keeps the order.
     fn in_order(&self, number: u32) -> Sequence {
         if number == self.command_number && self.room() > 0 {
             return Sequence::Next;
@@ -311,7 +311,7 @@ impl TargetSession {
         Step::Handled
     }
 
-    /// Pings the initiator. `false`: the last one was not answered.
+    /// Pings the initiator. Returns `false` if the previous ping was not answered.
     pub fn ping(&mut self) -> bool {
         let alive = !self.pinged;
         self.pinged = true;
@@ -372,7 +372,7 @@ impl TargetSession {
         tag
     }
 
-    /// Sends a PDU that takes a status number.
+    /// Sends a PDU that advances StatSN.
     fn send_status(&mut self, mut header: Header, data: &[u8]) {
         self.put_status(&mut header);
         self.framing.put(&mut self.output.bytes, header, data);

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use base64::engine::general_purpose::PAD;
 use base64::engine::{DecodePaddingMode, Engine, GeneralPurpose};
 
-/// How many bytes of text one negotiation may take, over all its PDUs.
+/// The largest number of bytes in one negotiation, over all its PDUs.
 pub const TEXT_BYTES_MAX: usize = 64 * 1024;
-/// How many pairs one negotiation may have.
+/// The largest number of pairs in one negotiation.
 pub const PAIRS_MAX: usize = 256;
 
 /// Why text is not a list of pairs.
@@ -24,7 +24,7 @@ pub enum TextError {
     TooMuch,
 }
 
-/// The pairs in their order.
+/// Parses text into its pairs, in order.
 pub fn parse(text: &[u8]) -> Result<Vec<(&str, &str)>, TextError> {
     let text = std::str::from_utf8(text).map_err(|_| TextError::NotText)?;
     let mut pairs = Vec::new();
@@ -45,7 +45,7 @@ pub struct Keys {
 }
 
 impl Keys {
-    /// Takes note of all keys; `false`: one has come before, or there are too many.
+    /// Records the keys. Returns `false` if one is a duplicate or there are too many.
     pub fn add(&mut self, pairs: &[(&str, &str)]) -> bool {
         pairs.iter().all(|(key, _)| {
             self.bytes += key.len();
@@ -55,7 +55,7 @@ impl Keys {
     }
 }
 
-/// The value of the first pair with this key.
+/// Returns the value of the first pair with this key.
 pub fn value<'a>(pairs: &[(&str, &'a str)], key: &str) -> Option<&'a str> {
     pairs.iter().find(|pair| pair.0 == key).map(|pair| pair.1)
 }
@@ -68,7 +68,7 @@ pub fn push(out: &mut Vec<u8>, key: &str, value: &str) {
     out.push(0);
 }
 
-/// A number, decimal or `0x` hexadecimal.
+/// Parses a decimal or `0x` hexadecimal number.
 pub fn number(value: &str) -> Option<u32> {
     match value
         .strip_prefix("0x")
@@ -90,7 +90,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
         .with_decode_allow_trailing_bits(true),
 );
 
-/// A large binary value: `0x` hexadecimal or `0b` base64, at most 1024 bytes.
+/// Parses a binary value of at most 1024 bytes, in `0x` hexadecimal or `0b` base64.
 pub fn binary(value: &str) -> Option<Vec<u8>> {
     if value.len() > 2 * 1024 + 2 {
         return None;
@@ -108,7 +108,7 @@ fn hexadecimal(digits: &str) -> Option<Vec<u8>> {
     hex::decode(padding + digits).ok()
 }
 
-/// `0x` hexadecimal.
+/// Formats bytes as `0x` hexadecimal.
 pub fn hex(bytes: &[u8]) -> String {
     format!("0x{}", hex::encode(bytes))
 }

@@ -3,7 +3,8 @@
 use super::ReservationType;
 use crate::bytes::{Malformed, be16};
 
-/// What a target says of commands that the standard leaves open under a reservation.
+/// The ALLOW COMMANDS field, which tells whether commands that the standard leaves optional pass a
+/// reservation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct AllowCommands(pub u8);
 
@@ -12,12 +13,12 @@ impl AllowCommands {
     pub const ALL_PASS: Self = Self(4);
 }
 
-/// What a target can do with persistent reservations.
+/// A target's persistent reservation capabilities.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Capabilities {
     /// RLR_C: REPLACE LOST RESERVATION is supported.
     pub replace_lost: bool,
-    /// CRH: RESERVE and RELEASE of SPC-2 pass for those whom the reservation admits.
+    /// CRH: RESERVE and RELEASE of SPC-2 succeed for a nexus that the reservation admits.
     pub compatible_reservation_handling: bool,
     /// SIP_C: registrations may name initiator ports.
     pub specify_initiator_ports: bool,
@@ -25,9 +26,9 @@ pub struct Capabilities {
     pub all_target_ports: bool,
     /// PTPL_C: registrations can survive power loss.
     pub persist_capable: bool,
-    /// PTPL_A: they do now.
+    /// PTPL_A: persistence through power loss is active.
     pub persist_active: bool,
-    /// What passes a reservation besides the commands that always do; absent: not told.
+    /// The optional commands that pass a reservation.
     pub allow_commands: AllowCommands,
     /// The types, in the order of their codes; absent when TMV = 0.
     pub types: Option<TypeMask>,
@@ -41,7 +42,7 @@ impl TypeMask {
     /// All six types.
     pub const ALL: Self = Self([0xea, 0x01]);
 
-    /// Whether `kind` is in the set.
+    /// Returns whether `kind` is in the set.
     pub fn contains(self, kind: ReservationType) -> bool {
         match kind {
             ReservationType::ExclusiveAccessAllRegistrants => self.0[1] & 1 != 0,
@@ -51,7 +52,7 @@ impl TypeMask {
 }
 
 impl Capabilities {
-    /// The eight bytes of the answer.
+    /// Encodes the response.
     pub fn to_bytes(&self) -> [u8; 8] {
         let can = u8::from(self.replace_lost) << 7
             | u8::from(self.compatible_reservation_handling) << 4
@@ -65,7 +66,7 @@ impl Capabilities {
         [0, 8, can, is, low, high, 0, 0]
     }
 
-    /// Reads the answer.
+    /// Parses the response.
     pub fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
         let Some(&[_, _, can, is, low, high, ..]) = bytes.first_chunk::<8>() else {
             return Err(Malformed {

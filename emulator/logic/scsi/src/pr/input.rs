@@ -13,14 +13,14 @@ pub enum InAction {
     ReadKeys = 0,
     /// The reservation, if there is one.
     ReadReservation = 1,
-    /// What the target can do.
+    /// The target's capabilities.
     ReportCapabilities = 2,
     /// Every registration with its initiator and target port.
     ReadFullStatus = 3,
 }
 
 impl InAction {
-    /// The command descriptor block, with room for `allocation` bytes.
+    /// Returns the command descriptor block with this allocation length.
     pub fn cdb(self, allocation: u16) -> Cdb {
         Cdb::new(opcode::PERSISTENT_RESERVE_IN, 10)
             .with(1, &[self as u8])
@@ -35,7 +35,7 @@ const fn malformed(why: &'static str) -> Malformed {
     }
 }
 
-/// Generation and the body, cut to the length that the header tells or to what is there.
+/// Returns the generation, the body up to its stated length, and whether the body is truncated.
 fn body(bytes: &[u8]) -> Result<(u32, &[u8], bool), Malformed> {
     let rest = bytes.get(8..).ok_or(malformed("below 8 bytes"))?;
     let told = usize::try_from(be32(bytes, 4)).unwrap_or(usize::MAX);
@@ -46,19 +46,19 @@ fn body(bytes: &[u8]) -> Result<(u32, &[u8], bool), Malformed> {
     ))
 }
 
-/// What READ KEYS returns.
+/// The response to READ KEYS.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Keys {
     /// PRGENERATION.
     pub generation: u32,
-    /// One key a registration, repeated where several share one.
+    /// One key for each registration, so a shared key is repeated.
     pub keys: Vec<ReservationKey>,
     /// Whether more registrations exist than the allocation length had room for.
     pub truncated: bool,
 }
 
 impl Keys {
-    /// Reads the answer.
+    /// Parses the response.
     pub fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
         let (generation, body, truncated) = body(bytes)?;
         let keys = body
@@ -72,7 +72,7 @@ impl Keys {
     }
 }
 
-/// What READ RESERVATION returns.
+/// The response to READ RESERVATION.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Reservation {
     /// PRGENERATION.
@@ -83,7 +83,7 @@ pub struct Reservation {
 }
 
 impl Reservation {
-    /// Reads the answer.
+    /// Parses the response.
     pub fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
         let (generation, body, _) = body(bytes)?;
         if body.is_empty() {
@@ -101,20 +101,20 @@ impl Reservation {
         })
     }
 
-    /// The holder's key, where one nexus holds it.
+    /// Returns the holder's key if a single nexus holds the reservation.
     pub fn holder(&self) -> Option<ReservationKey> {
         self.held.and_then(|(key, _)| key)
     }
 }
 
-/// One registration as READ FULL STATUS tells it.
+/// One registration in the response to READ FULL STATUS.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Registrant {
     /// The key.
     pub key: ReservationKey,
     /// Whether it holds the reservation.
     pub is_holder: bool,
-    /// The reservation's type, told for holders.
+    /// The reservation's type, for a holder.
     pub kind: Option<ReservationType>,
     /// The relative target port identifier; `None` when registered for all ports.
     pub target_port: Option<u16>,
@@ -122,7 +122,7 @@ pub struct Registrant {
     pub initiator: TransportId,
 }
 
-/// What READ FULL STATUS returns.
+/// The response to READ FULL STATUS.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct FullStatus {
     /// PRGENERATION.
@@ -134,7 +134,7 @@ pub struct FullStatus {
 }
 
 impl FullStatus {
-    /// Reads the answer; a last descriptor that is cut short is left out.
+    /// Parses the response. A truncated last descriptor is omitted.
     pub fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
         let (generation, mut rest, truncated) = body(bytes)?;
         let mut registrants = Vec::new();

@@ -1,5 +1,5 @@
-//! Persistent reservations on the wire: what goes out, what comes back (SPC-4).
-//! Not done here: who wins. That is `target`.
+//! The encoding of persistent reservation commands and responses (SPC-4). The `target` crate
+//! implements their rules.
 
 mod capabilities;
 mod input;
@@ -17,7 +17,7 @@ use std::num::NonZeroU64;
 pub struct ReservationKey(pub NonZeroU64);
 
 impl ReservationKey {
-    /// The key with this value; `None` for zero.
+    /// Returns the key with this value, or `None` for zero.
     pub const fn new(value: u64) -> Option<Self> {
         match NonZeroU64::new(value) {
             Some(value) => Some(Self(value)),
@@ -25,12 +25,12 @@ impl ReservationKey {
         }
     }
 
-    /// The value, never zero.
+    /// Returns the value, which is never zero.
     pub const fn value(self) -> u64 {
         self.0.get()
     }
 
-    /// The value of a key or zero for none, as on the wire.
+    /// Returns the value of a key, or zero for `None`, as on the wire.
     pub fn wire(key: Option<Self>) -> u64 {
         key.map_or(0, Self::value)
     }
@@ -48,7 +48,7 @@ impl fmt::Display for ReservationKey {
     }
 }
 
-/// What a reservation allows to whom (SPC-4).
+/// The type of a persistent reservation (SPC-4).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum ReservationType {
@@ -77,12 +77,12 @@ impl ReservationType {
         Self::ExclusiveAccessAllRegistrants,
     ];
 
-    /// The type with this code; `None` for the obsolete and reserved ones.
+    /// Returns the type with this code, or `None` for obsolete and reserved codes.
     pub fn from_code(code: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| *kind as u8 == code)
     }
 
-    /// Whether every registrant is a holder (types 7 and 8).
+    /// Returns whether every registrant is a holder (types 7 and 8).
     pub fn is_all_registrants(self) -> bool {
         matches!(
             self,
@@ -90,12 +90,12 @@ impl ReservationType {
         )
     }
 
-    /// Whether registrants who do not hold it may do all that the holder may (types 5 to 8).
+    /// Returns whether all registrants have the holder's access (types 5 to 8).
     pub fn admits_registrants(self) -> bool {
         self as u8 >= 5
     }
 
-    /// Whether outsiders may read (types 1, 5 and 7).
+    /// Returns whether an unregistered nexus may read (types 1, 5 and 7).
     pub fn admits_readers(self) -> bool {
         matches!(
             self,

@@ -42,7 +42,7 @@ impl OutAction {
         Self::ReplaceLostReservation,
     ];
 
-    /// The action with this code.
+    /// Returns the action with this code.
     pub fn from_code(code: u8) -> Option<Self> {
         Self::ALL.get(usize::from(code)).copied()
     }
@@ -59,10 +59,10 @@ pub struct Destination {
     pub unregister_sender: bool,
 }
 
-/// A PERSISTENT RESERVE OUT command. The constructors set what each action looks at.
+/// A PERSISTENT RESERVE OUT command. Each constructor sets the fields that its action uses.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Out {
-    /// What to do.
+    /// The service action.
     pub action: OutAction,
     /// The RESERVATION KEY field: the sender's own key.
     pub reservation_key: Option<ReservationKey>,
@@ -81,7 +81,7 @@ pub struct Out {
 }
 
 impl Out {
-    /// An action that names the sender's own key and nothing else yet.
+    /// Creates a command with only the action and the sender's key.
     fn new(action: OutAction, reservation_key: Option<ReservationKey>) -> Self {
         Self {
             action,
@@ -172,13 +172,13 @@ impl Out {
         }
     }
 
-    /// The same, to survive power loss.
+    /// Sets APTPL, so that the state survives a power loss.
     pub fn persistent(mut self) -> Self {
         self.aptpl = true;
         self
     }
 
-    /// The command descriptor block.
+    /// Returns the command descriptor block.
     pub fn cdb(&self) -> Cdb {
         let kind = self.kind.map_or(0, |kind| kind as u8);
         let length = u32::try_from(self.data_out().len()).unwrap_or(u32::MAX);
@@ -187,7 +187,7 @@ impl Out {
             .with(5, &length.to_be_bytes())
     }
 
-    /// The parameter list.
+    /// Returns the parameter list.
     pub fn data_out(&self) -> Vec<u8> {
         let mut list = Vec::with_capacity(24);
         list.extend(ReservationKey::wire(self.reservation_key).to_be_bytes());

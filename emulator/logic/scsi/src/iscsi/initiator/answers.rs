@@ -1,4 +1,4 @@
-//! What a target says after login, and what follows from it.
+//! Handles the target's PDUs after login.
 
 use super::super::frame::Frame;
 use super::super::pdu::{FINAL, Header, IMMEDIATE, NO_TAG, Opcode, precedes};

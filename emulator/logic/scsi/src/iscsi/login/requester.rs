@@ -8,22 +8,22 @@ use super::super::text;
 use super::{CONTINUE, Stage, TRANSIT};
 use crate::identity::InitiatorPort;
 
-/// Why a login did not come about.
+/// The reason why a login failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LoginError {
     /// The target refused, with this status class and detail.
     #[error("the target refused the login with status {0:04x}{why}", why = reason(*.0))]
     Refused(u16),
-    /// The target sent the login elsewhere, which is not followed.
+    /// The target redirected the login. Redirects are not followed.
     #[error("the target redirects to {0}: connect there")]
     Redirected(String),
-    /// The target could not prove who it is.
+    /// The target failed mutual authentication.
     #[error("the target could not prove who it is: check the mutual CHAP user and secret")]
     TargetNotProven,
     /// The target asks for an authentication that the initiator has no credentials for.
     #[error("the target asks for authentication {0}, for which there are no credentials")]
     Unauthenticated(String),
-    /// The target does not keep to the protocol.
+    /// The target violated the protocol.
     #[error("the target does not keep to the protocol: {0}")]
     Protocol(&'static str),
 }
@@ -40,22 +40,22 @@ fn reason(status: u16) -> &'static str {
     }
 }
 
-/// What an initiator logs in with.
+/// The names, credentials and parameters of a login.
 #[derive(Debug, Clone)]
 pub struct Identity {
-    /// Who logs in; a reconnect uses the same ISID, so that registrations are found again.
+    /// The initiator port. A reconnect uses the same ISID, so that its registrations still apply.
     pub initiator: InitiatorPort,
     /// The target; absent for a discovery session.
     pub target_name: Option<String>,
-    /// What the initiator can prove.
+    /// The initiator's CHAP credentials.
     pub credentials: Option<Credentials>,
-    /// What the target must prove in turn.
+    /// The target's credentials, for mutual CHAP.
     pub expected_of_target: Option<Credentials>,
-    /// What the initiator wants.
+    /// The parameters to propose.
     pub parameters: Parameters,
 }
 
-/// What is expected from the target next.
+/// The response that the initiator expects next.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(
     clippy::enum_variant_names,
@@ -75,11 +75,11 @@ pub struct Requester {
     state: State,
     identifier: u8,
     challenge: [u8; chap::CHALLENGE_BYTES],
-    /// What the target chose.
+    /// The CHAP algorithm that the target chose.
     algorithm: Algorithm,
     agreed: Parameters,
     text: Vec<u8>,
-    /// What the target has said in this stage.
+    /// The keys that the target has sent in this stage.
     keys: text::Keys,
     expected_status: u32,
 }
@@ -88,7 +88,8 @@ pub struct Requester {
 const TAG: u32 = 0;
 
 impl Requester {
-    /// Begins a login: appends the first PDU to `out`. `entropy` makes the mutual challenge.
+    /// Starts a login and appends its first PDU to `out`. `entropy` is the identifier and challenge
+    /// for mutual CHAP.
     pub fn start(identity: Identity, entropy: [u8; 17], out: &mut Vec<u8>) -> Self {
         let [identifier, challenge @ ..] = entropy;
         let login = Self {
@@ -142,8 +143,8 @@ impl Requester {
         Framing::default().put(out, header, text);
     }
 
-    /// Takes the target's reply and appends the next request; `Some` when login is done, with
-    /// what was agreed and the StatSN expected next.
+    /// Processes the target's response and appends the next request. Returns the negotiated
+    /// parameters and the next StatSN when login is complete.
     pub fn receive(
         &mut self,
         frame: &Frame<'_>,

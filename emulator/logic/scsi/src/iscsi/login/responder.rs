@@ -11,29 +11,29 @@ use super::super::text::{self, TEXT_BYTES_MAX};
 use super::{CONTINUE, LoginStatus, Stage, TRANSIT};
 use crate::identity::{InitiatorPort, Isid};
 
-/// Whom a target lets in, and how it negotiates.
+/// A target's rules for authentication and negotiation.
 #[derive(Debug, Clone)]
 pub struct Policy {
     /// The target's iSCSI name.
     pub target_name: String,
     /// The portal group of the portal that the connection came to.
     pub portal_group: u16,
-    /// What initiators must prove to know; absent: everyone is let in.
+    /// The credentials that initiators need. `None` admits every initiator.
     pub initiator: Option<Credentials>,
-    /// What the target proves in turn when asked to.
+    /// The target's credentials, for mutual CHAP.
     pub target: Option<Credentials>,
-    /// What the target wants.
+    /// The target's preferred parameters.
     pub parameters: Parameters,
 }
 
-/// What a finished login has established.
+/// The result of a successful login.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LoggedIn {
-    /// Who logged in.
+    /// The initiator port.
     pub initiator: InitiatorPort,
-    /// Whether only targets may be asked for.
+    /// Whether this is a discovery session.
     pub is_discovery: bool,
-    /// What was agreed.
+    /// The negotiated parameters.
     pub parameters: Parameters,
     /// CmdSN of the next command.
     pub command_number: u32,
@@ -41,27 +41,27 @@ pub struct LoggedIn {
     pub status_number: u32,
 }
 
-/// How far a login has come.
+/// The state of a login after a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LoginProgress {
-    /// It is the initiator's turn.
+    /// The initiator must send another request.
     Continues,
-    /// It is done.
+    /// The login succeeded.
     Done(LoggedIn),
-    /// It has failed: send what was said, then close the connection.
+    /// The login failed. Send the response, then close the connection.
     Refused(LoginStatus),
 }
 
-/// Where authentication stands.
+/// The step of authentication.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Authentication {
     /// No method has been chosen.
     ExpectMethod,
-    /// CHAP it is.
+    /// CHAP was chosen; waiting for CHAP_A.
     ExpectAlgorithm,
-    /// The challenge is out.
+    /// The challenge was sent.
     ExpectResponse,
-    /// Proven, or not needed.
+    /// Authentication succeeded or is not required.
     Done,
 }
 
@@ -72,15 +72,15 @@ pub struct Responder {
     /// CHAP identifier and challenge, from the shell's entropy.
     identifier: u8,
     challenge: [u8; chap::CHALLENGE_BYTES],
-    /// What the initiator and we agreed on.
+    /// The negotiated CHAP algorithm.
     algorithm: Algorithm,
-    /// The session handle that the initiator is told; not zero.
+    /// The session handle (TSIH), which is never zero.
     handle: u16,
     stage: Option<Stage>,
     authentication: Authentication,
     /// Text of a request that goes on in the next PDU.
     text: Vec<u8>,
-    /// What the initiator has said in this stage.
+    /// The keys that the initiator has sent in this stage.
     keys: text::Keys,
     initiator_name: Option<String>,
     target_named: bool,
@@ -97,7 +97,8 @@ pub struct Responder {
 type Refused = LoginStatus;
 
 impl Responder {
-    /// A login that begins now. `entropy` makes the CHAP challenge: fresh for each login.
+    /// Starts a login. `entropy` is the CHAP identifier and challenge, and must be new for each
+    /// login.
     pub fn new(policy: Policy, handle: u16, entropy: [u8; 17]) -> Self {
         let [identifier, challenge @ ..] = entropy;
         Self {
@@ -122,7 +123,7 @@ impl Responder {
         }
     }
 
-    /// Takes a PDU and appends the reply to `out`.
+    /// Processes a PDU and appends the response to `out`.
     pub fn receive(&mut self, frame: &Frame<'_>, out: &mut Vec<u8>) -> LoginProgress {
         let mut reply = Vec::new();
         match self.request(frame, &mut reply) {
@@ -140,7 +141,7 @@ impl Responder {
         }
     }
 
-    /// Returns the flags of the reply, whose text is appended.
+    /// Processes a request, appends the response's text to `reply`, and returns its flags.
     fn request(&mut self, frame: &Frame<'_>, reply: &mut Vec<u8>) -> Result<u8, Refused> {
         let header = &frame.header;
         let flags = header.flags();
@@ -220,7 +221,7 @@ impl Responder {
                 text::push(reply, "TargetPortalGroupTag", &group);
             }
         } else if before != (self.initiator_name.clone(), self.is_discovery) {
-            // libiscsi says all of it again in the next stage, which changes nothing.
+            // Only a change is an error: libiscsi repeats these keys in the next stage.
             return Err(LoginStatus::InitiatorError);
         }
         for (key, value) in &pairs {
@@ -231,14 +232,14 @@ impl Responder {
             text::push(reply, "MaxRecvDataSegmentLength", &length);
             self.declared = true;
         }
-        // What the initiator takes at once during login (RFC 7143 6.3).
+        // The initiator accepts no longer data segment during login (RFC 7143 6.3).
         if reply.len() > DEFAULT_SEGMENT_BYTES as usize {
             return Err(LoginStatus::OutOfResources);
         }
         Ok(())
     }
 
-    /// Who wants what, which must be known before anything is answered.
+    /// Reads the names and the session type, which are needed before any key is answered.
     fn declarations(&mut self, pairs: &[(&str, &str)]) -> Result<(), Refused> {
         for (key, value) in pairs {
             match *key {
@@ -379,8 +380,8 @@ impl Responder {
         }
     }
 
-    /// The initiator asks for proof in turn. Its challenge may not be ours sent back: whoever
-    /// does that wants to be told the answer to our own.
+    /// Answers the initiator's challenge for mutual CHAP. A copy of our own challenge is refused,
+    /// because that is a reflection attack.
     fn prove_oneself(
         &self,
         identifier: &str,
@@ -403,7 +404,7 @@ impl Responder {
         Ok(())
     }
 
-    /// The stage moves on when the initiator wants it and nothing is missing.
+    /// Moves to the next stage if the initiator requests it and authentication is complete.
     fn next_stage(&mut self, stage: Stage, flags: u8) -> Result<u8, Refused> {
         let stay = Ok((stage as u8) << 2);
         if flags & TRANSIT == 0 {

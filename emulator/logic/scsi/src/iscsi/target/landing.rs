@@ -1,26 +1,25 @@
-//! Long data segments of writes, received straight to where they belong.
+//! Receives long write segments directly into the command's buffer, to avoid a copy.
 //!
-//! Data that has come into the reader's buffer is copied from there; of a long segment most has
-//! not come yet, and is read from the socket into the command's own buffer. Without a data digest
-//! only: with one the segment is looked at as a whole before any of it counts.
+//! The part that is already in the receive buffer is copied, and the rest is read from the socket
+//! into place. This is not done with a data digest, which must be verified before any data is used.
 
 use super::super::pdu::{HEADER_BYTES, Header, Opcode};
 use super::{Step, TargetSession};
 
-/// Segments up to this are not worth it.
+/// The size up to which a segment is copied instead.
 const SHORT_BYTES: usize = 8 << 10;
 
-/// A data segment on its way in.
+/// A partly received data segment.
 #[derive(Debug)]
 pub(super) struct Landing {
     header: Header,
-    /// How many of its bytes have come.
+    /// The number of bytes received.
     got: usize,
 }
 
 impl TargetSession {
-    /// Begins to land the PDU at the front, which has not come whole. Returns how many bytes are
-    /// taken: all there are. `None`: it is to be received as a whole.
+    /// Starts the direct receive of the incomplete PDU at the front, and returns the bytes
+    /// consumed, which is all of them. Returns `None` if the PDU must be buffered whole.
     pub(super) fn begin_landing(&mut self, bytes: &[u8]) -> Option<usize> {
         let header = Header(*bytes.first_chunk::<HEADER_BYTES>()?);
         let length = header.data_bytes();
@@ -45,14 +44,14 @@ impl TargetSession {
         Some(bytes.len())
     }
 
-    /// Where the next bytes of the stream belong, when a long data segment is on its way in. What
-    /// is put there is told by [`Self::landed`] and does not go to [`Self::step`].
+    /// Returns the buffer for the next bytes of the stream during a direct receive. Report the
+    /// bytes written with [`Self::landed`], and do not pass them to [`Self::step`].
     pub fn landing(&mut self) -> Option<&mut [u8]> {
         let landing = self.landing.as_ref()?;
         let length = landing.header.data_bytes();
         match self.transfers.get_mut(&landing.header.task_tag()) {
             Some(transfer) => transfer.room(length).get_mut(landing.got..),
-            // Aborted meanwhile: what still comes of it goes nowhere.
+            // The command was aborted meanwhile, so discard the rest.
             None => {
                 self.lost.resize(length, 0);
                 self.lost.get_mut(landing.got..)
@@ -60,14 +59,14 @@ impl TargetSession {
         }
     }
 
-    /// So many bytes were put where they belong.
+    /// Records that `bytes` bytes were written to the buffer of [`Self::landing`].
     pub fn landed(&mut self, bytes: usize) {
         if let Some(landing) = &mut self.landing {
             landing.got += bytes;
         }
     }
 
-    /// Goes on when the segment is complete.
+    /// Completes the direct receive once the whole segment has arrived.
     pub(super) fn land<'a>(&mut self) -> Step<'a> {
         let complete = |landing: &mut Landing| landing.got >= landing.header.data_bytes();
         let Some(landing) = self.landing.take_if(complete) else {

@@ -1,33 +1,33 @@
-//! What a session has to send: bytes, and the order in which parts of them go out.
+//! A session's send buffer.
 //!
-//! Data is appended once, where a command puts it, and never moved: when it is more than one PDU
-//! holds, the headers are appended behind it and sent between its parts.
+//! A command appends its data once, and the data is never moved. If it needs several PDUs, their
+//! headers are appended after it and sent between its parts.
 
 use std::ops::Range;
 
-/// What is to be sent. Whoever sends it takes [`Self::parts`] in order, then clears it.
+/// The bytes to send. The sender writes [`Self::parts`] in order and then calls [`Self::clear`].
 #[derive(Debug, Default)]
 pub struct Output {
-    /// Where PDUs and the data of commands are appended.
+    /// The buffer to which PDUs and commands' data are appended.
     pub bytes: Vec<u8>,
     /// Parts of `bytes` in the order of sending.
     order: Vec<Range<usize>>,
-    /// Where the bytes begin that have no place in the order yet: they come last, as they lie.
+    /// The start of the bytes that `order` does not cover. They are sent last, in buffer order.
     rest: usize,
 }
 
 impl Output {
-    /// Whether nothing is to be sent.
+    /// Returns whether there is nothing to send.
     pub fn is_empty(&self) -> bool {
         self.bytes.is_empty()
     }
 
-    /// How many bytes lie here.
+    /// Returns the length of the buffer in bytes.
     pub fn len(&self) -> usize {
         self.bytes.len()
     }
 
-    /// What is to be sent, in order.
+    /// Iterates over the slices to send, in order.
     pub fn parts(&self) -> impl Iterator<Item = &[u8]> {
         let rest = self.rest..self.bytes.len();
         let ordered = self.order.iter().cloned();
@@ -36,7 +36,7 @@ impl Output {
             .map(|part| &self.bytes[part])
     }
 
-    /// All of it has been sent. `keep` is how much room stays for what comes next, in bytes.
+    /// Empties the buffer and shrinks its capacity to `keep` bytes.
     pub fn clear(&mut self, keep: usize) {
         self.bytes.clear();
         self.bytes.shrink_to(keep);
@@ -44,20 +44,20 @@ impl Output {
         self.rest = 0;
     }
 
-    /// Takes everything out as one piece.
+    /// Removes and returns all output as one buffer.
     pub fn take(&mut self) -> Vec<u8> {
         let all = self.parts().collect::<Vec<_>>().concat();
         self.clear(0);
         all
     }
 
-    /// Everything so far that lies before `end` is sent as it lies, before what follows.
+    /// Queues the unordered bytes before `end` in buffer order.
     pub(super) fn settle(&mut self, end: usize) {
         self.then(self.rest..end);
         self.rest = end;
     }
 
-    /// Sends a part next.
+    /// Queues a range as the next part.
     pub(super) fn then(&mut self, part: Range<usize>) {
         match self.order.last_mut() {
             _ if part.start >= part.end => {}
@@ -66,7 +66,7 @@ impl Output {
         }
     }
 
-    /// Everything that lies here has its place in the order.
+    /// Marks all bytes of the buffer as ordered.
     pub(super) fn settled(&mut self) {
         self.rest = self.bytes.len();
     }

@@ -4,12 +4,12 @@ use super::super::pdu::{FINAL, HEADER_BYTES, Header, Opcode};
 use super::{TargetSession, Task};
 use crate::outcome::Status;
 
-/// How a command ended.
+/// The result of a command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ending {
     /// The status.
     pub status: Status,
-    /// Sense data as it goes on the wire; empty without any.
+    /// The encoded sense data, or empty.
     pub sense: Vec<u8>,
     /// How many bytes of data the command wanted from the initiator.
     pub wanted: u64,
@@ -20,8 +20,8 @@ const UNDERFLOW: u8 = 0x02;
 const STATUS: u8 = 0x01;
 
 impl TargetSession {
-    /// Makes room for the header of a response whose data is then appended to `output`, which
-    /// keeps the data where it will be sent from. [`Self::end`] finishes it.
+    /// Reserves space for a response's header and returns its offset. Append the data to `output`,
+    /// then call [`Self::end`].
     pub fn begin(&mut self) -> usize {
         self.framing.start(&mut self.output.bytes)
     }
@@ -54,7 +54,7 @@ impl TargetSession {
         self.send_status(header, &data);
     }
 
-    /// Data-In PDUs, the last of them with the status.
+    /// Sends Data-In PDUs, the last of which has the status.
     fn send_data(&mut self, task: &Task, at: usize, sent: usize, outcome: (u8, u32)) {
         let piece = self.piece_bytes();
         if sent <= piece {
@@ -81,7 +81,7 @@ impl TargetSession {
         self.output.settled();
     }
 
-    /// Sends a PDU whose data lies in the output already.
+    /// Sends a PDU whose data is already in the output buffer.
     fn send_part(&mut self, header: Header, data: std::ops::Range<usize>) {
         let bytes = &mut self.output.bytes;
         let before = bytes.len();
@@ -94,7 +94,8 @@ impl TargetSession {
         self.output.then(between..after);
     }
 
-    /// The longest data segment that fits the initiator and its bursts, in whole words.
+    /// Returns the longest data segment that the initiator and the burst length allow, in whole
+    /// words.
     fn piece_bytes(&self) -> usize {
         let most = self
             .parameters
@@ -126,14 +127,14 @@ impl TargetSession {
     }
 }
 
-/// What was moved against what the initiator expected, in exact counts.
+/// Returns the overflow or underflow flag and the residual count of a command.
 fn residual(task: &Task, returned: u64, ending: &Ending) -> (u8, u32) {
     let expected = u64::from(task.expected);
     let moved = match (task.reads, task.writes) {
         _ if ending.status != Status::Good && !task.writes => 0,
         (true, _) => returned,
         (_, true) => ending.wanted,
-        // The initiator expects no data: what the command would move is over.
+        // The initiator expects no data, so any transfer is an overflow.
         _ => returned.max(ending.wanted),
     };
     let count = |difference: u64| u32::try_from(difference).unwrap_or(u32::MAX);

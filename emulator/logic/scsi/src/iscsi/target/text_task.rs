@@ -1,7 +1,7 @@
-//! Text requests after login: SendTargets, and what may still be declared (RFC 7143 6.4, 11.10).
+//! Text requests after login: SendTargets and late declarations (RFC 7143 6.4, 11.10).
 //!
-//! A request may be spread over several PDUs, and so may its answer; all of them are one task. What
-//! the task agrees on holds when it ends.
+//! A request and its response may each span several PDUs of one task. Negotiated values take effect
+//! when the task ends.
 
 use super::super::frame::Frame;
 use super::super::negotiation::{Answer, Parameters, belongs_elsewhere};
@@ -17,15 +17,15 @@ const CONTINUE: u8 = 0x40;
 pub(super) struct TextTask {
     /// The initiator's tag.
     tag: u32,
-    /// Goes back and forth with the transfer tag.
+    /// The LUN field, which is echoed with the transfer tag.
     lun: [u8; 8],
-    /// What the initiator's next request must name.
+    /// The transfer tag that the initiator's next request must have.
     transfer: u32,
     /// Text of a request that goes on in the next PDU.
     request: Vec<u8>,
     /// Text of the answer that the initiator has not asked for yet.
     answer: Vec<u8>,
-    /// What the initiator has said.
+    /// The keys that the initiator has sent.
     keys: Keys,
     /// Whether the initiator has nothing to add.
     is_final: bool,
@@ -76,13 +76,13 @@ impl TargetSession {
         }
     }
 
-    /// The negotiation has failed; what held before it goes on to hold (RFC 7143 7.12).
+    /// Rejects a text request. The previous parameters stay in effect (RFC 7143 7.12).
     fn refuse_text<'a>(&mut self, header: &Header) -> Step<'a> {
         self.reject(header, RejectReason::Protocol);
         Step::Handled
     }
 
-    /// A request is complete.
+    /// Processes a complete request.
     fn text_came<'a>(&mut self, mut task: TextTask, header: &Header) -> Step<'a> {
         let request = std::mem::take(&mut task.request);
         let pairs = text::parse(&request).ok();
@@ -100,8 +100,8 @@ impl TargetSession {
         Step::Handled
     }
 
-    /// Which target SendTargets is about, if one is named; nothing where this type of session may
-    /// not ask for it (RFC 7143 appendix C).
+    /// Returns the target that SendTargets names, if any. The outer `None` means that this type of
+    /// session may not make the request (RFC 7143 appendix C).
     fn asked_for(&self, value: &str) -> Option<Option<String>> {
         match (value, self.is_discovery) {
             ("All", true) | ("", false) => Some(None),
@@ -110,7 +110,8 @@ impl TargetSession {
         }
     }
 
-    /// After login only how much one takes, and what one is called, may be declared anew.
+    /// Answers the keys of a request. After login only MaxRecvDataSegmentLength and InitiatorAlias
+    /// may be declared.
     fn answer(&self, agreed: &mut Parameters, pairs: &[(&str, &str)]) -> Vec<u8> {
         let mut sent = Vec::new();
         for (key, value) in pairs {
@@ -129,7 +130,8 @@ impl TargetSession {
         sent
     }
 
-    /// Answers the text request that has come, in as many PDUs as the initiator's buffer asks for.
+    /// Answers the pending text request, in as many PDUs as the initiator's segment length
+    /// requires.
     pub fn send_text(&mut self, text: &[u8]) {
         if let Some(task) = &mut self.text {
             task.answer = text.to_vec();
@@ -137,7 +139,7 @@ impl TargetSession {
         }
     }
 
-    /// Sends as much of the answer as the initiator takes at once.
+    /// Sends the next segment of the response.
     fn send_next_text(&mut self) {
         let Some(mut task) = self.text.take() else {
             return;

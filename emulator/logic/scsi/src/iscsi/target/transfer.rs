@@ -1,43 +1,43 @@
-//! Data for writes: with the command, unsolicited after it, and on request (RFC 7143 4.2.5).
+//! Collects the data of writes: immediate, unsolicited and solicited (RFC 7143 4.2.5).
 
 use super::super::frame::Frame;
 use super::super::pdu::{FINAL, Header, NO_TAG, Opcode};
 use super::{Command, GATHERED_BYTES_MAX, Step, TargetSession, Task};
 
-/// How many buffers wait to be used again, and how long one may be.
+/// The largest number of buffers kept for reuse. `SPARE_BYTES_MAX` limits their size.
 const SPARE_MAX: usize = 8;
 const SPARE_BYTES_MAX: usize = 2 << 20;
 
 /// A command whose data is being gathered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Transfer {
-    /// What to answer to.
+    /// The task, for the response.
     pub task: Task,
-    /// The unit, eight bytes.
+    /// The LUN field.
     pub lun: [u8; 8],
     /// The command descriptor block, padded with zeros.
     pub cdb: [u8; 16],
-    /// The data so far, and room for what was asked for.
+    /// The received data, followed by space for the requested data.
     buffer: Vec<u8>,
-    /// How many bytes of it have come.
+    /// The number of bytes received.
     received: usize,
-    /// How many bytes the command wants of those that the initiator has.
+    /// The number of bytes that the command needs, capped at the expected transfer length.
     wanted: usize,
-    /// Unsolicited data still comes; nothing may be asked for until its last PDU.
+    /// Whether unsolicited data is still arriving. No R2T may be sent before its last PDU.
     unsolicited: bool,
-    /// The request that stands: its tag, and where its data ends.
+    /// The transfer tag and end offset of the outstanding R2T.
     request: Option<(u32, usize)>,
     /// DataSN of the next PDU of the burst.
     data_number: u32,
 }
 
 impl Transfer {
-    /// The data so far.
+    /// Returns the data received so far.
     pub fn data(&self) -> &[u8] {
         &self.buffer[..self.received]
     }
 
-    /// Where the next bytes belong that were asked for or may come unasked.
+    /// Returns the buffer for the next `bytes` bytes.
     pub(super) fn room(&mut self, bytes: usize) -> &mut [u8] {
         let end = self.received + bytes;
         if self.buffer.len() < end {
@@ -46,7 +46,7 @@ impl Transfer {
         &mut self.buffer[self.received..end]
     }
 
-    /// Whether a Data-Out with so much data belongs here now.
+    /// Returns whether a Data-Out PDU with `bytes` bytes is valid as the next one.
     pub(super) fn fits(&self, header: &Header, bytes: usize, first_burst: usize) -> bool {
         let (tag, end) = match self.request {
             Some((request, end)) => (request, end),
@@ -58,13 +58,13 @@ impl Transfer {
         allowed && in_order && header.get32(20) == tag && at.saturating_add(bytes) <= end
     }
 
-    /// Counts a Data-Out whose data is in the room.
+    /// Records a Data-Out PDU whose data is already in the buffer.
     pub(super) fn count(&mut self, bytes: usize) {
         self.received += bytes;
         self.data_number += 1;
     }
 
-    /// Takes a larger buffer for all that is wanted.
+    /// Moves the data to `buffer`, which is grown to the full transfer length.
     fn grow(&mut self, mut buffer: Vec<u8>) {
         if buffer.len() < self.wanted {
             buffer.resize(self.wanted, 0);
@@ -75,7 +75,7 @@ impl Transfer {
 }
 
 impl TargetSession {
-    /// How many bytes of a command's data there will be for a unit that wants `wanted` of them.
+    /// Returns how many bytes the initiator will send for a command that needs `wanted`.
     pub fn available(command: &Command<'_>, wanted: u64) -> usize {
         let expected = if command.task.writes {
             u64::from(command.task.expected)
@@ -85,12 +85,13 @@ impl TargetSession {
         usize::try_from(wanted.min(expected)).unwrap_or(usize::MAX)
     }
 
-    /// Whether all the data that a unit wants is there and none follows unasked.
+    /// Returns whether the command came with all the data that it needs and no unsolicited data
+    /// follows.
     pub fn is_complete(command: &Command<'_>, wanted: u64) -> bool {
         !command.more && command.data.len() >= Self::available(command, wanted)
     }
 
-    /// Gathers the rest of a command's data; [`Step::Gathered`] brings it.
+    /// Starts to collect the rest of a command's data. [`Step::Gathered`] returns the command.
     pub fn gather(&mut self, command: &Command<'_>, wanted: u64) {
         let wanted = Self::available(command, wanted);
         let transfer = Transfer {
@@ -112,7 +113,7 @@ impl TargetSession {
         }
     }
 
-    /// Forgets a command whose data is not wanted any more.
+    /// Removes and returns a command whose data is being collected.
     pub fn forget(&mut self, tag: u32) -> Option<Transfer> {
         let transfer = self.transfers.remove(&tag)?;
         if transfer.request.is_some() {
@@ -123,20 +124,20 @@ impl TargetSession {
         Some(transfer)
     }
 
-    /// Takes back the buffer of a command that has ended, for the next one.
+    /// Keeps the buffer of a finished command for reuse.
     pub fn recycle(&mut self, transfer: Transfer) {
         if self.spare.len() < SPARE_MAX && transfer.buffer.len() <= SPARE_BYTES_MAX {
             self.spare.push(transfer.buffer);
         }
     }
 
-    /// The tags of commands whose data is being gathered for a unit.
+    /// Returns the tags of a logical unit's commands whose data is being collected.
     pub fn gathering(&self, lun: [u8; 8]) -> Vec<u32> {
         let waits = self.transfers.values().filter(|it| it.lun == lun);
         waits.map(|it| it.task.tag).collect()
     }
 
-    /// Asks for the data of commands in their order, as long as there is room for it.
+    /// Requests the data of queued commands in order, while there is buffer space.
     fn ask(&mut self) {
         while let Some(tag) = self.queue.front().copied() {
             let wanted = self.transfers.get(&tag).map_or(0, |it| it.wanted);
@@ -184,7 +185,7 @@ impl TargetSession {
         let tag = header.task_tag();
         let first_burst = usize::try_from(self.parameters.first_burst_bytes).unwrap_or(usize::MAX);
         let Some(transfer) = self.transfers.get_mut(&tag) else {
-            // Data of a command that has ended already, aborted or refused: nobody wants it.
+            // Discard the data of a command that was already aborted or refused.
             return Step::Handled;
         };
         let bytes = frame.data.len();
@@ -196,7 +197,7 @@ impl TargetSession {
         self.data_came(header)
     }
 
-    /// Data has come; with the last of a burst the command goes on.
+    /// Continues the command if this PDU ends its burst.
     pub(super) fn data_came<'a>(&mut self, header: &Header) -> Step<'a> {
         let tag = header.task_tag();
         if header.is_final() {
