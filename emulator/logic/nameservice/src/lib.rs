@@ -1,9 +1,9 @@
-//! The name services that a virtual server registers with, as pure handlers: bytes and time in,
-//! bytes and changes out.
+//! The DNS and NetBIOS name services with which a virtual server registers, without I/O. Start
+//! reading at [`dns::Server`] or [`netbios::Server`].
 //!
-//! Serves the clauses on DNS and NetBIOS names (OS-2, OS-3, NAME-1, ADDR-2 to ADDR-4).
-//! Not done here: sockets and files (`directoryd` and the simulator move the bytes and keep
-//! the changes), accounts, tickets and LDAP (package `directory`).
+//! Each handler takes a packet and the time, and returns packets and changes. `directoryd` and the
+//! simulator carry the packets and store the changes. Accounts, tickets and LDAP are in the
+//! `directory` crate. Serves OS-2, OS-3, NAME-1 and ADDR-2 to ADDR-4.
 
 pub mod dns;
 mod gss;

@@ -1,7 +1,7 @@
-//! The other end: how a host registers its name, and what the answers mean.
+//! The DNS client with which a host registers its names.
 //!
-//! RFC 2136 section 4 (the client's sequence); status numbers are those of `winerror.h`. The
-//! exact prerequisites of a cluster network name are not known; those of a host are taken.
+//! It follows RFC 2136 section 4, and returns the status codes of `winerror.h`. The prerequisites
+//! that a cluster network name sends are unknown, so those of a host are used.
 
 use std::net::IpAddr;
 
@@ -19,10 +19,10 @@ use super::tsig::{Key, Signer};
 use super::{Data, Name};
 use crate::GssContext;
 
-/// What the codes of answers are added to, to become error numbers of Windows Server.
+/// The offset from a DNS response code to its Windows error code.
 const RCODES: u32 = 9000;
 
-/// A key that a host has agreed on with the server, to sign updates with (RFC 3645).
+/// A key that a host has negotiated with the server to sign updates (RFC 3645).
 #[derive(Debug)]
 pub struct Signature {
     name: Name,
@@ -31,11 +31,11 @@ pub struct Signature {
 }
 
 impl Signature {
-    /// Offers the server the token of a security context, under a name for the key that no other
-    /// client has. An error is the status.
+    /// Negotiates a key by sending the token of a security context. `name` must be unique among
+    /// clients.
     ///
     /// # Errors
-    /// When the server does not answer, or does not take the token.
+    /// Returns the Windows status if the server does not answer or rejects the token.
     pub fn agree(
         send: &mut dyn FnMut(&[u8]) -> Option<Vec<u8>>,
         id: u16,
@@ -83,19 +83,19 @@ impl Signature {
     }
 }
 
-/// A question.
+/// Encodes a query.
 #[must_use]
 pub fn question(id: u16, name: &Name, rtype: Rtype) -> Vec<u8> {
     let mut builder = MessageBuilder::new_vec();
     builder.header_mut().set_id(id);
     let mut question = builder.question();
-    // A vector has room for a question.
+    // Pushing to a vector cannot fail.
     let _fits = question.push((name, rtype));
     question.finish()
 }
 
-/// An update that leaves these records of these types at a name and no others, unless an alias
-/// stands there.
+/// Encodes an update that replaces all records of `types` at a name with `data`, unless the name is
+/// an alias.
 #[must_use]
 pub fn replacement(
     id: u16,
@@ -129,7 +129,7 @@ pub fn replacement(
     updates.finish()
 }
 
-/// What an answer means as a status.
+/// Converts a response, or its absence, to a Windows status.
 #[must_use]
 pub fn status_of(answer: Option<&[u8]>) -> u32 {
     let Some(answer) = answer else {
@@ -144,7 +144,7 @@ pub fn status_of(answer: Option<&[u8]>) -> u32 {
     }
 }
 
-/// The addresses in an answer.
+/// Returns the addresses in a response.
 #[must_use]
 pub fn addresses(answer: &[u8]) -> Vec<IpAddr> {
     let Some(section) = Message::from_slice(answer)
@@ -166,7 +166,7 @@ pub fn addresses(answer: &[u8]) -> Vec<IpAddr> {
     section.filter_map(|record| address(record.ok()?)).collect()
 }
 
-/// The zone that an answer to a question for its start tells of.
+/// Returns the zone named in the response to an SOA query.
 fn zone(answer: &[u8]) -> Option<Name> {
     let message = Message::from_slice(answer).ok()?;
     let start = |record: domain::base::record::ParsedRecord<'_, [u8]>| {
@@ -178,9 +178,10 @@ fn zone(answer: &[u8]) -> Option<Name> {
     first.or_else(|| authority.find_map(|record| start(record.ok()?)))
 }
 
-/// Registers records at a name: finds its zone, then replaces what stands there. `send` carries a
-/// message to the server and brings its answer; the update is signed where there is a key. Returns
-/// the status.
+/// Finds the zone of a name, replaces the name's records there, and returns the Windows status.
+///
+/// `send` sends a message to the server and returns its response. The update is signed if
+/// `signature` is set.
 pub fn register(
     send: &mut dyn FnMut(&[u8]) -> Option<Vec<u8>>,
     id: u16,
@@ -223,7 +224,7 @@ pub fn register_addresses(
     register(send, id, name, &types, records, signature)
 }
 
-/// Registers the name of an address.
+/// Registers the PTR record of an address.
 pub fn register_pointer(
     send: &mut dyn FnMut(&[u8]) -> Option<Vec<u8>>,
     id: u16,
@@ -238,7 +239,7 @@ pub fn register_pointer(
     register(send, id, &reverse, &[Rtype::PTR], records, signature)
 }
 
-/// Removes the name of an address.
+/// Removes the PTR record of an address.
 pub fn remove_pointer(
     send: &mut dyn FnMut(&[u8]) -> Option<Vec<u8>>,
     id: u16,

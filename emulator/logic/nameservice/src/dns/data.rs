@@ -1,4 +1,4 @@
-//! Record data: its bytes as they go out, and the form by which two are the same.
+//! Record data in wire form and in canonical form.
 
 use std::cmp::Ordering;
 
@@ -11,7 +11,7 @@ use domain::rdata::{A, Aaaa, AllRecordData, Cname, Ns, Ptr, Soa, Srv};
 
 use super::Name;
 
-/// The data of one record, without names that point elsewhere in a message.
+/// The data of one record, with uncompressed names.
 #[derive(Debug, Clone)]
 pub struct Data {
     rtype: Rtype,
@@ -21,7 +21,7 @@ pub struct Data {
 }
 
 impl Data {
-    /// Data of a record as it came in a message; nothing if it is not what its type says.
+    /// Parses the data of a received record. Returns `None` if it is invalid for its type.
     pub(super) fn parse(record: &ParsedRecord<'_, [u8]>) -> Option<Self> {
         let parsed = record
             .to_any_record::<AllRecordData<_, ParsedName<_>>>()
@@ -29,7 +29,7 @@ impl Data {
         Some(Self::compose(record.rtype(), parsed.data()))
     }
 
-    /// Data from bytes that were written by [`Self::bytes`]; nothing if they make no sense.
+    /// Parses bytes from [`Self::bytes`]. Returns `None` if they are invalid.
     pub(super) fn from_bytes(rtype: Rtype, bytes: &[u8]) -> Option<Self> {
         use domain::base::rdata::ParseAnyRecordData;
         use domain::dep::octseq::Parser;
@@ -51,7 +51,7 @@ impl Data {
         }
     }
 
-    /// An address.
+    /// Creates an A or AAAA record.
     #[must_use]
     pub fn address(address: std::net::IpAddr) -> Self {
         match address {
@@ -60,25 +60,25 @@ impl Data {
         }
     }
 
-    /// Where a service is offered; priority 0, weight 100 as a domain controller registers.
+    /// Creates an SRV record with priority 0 and weight 100, as a domain controller does.
     #[must_use]
     pub fn service(port: u16, host: &Name) -> Self {
         Self::compose(Rtype::SRV, &Srv::new(0, 100, port, host))
     }
 
-    /// The name that another name stands for.
+    /// Creates a CNAME record.
     #[must_use]
     pub fn alias(of: &Name) -> Self {
         Self::compose(Rtype::CNAME, &Cname::new(of))
     }
 
-    /// A server of the zone.
+    /// Creates an NS record.
     #[must_use]
     pub fn server(host: &Name) -> Self {
         Self::compose(Rtype::NS, &Ns::new(host))
     }
 
-    /// The name of an address.
+    /// Creates a PTR record.
     #[must_use]
     pub fn pointer(name: &Name) -> Self {
         Self::compose(Rtype::PTR, &Ptr::new(name))
@@ -88,19 +88,19 @@ impl Data {
         Self::compose(Rtype::SOA, soa)
     }
 
-    /// Which type of record this is.
+    /// Returns the record type.
     #[must_use]
     pub fn rtype(&self) -> Rtype {
         self.rtype
     }
 
-    /// The bytes as they go out, names uncompressed.
+    /// Returns the wire form, with uncompressed names.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.wire
     }
 
-    /// The name that the data ends with: of a server, an alias or a service.
+    /// Returns the name that a CNAME, NS, PTR, MX or SRV record points to.
     pub(super) fn target(&self) -> Option<Name> {
         let skipped = match self.rtype {
             Rtype::CNAME | Rtype::NS | Rtype::PTR => 0,
@@ -111,19 +111,19 @@ impl Data {
         Name::from_octets(self.wire.get(skipped..)?.to_vec()).ok()
     }
 
-    /// A numbered field of an SOA record, counted from its end.
+    /// Returns a 32-bit field of an SOA record, counted from the end.
     fn soa_field(&self, from_end: usize) -> Option<u32> {
         let start = self.wire.len().checked_sub(4 * from_end)?;
         let bytes = self.wire.get(start..start + 4)?;
         Some(u32::from_be_bytes(bytes.try_into().ok()?))
     }
 
-    /// The serial number of an SOA record.
+    /// Returns the serial number of an SOA record.
     pub(super) fn serial(&self) -> Option<Serial> {
         (self.rtype == Rtype::SOA).then(|| self.soa_field(5).map(Serial::from))?
     }
 
-    /// The time that an answer of nothing may be kept, of an SOA record.
+    /// Returns the negative caching time of an SOA record.
     pub(super) fn minimum(&self) -> Option<u32> {
         (self.rtype == Rtype::SOA).then(|| self.soa_field(1))?
     }
@@ -164,7 +164,7 @@ impl Ord for Data {
     }
 }
 
-/// A name from its text, of at most 255 octets.
+/// Parses a name of at most 255 octets.
 ///
 /// # Errors
 /// When the text is not a name.
@@ -172,13 +172,13 @@ pub fn name(text: &str) -> Result<Name, String> {
     Name::vec_from_str(text).map_err(|why| format!("`{text}` is not a DNS name: {why}"))
 }
 
-/// The name as text, with the dot at its end.
+/// Formats a name with its trailing dot.
 #[must_use]
 pub fn text(name: &Name) -> String {
     name.fmt_with_dot().to_string()
 }
 
-/// A name in lower case, as signatures and keys of maps have it.
+/// Converts a name to lower case, for signatures and map keys.
 pub(super) fn lower(name: &Name) -> Name {
     name.to_canonical_name()
 }

@@ -1,4 +1,4 @@
-//! The zones of a domain: what a client must find to find its controllers.
+//! The zones of a domain, with the records by which clients locate its controller.
 //!
 //! MS-ADTS 6.3.2.3 and 6.3.2.4: the controller is a global catalogue server.
 
@@ -23,7 +23,7 @@ pub struct Domain {
     pub controller: String,
     /// The controller's addresses.
     pub addresses: Vec<IpAddr>,
-    /// The site that the controller is in.
+    /// The controller's site.
     pub site: String,
     /// The domain's GUID, in its dashed form.
     pub guid: String,
@@ -57,10 +57,10 @@ impl Default for Ports {
     }
 }
 
-/// The domain's zone, with the records of its controller.
+/// Builds the domain's zone with the records of its controller.
 ///
 /// # Errors
-/// When a part of the domain's name is no name.
+/// A part of the domain's name is invalid.
 pub fn zone(domain: &Domain, updates: Updates) -> Result<Zone, String> {
     let apex = name(&domain.name)?;
     let below = |text: &str| {
@@ -123,10 +123,10 @@ fn services(domain: &Domain) -> Vec<(String, u16)> {
     all
 }
 
-/// Zones for the names of private and loopback addresses.
+/// Builds the reverse zones for private and loopback addresses.
 ///
 /// # Errors
-/// When the controller's name is no name.
+/// The controller's name is invalid.
 pub fn reverse_zones(domain: &Domain, updates: Updates) -> Result<Vec<Zone>, String> {
     let host = name(&format!("{}.{}", domain.controller, domain.name))?;
     let private = (16..32).map(|second| format!("{second}.172.in-addr.arpa"));
@@ -147,10 +147,10 @@ pub fn reverse_zones(domain: &Domain, updates: Updates) -> Result<Vec<Zone>, Str
     Ok(zones)
 }
 
-/// The name under which an address is asked for.
+/// Returns the reverse lookup name of an address.
 #[must_use]
 pub fn reverse(address: IpAddr) -> Name {
-    // A vector has room for every name.
+    // Building a name in a vector cannot fail.
     Name::reverse_from_addr(address)
         .unwrap_or_else(|_| Name::root_vec())
         .to_name()

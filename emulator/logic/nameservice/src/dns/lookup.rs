@@ -1,8 +1,7 @@
-//! Answers to queries: exact names, aliases, delegations, wildcards, and what says that there is
-//! nothing.
+//! Answers queries: exact names, aliases, delegations, wildcards and negative answers.
 //!
-//! RFC 1034 section 4.3.2, RFC 2308 (negative answers), RFC 4592 (wildcards). No recursion: names
-//! of nobody here are refused.
+//! RFC 1034 section 4.3.2, RFC 2308 (negative answers), RFC 4592 (wildcards). There is no
+//! recursion, so names outside all zones are refused.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +12,7 @@ use super::message::{Record, Reply, Request};
 use super::zone::{Node, RecordSet, Zone, depth, joined, suffixes};
 use super::{Name, Zones};
 
-/// How many aliases are followed for one answer.
+/// The largest number of aliases that one answer follows.
 const ALIASES_MAX: usize = 8;
 
 /// Answers a query from the zones.
@@ -51,13 +50,13 @@ pub(super) fn answer(zones: &Zones, request: &Request) -> Reply {
     reply
 }
 
-/// What a zone has for a question.
+/// The result of a lookup in one zone.
 enum Found<'a> {
     Sets(Vec<(Rtype, &'a RecordSet)>),
     Alias(&'a RecordSet, Name),
-    /// Another server knows, which is named at this name.
+    /// The name is delegated to the servers at this zone cut.
     Referral(Name, &'a RecordSet),
-    /// The name is there, but nothing of the type.
+    /// The name exists, but has no record of the type.
     NoData,
     NoName,
 }
@@ -85,7 +84,7 @@ fn at_node(node: &Node, rtype: Rtype) -> Found<'_> {
     target.map_or(Found::NoData, |(set, target)| Found::Alias(set, target))
 }
 
-/// The highest cut between the apex and the name.
+/// Returns the highest zone cut between the apex and the name.
 fn delegation<'a>(zone: &'a Zone, name: &Name) -> Option<(Name, &'a RecordSet)> {
     let below = depth(name).saturating_sub(depth(zone.apex()));
     let mut between: Vec<Name> = suffixes(name).take(below).collect();
@@ -94,7 +93,7 @@ fn delegation<'a>(zone: &'a Zone, name: &Name) -> Option<(Name, &'a RecordSet)> 
     between.into_iter().find_map(cut)
 }
 
-/// The node of the wildcard that stands for a name which is not there.
+/// Returns the wildcard node that matches a name that does not exist.
 fn wildcard<'a>(zone: &'a Zone, name: &Name) -> Option<&'a Node> {
     let is_there = |it: &Name| zone.node(it).is_some() || zone.has_below(it);
     if is_there(name) {
@@ -125,7 +124,7 @@ fn settle(reply: &mut Reply, zone: &Zone, name: &Name, found: Found<'_>) {
     }
 }
 
-/// The record that says how long "nothing" may be kept.
+/// Returns the SOA record for a negative answer, whose TTL limits negative caching.
 fn nothing(zone: &Zone) -> Option<Record> {
     let (ttl, soa) = zone.start()?;
     let ttl = ttl.min(soa.minimum()?);
@@ -138,7 +137,7 @@ fn nothing(zone: &Zone) -> Option<Record> {
     })
 }
 
-/// The records of a set.
+/// Returns the records of a set.
 pub(super) fn records(name: &Name, rtype: Rtype, set: &RecordSet) -> Vec<Record> {
     let record = |data: &super::Data| Record {
         name: name.clone(),
@@ -150,7 +149,7 @@ pub(super) fn records(name: &Name, rtype: Rtype, set: &RecordSet) -> Vec<Record>
     of_type.map(record).collect()
 }
 
-/// The addresses of servers and services that the reply names.
+/// Adds the addresses of the servers and services in the reply to its additional section.
 fn add_addresses(zones: &Zones, reply: &mut Reply) {
     let named = reply
         .answer

@@ -1,4 +1,4 @@
-//! Messages: a request taken apart into owned parts, a reply put together within a limit.
+//! Parses requests into owned parts, and encodes replies within a size limit.
 //!
 //! RFC 1035 section 4, RFC 6891 (only its payload size), RFC 8945 (where a signature stands).
 
@@ -14,18 +14,18 @@ use domain::rdata::{AllRecordData, Tsig};
 use super::Name;
 use super::data::Data;
 
-/// The first octets of every message.
+/// The size of a message header in octets.
 const HEADER_BYTES: usize = 12;
-/// A payload size that every network carries; more is offered to nobody.
+/// The largest UDP payload that the server offers.
 const UDP_BYTES_MAX: u16 = 4096;
-/// What a client without EDNS takes.
+/// The largest UDP payload for a client without EDNS.
 const UDP_BYTES_MIN: u16 = 512;
-/// Room for an OPT record without options.
+/// The size of an OPT record without options.
 const OPT_BYTES: usize = 11;
-/// Most records that a request may carry, in all of its sections.
+/// The largest number of records in a request, over all sections.
 const REQUEST_RECORDS_MAX: u32 = 4096;
 
-/// What a request asks, or the zone that it updates.
+/// The question of a query, or the zone of an update.
 #[derive(Debug, Clone)]
 pub(super) struct Question {
     pub(super) name: Name,
@@ -33,7 +33,7 @@ pub(super) struct Question {
     pub(super) class: Class,
 }
 
-/// A record of a request. Updates give meanings of their own to its class and to absent data.
+/// A record of a request. In updates, its class and the absence of data have special meanings.
 #[derive(Debug, Clone)]
 pub(super) struct Entry {
     pub(super) name: Name,
@@ -56,11 +56,11 @@ pub(super) struct Signature {
     pub(super) original_id: u16,
     pub(super) error: u16,
     pub(super) other: Vec<u8>,
-    /// Where its record starts in the request.
+    /// The offset of the TSIG record in the request.
     pub(super) start: usize,
 }
 
-/// A request, taken apart.
+/// A parsed request.
 #[derive(Debug, Clone)]
 pub(super) struct Request {
     pub(super) header: Header,
@@ -68,21 +68,21 @@ pub(super) struct Request {
     pub(super) answer: Vec<Entry>,
     pub(super) authority: Vec<Entry>,
     pub(super) additional: Vec<Entry>,
-    /// Where the additional section starts, thus what an echo covers.
+    /// The offset of the additional section. The reply to an update repeats everything before it.
     pub(super) body_end: usize,
-    /// What the client takes over UDP, if it knows EDNS.
+    /// The client's UDP payload size, if it uses EDNS.
     pub(super) payload: Option<u16>,
-    /// A version of EDNS that is not known here.
+    /// Whether the client uses an unknown version of EDNS.
     pub(super) unknown_edns: bool,
     pub(super) signature: Option<Signature>,
 }
 
-/// Why a request was not taken apart.
+/// The reason why a request was not parsed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Refusal {
-    /// Not a request at all: nothing is answered.
+    /// The message is no request, and gets no reply.
     Silence,
-    /// Answered with this code and the header alone.
+    /// The reply is only a header with this code.
     Code(Rcode),
 }
 
@@ -143,7 +143,7 @@ impl Request {
                 return Some(());
             };
             let record = record.ok()?;
-            // A signature is the last of all.
+            // The TSIG record must be the last one.
             if self.signature.is_some() {
                 return None;
             }
@@ -165,7 +165,7 @@ impl Request {
         Some(())
     }
 
-    /// The longest reply that fits, in octets.
+    /// Returns the largest size of the reply in octets.
     pub(super) fn room(&self, is_stream: bool) -> usize {
         let limit = match (is_stream, self.payload) {
             (true, _) => u16::MAX,
@@ -192,13 +192,13 @@ impl Entry {
     }
 }
 
-/// Octets of a signature beside its names and its code.
+/// The size of a TSIG record without its names and MAC.
 const SIGNATURE_BYTES: usize = 26;
-/// The longest code of a shared secret.
+/// The size of the longest HMAC.
 const MAC_BYTES: usize = 64;
 
 impl Signature {
-    /// Room for an answer's signature with the same key.
+    /// Returns the space needed to sign the reply with the same key.
     pub(super) fn room(&self) -> usize {
         let names = self.key.as_slice().len() + self.algorithm.as_slice().len();
         names + SIGNATURE_BYTES + self.mac.len().max(MAC_BYTES)
@@ -246,12 +246,12 @@ pub(super) struct Reply {
     pub(super) answer: Vec<Record>,
     pub(super) authority: Vec<Record>,
     pub(super) additional: Vec<Record>,
-    /// Whether the client speaks EDNS, and the code's upper bits that only EDNS carries.
+    /// The upper bits of the response code, if the client uses EDNS.
     pub(super) edns: Option<u8>,
 }
 
 impl Reply {
-    /// An empty reply to a request.
+    /// Creates an empty reply to a request.
     pub(super) fn to(request: &Request, rcode: Rcode) -> Self {
         let mut header = answering(request.header, rcode);
         header.set_aa(false);
@@ -265,8 +265,8 @@ impl Reply {
         }
     }
 
-    /// The reply as bytes, cut short and marked so if it has no room. What is only additional
-    /// may be left out without a mark.
+    /// Encodes the reply. If it exceeds `room`, it is truncated and TC is set; omitting only
+    /// additional records does not set TC.
     pub(super) fn encode(&self, room: usize) -> Vec<u8> {
         let opt = self.edns.map_or(0, |_| OPT_BYTES);
         let Ok(mut builder) = MessageBuilder::from_target(TreeCompressor::new(Vec::new()));
@@ -298,19 +298,19 @@ impl Reply {
 }
 
 impl Record {
-    /// What a message is built from; nothing for data longer than a message can carry.
+    /// Returns the record in the builder's form, or `None` if its data is too long for a message.
     fn parts(&self) -> Option<(&Name, Class, Ttl, UnknownRecordData<&[u8]>)> {
         let data = UnknownRecordData::from_octets(self.data.rtype(), self.data.bytes()).ok()?;
         Some((&self.name, self.class, Ttl::from_secs(self.ttl), data))
     }
 
-    /// About how many octets it takes.
+    /// Returns the approximate size in octets.
     pub(super) fn size(&self) -> usize {
         self.name.as_slice().len() + self.data.bytes().len() + 10
     }
 }
 
-/// The header of an answer to a request with this header.
+/// Returns the header of the reply to a request with this header.
 pub(super) fn answering(header: Header, rcode: Rcode) -> Header {
     let mut answer = Header::new();
     answer.set_id(header.id());
@@ -321,7 +321,7 @@ pub(super) fn answering(header: Header, rcode: Rcode) -> Header {
     answer
 }
 
-/// An answer of the header alone.
+/// Returns a reply that has only a header.
 pub(super) fn bare(request: &[u8], rcode: Rcode) -> Option<Vec<u8>> {
     let header = Message::from_slice(request).ok()?.header();
     let mut section = HeaderSection::new();
@@ -329,7 +329,7 @@ pub(super) fn bare(request: &[u8], rcode: Rcode) -> Option<Vec<u8>> {
     Some(section.as_slice().to_vec())
 }
 
-/// An answer with the zone, prerequisite and update sections of the request, byte by byte.
+/// Returns a reply that copies the zone, prerequisite and update sections of the request.
 pub(super) fn echo(request: &[u8], body_end: usize, rcode: Rcode) -> Option<Vec<u8>> {
     let mut bytes = request.get(..body_end)?.to_vec();
     let header = Message::from_slice(request).ok()?.header();

@@ -1,7 +1,7 @@
-//! The domain name server: one request in, its answers out, and what of it must be kept.
+//! The DNS server, which turns a request into replies and changes to persist.
 //!
-//! Serves OS-3, ADDR-3, RFC 2136 and MS-ADTS 6.3.2. Authoritative only; scavenging of old records
-//! is off, as Windows Server has it by default, and there is no switch for it.
+//! Serves OS-3, ADDR-3, RFC 2136 and MS-ADTS 6.3.2. The server is authoritative only. It never
+//! scavenges old records, which is Windows Server's default.
 
 pub mod client;
 mod data;
@@ -40,18 +40,17 @@ use update::Asker;
 /// A name, compared without regard to case.
 pub type Name = ::domain::base::Name<Vec<u8>>;
 
-/// What stands at a name after a change. To keep a zone, keep these in order; each replaces the
-/// one before for its name.
+/// The complete content of a name after a change. Replaying changes in order restores a zone.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
     /// The zone's apex.
     pub zone: String,
     /// The name.
     pub name: String,
-    /// Who registered it, if that is known.
+    /// The principal that registered the name, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<String>,
-    /// Its records; none, and the name is gone.
+    /// The name's records. If empty, the name was deleted.
     pub sets: Vec<ChangedSet>,
 }
 
@@ -66,49 +65,49 @@ pub struct ChangedSet {
     pub records: Vec<String>,
 }
 
-/// How a request has come.
+/// The transport of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Transport {
-    /// One datagram each way.
+    /// UDP.
     Datagram,
-    /// A stream, which carries long answers and transfers.
+    /// TCP, which carries long answers and zone transfers.
     Stream,
 }
 
-/// Something that whoever runs the server may want to see.
+/// An event for the server's log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// An update was made.
+    /// An update was applied.
     Updated {
         /// Its zone.
         zone: String,
-        /// By whom, if signed.
+        /// The signer, if any.
         by: Option<String>,
     },
-    /// An update was not made.
+    /// An update was refused.
     Refused {
         /// Its zone.
         zone: String,
-        /// By whom, if signed.
+        /// The signer, if any.
         by: Option<String>,
-        /// The code of the answer, as RFCs name it.
+        /// The name of the response code.
         code: String,
     },
-    /// A client has proven who it is.
+    /// A client has authenticated.
     Established {
         /// The client's principal name.
         principal: String,
     },
 }
 
-/// What a request leads to.
+/// The result of handling a request.
 #[derive(Debug, Default)]
 pub struct Answer {
     /// Messages to send, in order; several only on a stream.
     pub messages: Vec<Vec<u8>>,
-    /// What to make durable before any message is sent.
+    /// The changes that must be durable before any message is sent.
     pub changes: Vec<Change>,
-    /// What has happened.
+    /// The events to log.
     pub events: Vec<Event>,
 }
 
@@ -126,7 +125,7 @@ impl Answer {
 pub(crate) struct Zones(BTreeMap<Name, Zone>);
 
 impl Zones {
-    /// The zone that a name lies in: the nearest.
+    /// Returns the most specific zone that contains a name.
     fn of(&self, name: &Name) -> Option<&Zone> {
         zone::suffixes(name).find_map(|apex| self.0.get(&apex))
     }
@@ -141,7 +140,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// A server of these zones.
+    /// Creates a server for these zones.
     #[must_use]
     pub fn new(zones: Vec<Zone>) -> Self {
         let zones = zones
@@ -154,7 +153,7 @@ impl Server {
         }
     }
 
-    /// Lets whoever has this secret sign, and change every name.
+    /// Adds a shared TSIG key, whose holder may change every name.
     pub fn add_key(&mut self, name: &Name, algorithm: Algorithm, secret: Vec<u8>) {
         self.keys.share(name, algorithm, secret);
     }
@@ -164,13 +163,13 @@ impl Server {
         self.faults = faults.to_vec();
     }
 
-    /// The zone of this name, if it is served here.
+    /// Returns the zone with this apex.
     #[must_use]
     pub fn zone(&self, apex: &Name) -> Option<&Zone> {
         self.zones.0.get(apex)
     }
 
-    /// Everything that stands in the zones, as changes to nothing.
+    /// Returns the complete content of all zones as changes.
     #[must_use]
     pub fn kept(&self) -> Vec<Change> {
         let all = self.zones.0.values();
@@ -178,7 +177,7 @@ impl Server {
             .collect()
     }
 
-    /// Makes a change that was kept. A zone that is served no more is passed over.
+    /// Replays a stored change. A change of a zone that is no longer served is ignored.
     ///
     /// # Errors
     /// When the change is damaged.
@@ -190,7 +189,7 @@ impl Server {
             .map_or(Ok(()), |zone| zone.restore(change))
     }
 
-    /// Adds a record without asking anybody; returns what to keep.
+    /// Adds a record without a permission check, and returns the change to persist.
     pub fn put(&mut self, name: &Name, ttl_seconds: u32, data: Data) -> Option<Change> {
         let apex = self.zones.of(name)?.apex().clone();
         let zone = self.zones.0.get_mut(&apex)?;
@@ -198,7 +197,7 @@ impl Server {
         Some(zone.kept(name))
     }
 
-    /// Gives a name these addresses and no others; what else stands there stays.
+    /// Replaces the addresses of a name, and keeps its other records.
     pub fn replace_addresses(&mut self, name: &Name, addresses: &[IpAddr]) -> Option<Change> {
         let apex = self.zones.of(name)?.apex().clone();
         let zone = self.zones.0.get_mut(&apex)?;
@@ -206,7 +205,7 @@ impl Server {
         Some(zone.kept(name))
     }
 
-    /// Answers a request. `acceptor` makes the state in which a new client's tokens are verified.
+    /// Answers a request. `acceptor` creates the state that verifies a new client's GSS tokens.
     pub fn handle(
         &mut self,
         now: WallTime,
@@ -257,7 +256,7 @@ impl Server {
         }
     }
 
-    /// Answers an unsigned question without changing anything; nothing to what is none.
+    /// Answers an unsigned query without changing any state. Returns `None` for other messages.
     #[must_use]
     pub fn look_up(&self, bytes: &[u8]) -> Option<Vec<u8>> {
         let request = Request::parse(bytes).ok()?;
@@ -288,7 +287,7 @@ impl Server {
         match self.zones.0.get(&request.question.name) {
             None => vec![Reply::to(request, Rcode::NOTAUTH)],
             Some(zone) if is_stream => transfer::replies(zone, request),
-            // Over UDP the start alone makes the client come again over TCP (RFC 1995 section 2).
+            // Over UDP, a lone SOA record makes the client retry over TCP (RFC 1995 section 2).
             Some(_) if request.question.rtype == Rtype::IXFR => {
                 let mut asked = request.clone();
                 asked.question.rtype = Rtype::SOA;
@@ -325,7 +324,7 @@ impl Server {
         }
     }
 
-    /// Makes an update, in the order of RFC 2136 section 3.
+    /// Applies an update in the steps of RFC 2136 section 3.
     fn make(&mut self, request: &Request, asker: Asker<'_>) -> Result<Vec<Change>, Rcode> {
         let asked = &request.question;
         if asked.rtype != Rtype::SOA {
@@ -369,7 +368,7 @@ impl Server {
             .for_each(|message| signer.sign(message));
     }
 
-    /// Answers a request whose signature does not hold.
+    /// Answers a request whose signature is invalid.
     fn complain(
         &mut self,
         request: &Request,
@@ -382,7 +381,8 @@ impl Server {
             _ => Answer::of(Some(Reply::to(request, Rcode::NOTAUTH).encode(UDP_ROOM))),
         };
         match (&request.signature, flaw) {
-            // Only who knows the key is told the time, signed (RFC 8945 section 5.2.3).
+            // Only a client with the right key gets the server's time, signed (RFC 8945 section
+            // 5.2.3).
             (Some(_), Flaw::Time) => self.sign(request, &mut answer, now_seconds, true),
             (Some(signature), _) => {
                 let complain = |message: &mut Vec<u8>| tsig::complain(message, signature, flaw);
@@ -394,7 +394,7 @@ impl Server {
     }
 }
 
-/// Room for a complaint.
+/// The size limit of an error reply.
 const UDP_ROOM: usize = 512;
 
 /// Only version 0 of EDNS exists (RFC 6891 section 6.1.3).

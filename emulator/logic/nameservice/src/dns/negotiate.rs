@@ -1,6 +1,6 @@
-//! The keys that clients sign with: shared secrets, and contexts that they have negotiated.
+//! The server's TSIG keys: shared secrets and negotiated GSS contexts.
 //!
-//! RFC 8945, RFC 2930, RFC 3645. Contexts are bounded in number and go when they expire.
+//! RFC 8945, RFC 2930, RFC 3645. Contexts are limited in number and removed when they expire.
 
 use std::collections::BTreeMap;
 
@@ -12,10 +12,10 @@ use super::tsig::{Algorithm, Flaw, Key, Signer, verify};
 use super::{Answer, Event, Name, Server, Transport};
 use crate::{GssAcceptor, GssStep};
 
-/// Most negotiated keys, half-open ones included; the oldest goes.
+/// The largest number of keys, including half-open negotiations.
 const KEYS_MAX: usize = 1024;
 
-/// A key and what is known about who holds it.
+/// A key and the identity of its holder.
 #[derive(Debug)]
 struct Held {
     key: Key,
@@ -26,11 +26,11 @@ struct Held {
     expires: WallTime,
 }
 
-/// Who has signed.
+/// The signer of a request.
 #[derive(Debug)]
 pub(super) struct Who {
     pub(super) name: String,
-    /// It may change every name.
+    /// Whether the signer may change every name.
     pub(super) is_trusted: bool,
 }
 
@@ -71,7 +71,7 @@ impl Keys {
         self.held.get_mut(name).map(|held| &mut held.key)
     }
 
-    /// Who has signed a request, if anybody.
+    /// Verifies a request's signature and returns the signer, or `None` if it is unsigned.
     pub(super) fn verify(
         &mut self,
         request: &Request,
@@ -92,7 +92,7 @@ impl Keys {
         }))
     }
 
-    /// Makes room for one more.
+    /// Removes expired keys, and if necessary others, so that one more fits.
     fn make_room(&mut self, now: WallTime) {
         self.held
             .retain(|_, held| held.is_shared || held.expires > now);
@@ -123,7 +123,7 @@ impl Keys {
 }
 
 impl Server {
-    /// Answers a request for a key.
+    /// Answers a TKEY request.
     pub(super) fn negotiate(
         &mut self,
         now: WallTime,
@@ -166,7 +166,7 @@ impl Server {
         }
     }
 
-    /// Verifies a token; true when the context stands.
+    /// Verifies a GSS token, and returns whether the context is established.
     fn accept(
         &mut self,
         now: WallTime,
@@ -223,7 +223,7 @@ impl Server {
         }
     }
 
-    /// Forgets a key; only with its own signature (RFC 2930 section 4.2).
+    /// Deletes a negotiated key. The request must be signed with that key (RFC 2930 section 4.2).
     fn delete(&mut self, request: &Request, record: &mut KeyRecord) -> bool {
         let name = &request.question.name;
         let is_own = request.signature.as_ref().is_some_and(|it| it.key == *name);

@@ -1,4 +1,4 @@
-//! Keys by negotiation: tokens of GSS in TKEY records, until a security context stands.
+//! TKEY records, which carry GSS tokens until a security context is established.
 //!
 //! RFC 2930 (modes 3 and 5), RFC 3645 section 4.
 
@@ -10,14 +10,14 @@ use domain::dep::octseq::Parser;
 use super::Name;
 use super::message::{Entry, Reply, Request};
 
-/// The RFC has no name of its own for these modes in the code.
+/// The TKEY mode for GSS-API negotiation. `MODE_DELETE` deletes a key.
 pub(super) const MODE_GSS: u16 = 3;
 pub(super) const MODE_DELETE: u16 = 5;
 
-/// How long a client wants a key to last.
+/// The key lifetime that our client requests.
 const KEY_SECONDS: u32 = 3_600;
 
-/// What is wrong with a token or a key, in the record.
+/// The error field of a TKEY record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum KeyError {
     None = 0,
@@ -25,7 +25,7 @@ pub(super) enum KeyError {
     BadMode = 19,
 }
 
-/// The record of a negotiation.
+/// A TKEY record.
 #[derive(Debug, Clone)]
 pub(super) struct KeyRecord {
     pub(super) algorithm: Name,
@@ -37,14 +37,15 @@ pub(super) struct KeyRecord {
 }
 
 impl KeyRecord {
-    /// The record of a request: additional, or in the answer section as older Windows sends it.
+    /// Finds a request's TKEY record in the additional section, or in the answer section, where
+    /// older Windows puts it.
     pub(super) fn of(request: &Request) -> Option<Self> {
         let mut entries = request.additional.iter().chain(&request.answer);
         let is_it = |it: &&Entry| it.rtype == Rtype::TKEY && it.name == request.question.name;
         Self::parse(entries.find(is_it)?.data.as_ref()?.bytes())
     }
 
-    /// The record of a client that offers a token.
+    /// Creates the record with which a client sends a token.
     pub(super) fn offering(token: &[u8], now_seconds: u32) -> Option<Self> {
         Some(Self {
             algorithm: super::name("gss-tsig").ok()?,
@@ -89,7 +90,7 @@ impl KeyRecord {
         bytes
     }
 
-    /// The reply that carries this record: in the answer section, of class ANY.
+    /// Returns a reply with this record in the answer section, of class ANY.
     pub(super) fn reply(&self, request: &Request) -> Reply {
         let mut reply = Reply::to(request, Rcode::NOERROR);
         let data = super::Data::from_bytes(Rtype::TKEY, &self.bytes());
@@ -105,7 +106,7 @@ impl KeyRecord {
     }
 }
 
-/// What the record of an answer says was wrong: zero where nothing was, none without a record.
+/// Returns the error field of a response's TKEY record, or `None` if there is no such record.
 pub(super) fn error_of(answer: &[u8]) -> Option<u16> {
     let message = Message::from_slice(answer).ok()?;
     let mut records = message.answer().ok()?.filter_map(Result::ok);
@@ -113,7 +114,7 @@ pub(super) fn error_of(answer: &[u8]) -> Option<u16> {
     let record = record.to_record::<UnknownRecordData<_>>().ok()??;
     let mut parser = Parser::from_ref(*record.data().data());
     AnyName::<&[u8]>::parse(&mut parser).ok()?;
-    // Two times and the mode.
+    // Skip inception, expiration and mode.
     parser.advance(10).ok()?;
     parser.parse_u16_be().ok()
 }

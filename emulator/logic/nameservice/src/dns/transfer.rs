@@ -1,4 +1,4 @@
-//! Zone transfers: the whole zone between two copies of its start, in messages of bounded size.
+//! Zone transfers: all records between two copies of the SOA record, in messages of bounded size.
 //!
 //! RFC 5936. Over TCP only; IXFR (RFC 1995) is answered with the whole zone, as it allows.
 
@@ -8,10 +8,10 @@ use super::lookup::records;
 use super::message::{Record, Reply, Request};
 use super::zone::Zone;
 
-/// About how many octets of records a message of a transfer carries.
+/// The approximate size of the records in one message of a transfer.
 const MESSAGE_BYTES: usize = 16 << 10;
 
-/// The replies that carry a zone.
+/// Returns the replies that transfer a zone.
 pub(super) fn replies(zone: &Zone, request: &Request) -> Vec<Reply> {
     let Some((ttl, soa)) = zone.start() else {
         return vec![Reply::to(request, Rcode::SERVFAIL)];
@@ -39,7 +39,7 @@ pub(super) fn replies(zone: &Zone, request: &Request) -> Vec<Reply> {
     replies
 }
 
-/// Cuts the records into runs that fit into a message each.
+/// Splits the records into runs that each fit in one message.
 fn parts(mut records: &[Record]) -> impl Iterator<Item = &[Record]> {
     std::iter::from_fn(move || {
         let mut room = MESSAGE_BYTES;

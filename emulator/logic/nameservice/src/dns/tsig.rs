@@ -1,6 +1,6 @@
-//! Signatures of messages: by a shared secret, or by a security context of GSS.
+//! TSIG signatures, by a shared secret or a GSS security context.
 //!
-//! RFC 8945, RFC 3645. Truncated codes are taken down to half their length.
+//! RFC 8945, RFC 3645. A MAC may be truncated to half its length.
 
 use domain::base::iana::{Class, Rtype};
 use hmac::digest::KeyInit;
@@ -14,10 +14,10 @@ use super::data::{lower, name};
 use super::message::{Signature, append};
 use crate::GssContext;
 
-/// How far clocks may be apart (seconds).
+/// The allowed clock skew in seconds.
 const FUDGE_SECONDS: u16 = 300;
 
-/// What signs.
+/// The HMAC algorithm of a shared secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Algorithm {
     /// `hmac-md5.sig-alg.reg.int`
@@ -43,11 +43,12 @@ const ALGORITHMS: [(Algorithm, &str); 6] = [
     (Algorithm::Sha512, "hmac-sha512"),
 ];
 
-/// The names under which GSS signs: of the RFC, and of older Windows.
+/// The algorithm names for GSS: that of the RFC, and that of older Windows.
 pub(super) const GSS_NAMES: [&str; 2] = ["gss-tsig", "gss.microsoft.com"];
 
 impl Algorithm {
-    /// The algorithm of a name, such as `hmac-sha256`; `hmac-md5` is short for its long name.
+    /// Returns the algorithm with a name such as `hmac-sha256`. `hmac-md5` abbreviates its long
+    /// name.
     #[must_use]
     pub fn named(text: &str) -> Option<Self> {
         let text = text.trim_end_matches('.').to_ascii_lowercase();
@@ -71,7 +72,7 @@ impl Algorithm {
 }
 
 fn mac<M: Mac + KeyInit>(secret: &[u8], parts: &[&[u8]]) -> Vec<u8> {
-    // Secrets of every length are taken.
+    // HMAC accepts keys of any length.
     let Ok(mut mac) = <M as Mac>::new_from_slice(secret) else {
         return Vec::new();
     };
@@ -79,7 +80,7 @@ fn mac<M: Mac + KeyInit>(secret: &[u8], parts: &[&[u8]]) -> Vec<u8> {
     mac.finalize().into_bytes().to_vec()
 }
 
-/// Whether two codes are the same, in a time that does not tell where they differ.
+/// Compares two MACs in constant time.
 fn is_same(code: &[u8], given: &[u8]) -> bool {
     let differing = code
         .iter()
@@ -88,7 +89,7 @@ fn is_same(code: &[u8], given: &[u8]) -> bool {
     differing == 0
 }
 
-/// What a key of this server signs and verifies with.
+/// A key for signing and verifying.
 #[derive(Debug)]
 pub(super) enum Key {
     Shared {
@@ -99,7 +100,7 @@ pub(super) enum Key {
 }
 
 impl Key {
-    /// Whether the key goes with an algorithm of this name.
+    /// Returns whether the key is for the algorithm with this name.
     pub(super) fn is_for(&self, algorithm: &Name) -> bool {
         let is = |text: &str| name(text).is_ok_and(|it| it == *algorithm);
         match self {
@@ -129,7 +130,7 @@ impl Key {
     }
 }
 
-/// What is wrong with a signature (RFC 8945 section 5.2), as the code in its record.
+/// The error code for an invalid signature (RFC 8945 section 5.2).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Flaw {
     Signature = 16,
@@ -162,7 +163,7 @@ pub(super) fn verify(
     Ok(())
 }
 
-/// The header as it was before the signature was added.
+/// Restores the header to its state before the signature was added.
 fn restore(message: &mut [u8], original_id: u16) -> Option<()> {
     message
         .get_mut(..2)?
@@ -213,7 +214,7 @@ impl<'a> Variables<'a> {
         [a, b, c, d, e, f, g, h]
     }
 
-    /// The record's data around a code.
+    /// Encodes the data of the TSIG record with `mac`.
     fn record(&self, mac: &[u8], id: u16) -> Vec<u8> {
         let mut data = self.algorithm.as_slice().to_vec();
         data.extend_from_slice(&self.timers());
@@ -237,22 +238,22 @@ fn id(message: &[u8]) -> u16 {
         .map_or(0, |id| u16::from_be_bytes(*id))
 }
 
-/// Signs the messages of one answer; later ones are signed with the code of the one before.
+/// Signs the messages of one answer. Each signature covers the MAC of the previous message.
 #[derive(Debug)]
 pub(super) struct Signer<'a> {
     pub(super) key: &'a mut Key,
     pub(super) name: Name,
     pub(super) algorithm: Name,
     pub(super) now_seconds: u64,
-    /// The code of the request, or of the message before; empty when the request had none.
+    /// The MAC of the request or of the previous message. Empty if the request was unsigned.
     pub(super) before: Vec<u8>,
     pub(super) is_first: bool,
-    /// The clocks are too far apart: the answer says so and tells its own.
+    /// Whether the answer reports BADTIME, with the server's time.
     pub(super) is_time_wrong: bool,
 }
 
 impl Signer<'_> {
-    /// Adds a signature; a context that can no longer sign leaves the message as it is.
+    /// Appends a signature. If the context can no longer sign, the message stays unsigned.
     pub(super) fn sign(&mut self, message: &mut Vec<u8>) {
         let clock = self.now_seconds.to_be_bytes();
         let other = clock
@@ -290,7 +291,7 @@ impl Signer<'_> {
     }
 }
 
-/// Adds the record that says what is wrong with a request's signature, itself without a code.
+/// Appends a TSIG record without a MAC that reports the error in a request's signature.
 pub(super) fn complain(message: &mut Vec<u8>, signature: &Signature, flaw: Flaw) {
     let mut variables = Variables::of(signature);
     (variables.error, variables.other) = (flaw as u16, &[]);

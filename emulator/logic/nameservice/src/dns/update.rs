@@ -1,7 +1,7 @@
-//! Dynamic updates: prerequisites, permission, checks of the whole before any change, changes.
+//! Dynamic updates, which are validated completely before any change is applied.
 //!
-//! RFC 2136 section 3, RFC 3007 (who signs may). Rules of this server: the
-//! names of a secure zone belong to who registered them first.
+//! RFC 2136 section 3, RFC 3007. In a secure zone, this server lets the first principal that
+//! registers a name own it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,18 +13,18 @@ use super::data::Data;
 use super::message::{Entry, Request};
 use super::zone::{Node, Updates, Zone};
 
-/// Who asks for an update, as far as it is proven.
+/// The authenticated sender of an update.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Asker<'a> {
-    /// Nobody has signed.
+    /// The update is unsigned.
     Anybody,
-    /// Whoever has signed.
+    /// The principal that signed the update.
     Principal(&'a str),
-    /// May change everything: a controller, an administrator, or a key of this server's own.
+    /// A signer that may change every name: a controller, an administrator or a shared key.
     Trusted(&'a str),
 }
 
-/// What the prerequisites say about the zone.
+/// Checks the update's prerequisites against the zone.
 pub(super) fn prerequisites(zone: &Zone, request: &Request) -> Result<(), Rcode> {
     let mut wanted: BTreeMap<(&Name, Rtype), BTreeSet<&Data>> = BTreeMap::new();
     for entry in &request.answer {
@@ -80,7 +80,7 @@ fn presence(rtype: Rtype) -> Rcode {
     }
 }
 
-/// Types that only questions have, and those of signatures.
+/// Returns whether a type is a query type or a meta type, which no zone stores.
 fn is_meta(rtype: Rtype) -> bool {
     (128..=255).contains(&rtype.to_int()) || rtype == Rtype::OPT
 }
@@ -103,7 +103,7 @@ pub(super) fn prescan(zone: &Zone, request: &Request) -> Result<(), Rcode> {
     Ok(())
 }
 
-/// Whether the asker may make every one of the updates.
+/// Checks that the sender may make every change of the update.
 pub(super) fn permission(zone: &Zone, request: &Request, asker: Asker<'_>) -> Result<(), Rcode> {
     let may = match (zone.updates(), asker) {
         (Updates::None, _) | (Updates::Secure, Asker::Anybody) => false,
@@ -116,7 +116,7 @@ pub(super) fn permission(zone: &Zone, request: &Request, asker: Asker<'_>) -> Re
     require(may, Rcode::REFUSED)
 }
 
-/// The first fault that rejects or loses an update decides the answer.
+/// Applies the injected faults. The first one that rejects or loses the update decides.
 pub(super) fn despite(faults: &[Fault], request: &Request) -> Result<(), Rcode> {
     let entries = || request.authority.iter();
     let mut deciding = faults.iter().take_while(|it| **it != Fault::LoseUpdates);
@@ -134,7 +134,7 @@ pub(super) fn despite(faults: &[Fault], request: &Request) -> Result<(), Rcode> 
     })
 }
 
-/// A name that nobody has registered is free; the apex is the controller's.
+/// Returns whether `who` may change a name. An unregistered name is free, except the apex.
 fn is_owner(zone: &Zone, name: &Name, who: &str) -> bool {
     match zone.node(name) {
         None => name != zone.apex(),
@@ -145,8 +145,8 @@ fn is_owner(zone: &Zone, name: &Name, who: &str) -> bool {
     }
 }
 
-/// Makes the updates; returns the names at which something has changed, the apex among them
-/// whenever the serial number has.
+/// Applies the update and returns the changed names. They include the apex if the serial number
+/// changed.
 pub(super) fn apply(zone: &mut Zone, request: &Request, asker: Asker<'_>) -> BTreeSet<Name> {
     let mut changed = BTreeSet::new();
     let serial = zone.serial();
@@ -191,7 +191,8 @@ fn owner(who: Option<&str>) -> Option<String> {
     who.map(str::to_owned)
 }
 
-/// Adds a record; an alias and other data exclude each other, and the newcomer is ignored.
+/// Adds a record, and returns whether anything changed. A record that would put an alias beside
+/// other data is ignored.
 fn add(node: &mut Node, entry: &Entry, data: &Data, is_apex: bool) -> bool {
     let rtype = entry.rtype;
     let has_alias = node.sets.contains_key(&Rtype::CNAME);
@@ -227,7 +228,7 @@ fn is_newer(node: &Node, data: &Data) -> bool {
     }
 }
 
-/// What an update never takes from the apex.
+/// Returns whether updates cannot remove this type from the apex.
 fn is_fixed(rtype: Rtype) -> bool {
     matches!(rtype, Rtype::SOA | Rtype::NS)
 }

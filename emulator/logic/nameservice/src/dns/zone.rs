@@ -1,7 +1,7 @@
-//! A zone: names, what stands at them, and who registered it.
+//! A zone: its names with their records and owners.
 //!
-//! RFC 1034 section 4.2, RFC 2181 section 5 (one time to live a set). The rules of updates are in
-//! `update`, those of answers in `lookup`.
+//! RFC 1034 section 4.2, RFC 2181 section 5 (one TTL per record set). `update` changes a zone and
+//! `lookup` queries it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -15,7 +15,7 @@ use domain::rdata::Soa;
 use super::data::Data;
 use super::{Change, ChangedSet, Name};
 
-/// Most names in a zone, so that a client cannot fill the memory.
+/// The largest number of names in a zone, which keeps clients from exhausting memory.
 const NAMES_MAX: usize = 65_536;
 
 /// Records of one type at one name.
@@ -25,7 +25,7 @@ pub(super) struct RecordSet {
     pub(super) data: BTreeSet<Data>,
 }
 
-/// What stands at a name.
+/// The records and owner of one name.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Node {
     /// Who registered the name in a secure zone, as `name@REALM` or the name of a key.
@@ -39,19 +39,19 @@ impl Node {
     }
 }
 
-/// Who may update a zone.
+/// The update policy of a zone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Updates {
-    /// Nobody.
+    /// No dynamic updates.
     None,
-    /// Who signs; a name then belongs to whoever registered it first.
+    /// Signed updates only. A name belongs to the first principal that registers it.
     #[default]
     Secure,
-    /// Anybody.
+    /// Signed and unsigned updates.
     Any,
 }
 
-/// How long a name's records may be kept by who has asked, where nothing else is said (seconds).
+/// The default TTL in seconds.
 const TTL_SECONDS: u32 = 3600;
 
 /// A zone.
@@ -63,8 +63,8 @@ pub struct Zone {
 }
 
 impl Zone {
-    /// A zone with its start and its only server. The refresh, retry and expiry times are those
-    /// that a domain controller gives a new zone.
+    /// Creates a zone with an SOA record and one name server. The refresh, retry and expiry times
+    /// are a domain controller's defaults.
     #[must_use]
     pub fn new(apex: Name, server: &Name, updates: Updates) -> Self {
         let mut zone = Self {
@@ -84,25 +84,25 @@ impl Zone {
         zone
     }
 
-    /// Where the zone starts.
+    /// Returns the name of the zone.
     #[must_use]
     pub fn apex(&self) -> &Name {
         &self.apex
     }
 
-    /// Who may update it.
+    /// Returns the update policy.
     #[must_use]
     pub fn updates(&self) -> Updates {
         self.updates
     }
 
-    /// Whether a name lies in the zone.
+    /// Returns whether a name is in the zone.
     #[must_use]
     pub fn covers(&self, name: &Name) -> bool {
         name.ends_with(&self.apex)
     }
 
-    /// Adds a record without asking anybody; the set takes over its time to live.
+    /// Adds a record without a permission check, and sets the TTL of its record set.
     pub fn add(&mut self, name: &Name, ttl: u32, data: Data) {
         let node = self.nodes.entry(name.clone()).or_default();
         let set = node.sets.entry(data.rtype()).or_default();
@@ -132,32 +132,32 @@ impl Zone {
         self.nodes.iter()
     }
 
-    /// The record that starts the zone, and its time to live.
+    /// Returns the TTL and data of the SOA record.
     pub(super) fn start(&self) -> Option<(u32, &Data)> {
         let set = self.set(&self.apex, Rtype::SOA)?;
         Some((set.ttl, set.data.first()?))
     }
 
-    /// How many times the zone has changed, in a way.
+    /// Returns the serial number of the SOA record.
     #[must_use]
     pub fn serial(&self) -> u32 {
         let serial = self.start().and_then(|(_, soa)| soa.serial());
         serial.map_or(0, Serial::into_int)
     }
 
-    /// Whether names stand below this one though nothing stands at it.
+    /// Returns whether the zone has names below this one.
     pub(super) fn has_below(&self, name: &Name) -> bool {
         let after = (Bound::Excluded(name), Bound::Unbounded);
         let next = self.nodes.range::<Name, _>(after).next();
         next.is_some_and(|(next, _)| next.ends_with(name))
     }
 
-    /// Room for one name more.
+    /// Returns whether the zone has room for another name.
     pub(super) fn has_room(&self) -> bool {
         self.nodes.len() < NAMES_MAX
     }
 
-    /// Changes what stands at a name; a name with nothing left is gone.
+    /// Changes the records of a name, and removes the name if none are left.
     pub(super) fn change(&mut self, name: &Name, change: impl FnOnce(&mut Node) -> bool) -> bool {
         let mut node = self.nodes.get(name).cloned().unwrap_or_default();
         let changed = change(&mut node);
@@ -184,7 +184,7 @@ impl Zone {
         });
     }
 
-    /// What stands at a name, as it is kept.
+    /// Returns the content of a name in its stored form.
     pub(super) fn kept(&self, name: &Name) -> Change {
         let node = self.nodes.get(name).cloned().unwrap_or_default();
         let set = |(rtype, set): (Rtype, RecordSet)| ChangedSet {
@@ -204,10 +204,10 @@ impl Zone {
         }
     }
 
-    /// Puts back what was kept.
+    /// Replays a stored change.
     ///
     /// # Errors
-    /// When it is not what [`Self::kept`] writes.
+    /// The change has an invalid name or record.
     pub(super) fn restore(&mut self, change: &Change) -> Result<(), String> {
         let name = super::data::name(&change.name)?;
         let mut node = Node {
@@ -240,7 +240,7 @@ impl Zone {
     }
 }
 
-/// A name below another; nothing if it would be too long.
+/// Appends `below` to `name`. Returns `None` if the result is too long.
 pub(super) fn joined(name: &Name, below: &Name) -> Option<Name> {
     let mut octets = name.as_slice().to_vec();
     octets.pop();
@@ -248,7 +248,7 @@ pub(super) fn joined(name: &Name, below: &Name) -> Option<Name> {
     Name::from_octets(octets).ok()
 }
 
-/// The names that a name lies below, nearest first, itself included.
+/// Iterates over a name and its ancestors, nearest first.
 pub(super) fn suffixes(name: &Name) -> impl Iterator<Item = Name> {
     let mut here = Some(name.clone());
     std::iter::from_fn(move || {
@@ -258,7 +258,7 @@ pub(super) fn suffixes(name: &Name) -> impl Iterator<Item = Name> {
     })
 }
 
-/// How many labels a name has, without the root.
+/// Returns the number of labels in a name, without the root.
 pub(super) fn depth(name: &Name) -> usize {
     name.iter_labels().count().saturating_sub(1)
 }

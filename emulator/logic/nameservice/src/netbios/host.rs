@@ -13,10 +13,10 @@ use super::name::NetbiosName;
 use super::packet::{GROUP, Operation, Packet, Record, bit, rcode, rtype};
 use super::{Outgoing, TRIES, Timing, status};
 
-/// What a host asks for (seconds); a name server grants what it likes.
+/// The TTL in seconds that a host requests. The name server may grant another.
 const TTL_SECONDS: u32 = 300_000;
 
-/// How a host makes names known (RFC 1001 section 10). The number is that of the name flags.
+/// The NetBIOS node type, which sets how a host registers names (RFC 1001 section 10).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NodeType {
     /// By broadcast.
@@ -44,25 +44,25 @@ impl NodeType {
     }
 }
 
-/// How far a name has come.
+/// The state of a name's registration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NameState {
-    /// Wanted, and nobody has objected so far.
+    /// The registration is in progress, without objection so far.
     Registering,
-    /// The host's.
+    /// The host owns the name.
     Registered,
-    /// Another host's. It was not registered, or is silent.
+    /// Another host owns the name, so this host does not answer for it.
     Conflict,
 }
 
-/// What became of a name.
+/// The result of a registration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// It is the host's.
+    /// The host owns the name.
     Registered(NetbiosName),
     /// Another host has it.
     Taken(NetbiosName),
-    /// The name server says nothing; the name is used all the same, and asked for again.
+    /// The name server did not answer. The host uses the name anyway and retries later.
     ServerSilent(NetbiosName),
 }
 
@@ -73,7 +73,7 @@ struct Own {
     is_group: bool,
     id: u16,
     tries: u32,
-    /// The server has been given up for this registration.
+    /// Whether this registration uses broadcast instead of the name server.
     by_broadcast: bool,
     due: Timestamp,
 }
@@ -88,13 +88,13 @@ pub struct Host {
     next_id: u16,
 }
 
-/// How long a name server that was silent is left alone.
+/// The delay before retrying a name server that did not answer.
 const RETRY: Duration = Duration::from_secs(600);
-/// When to refresh what was granted without a time.
+/// The refresh interval of a name that was granted without a TTL.
 const REFRESH: Duration = Duration::from_secs(TTL_SECONDS as u64 / 2);
 
 impl Host {
-    /// A host without names. `first_id` sets its packets apart from those of its earlier
+    /// Creates a host without names. `first_id` distinguishes its packets from those of earlier
     /// incarnations.
     #[must_use]
     pub fn new(node_type: NodeType, port: u16, timing: Timing, first_id: u16) -> Self {
@@ -107,7 +107,7 @@ impl Host {
         }
     }
 
-    /// Wants a name at one of the host's addresses.
+    /// Starts to register a name at one of the host's addresses.
     pub fn register(
         &mut self,
         now: Timestamp,
@@ -129,7 +129,7 @@ impl Host {
         self.expire(now)
     }
 
-    /// Gives a name back, at every address.
+    /// Releases a name at every address.
     pub fn release(&mut self, name: &NetbiosName) -> Vec<Outgoing> {
         let keys: Vec<_> = self
             .names
@@ -149,7 +149,7 @@ impl Host {
         sent
     }
 
-    /// How far a name has come at an address.
+    /// Returns the state of a name at an address.
     #[must_use]
     pub fn state(&self, name: &NetbiosName, address: Ipv4Addr) -> Option<NameState> {
         self.names
@@ -157,14 +157,14 @@ impl Host {
             .map(|own| own.state)
     }
 
-    /// Whether a name is still asked for.
+    /// Returns whether any registration is in progress.
     #[must_use]
     pub fn is_registering(&self) -> bool {
         let waits = |own: &Own| own.state == NameState::Registering;
         self.names.values().any(waits)
     }
 
-    /// When [`Self::expire`] is due.
+    /// Returns when [`Self::expire`] must next be called.
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
         let busy = self
@@ -174,7 +174,8 @@ impl Host {
         busy.map(|own| own.due).min()
     }
 
-    /// Does what is due: asks again, or takes what nobody has objected to.
+    /// Runs the due timers: retransmits requests, and completes registrations that met no
+    /// objection.
     pub fn expire(&mut self, now: Timestamp) -> (Vec<Outgoing>, Vec<Outcome>) {
         let (mut sent, mut outcomes) = (Vec::new(), Vec::new());
         let is_due = |own: &Own| own.due <= now && own.state != NameState::Conflict;
@@ -212,7 +213,7 @@ impl Host {
                 };
             sent.push(self.packet(name, own, operation, bit::RECURSION_DESIRED));
         } else if own.by_broadcast {
-            // Nobody has objected: the name is claimed aloud (RFC 1002 section 5.1.1.1).
+            // No host objected, so send the name overwrite demand (RFC 1002 section 5.1.1.1).
             if own.state == NameState::Registering {
                 sent.push(self.packet(name, own, Operation::Register, 0));
                 outcomes.push(Outcome::Registered(name.clone()));
@@ -254,7 +255,7 @@ impl Host {
         self.node_type.flags() | if own.is_group { GROUP } else { 0 }
     }
 
-    /// Hears a packet.
+    /// Processes a received packet.
     pub fn handle(
         &mut self,
         now: Timestamp,
@@ -273,7 +274,7 @@ impl Host {
         (answer.into_iter().collect(), Vec::new())
     }
 
-    /// The answer to one of the host's own requests, or somebody's objection.
+    /// Processes a response to one of the host's requests, or a conflict demand.
     fn heard(&mut self, now: Timestamp, packet: &Packet) -> Option<Outcome> {
         let answer = packet.answer.as_ref()?;
         let operation = packet.operation()?;
@@ -303,7 +304,7 @@ impl Host {
         }
     }
 
-    /// What the host says to a question or to a claim of another.
+    /// Returns the response to a query or to another host's registration.
     fn asked(&self, packet: &Packet) -> Option<Packet> {
         let (name, asked) = packet.question.as_ref()?;
         let operation = packet.operation()?;

@@ -1,6 +1,6 @@
-//! What of the name server outlives its process: who has registered which name until when.
+//! The persistent state of the name server: each registration with its expiry.
 //!
-//! Without it a name would be unknown after a restart until its owner refreshes, days later.
+//! Without it, a name would be unknown after a restart until its owner refreshes it, days later.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -11,21 +11,20 @@ use serde::{Deserialize, Serialize};
 use super::name::NetbiosName;
 use super::wins::Server;
 
-/// A name as it is after a change. To keep a table, keep these in order; each replaces the one
-/// before for its name.
+/// The complete state of a name after a change. Replaying changes in order restores the table.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptName {
-    /// The name as it stands in packets, in hexadecimal digits.
+    /// The encoded name, in hexadecimal digits.
     pub name: String,
     /// The name flags that it was registered with.
     pub flags: u16,
-    /// Its addresses, each with the time at which it is forgotten (milliseconds since 1970); none,
-    /// and the name is nobody's.
+    /// The addresses with their expiry times in milliseconds since 1970. If empty, the name was
+    /// released.
     pub addresses: Vec<(Ipv4Addr, u64)>,
 }
 
 impl Server {
-    /// Puts back what was kept, and remembers from now on what changes.
+    /// Replays stored changes, and starts to track new ones.
     ///
     /// # Errors
     /// When a name is damaged.
@@ -47,14 +46,14 @@ impl Server {
         Ok(())
     }
 
-    /// Everything that is registered.
+    /// Returns all registrations.
     #[must_use]
     pub fn kept(&self, now: Now) -> Vec<KeptName> {
         let names = self.table.names();
         names.map(|name| self.keep(name, now)).collect()
     }
 
-    /// What has changed since this was asked last; nothing before [`Self::restore`].
+    /// Returns the changes since the last call. There are none before [`Self::restore`].
     pub fn take_changes(&mut self, now: Now) -> Vec<KeptName> {
         let changed = self.table.take_changed();
         changed.iter().map(|name| self.keep(name, now)).collect()

@@ -1,4 +1,4 @@
-//! The NetBIOS name service: a host's own names, and a server that keeps those of others.
+//! The NetBIOS name service: a host's own names, and a WINS server.
 //!
 //! Serves OS-2 and ADDR-2 by RFC 1001 and RFC 1002. Datagram
 //! and session services, and replication between name servers, are not here.
@@ -26,46 +26,46 @@ use packet::{Operation, Packet, Record};
 
 /// The port of the name service.
 pub const PORT: u16 = 137;
-/// How often a host asks before it goes on without an answer (RFC 1002 section 6).
+/// The number of attempts before a request times out (RFC 1002 section 6).
 const TRIES: u32 = 3;
 
 /// How long a host waits for an answer each time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
-    /// From a server or another host.
+    /// The timeout of a unicast request.
     pub unicast: Duration,
-    /// From whoever hears a broadcast.
+    /// The timeout of a broadcast request.
     pub broadcast: Duration,
 }
 
 impl Timing {
-    /// As RFC 1002 section 6 has it.
+    /// The timeouts of RFC 1002 section 6.
     pub const RFC: Self = Self {
         unicast: Duration::from_secs(5),
         broadcast: Duration::from_millis(250),
     };
-    /// As Windows Server does (NameSrvQueryTimeout, BcastQueryTimeout).
+    /// The timeouts of Windows Server (NameSrvQueryTimeout, BcastQueryTimeout).
     pub const WINDOWS: Self = Self {
         unicast: Duration::from_millis(1500),
         broadcast: Duration::from_millis(750),
     };
 }
 
-/// Where a packet goes.
+/// The destination of a packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Destination {
     /// To one host.
     Host(SocketAddrV4),
-    /// To everybody on the network of this address of the host, at this port.
+    /// A broadcast to this port, on the network of this local address.
     Network(Ipv4Addr, u16),
 }
 
 /// A packet to send.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outgoing {
-    /// Where it goes.
+    /// The destination.
     pub to: Destination,
-    /// Its octets.
+    /// The encoded packet.
     pub bytes: Vec<u8>,
 }
 
@@ -85,8 +85,8 @@ impl Outgoing {
     }
 }
 
-/// The packet by which a host is told that a name it has is that of the host at `owner`: a name
-/// conflict demand (RFC 1002 section 4.2.8).
+/// Encodes a name conflict demand, which tells a host that `owner` has its name (RFC 1002 section
+/// 4.2.8).
 #[must_use]
 pub fn conflict_demand(name: &NetbiosName, owner: Ipv4Addr) -> Vec<u8> {
     let record = Record::of(name, 0, 0, &[owner]);

@@ -6,9 +6,9 @@ use std::fmt;
 
 /// Characters before the suffix.
 const CHARACTERS: usize = 15;
-/// The encoded form of the longest name that is taken, its length octets included.
+/// The largest accepted length of an encoded name, including its length octets.
 const ENCODED_BYTES_MAX: usize = 272;
-/// What is read of a name at most, so that one that is too long can be told so.
+/// The largest length that is parsed, so that a name that is too long can get an error response.
 const READ_BYTES_MAX: usize = 1024;
 
 /// A name with its suffix and scope.
@@ -20,7 +20,7 @@ pub struct NetbiosName {
 }
 
 impl NetbiosName {
-    /// A name in upper case, padded with blanks; what is longer than 15 octets is cut off.
+    /// Creates a name in upper case, padded with spaces or truncated to 15 octets.
     #[must_use]
     pub fn new(text: &str, suffix: u8) -> Self {
         let mut octets = [b' '; 16];
@@ -38,7 +38,7 @@ impl NetbiosName {
         }
     }
 
-    /// The name that every host answers a status request for.
+    /// Returns the wildcard name, for which every host answers a status request.
     pub(super) fn any() -> Self {
         let mut octets = [0; 16];
         let [first, ..] = &mut octets;
@@ -49,7 +49,7 @@ impl NetbiosName {
         }
     }
 
-    /// The sixteenth octet, which says what the name is for.
+    /// Returns the sixteenth octet, which identifies the service.
     #[must_use]
     pub fn suffix(&self) -> u8 {
         let [.., last] = self.octets;
@@ -64,7 +64,7 @@ impl NetbiosName {
         self.octets == Self::any().octets
     }
 
-    /// Whether the name is longer than is taken.
+    /// Returns whether the name exceeds the accepted length.
     pub(super) fn is_too_long(&self) -> bool {
         // Length octet, 32 letters, scope, final zero.
         1 + 32 + self.scope.len() + 1 > ENCODED_BYTES_MAX
@@ -79,7 +79,7 @@ impl NetbiosName {
         bytes.push(0);
     }
 
-    /// Reads the name at `at`; returns it and where the next field starts.
+    /// Parses the name at `at`, and returns it with the offset of the next field.
     pub(super) fn decode(packet: &[u8], at: usize) -> Option<(Self, usize)> {
         let mut labels = Vec::new();
         let (mut here, mut after) = (at, None);
@@ -95,7 +95,7 @@ impl NetbiosName {
                     let low = usize::from(*packet.get(here + 1)?);
                     after = after.or(Some(here + 2));
                     let target = (length & 0x3f) << 8 | low;
-                    // Pointers lead back, so that they end.
+                    // Pointers must point backwards, which rules out a cycle of pointers.
                     here = Some(target).filter(|target| *target < here)?;
                 }
                 _ => return None,

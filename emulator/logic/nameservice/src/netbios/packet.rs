@@ -7,20 +7,20 @@ use std::net::Ipv4Addr;
 
 use super::name::NetbiosName;
 
-/// What a packet is about.
+/// The opcode of a packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Operation {
-    /// Who has a name; with the status type, what names a host has.
+    /// A name query, or a node status request.
     Query,
-    /// A name is wanted.
+    /// A name registration.
     Register,
-    /// A name is given back.
+    /// A name release.
     Release,
-    /// The server needs time (its own opcode, in answers only).
+    /// Wait for acknowledgement (WACK), which only a server sends.
     Wait,
-    /// A name is still wanted.
+    /// A name refresh.
     Refresh,
-    /// A name is wanted by a host with several addresses.
+    /// A name registration of a host with several addresses.
     RegisterMultihomed,
 }
 
@@ -49,11 +49,11 @@ impl Operation {
     }
 }
 
-/// How a request ended (RFC 1002 section 4.2.1.1).
+/// Response codes (RFC 1002 section 4.2.1.1).
 pub mod rcode {
-    /// All is well.
+    /// Success.
     pub const OK: u8 = 0;
-    /// The server could not.
+    /// Server failure.
     pub const SERVER: u8 = 2;
     /// There is no such name.
     pub const NAME: u8 = 3;
@@ -83,7 +83,7 @@ const CLASS_IN: u16 = 1;
 /// The group bit of the name flags.
 pub(super) const GROUP: u16 = 0x8000;
 
-/// A record: of an answer, or what is wanted.
+/// A resource record in the answer or additional section.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Record {
     pub(super) name: NetbiosName,
@@ -93,7 +93,7 @@ pub(super) struct Record {
 }
 
 impl Record {
-    /// A record with a name's flags and addresses.
+    /// Creates a record with a name's flags and addresses.
     pub(super) fn of(name: &NetbiosName, ttl: u32, flags: u16, addresses: &[Ipv4Addr]) -> Self {
         let each = addresses.iter().flat_map(|address| {
             let [a, b] = flags.to_be_bytes();
@@ -108,7 +108,7 @@ impl Record {
         }
     }
 
-    /// The flags and addresses of a record.
+    /// Returns the flags and address of each entry.
     pub(super) fn entries(&self) -> Vec<(u16, Ipv4Addr)> {
         let entries = self.data.chunks_exact(6).filter_map(|entry| {
             let [a, b, c, d, e, f] = *entry.first_chunk()?;
@@ -208,7 +208,7 @@ impl Packet {
         u8::try_from(self.flags & 15).unwrap_or_default()
     }
 
-    /// A request about a name.
+    /// Creates a request about a name.
     pub(super) fn request(
         id: u16,
         operation: Operation,
@@ -225,7 +225,7 @@ impl Packet {
         }
     }
 
-    /// An answer to a request; registrations of every kind are answered as registrations.
+    /// Creates a response. Refreshes and multihomed registrations get the opcode of a registration.
     pub(super) fn response(id: u16, operation: Operation, code: u8, answer: Record) -> Self {
         let answered = match operation {
             Operation::RegisterMultihomed | Operation::Refresh => Operation::Register,

@@ -1,15 +1,15 @@
-//! The answer to a status request: a host's names and its statistics.
+//! The response to a node status request.
 //!
-//! RFC 1002 section 4.2.18. Statistics are zero: nothing of that hardware exists.
+//! RFC 1002 section 4.2.18. The adapter statistics are all zero.
 
 use super::name::NetbiosName;
 
-/// A name that is in use.
+/// The name flag for an active name.
 const ACTIVE: u16 = 0x0400;
 /// Octets of the statistics.
 const STATISTICS_BYTES: usize = 46;
 
-/// The record's data for these names and flags.
+/// Encodes the record's data for these names and flags.
 pub(super) fn data<'a>(names: impl Iterator<Item = (&'a NetbiosName, u16)>) -> Vec<u8> {
     let mut data = vec![0];
     for (name, flags) in names.take(usize::from(u8::MAX)) {

@@ -1,4 +1,4 @@
-//! The WINS server's table: who has registered which name.
+//! The WINS server's table of registered names.
 //!
 //! RFC 1001 section 15.1; the rules that smbtorture's `nbt.wins` checks.
 
@@ -12,21 +12,21 @@ use super::name::NetbiosName;
 
 /// How long a registration holds: six days.
 pub(super) const TTL: Duration = Duration::from_secs(518_400);
-/// Most addresses of one name.
+/// The largest number of addresses of one name.
 pub(super) const ADDRESSES_MAX: usize = 25;
-/// Most names, so that a client cannot fill the memory.
+/// The largest number of names, which keeps clients from exhausting memory.
 const NAMES_MAX: usize = 65_536;
-/// What a normal group has instead of its members' addresses.
+/// The address that a normal group has in place of its members' addresses.
 pub(super) const EVERYBODY: Ipv4Addr = Ipv4Addr::BROADCAST;
 
-/// What kind of name it is.
+/// The kind of a name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Sort {
-    /// Of one host.
+    /// A name of one host.
     Unique,
-    /// Of any number of hosts that are not listed.
+    /// A normal group, whose members are not listed.
     Group,
-    /// Of listed hosts: the controllers of a domain.
+    /// An internet group, which lists the controllers of a domain.
     Internet,
     /// The master browser of a subnet: acknowledged and never stored.
     Master,
@@ -48,7 +48,7 @@ impl Sort {
 pub(super) struct Entry {
     pub(super) sort: Sort,
     pub(super) flags: u16,
-    /// Each with the time at which it is forgotten.
+    /// The addresses with their expiry times.
     pub(super) addresses: Vec<(Ipv4Addr, Timestamp)>,
 }
 
@@ -58,29 +58,29 @@ impl Entry {
     }
 }
 
-/// What a registration meets.
+/// The result of a registration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Met {
-    /// Nothing: it was made.
+    /// The name was registered.
     Done,
-    /// Another host has the name, at these addresses, and must be asked.
+    /// Another host owns the name at these addresses, and must be challenged.
     Owner(Vec<Ipv4Addr>),
-    /// The name cannot be had at all.
+    /// The name is a group, so it cannot be registered as unique.
     Never,
-    /// There is no room.
+    /// The table is full.
     Full,
 }
 
-/// Who has registered which name.
+/// The registered names.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Table {
     names: BTreeMap<NetbiosName, Entry>,
-    /// Names that are otherwise than they were kept, where somebody keeps them.
+    /// The names that changed since they were last stored, if changes are tracked.
     changed: Option<BTreeSet<NetbiosName>>,
 }
 
 impl Table {
-    /// Registers a name if nobody needs to be asked.
+    /// Registers a name, unless it has another owner.
     pub(super) fn register(
         &mut self,
         now: Timestamp,
@@ -116,7 +116,7 @@ impl Table {
         }
     }
 
-    /// Registers a name whoever had it.
+    /// Registers a name and removes its previous owner.
     pub(super) fn replace(
         &mut self,
         now: Timestamp,
@@ -143,7 +143,7 @@ impl Table {
         Met::Done
     }
 
-    /// Adds an address to a name, or keeps it longer. The oldest goes when there are too many.
+    /// Adds an address to a name or renews it. The oldest address is dropped if there are too many.
     pub(super) fn add(&mut self, now: Timestamp, name: &NetbiosName, address: Ipv4Addr) {
         let Some(entry) = self.names.get_mut(name) else {
             return;
@@ -167,12 +167,12 @@ impl Table {
         }
     }
 
-    /// From now on what changes is remembered until it is taken.
+    /// Starts to track changes.
     pub(super) fn remember(&mut self) {
         self.changed = Some(BTreeSet::new());
     }
 
-    /// What has changed since it was taken last.
+    /// Returns and clears the set of changed names.
     pub(super) fn take_changed(&mut self) -> BTreeSet<NetbiosName> {
         self.changed
             .as_mut()
@@ -184,12 +184,12 @@ impl Table {
         self.names.keys()
     }
 
-    /// What is registered, forgotten or not.
+    /// Returns a registration, even if it has expired.
     pub(super) fn entry(&self, name: &NetbiosName) -> Option<&Entry> {
         self.names.get(name)
     }
 
-    /// Puts a registration back that was kept; nothing where nobody has it any more.
+    /// Restores a stored registration, or removes the name if it has no addresses.
     pub(super) fn restore(
         &mut self,
         name: NetbiosName,
@@ -211,7 +211,7 @@ impl Table {
         }
     }
 
-    /// Gives a name back; false when it is another host's.
+    /// Releases a name. Returns `false` if another host owns it.
     pub(super) fn release(&mut self, now: Timestamp, name: &NetbiosName, from: Ipv4Addr) -> bool {
         self.forget(now, name);
         let Some(entry) = self.names.get_mut(name) else {
@@ -236,7 +236,7 @@ impl Table {
         self.names.get(name)
     }
 
-    /// Forgets what nobody has refreshed.
+    /// Removes a name's expired addresses.
     fn forget(&mut self, now: Timestamp, name: &NetbiosName) {
         let Some(entry) = self.names.get_mut(name) else {
             return;

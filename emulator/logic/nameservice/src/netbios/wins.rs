@@ -1,7 +1,7 @@
-//! A host that serves names for others: its own names, the table, and the challenge of owners.
+//! The WINS server, which answers for its own names and the table, and challenges owners.
 //!
-//! RFC 1001 section 15, RFC 1002 section 5.1.4. An owner is asked as often and
-//! as long as a client asks; who does not answer has lost the name.
+//! RFC 1001 section 15, RFC 1002 section 5.1.4. A challenge has the retries and timeouts of a
+//! client's request. An owner that does not answer loses the name.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -13,14 +13,14 @@ use super::packet::{GROUP, Operation, Packet, Record, bit, rcode, rtype};
 use super::table::{Met, TTL, Table};
 use super::{Outgoing, TRIES, Timing, status};
 
-/// Most owners that are asked at a time; more registrations are refused until some have answered.
+/// The largest number of concurrent challenges. Further contested registrations are refused.
 const CHALLENGES_MAX: usize = 256;
 
-/// A registration that waits for the owner to be heard.
+/// A registration that waits for the current owner's response.
 #[derive(Debug, Clone)]
 struct Challenge {
     applicant: SocketAddrV4,
-    /// The applicant's packet.
+    /// The id of the applicant's packet.
     id: u16,
     operation: Operation,
     name: NetbiosName,
@@ -47,8 +47,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// A server at this address. Owners of names are asked at `port`, 137 where nothing is
-    /// shifted.
+    /// Creates a server at `address`. Owners are challenged at `port`, normally 137.
     #[must_use]
     pub fn new(address: Ipv4Addr, port: u16, timing: Timing) -> Self {
         Self {
@@ -63,28 +62,28 @@ impl Server {
         }
     }
 
-    /// Takes a name for the server's own host.
+    /// Adds a name of the server's own host.
     pub fn own(&mut self, name: NetbiosName, is_group: bool) {
         let flags = if is_group { GROUP } else { 0 };
         self.own.insert(name, (flags, self.address));
     }
 
-    /// Takes a name for a virtual server at this address.
+    /// Adds the name of a virtual server at this address.
     pub fn host(&mut self, name: NetbiosName, address: Ipv4Addr) {
         self.own.insert(name, (0, address));
     }
 
-    /// Gives a virtual server's name back.
+    /// Removes the name of a virtual server.
     pub fn give_up(&mut self, name: &NetbiosName) {
         self.own.remove(name);
     }
 
-    /// It answers nothing from now on, or does again.
+    /// Sets whether the server ignores all packets.
     pub fn set_down(&mut self, is_down: bool) {
         self.is_down = is_down;
     }
 
-    /// The addresses that a name is registered with, its own names included.
+    /// Returns the addresses of a name, including the server's own names.
     pub fn find(&mut self, now: Timestamp, name: &NetbiosName) -> Vec<Ipv4Addr> {
         match self.own.get(name) {
             Some((_, address)) => vec![*address],
@@ -99,7 +98,7 @@ impl Server {
         }
     }
 
-    /// When [`Self::expire`] is due.
+    /// Returns when [`Self::expire`] must next be called.
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
         self.challenges
@@ -108,7 +107,7 @@ impl Server {
             .min()
     }
 
-    /// Hears a packet.
+    /// Processes a received packet.
     pub fn handle(&mut self, now: Timestamp, from: SocketAddrV4, bytes: &[u8]) -> Vec<Outgoing> {
         let Some(packet) = Packet::decode(bytes).filter(|_| !self.is_down) else {
             return Vec::new();
@@ -256,8 +255,8 @@ impl Server {
         }
     }
 
-    /// Tells the applicant to wait and asks the owner. An applicant that asks again meanwhile is
-    /// met with silence: its answer is under way, and a second notice to wait confuses clients.
+    /// Sends WACK to the applicant and challenges the owner. A repeated request is ignored
+    /// meanwhile, because a second WACK confuses clients.
     fn challenge(&mut self, now: Timestamp, packet: &Packet, new: Challenge) -> Vec<Outgoing> {
         let is_same = |it: &Challenge| it.applicant == new.applicant && it.name == new.name;
         if self.challenges.values().any(is_same) {
@@ -287,7 +286,8 @@ impl Server {
         }
     }
 
-    /// Does what is due: asks owners again, and gives names of silent ones away.
+    /// Runs the due timers: repeats challenges, and reassigns the names of owners that did not
+    /// answer.
     pub fn expire(&mut self, now: Timestamp) -> Vec<Outgoing> {
         let due = self.challenges.iter().filter(|(_, it)| it.due <= now);
         let due: Vec<u16> = due.map(|(id, _)| *id).collect();
@@ -309,7 +309,7 @@ impl Server {
         challenge.owners.iter().map(to).collect()
     }
 
-    /// An owner has answered.
+    /// Processes an owner's response to a challenge.
     fn heard(&mut self, now: Timestamp, from: SocketAddrV4, packet: &Packet) -> Vec<Outgoing> {
         let Some(challenge) = self.challenges.get_mut(&packet.id) else {
             return Vec::new();
@@ -325,7 +325,7 @@ impl Server {
                 self.settle(now, packet.id, &has)
             }
             (Some(Operation::Query), _) if is_owner && packet.rcode() != rcode::OK => {
-                // The others may still want it.
+                // The other owners may still defend the name.
                 challenge.owners.retain(|it| it != from.ip());
                 match challenge.owners.is_empty() {
                     true => self.settle(now, packet.id, &[]),
@@ -368,7 +368,7 @@ impl Server {
         vec![Outgoing::to(challenge.applicant, &response)]
     }
 
-    /// Whoever else has waited for a name that was given away must hear its new owner.
+    /// Restarts the other challenges for a reassigned name, against its new owner.
     fn ask_of_new_owner(&mut self, now: Timestamp, name: &NetbiosName) {
         let owners = self.table.find(now, name).map(|it| &it.addresses);
         let owners: Vec<Ipv4Addr> = owners.into_iter().flatten().map(|(it, _)| *it).collect();
