@@ -1,7 +1,7 @@
-//! A whole disk array for the simulator: a target over sparse memory, with what survives it.
+//! A disk array for the simulator: a target over sparse memory, with its persistent state.
 //!
-//! Obligations are fulfilled at once, so a command is one call from [`Command`] to [`Outcome`].
-//! Time is the caller's: a slow path delays the call or its outcome, a lost path makes neither.
+//! Obligations are fulfilled immediately, so a command is one call from [`Command`] to [`Outcome`].
+//! The caller models slow and lost paths.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +26,7 @@ pub struct Array {
     powered: bool,
 }
 
-/// Who is registered with and holds a unit, for checkers and reports.
+/// The registrations and the reservation of a unit, for checkers and reports.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ReservationState {
     /// PRGENERATION.
@@ -35,7 +35,7 @@ pub struct ReservationState {
     pub kind: Option<ReservationType>,
     /// Every registration, in order.
     pub registrations: Vec<Holding>,
-    /// Who holds the unit by RESERVE of SPC-2.
+    /// The initiator that holds an SPC-2 reservation.
     pub reserved_by: Option<InitiatorPort>,
 }
 
@@ -53,7 +53,7 @@ pub struct Holding {
 }
 
 impl Array {
-    /// An array just switched on, with empty disks.
+    /// Creates a powered array with empty disks.
     pub fn new(config: Config) -> Result<Self, ConfigError> {
         let stores = config
             .units
@@ -69,8 +69,8 @@ impl Array {
         })
     }
 
-    /// A session of `initiator` starts at `port`; `None` while the power is off or when there is
-    /// no such port. The first command then meets a unit attention, as with every target.
+    /// Starts a session of `initiator` at `port`. Returns `None` if the power is off or the port
+    /// does not exist. The session's first command gets a unit attention.
     pub fn attach(&mut self, initiator: &InitiatorPort, port: PortId) -> Option<NexusId> {
         if self.powered {
             self.target.attach(initiator, port)
@@ -79,24 +79,24 @@ impl Array {
         }
     }
 
-    /// The nexus of `initiator` at `port` while its session stands.
+    /// Returns the nexus of `initiator` at `port` if it has a session.
     pub fn session(&self, initiator: &InitiatorPort, port: PortId) -> Option<NexusId> {
         self.target.session(initiator, port)
     }
 
-    /// The session is gone: node power-off, logout or connection loss. Registrations stay.
+    /// Ends a session, as after a logout or a lost connection. Its registrations stay.
     pub fn detach(&mut self, nexus: NexusId) {
         if self.target.is_attached(nexus) {
             self.target.detach(nexus);
         }
     }
 
-    /// Carries out a command. A nexus without a session gets [`Outcome::PathLost`].
+    /// Executes a command. A nexus without a session gets [`Outcome::PathLost`].
     pub fn execute(&mut self, nexus: NexusId, lun: Lun, command: &Command) -> Outcome {
         self.send(nexus, lun, command.cdb().as_bytes(), &command.data_out())
     }
 
-    /// Carries out a command given as bytes.
+    /// Executes a command given as bytes.
     pub fn send(&mut self, nexus: NexusId, lun: Lun, cdb: &[u8], data_out: &[u8]) -> Outcome {
         if !self.powered || !self.target.is_attached(nexus) {
             return Outcome::PathLost;
@@ -116,7 +116,7 @@ impl Array {
         response.outcome(data_in)
     }
 
-    /// Does at once what a response promises.
+    /// Fulfils a response's obligation immediately.
     fn fulfil(&mut self, mut response: Response) -> Response {
         match std::mem::take(&mut response.obligation) {
             Obligation::None => {}
@@ -140,12 +140,13 @@ impl Array {
         response
     }
 
-    /// Carries out a task management function. `false`: no such task or unit, or no power.
+    /// Executes a task management function. Returns `false` if the task or unit does not exist, or
+    /// the power is off.
     pub fn manage(&mut self, nexus: NexusId, function: Function) -> bool {
         self.powered && self.target.is_attached(nexus) && self.target.manage(nexus, function)
     }
 
-    /// The power goes. For every write that no sync covered, `fate` says what became of it.
+    /// Cuts the power. `fate` decides whether each unsynced write is kept, lost or torn.
     pub fn power_off(&mut self, mut fate: impl FnMut(Lun, &Unsynced) -> Fate) {
         for lun in self.target.luns() {
             if let Some(store) = self.target.store_mut(lun) {
@@ -155,26 +156,27 @@ impl Array {
         self.powered = false;
     }
 
-    /// The power is back: data is as the fate of each write left it, reservations are those that
-    /// were saved, and every nexus must attach again. Faults of units are healed.
+    /// Restores the power. Only saved reservations survive, every nexus must attach again, and the
+    /// units' faults are healed.
     pub fn power_on(&mut self) {
         let stores = self.target.take_stores();
         let target = Target::new(self.config.clone(), stores);
         self.target = target.expect("the configuration was good before");
         for (lun, record) in &self.saved {
-            // A record that this array wrote itself reads back; a bad one fails its unit closed.
+            // A record that this array wrote is valid. An invalid one would leave its unit not
+            // ready.
             let _restored = self.target.restore(*lun, record);
         }
         self.powered = true;
     }
 
-    /// The controller restarts without power loss: sessions end, data and cache stay, and so do
-    /// the reservations.
+    /// Restarts the controller without power loss. Sessions end; data, cache and persistent
+    /// reservations stay.
     pub fn restart(&mut self) {
         self.target.restart();
     }
 
-    /// Breaks something.
+    /// Injects a fault.
     pub fn fault(&mut self, fault: Fault) {
         self.target.fault(fault);
     }
@@ -184,26 +186,26 @@ impl Array {
         self.target.heal(lun);
     }
 
-    /// The iSCSI name of the initiator that holds a unit, by either kind of reservation.
+    /// Returns the iSCSI name of the initiator that holds either kind of reservation on a unit.
     pub fn holder(&self, lun: Lun) -> Option<&str> {
         self.target.holders().find(|(it, _)| *it == lun)?.1
     }
 
-    /// Who is registered with and holds a unit; empty for a unit that does not exist.
+    /// Returns a unit's registrations and reservation, which are empty if the unit does not exist.
     pub fn reservation_state(&self, lun: Lun) -> ReservationState {
         self.target.reservation_state(lun)
     }
 
-    /// The bytes at `offset` of a unit as its initiators would read them; nothing is said or
-    /// changed. `None` for a unit that does not exist.
+    /// Reads bytes of a unit, including cached writes, without side effects. Returns `None` if the
+    /// unit does not exist.
     pub fn peek(&self, lun: Lun, offset: u64, bytes: usize) -> Option<Vec<u8>> {
         let mut read = vec![0; bytes];
         self.target.store(lun)?.peek(offset, &mut read);
         Some(read)
     }
 
-    /// Puts bytes on the medium, durably and silently: what was on a unit before the lab began.
-    /// False for a unit that does not exist, or bytes beyond its end.
+    /// Writes bytes durably without a command, to prepare a unit before the lab starts. Returns
+    /// `false` if the unit does not exist or the write fails.
     pub fn poke(&mut self, lun: Lun, offset: u64, bytes: &[u8]) -> bool {
         let Some(store) = self.target.store_mut(lun) else {
             return false;
@@ -213,13 +215,13 @@ impl Array {
         written
     }
 
-    /// As [`Self::poke`], but only into the write cache.
+    /// Like [`Self::poke`], but writes only to the cache.
     pub fn put(&mut self, lun: Lun, offset: u64, bytes: &[u8]) -> bool {
         let store = self.target.store_mut(lun);
         store.is_some_and(|store| store.write(offset, bytes).is_ok())
     }
 
-    /// An outsider, whose session stands, does its worst.
+    /// Lets an attached initiator outside the cluster take or clear a unit's reservation.
     pub fn intrude(&mut self, outsider: NexusId, lun: Lun, what: Intrusion) -> Outcome {
         if !self.powered || !self.target.is_attached(outsider) {
             return Outcome::PathLost;
@@ -230,7 +232,7 @@ impl Array {
 }
 
 impl Target<MemoryStore> {
-    /// The media alone, as they outlive the machine around them.
+    /// Takes the stores, which survive a power loss.
     fn take_stores(&mut self) -> Vec<MemoryStore> {
         let luns: Vec<Lun> = self.config.units.iter().map(|unit| unit.lun).collect();
         luns.into_iter()

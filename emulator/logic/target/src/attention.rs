@@ -2,7 +2,7 @@
 
 use scsi::{Additional, asc};
 
-/// Something that happened to a unit and that a nexus has to be told of.
+/// A unit attention condition, which a unit must report to a nexus.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Attention {
     /// The target was switched on, or this nexus is new to it: 29/00.
@@ -30,7 +30,7 @@ pub enum Attention {
 }
 
 impl Attention {
-    /// What the sense data says.
+    /// Returns the additional sense code.
     pub const fn additional(self) -> Additional {
         match self {
             Self::PowerOnOrReset => asc::POWER_ON_OR_RESET,
@@ -48,15 +48,15 @@ impl Attention {
     }
 }
 
-/// One entry of each kind at most, so the queue cannot grow.
+/// The capacity of the queue, which has at most one entry of each kind.
 const KINDS: usize = 11;
 
-/// What waits for one nexus at one unit, oldest first.
+/// The pending unit attentions of one nexus at one unit, oldest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Attentions {
     queue: [Attention; KINDS],
     length: u8,
-    /// Fault: so many more commands are answered with a unit attention.
+    /// The number of further commands that an injected fault answers with a unit attention.
     storm: u16,
 }
 
@@ -80,18 +80,18 @@ impl Attentions {
         }
     }
 
-    /// Forgets everything: what follows is a reset that says more.
+    /// Drops all pending unit attentions.
     pub(crate) fn clear(&mut self) {
         self.length = 0;
         self.storm = 0;
     }
 
-    /// The next `commands` are answered with a unit attention although nothing happened.
+    /// Answers the next `commands` commands with a spurious unit attention.
     pub(crate) fn storm(&mut self, commands: u16) {
         self.storm = commands;
     }
 
-    /// Takes the oldest.
+    /// Removes and returns the oldest unit attention.
     pub(crate) fn take(&mut self) -> Option<Attention> {
         if self.length == 0 {
             return self.take_storm();

@@ -1,19 +1,18 @@
-//! What a target is made of: ports and units.
+//! The configuration of a target's ports and logical units.
 
 use scsi::Lun;
 
-/// A target port, by its place in the configuration. Its relative target port identifier is one
-/// more than that.
+/// The index of a target port in the configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PortId(pub u16);
 
 impl PortId {
-    /// The relative target port identifier (SPC-4 7.8.6.8): counts from one.
+    /// Returns the relative target port identifier (SPC-4 7.8.6.8), which counts from one.
     pub const fn relative(self) -> u16 {
         self.0 + 1
     }
 
-    /// The port with this relative identifier.
+    /// Returns the port with this relative identifier.
     pub const fn from_relative(relative: u16) -> Option<Self> {
         match relative.checked_sub(1) {
             Some(at) => Some(Self(at)),
@@ -22,7 +21,7 @@ impl PortId {
     }
 }
 
-/// What a target is made of.
+/// The configuration of a target.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Config {
     /// The iSCSI name.
@@ -33,14 +32,14 @@ pub struct Config {
     pub units: Vec<UnitConfig>,
 }
 
-/// What a logical unit is made of.
+/// The configuration of a logical unit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnitConfig {
     /// Its number.
     pub lun: Lun,
-    /// How many blocks it has.
+    /// The number of blocks.
     pub blocks: u64,
-    /// How long a block is: 512 or 4096 bytes.
+    /// The block size in bytes: 512 or 4096.
     pub block_bytes: u32,
     /// Logical blocks per physical block, as a power of two.
     pub physical_exponent: u8,
@@ -50,14 +49,14 @@ pub struct UnitConfig {
     pub removable: bool,
     /// Whether nothing may be written.
     pub read_only: bool,
-    /// Whether it knows PERSISTENT RESERVE IN and OUT.
+    /// Whether the unit supports PERSISTENT RESERVE IN and OUT.
     pub persistent_reservations: bool,
     /// The unit serial number, at most 32 characters: the identity in VPD 80h and 83h.
     pub serial: String,
 }
 
 impl UnitConfig {
-    /// A plain disk of `blocks` blocks of 512 bytes, thinly provisioned.
+    /// Returns a thinly provisioned disk with `blocks` blocks of 512 bytes.
     pub fn disk(lun: Lun, blocks: u64, serial: impl Into<String>) -> Self {
         Self {
             lun,
@@ -72,15 +71,15 @@ impl UnitConfig {
         }
     }
 
-    /// The size in bytes.
+    /// Returns the size in bytes.
     pub const fn bytes(&self) -> u64 {
         self.blocks * self.block_bytes as u64
     }
 }
 
-/// How many target ports there may be.
+/// The largest number of target ports.
 pub const PORTS_MAX: usize = 64;
-/// How many units there may be.
+/// The largest number of logical units.
 pub const UNITS_MAX: usize = 256;
 
 /// Why a configuration is refused.
@@ -103,7 +102,7 @@ pub enum ConfigError {
     BlockSize {
         /// The unit.
         lun: Lun,
-        /// What was asked for.
+        /// The configured block size.
         bytes: u32,
     },
     /// There are not as many stores as units.

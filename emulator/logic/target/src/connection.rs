@@ -1,7 +1,7 @@
-//! One iSCSI connection to the target: from bytes to bytes.
+//! One iSCSI connection to the target, without I/O.
 //!
-//! Joins the session machine of `scsi` to the target. Not done here: sockets, and making blocks
-//! durable; whoever drives it does both between the calls.
+//! It connects the session state machine of `scsi` to the target. The caller handles the socket and
+//! syncs writes between calls.
 
 mod full;
 
@@ -21,10 +21,10 @@ use crate::response::Response;
 use crate::store::{Store, StoreError};
 use crate::target::Target;
 
-/// Where reservations that survive power loss are kept.
+/// Durable storage for the reservations that survive power loss.
 pub trait Vault {
-    /// Replaces the record of a unit, atomically and durably: when it returns, the new record
-    /// is what a restart finds. An empty record means that nothing survives.
+    /// Replaces a unit's record atomically and durably. An empty record means that no state
+    /// persists.
     fn save(&mut self, lun: Lun, record: &[u8]) -> Result<(), SaveFailed>;
 }
 
@@ -33,14 +33,14 @@ pub trait Vault {
 #[error("the reservations could not be saved")]
 pub struct SaveFailed;
 
-/// What a portal is to those who connect to it.
+/// The settings of a network portal.
 #[derive(Debug, Clone)]
 pub struct Portal {
     /// The target port that it belongs to.
     pub port: PortId,
-    /// Whom it lets in, and how it negotiates.
+    /// The rules for authentication and negotiation.
     pub policy: Policy,
-    /// What discovery tells whoever has come here: addresses with their portal group tags, as
+    /// The addresses that discovery returns, with their portal group tags, such as
     /// `1.2.3.4:3260,1`.
     pub addresses: Vec<String>,
 }
@@ -48,7 +48,7 @@ pub struct Portal {
 /// Why a connection ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Closed {
-    /// The initiator was not let in.
+    /// The login was refused.
     #[error("the login was refused: {0}")]
     Refused(LoginStatus),
     /// The session ended.
@@ -59,18 +59,18 @@ pub enum Closed {
     Replaced,
 }
 
-/// How far the bytes have got.
+/// The caller's next step after [`Connection::receive`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Progress {
-    /// More bytes are needed: at least so many from the front of what is left.
+    /// At least this many unconsumed bytes are needed.
     Need(usize),
-    /// Enough has gathered to be sent; call again with the rest.
+    /// Send the output, then call again with the remaining bytes.
     Flush,
-    /// Send what has gathered, then close.
+    /// Send the output, then close the connection.
     Close(Closed),
 }
 
-/// When so much has gathered it is sent before more is done.
+/// The amount of output at which processing pauses so that it can be sent.
 const OUTPUT_BYTES_MAX: usize = 1 << 20;
 
 enum Phase {
@@ -96,7 +96,7 @@ impl std::fmt::Debug for Connection {
 }
 
 impl Connection {
-    /// A connection just made to a portal. `entropy` is for the CHAP challenge.
+    /// Creates a connection to a portal. `entropy` is for the CHAP challenge.
     pub fn new(portal: Portal, handle: u16, entropy: [u8; 17]) -> Self {
         let login = Responder::new(portal.policy.clone(), handle, entropy);
         Self {
@@ -106,12 +106,12 @@ impl Connection {
         }
     }
 
-    /// The target port that it came to.
+    /// Returns the connection's target port.
     pub fn port(&self) -> PortId {
         self.portal.port
     }
 
-    /// The nexus, once logged in.
+    /// Returns the nexus, after login.
     pub fn nexus(&self) -> Option<NexusId> {
         match &self.phase {
             Phase::Full(full) => Some(full.nexus),
@@ -119,7 +119,8 @@ impl Connection {
         }
     }
 
-    /// The units that commands went to since the last call, for whoever makes units slow.
+    /// Returns the units that received commands since the last call, so that the caller can delay
+    /// slow units.
     pub fn take_touched(&mut self) -> BTreeSet<Lun> {
         match &mut self.phase {
             Phase::Full(full) => std::mem::take(&mut full.touched),
@@ -127,13 +128,14 @@ impl Connection {
         }
     }
 
-    /// Whether this connection has asked for a cold reset: all connections are to be closed.
+    /// Returns whether this connection requested a cold reset, after which all connections must be
+    /// closed.
     pub fn has_reset_target(&self) -> bool {
         matches!(&self.phase, Phase::Full(full) if full.reset)
     }
 
-    /// Whether a command is under way that ends without anything more from the initiator: call
-    /// [`Self::look_again`] now and then.
+    /// Returns whether a command runs in the background. If so, call [`Self::look_again`]
+    /// periodically.
     pub fn is_waiting(&self) -> bool {
         matches!(&self.phase, Phase::Full(full) if !full.sanitizes.is_empty())
     }
@@ -147,8 +149,8 @@ impl Connection {
         }
     }
 
-    /// Where bytes from the initiator belong before any others: the rest of a long data segment.
-    /// What is put there is told by [`Self::landed`] and does not go to [`Self::receive`].
+    /// Returns the buffer for the rest of a long data segment, if one is being received. Report the
+    /// bytes written with [`Self::landed`], and do not pass them to [`Self::receive`].
     pub fn landing(&mut self) -> Option<&mut [u8]> {
         match &mut self.phase {
             Phase::Full(full) => full.session.landing(),
@@ -156,14 +158,14 @@ impl Connection {
         }
     }
 
-    /// So many bytes were put where they belong.
+    /// Records that `bytes` bytes were written to the buffer of [`Self::landing`].
     pub fn landed(&mut self, bytes: usize) {
         if let Phase::Full(full) = &mut self.phase {
             full.session.landed(bytes);
         }
     }
 
-    /// What is to be sent; whoever sends it clears it.
+    /// Returns the send buffer, which the caller clears after sending.
     pub fn output(&mut self) -> &mut Output {
         match &mut self.phase {
             Phase::Login(_) => &mut self.login_output,
@@ -172,7 +174,7 @@ impl Connection {
         }
     }
 
-    /// Takes bytes from the initiator; returns how many of them are done with.
+    /// Processes bytes from the initiator, and returns how many were consumed.
     pub fn receive<S: Store>(
         &mut self,
         target: &mut Target<S>,
@@ -223,7 +225,7 @@ impl Connection {
         }
     }
 
-    /// What the login has said goes out first: digests begin after it.
+    /// Starts the session. The login response is sent first, because digests begin after it.
     fn logged_in<S: Store>(
         &mut self,
         target: &mut Target<S>,
@@ -244,7 +246,7 @@ impl Connection {
         None
     }
 
-    /// The units whose writes must be durable before the responses that wait are sent.
+    /// Returns the units that must be synced before the waiting responses are sent.
     pub fn unsynced(&self) -> Vec<Lun> {
         let Phase::Full(full) = &self.phase else {
             return Vec::new();
@@ -255,7 +257,7 @@ impl Connection {
         luns
     }
 
-    /// The writes of a unit are durable now, or could not be made so.
+    /// Sends the responses that waited for a unit's sync, with its result.
     pub fn synced(&mut self, lun: Lun, outcome: Result<(), StoreError>) {
         let Phase::Full(full) = &mut self.phase else {
             return;
@@ -275,7 +277,7 @@ impl Connection {
         }
     }
 
-    /// Pings the initiator; `false` when the last one was not answered.
+    /// Pings the initiator. Returns `false` if the previous ping was not answered.
     pub fn ping(&mut self) -> bool {
         match &mut self.phase {
             Phase::Full(full) => full.session.ping(),
@@ -290,7 +292,7 @@ impl Connection {
         }
     }
 
-    /// The connection is gone: the nexus is lost, unless a newer session has taken it over.
+    /// Detaches the nexus of a closed connection, unless a newer session has taken it over.
     pub fn close<S: Store>(self, target: &mut Target<S>) {
         if let Phase::Full(full) = self.phase
             && full.is_current(target)
@@ -300,7 +302,7 @@ impl Connection {
     }
 }
 
-/// Session reinstatement (RFC 7143 6.3.5): a standing session of the same nexus ends first.
+/// Attaches a nexus, and first ends its existing session (reinstatement, RFC 7143 6.3.5).
 fn enter<S: Store>(
     target: &mut Target<S>,
     initiator: &InitiatorPort,
@@ -330,7 +332,7 @@ fn discover(
     (done, progress)
 }
 
-/// The one target there is, unless another is asked for by name.
+/// Returns the response to SendTargets, which is empty if it names another target.
 fn targets(portal: &Portal, name: Option<&str>) -> Vec<u8> {
     let mut told = Vec::new();
     if name.is_some_and(|name| name != portal.policy.target_name) {

@@ -1,7 +1,7 @@
-//! The device server: from command descriptor block to data and status.
+//! The device server, which executes a command descriptor block.
 //!
-//! One row of the table in `commands` says everything about a command that is not its action:
-//! length, fields, row of the conflict table, whether the medium must be there.
+//! The table in `commands` has each command's length, valid bits, row in the conflict table, and
+//! whether it needs the medium.
 
 mod blocks;
 mod capacity;
@@ -37,7 +37,7 @@ use crate::target::{Request, Target};
 use crate::unit::Unit;
 use commands::Operation;
 
-/// A command on its way through the device server.
+/// A command being executed.
 #[derive(Debug)]
 pub(crate) struct Call<'a> {
     pub request: Request<'a>,
@@ -47,12 +47,12 @@ pub(crate) struct Call<'a> {
     pub data_in: &'a mut Vec<u8>,
 }
 
-/// How a command ends that does not fail.
+/// The result of executing a command.
 type Done = Result<Obligation, Refusal>;
 
 const DONE: Done = Ok(Obligation::None);
 
-/// A run of blocks: the first and how many.
+/// A range of blocks: the first block and the count.
 type Run = (u64, u64);
 
 impl Call<'_> {
@@ -68,20 +68,20 @@ impl Call<'_> {
         self.request.lun.unwrap_or_default()
     }
 
-    /// Cuts the data to the allocation length.
+    /// Truncates the data to the allocation length.
     fn truncate(&mut self, allocation: impl Into<u64>) -> Done {
         let room = usize::try_from(allocation.into()).unwrap_or(usize::MAX);
         self.data_in.truncate(self.start.saturating_add(room));
         DONE
     }
 
-    /// The blocks that the command is about.
+    /// Returns the command's block range.
     fn run(&self) -> Run {
         run(self.command, self.cdb())
     }
 }
 
-/// Block address and count, where commands of this length have them.
+/// Decodes the block address and count of a command.
 fn run(command: &Command, cdb: &[u8]) -> Run {
     let byte = |at: usize| u64::from(cdb.get(at).copied().unwrap_or(0));
     match (command.operation, command.length()) {
@@ -97,7 +97,7 @@ fn run(command: &Command, cdb: &[u8]) -> Run {
     }
 }
 
-/// Carries out a command that has passed every check that comes before.
+/// Executes a command that has passed all checks.
 pub(crate) fn perform<S: Store>(target: &mut Target<S>, mut call: Call<'_>) -> Done {
     match call.command.operation {
         Operation::ReportLuns => identity::report_luns(target, &mut call),
@@ -119,7 +119,7 @@ pub(crate) fn perform<S: Store>(target: &mut Target<S>, mut call: Call<'_>) -> D
     }
 }
 
-/// Commands that concern nothing but their unit.
+/// Executes a command that affects only its own unit.
 fn perform_at<S: Store>(unit: &mut Unit<S>, operation: Operation, call: &mut Call<'_>) -> Done {
     match operation {
         Operation::TestUnitReady => DONE,
@@ -141,7 +141,7 @@ fn perform_at<S: Store>(unit: &mut Unit<S>, operation: Operation, call: &mut Cal
     }
 }
 
-/// Commands that read, write or compare blocks.
+/// Executes a command that reads, writes or compares blocks.
 fn perform_on_blocks<S: Store>(
     unit: &mut Unit<S>,
     operation: Operation,

@@ -1,10 +1,10 @@
-//! What can be broken on a unit, in the lab file's syntax.
+//! The faults that a lab can inject into a logical unit.
 
 use std::ops::Range;
 
 use scsi::Lun;
 
-/// Something wrong with a unit. Each stays until healed, except the storm, which ends by itself.
+/// An injected fault. Each lasts until it is healed, except the attention storm.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fault {
     /// The unit answers NOT READY to everything that needs its medium.
@@ -15,12 +15,12 @@ pub enum Fault {
     MediumError(Lun, Range<u64>),
     /// The store for reservations that survive power loss refuses to save.
     SaveFails(Lun),
-    /// So many next commands of each nexus meet a unit attention.
+    /// The next so many commands of each nexus get a unit attention.
     AttentionStorm(Lun, u16),
 }
 
 impl Fault {
-    /// The unit that it is about.
+    /// Returns the affected unit.
     pub fn lun(&self) -> Lun {
         match self {
             Self::Offline(lun)
@@ -32,10 +32,10 @@ impl Fault {
     }
 }
 
-/// How many ranges of bad blocks a unit may have.
+/// The largest number of bad block ranges per unit.
 pub const BAD_RANGES_MAX: usize = 64;
 
-/// What is wrong with a unit now.
+/// The current faults of a unit.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Faults {
     pub offline: bool,
@@ -53,7 +53,7 @@ impl Faults {
         self.bad.push(range);
     }
 
-    /// The first bad block among `blocks` from `lba` on.
+    /// Returns the first bad block in a range.
     pub(crate) fn first_bad(&self, lba: u64, blocks: u64) -> Option<u64> {
         let end = lba.saturating_add(blocks);
         let hit = |range: &Range<u64>| range.start.max(lba) < range.end.min(end);

@@ -1,11 +1,9 @@
-//! The SCSI-3 reservation target as a pure state machine: units, registrations and reservations,
-//! block commands, unit attentions, task management, power loss.
+//! The SCSI-3 target as a state machine without I/O: logical units, persistent reservations, block
+//! commands, unit attentions, task management and power loss.
 //!
-//! Serves `looksalive target` and the shared and witness disks of the simulator; facts from
-//! SPC-4, SBC-4 and SAM-5. The very same machine answers in the
-//! simulator and behind a socket. Not done here: time (a slow unit is the path's business), IO (a
-//! [`Store`] keeps the blocks, an [`Obligation`] says what must be durable before a status goes
-//! out, a [`Connection`] turns bytes into bytes).
+//! The simulator and `looksalive target` run the same code. Start reading at [`Target::execute`]. A
+//! [`Store`] keeps the blocks, an [`Obligation`] says what must be durable before a status is sent,
+//! and a [`Connection`] handles iSCSI. The caller models delays. Sources: SPC-4, SBC-4 and SAM-5.
 
 mod array;
 mod attention;

@@ -1,4 +1,4 @@
-//! Who has talked to the target: the numbered table of I_T nexuses (SAM-5, RFC 7143).
+//! The table of I_T nexuses (SAM-5, RFC 7143).
 //!
 //! A nexus is an initiator port at a target port, whatever session or connection it uses, so an
 //! initiator port that comes back gets its old number, and with it its registrations.
@@ -7,7 +7,7 @@ use scsi::{InitiatorPort, NexusId, TransportId};
 
 use crate::config::PortId;
 
-/// How many nexuses the target remembers, attached or registered.
+/// The largest number of nexuses, attached or registered.
 pub const NEXUSES_MAX: usize = 4096;
 
 /// One initiator port at one target port.
@@ -17,7 +17,7 @@ pub(crate) struct Nexus {
     pub initiator: TransportId,
     /// The target port.
     pub port: PortId,
-    /// Whether a session stands now.
+    /// Whether the nexus has a session.
     pub attached: bool,
     /// Whether it has ever had a session since power on.
     pub known: bool,
@@ -48,8 +48,8 @@ impl Nexuses {
         (0_u32..).map(NexusId).zip(&self.table)
     }
 
-    /// The number of an initiator port at a port. A port that was registered by name alone
-    /// belongs to the first session of that name.
+    /// Returns the nexus of an initiator port at a target port. A registration by name alone goes
+    /// to the first session of that name.
     pub(crate) fn find(&self, initiator: &InitiatorPort, port: PortId) -> Option<NexusId> {
         let named = |nexus: &Nexus| nexus.port == port && nexus.initiator.name == initiator.name;
         let at = |isid| {
@@ -60,7 +60,8 @@ impl Nexuses {
         at(Some(initiator.isid)).or_else(|| at(None))
     }
 
-    /// Every nexus that a TransportID stands for at a port: one, or by name alone all of it.
+    /// Returns the nexuses that match a TransportID at a port. A name without an ISID matches all
+    /// of that name.
     pub(crate) fn matching(&self, id: &TransportId, port: PortId) -> Vec<NexusId> {
         let same = |nexus: &Nexus| {
             nexus.port == port
@@ -103,7 +104,7 @@ impl Nexuses {
 }
 
 impl Nexuses {
-    /// The number of exactly this initiator port at this target port, new if need be.
+    /// Returns the nexus of exactly this initiator port and target port, and adds it if needed.
     pub(crate) fn number(&mut self, id: &TransportId, port: PortId) -> Option<NexusId> {
         let same = |nexus: &Nexus| nexus.port == port && nexus.initiator == *id;
         let known = self.iter().find(|(_, nexus)| same(nexus)).map(|(id, _)| id);

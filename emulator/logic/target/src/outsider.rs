@@ -1,4 +1,4 @@
-//! An outsider at a unit: someone with a tool who takes the reservation away or clears it.
+//! Injected interference by an initiator outside the cluster, which takes or clears a reservation.
 
 use scsi::pr::Out;
 use scsi::{Command, Lun, NexusId, ReservationKey, ReservationType, asc};
@@ -8,7 +8,7 @@ use crate::store::Store;
 use crate::target::{Request, Target};
 use crate::task::Function;
 
-/// What an outsider does.
+/// The action of an outside initiator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Intrusion {
     /// Takes the reservation away from its holder: by PREEMPT, or as [`Intrusion::Reserve`] where
@@ -26,20 +26,19 @@ pub const OUTSIDER_KEY: ReservationKey = match ReservationKey::new(0x6f75_7473_6
     None => unreachable!(),
 };
 
-/// More attentions than can wait for a nexus.
+/// A bound above the number of unit attentions that can be pending for a nexus.
 const ATTENTIONS_MAX: usize = 16;
 
 impl<S: Store> Target<S> {
-    /// Has `outsider`, whose session stands, register and do its worst. Preempting where nobody
-    /// holds anything ends as the target answers it. What the response promises to save covers
-    /// both commands.
+    /// Lets the attached `outsider` register and then perform `what`. The response's obligation
+    /// covers both commands.
     pub fn intrude(&mut self, outsider: NexusId, lun: Lun, what: Intrusion) -> Response {
         let reservation_state = self.reservation_state(lun);
         if what == Intrusion::Reserve || reservation_state.reserved_by.is_some() {
             return self.reset_and_reserve(outsider, lun, what);
         }
         let key = OUTSIDER_KEY;
-        // Whether the state survives power loss is not the outsider's to change.
+        // Keep the unit's APTPL setting.
         let persist = self
             .unit(Some(lun))
             .is_some_and(|unit| unit.reservations.persist);
@@ -68,7 +67,8 @@ impl<S: Store> Target<S> {
         }
     }
 
-    /// A reset clears what SPC-2 has, and whoever reserves next has it.
+    /// Resets the unit, which clears an SPC-2 reservation, and reserves it unless `what` only
+    /// clears.
     fn reset_and_reserve(&mut self, outsider: NexusId, lun: Lun, what: Intrusion) -> Response {
         self.manage(outsider, Function::LogicalUnitReset(lun));
         let next = match what {
@@ -78,7 +78,7 @@ impl<S: Store> Target<S> {
         self.insist_on(outsider, lun, next.cdb().as_bytes(), &[])
     }
 
-    /// Sends a command until it meets no unit attention.
+    /// Sends a command, and retries it after each unit attention.
     fn insist(&mut self, nexus: NexusId, lun: Lun, out: &Out) -> Response {
         self.insist_on(nexus, lun, out.cdb().as_bytes(), &out.data_out())
     }

@@ -1,8 +1,7 @@
-//! Persistent reservations of one unit: who is registered, who holds what, who may do what.
+//! The persistent reservation state of one unit (SPC-4).
 //!
-//! Serves PERSISTENT RESERVE OUT of SPC-4. Works on nexus numbers and keys only; reading
-//! parameter lists and finding the nexus behind a TransportID is done by the caller. What has to
-//! be told to whom is collected in [`Consequences`], so that the caller acts on it once.
+//! This module works on nexus numbers and keys; the caller parses parameter lists and resolves
+//! TransportIDs. Unit attentions and aborts are collected in [`Consequences`] for the caller.
 
 mod conflict;
 pub(crate) mod image;
@@ -22,7 +21,7 @@ pub(crate) use register::Registering;
 
 use crate::attention::Attention;
 
-/// How many registrations one unit has room for.
+/// The largest number of registrations per unit.
 pub const REGISTRANTS_MAX: usize = 1024;
 
 /// One registration.
@@ -53,12 +52,12 @@ pub(crate) struct Reservations {
     pub persist: bool,
 }
 
-/// What an action asks to be done besides changing the state.
+/// The side effects of a service action.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Consequences {
-    /// Who is to be told of what.
+    /// The unit attentions to queue.
     pub attentions: Vec<(NexusId, Attention)>,
-    /// Whose commands are to be aborted, for PREEMPT AND ABORT.
+    /// The nexuses whose commands PREEMPT AND ABORT aborts.
     pub aborted: Vec<NexusId>,
 }
 
@@ -84,7 +83,7 @@ impl From<scsi::Sense> for Refusal {
 }
 
 impl Reservations {
-    /// The registration of `nexus`.
+    /// Returns the registration of `nexus`.
     pub(crate) fn registration(&self, nexus: NexusId) -> Option<&Registration> {
         self.registrations.iter().find(|it| it.nexus == nexus)
     }
@@ -93,7 +92,7 @@ impl Reservations {
         self.registration(nexus).is_some()
     }
 
-    /// Whether `nexus` holds the reservation.
+    /// Returns whether `nexus` holds the reservation.
     pub(crate) fn is_holder(&self, nexus: NexusId) -> bool {
         match self.held {
             Some(Held {
@@ -105,7 +104,7 @@ impl Reservations {
         }
     }
 
-    /// The key of `nexus`, which must be `claimed` (SPC-4).
+    /// Returns the key of `nexus`, or a conflict unless it equals `claimed` (SPC-4).
     fn own_key(
         &self,
         nexus: NexusId,
@@ -121,7 +120,7 @@ impl Reservations {
         self.registrations.retain(|it| it.nexus != nexus);
     }
 
-    /// Tells every registrant but `sender`.
+    /// Queues a unit attention for every registrant except `sender`.
     fn tell_others(&self, sender: NexusId, what: Attention, consequences: &mut Consequences) {
         let others = self
             .registrations
@@ -137,7 +136,7 @@ impl Reservations {
         self.generation = self.generation.wrapping_add(1);
     }
 
-    /// Asserts what must always hold.
+    /// Asserts the invariants.
     pub(crate) fn check(&self) {
         assert!(
             self.registrations.len() <= REGISTRANTS_MAX,

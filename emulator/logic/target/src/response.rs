@@ -1,11 +1,12 @@
-//! What a command ends with.
+//! The response to a command.
 
 use scsi::{Lun, Outcome, Sense, SenseKey, Status, asc};
 
 use crate::reservation::Refusal;
 use crate::store::StoreError;
 
-/// What must be done before a status may be sent. Nothing is acknowledged that could be forgotten.
+/// The work that the caller must finish before it sends a status, so that no acknowledged state can
+/// be lost.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Obligation {
     /// Send it now.
@@ -20,12 +21,12 @@ pub enum Obligation {
     Save(Lun, Vec<u8>),
 }
 
-/// What a command ends with. The data that it returns is handed out separately.
+/// The response to a command, without its data.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Response {
     /// The status.
     pub status: Status,
-    /// Why, for CHECK CONDITION.
+    /// The sense data of CHECK CONDITION.
     pub sense: Option<Sense>,
     /// Whether the sense data goes out in descriptor format (D_SENSE).
     pub descriptor_sense: bool,
@@ -54,12 +55,12 @@ impl Response {
         }
     }
 
-    /// The answer when writes could not be made durable.
+    /// Returns the response for a failed sync.
     pub fn sync_failed(error: StoreError) -> Self {
         Self::check(crate::unit::medium_sense(error))
     }
 
-    /// The answer when the reservations could not be saved: the unit has failed closed.
+    /// Returns the response for a failure to save the reservations.
     pub(crate) fn save_failed() -> Self {
         Self::check(Sense::new(
             SenseKey::HardwareError,
@@ -67,7 +68,7 @@ impl Response {
         ))
     }
 
-    /// The sense data as it goes on the wire; empty without any.
+    /// Encodes the sense data, if any.
     pub fn sense_bytes(&self) -> Vec<u8> {
         match &self.sense {
             Some(sense) if self.descriptor_sense => sense.to_descriptor(),
@@ -76,7 +77,7 @@ impl Response {
         }
     }
 
-    /// What the sender sees of it.
+    /// Converts the response to the initiator's result.
     pub fn outcome(self, data_in: Vec<u8>) -> Outcome {
         Outcome::from_parts(self.status, self.sense, data_in)
     }

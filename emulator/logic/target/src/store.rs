@@ -1,10 +1,10 @@
-//! Where a unit's blocks are kept: the contract, and the sparse store in memory.
+//! The [`Store`] trait for a unit's blocks, and a sparse in-memory implementation.
 
 mod memory;
 
 pub use memory::{Fate, MemoryStore, UNSYNCED_MAX, Unsynced};
 
-/// What went wrong with the blocks.
+/// An I/O error of a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum StoreError {
     /// The blocks cannot be read.
@@ -18,26 +18,26 @@ pub enum StoreError {
     Full,
 }
 
-/// A run of bytes that are all kept or all not.
+/// A range of bytes that are all mapped or all unmapped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Extent {
-    /// Whether they are kept; bytes that are not read as zeros.
+    /// Whether the bytes are mapped. Unmapped bytes read as zeros.
     pub mapped: bool,
-    /// How many bytes, at least one.
+    /// The length, at least one.
     pub bytes: u64,
 }
 
-/// Where a unit's blocks are kept, counted in bytes. The unit asks only within its own size.
+/// The storage of a unit, addressed in bytes. The unit never accesses bytes beyond its size.
 ///
-/// A write may stay in a volatile cache. Making it durable is not asked for here: the target
-/// answers with an [`crate::Obligation`] that whoever drives it fulfils before the status goes out.
+/// A write may stay in a volatile cache. The target requests a sync by returning an
+/// [`crate::Obligation`].
 pub trait Store {
     /// Reads as many bytes as `into` is long. What was never written reads as zeros.
     fn read(&mut self, offset: u64, into: &mut [u8]) -> Result<(), StoreError>;
     /// Writes `data`; a later read sees it.
     fn write(&mut self, offset: u64, data: &[u8]) -> Result<(), StoreError>;
-    /// Lets go of bytes: they read as zeros from now on.
+    /// Deallocates bytes, which then read as zeros.
     fn discard(&mut self, offset: u64, bytes: u64) -> Result<(), StoreError>;
-    /// The run of bytes that starts at `offset` and is at most `bytes` long.
+    /// Returns the extent that starts at `offset`, limited to `bytes`.
     fn extent(&mut self, offset: u64, bytes: u64) -> Extent;
 }

@@ -1,4 +1,4 @@
-//! The target: nexuses come and go, commands are carried out.
+//! The [`Target`] type, which attaches nexuses and executes their commands.
 
 mod manage;
 
@@ -19,7 +19,7 @@ use crate::unit::Unit;
 /// A command as it comes from a nexus.
 #[derive(Debug, Clone, Copy)]
 pub struct Request<'a> {
-    /// Who sends it; must be attached.
+    /// The sender, which must be attached.
     pub nexus: NexusId,
     /// The unit; `None` for a number that no unit can have.
     pub lun: Option<Lun>,
@@ -27,8 +27,8 @@ pub struct Request<'a> {
     pub cdb: &'a [u8],
     /// The data that came with it.
     pub data_out: &'a [u8],
-    /// How many bytes of data the sender has for it: more than have come where the command does
-    /// not want them, and what WRITE SAME and COMPARE AND WRITE hold their own count against.
+    /// The initiator's expected transfer length, which may exceed `data_out`. WRITE SAME and
+    /// COMPARE AND WRITE validate their size against it.
     pub offered: u64,
 }
 
@@ -45,8 +45,8 @@ pub struct Target<S> {
 }
 
 impl<S: Store> Target<S> {
-    /// A target just switched on, its units in the order of the stores. Saved reservations are
-    /// put back with [`Self::restore`] before the first nexus attaches.
+    /// Creates a target with one store for each unit, in order. Call [`Self::restore`] for saved
+    /// reservations before the first nexus attaches.
     pub fn new(config: Config, stores: Vec<S>) -> Result<Self, ConfigError> {
         config.check(stores.len())?;
         let mut units: Vec<_> = (0..UNITS_MAX).map(|_| None).collect();
@@ -63,8 +63,9 @@ impl<S: Store> Target<S> {
         })
     }
 
-    /// Puts reservations back that an [`Obligation::Save`] once saved. On an error the unit stays
-    /// not ready until it is given a good record: it must not act as if nobody were registered.
+    /// Restores the reservations from an [`Obligation::Save`]. After an error the unit stays not
+    /// ready until it gets a valid record, because it must not act as if no initiator were
+    /// registered.
     pub fn restore(&mut self, lun: Lun, record: &[u8]) -> Result<(), ImageError> {
         let ports = self.config.port_groups.len();
         let nexuses = &mut self.nexuses;
@@ -85,8 +86,8 @@ impl<S: Store> Target<S> {
         Ok(())
     }
 
-    /// A session of `initiator` starts at `port`. The number is the old one when the initiator
-    /// port has been here before. `None`: the target has no such port or remembers too many.
+    /// Starts a session of `initiator` at `port`. A returning initiator port gets its old nexus
+    /// number. Returns `None` if the port does not exist or the nexus table is full.
     pub fn attach(&mut self, initiator: &InitiatorPort, port: PortId) -> Option<NexusId> {
         if usize::from(port.0) >= self.config.port_groups.len() {
             return None;
@@ -107,33 +108,34 @@ impl<S: Store> Target<S> {
         Some(id)
     }
 
-    /// The session of a nexus is gone: what it had waiting is aborted and its RESERVE ends. Its
-    /// registrations stay.
+    /// Ends the session of a nexus, aborts its waiting commands and releases its SPC-2 reservation.
+    /// Its registrations stay.
     pub fn detach(&mut self, nexus: NexusId) {
         self.nexuses.get_mut(nexus).attached = false;
         self.tasks.abort(false, |owner, _| owner == nexus);
         self.units_mut().for_each(|unit| unit.lose_nexus(nexus));
     }
 
-    /// The how-manieth session of the nexus it is: a connection that was replaced by a newer one
-    /// of the same nexus must not act for it any more.
+    /// Returns the count of the nexus's sessions, by which a connection detects that it was
+    /// replaced.
     pub fn session_number(&self, nexus: NexusId) -> u32 {
         self.nexuses.get(nexus).sessions
     }
 
-    /// Whether a session of the nexus stands.
+    /// Returns whether the nexus has a session.
     pub fn is_attached(&self, nexus: NexusId) -> bool {
         (nexus.0 as usize) < self.nexuses.len() && self.nexuses.get(nexus).attached
     }
 
-    /// The nexus of `initiator` at `port` while its session stands.
+    /// Returns the nexus of `initiator` at `port` if it has a session.
     pub fn session(&self, initiator: &InitiatorPort, port: PortId) -> Option<NexusId> {
         self.nexuses
             .find(initiator, port)
             .filter(|id| self.is_attached(*id))
     }
 
-    /// A number for an initiator port that has none; one that nobody needs any more if need be.
+    /// Assigns a nexus number to a new initiator port. A full table reuses the number of an
+    /// unregistered, detached nexus.
     pub(crate) fn new_nexus(&mut self, id: TransportId, port: PortId) -> Option<NexusId> {
         let units = &self.units;
         let registered = |nexus| {
@@ -147,7 +149,7 @@ impl<S: Store> Target<S> {
         Some(nexus)
     }
 
-    /// Carries out a command; the data that it returns is appended to `data_in`.
+    /// Executes a command and appends its data to `data_in`.
     pub fn execute(&mut self, request: Request<'_>, data_in: &mut Vec<u8>) -> Response {
         match self.check_attention(&request) {
             Ok(()) => self.execute_enabled(request, data_in),
@@ -155,7 +157,7 @@ impl<S: Store> Target<S> {
         }
     }
 
-    /// Carries out a command that has met its unit attention, if there was one, before.
+    /// Executes a command that has passed the check for unit attentions.
     fn execute_enabled(&mut self, request: Request<'_>, data_in: &mut Vec<u8>) -> Response {
         let start = data_in.len();
         let ended = self.perform(request, data_in);
@@ -197,7 +199,7 @@ impl<S: Store> Target<S> {
         }
     }
 
-    /// A unit attention is told before anything else, except to the commands that only ask.
+    /// Reports a pending unit attention, unless the command is exempt.
     fn check_attention(&mut self, request: &Request<'_>) -> Result<(), Refusal> {
         let asks = request
             .cdb
@@ -240,8 +242,8 @@ impl<S: Store> Target<S> {
         }
     }
 
-    /// A command that must wait for its data: looked at now as far as it can be, and remembered.
-    /// `Err` is its end. A sender may have no more than `limit` waiting.
+    /// Validates and records a command that must wait for its data. `Err` has its final response. A
+    /// sender may have at most `limit` waiting commands.
     pub fn admit(
         &mut self,
         request: Request<'_>,
@@ -264,8 +266,8 @@ impl<S: Store> Target<S> {
         self.check_access(request, command)
     }
 
-    /// The data of a command that waits is complete: carries it out. `None`: it was aborted, and
-    /// nothing is sent.
+    /// Executes a waiting command whose data is complete. Returns `None` if it was aborted
+    /// silently.
     pub fn resume(
         &mut self,
         request: Request<'_>,
@@ -286,8 +288,8 @@ impl<S: Store> Target<S> {
             .map(|(id, _)| id)
     }
 
-    /// The reservations of a unit could not be saved: it is not ready from now on, and this is
-    /// the answer to the command that wanted it.
+    /// Makes a unit not ready because its reservations could not be saved, and returns the response
+    /// for the command.
     pub fn save_failed(&mut self, lun: Lun) -> Response {
         if let Some(unit) = self.unit_mut(Some(lun)) {
             unit.reservations_unknown = true;
@@ -295,7 +297,7 @@ impl<S: Store> Target<S> {
         Response::save_failed()
     }
 
-    /// The numbers of all units.
+    /// Returns the numbers of all units.
     pub fn luns(&self) -> Vec<Lun> {
         self.units
             .iter()
@@ -304,12 +306,12 @@ impl<S: Store> Target<S> {
             .collect()
     }
 
-    /// Where a unit keeps its blocks, for those who only look.
+    /// Returns the store of a unit.
     pub fn store(&self, lun: Lun) -> Option<&S> {
         self.unit(Some(lun)).map(|unit| &unit.store)
     }
 
-    /// Where a unit keeps its blocks.
+    /// Returns the store of a unit, mutably.
     pub fn store_mut(&mut self, lun: Lun) -> Option<&mut S> {
         self.unit_mut(Some(lun)).map(|unit| &mut unit.store)
     }
@@ -333,7 +335,7 @@ impl<S: Store> Target<S> {
             .is_some_and(|unit| unit.modes.descriptor_sense)
     }
 
-    /// How many bytes of data a command asks its initiator for; none for what is not known.
+    /// Returns how many bytes a command needs from its initiator, or zero for an unknown command.
     pub fn data_out_bytes(&self, lun: Option<Lun>, cdb: &[u8]) -> u64 {
         match (self.unit(lun), device::find(cdb)) {
             (Some(unit), Ok(command)) => device::data_out_bytes(unit, command, cdb),
@@ -341,7 +343,8 @@ impl<S: Store> Target<S> {
         }
     }
 
-    /// Acts on what a reservation action asks for, and says what must be saved before GOOD.
+    /// Runs a reservation action, applies its side effects, and returns the state to save before
+    /// GOOD.
     pub(crate) fn settle(
         &mut self,
         lun: Lun,
@@ -381,13 +384,13 @@ impl<S: Store> Target<S> {
 }
 
 impl<S: Store> Target<S> {
-    /// All target ports.
+    /// Returns all target ports.
     pub(crate) fn ports(&self) -> std::ops::Range<PortId> {
         let count = u16::try_from(self.config.port_groups.len()).unwrap_or(u16::MAX);
         PortId(0)..PortId(count)
     }
 
-    /// The controller restarts without power loss: sessions end, reservations stay.
+    /// Restarts the controller without power loss. Sessions end and persistent reservations stay.
     pub fn restart(&mut self) {
         for nexus in self.attached().collect::<Vec<_>>() {
             self.detach(nexus);
@@ -395,13 +398,13 @@ impl<S: Store> Target<S> {
         self.units_mut().for_each(Unit::reset);
     }
 
-    /// Whether the fault stands that refuses to save reservations.
+    /// Returns whether an injected fault prevents saving a unit's reservations.
     pub fn save_is_broken(&self, lun: Lun) -> bool {
         self.unit(Some(lun))
             .is_some_and(|unit| unit.faults.save_fails)
     }
 
-    /// Who is registered with and holds a unit; empty for a unit that does not exist.
+    /// Returns a unit's registrations and reservation, which are empty if the unit does not exist.
     pub fn reservation_state(&self, lun: Lun) -> ReservationState {
         let Some(unit) = self.unit(Some(lun)) else {
             return ReservationState::default();
@@ -421,8 +424,8 @@ impl<S: Store> Target<S> {
         }
     }
 
-    /// Every unit with the iSCSI name of who holds it, by RESERVE or by a persistent reservation;
-    /// where all registrants hold it, the first of them.
+    /// Iterates over the units with the iSCSI name of each one's holder, by either kind of
+    /// reservation. If all registrants are holders, this is the first.
     pub fn holders(&self) -> impl Iterator<Item = (Lun, Option<&str>)> {
         self.units.iter().flatten().map(|unit| {
             let state = &unit.reservations;
@@ -435,7 +438,7 @@ impl<S: Store> Target<S> {
         })
     }
 
-    /// The initiator port of a nexus.
+    /// Returns the initiator port of a nexus.
     pub fn initiator(&self, nexus: NexusId) -> InitiatorPort {
         let id = &self.nexuses.get(nexus).initiator;
         InitiatorPort::new(id.name.clone(), id.isid.unwrap_or_default())

@@ -1,8 +1,8 @@
 //! Commands that wait for their data, and the functions that abort them.
 //!
-//! Every command is carried out in one step once its data is there, so the only commands that can
-//! be aborted are those that wait. A command that was aborted is carried out no more, whatever
-//! data still comes: the property that fencing by PREEMPT AND ABORT rests on.
+//! A command executes in one step once its data has arrived, so only waiting commands can be
+//! aborted. An aborted command never executes, even if its data still arrives. Fencing by PREEMPT
+//! AND ABORT depends on this.
 
 use std::collections::BTreeMap;
 
@@ -25,11 +25,11 @@ pub enum Function {
     LogicalUnitReset(Lun),
     /// Reset all units.
     TargetWarmReset,
-    /// Reset all units; whoever drives the target closes all sessions then.
+    /// Reset all units. The caller then closes all sessions.
     TargetColdReset,
 }
 
-/// What becomes of a command whose data is complete.
+/// The state of a command whose data is complete.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fate {
     /// It is carried out.
@@ -43,7 +43,8 @@ pub(crate) enum Fate {
 /// The commands that wait for data, by sender and tag.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Tasks {
-    /// Those that were aborted and whose senders are still to be told stay until then.
+    /// The unit of each command, and whether it may still run. An aborted command stays until TASK
+    /// ABORTED is sent.
     waiting: BTreeMap<(NexusId, TaskTag), (Lun, bool)>,
 }
 
@@ -52,7 +53,7 @@ impl Tasks {
         self.waiting.insert((nexus, tag), (lun, true));
     }
 
-    /// Takes a command out whose data is complete.
+    /// Removes a command whose data is complete.
     pub(crate) fn leave(&mut self, nexus: NexusId, tag: TaskTag) -> Fate {
         match self.waiting.remove(&(nexus, tag)) {
             Some((_, true)) => Fate::Runs,
@@ -61,8 +62,8 @@ impl Tasks {
         }
     }
 
-    /// Aborts what `which` picks; returns who lost commands, each once. With `tell` the commands
-    /// end with TASK ABORTED when their data is complete; without, they are gone.
+    /// Aborts the commands that `which` selects, and returns their senders, each once. With `tell`,
+    /// the commands end with TASK ABORTED when their data is complete.
     pub(crate) fn abort(
         &mut self,
         tell: bool,
@@ -80,7 +81,7 @@ impl Tasks {
         losers
     }
 
-    /// How many wait for a nexus.
+    /// Returns the number of waiting commands of a nexus.
     pub(crate) fn count(&self, nexus: NexusId) -> usize {
         let range = (nexus, TaskTag(0))..=(nexus, TaskTag(u32::MAX));
         self.waiting.range(range).count()

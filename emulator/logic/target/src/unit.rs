@@ -1,4 +1,4 @@
-//! One logical unit: blocks, reservations, what waits for whom, what is broken.
+//! The state of one logical unit: store, reservations, unit attentions and faults.
 
 use std::collections::BTreeSet;
 
@@ -27,13 +27,13 @@ pub(crate) struct Unit<S> {
     pub config: UnitConfig,
     pub store: S,
     pub reservations: Reservations,
-    /// Who holds the unit by RESERVE of SPC-2.
+    /// The nexus that holds an SPC-2 reservation.
     pub reserved: Option<NexusId>,
     /// By nexus number.
     attentions: Vec<Attentions>,
     pub faults: Faults,
     pub medium: Medium,
-    /// Who prevents the medium from being taken out.
+    /// The nexuses that prevent medium removal.
     pub prevented_by: BTreeSet<NexusId>,
     /// The saved reservations could not be read or written: fail closed.
     pub reservations_unknown: bool,
@@ -65,7 +65,7 @@ impl<S> Unit<S> {
         }
     }
 
-    /// The queue of a nexus, made when first used.
+    /// Returns the unit attention queue of a nexus, and creates it on first use.
     pub(crate) fn attentions(&mut self, nexus: NexusId) -> &mut Attentions {
         let at = nexus.0 as usize;
         if at >= self.attentions.len() {
@@ -88,14 +88,14 @@ impl<S> Unit<S> {
         }
     }
 
-    /// A number that another initiator port has had before starts afresh.
+    /// Clears the state of a nexus number that is reused for another initiator port.
     pub(crate) fn forget(&mut self, nexus: NexusId) {
         if let Some(waiting) = self.attentions.get_mut(nexus.0 as usize) {
             waiting.clear();
         }
     }
 
-    /// Whether reservations of either kind stop a command.
+    /// Checks a command against both kinds of reservation.
     pub(crate) fn guard(&self, nexus: NexusId, guard: Guard) -> Result<(), Refusal> {
         let by_reserve = self.reserved.is_some_and(|owner| owner != nexus)
             && matches!(guard, Guard::Query | Guard::Read | Guard::Write);
@@ -105,7 +105,7 @@ impl<S> Unit<S> {
         Ok(())
     }
 
-    /// Whether the unit answers to commands for its medium.
+    /// Checks that the medium is accessible.
     pub(crate) fn ready(&self) -> Result<(), Refusal> {
         let not_ready = |additional| Err(Sense::new(SenseKey::NotReady, additional).into());
         if self.reservations_unknown || self.faults.offline {
@@ -117,7 +117,7 @@ impl<S> Unit<S> {
         }
     }
 
-    /// What the unit does for commands that come through a port.
+    /// Returns the access state of the path through a port.
     pub(crate) fn path(&self, port: PortId) -> PathState {
         self.paths
             .get(usize::from(port.0))
@@ -133,15 +133,15 @@ impl<S> Unit<S> {
         self.paths[at] = state;
     }
 
-    /// What every reset does to a unit: SPC-2 reservations and preventions go, persistent
-    /// reservations stay (SPC-4).
+    /// Resets the unit. SPC-2 reservations and removal preventions end, and persistent reservations
+    /// stay (SPC-4).
     pub(crate) fn reset(&mut self) {
         self.reserved = None;
         self.prevented_by.clear();
         self.modes = Modes::default();
     }
 
-    /// The nexus is gone for now.
+    /// Releases the SPC-2 reservation and the removal prevention of a lost nexus.
     pub(crate) fn lose_nexus(&mut self, nexus: NexusId) {
         if self.reserved == Some(nexus) {
             self.reserved = None;
@@ -150,7 +150,7 @@ impl<S> Unit<S> {
     }
 }
 
-/// The sense of a failed access to the blocks.
+/// Returns the sense data for a store error.
 pub(crate) fn medium_sense(error: StoreError) -> Sense {
     match error {
         StoreError::Read => Sense::new(SenseKey::MediumError, asc::UNRECOVERED_READ_ERROR),

@@ -1,4 +1,4 @@
-//! A session that may send commands: from PDUs to the target and back.
+//! A normal session in the full feature phase, which passes commands to the target.
 
 use std::collections::BTreeSet;
 
@@ -21,14 +21,14 @@ pub(super) struct Full {
     number: u32,
     /// Responses that wait for their unit's writes to be durable.
     pub unsynced: Vec<(Lun, Task, Ending)>,
-    /// Sanitizes under way, and how many bytes of data they wanted.
+    /// The running SANITIZE commands, with the size of their parameter lists.
     pub sanitizes: Vec<(Lun, Task, u64)>,
     pub reset: bool,
-    /// The units that commands went to since this was last asked.
+    /// The units that received commands since the last `take_touched`.
     pub touched: BTreeSet<Lun>,
 }
 
-/// How many bytes the initiator has for a command.
+/// Returns how many bytes the initiator has for a command.
 fn offered(task: &Task) -> u64 {
     if task.writes {
         u64::from(task.expected)
@@ -117,7 +117,7 @@ impl Full {
         self.end(target, vault, (command.task, at), response, wanted);
     }
 
-    /// A command that is refused before its data has come.
+    /// Answers a command that is refused before its data has arrived.
     fn end_early(&mut self, command: &Command<'_>, response: Response, wanted: u64) {
         let at = self.session.begin();
         let ending = Ending {
@@ -191,7 +191,7 @@ impl Full {
         }
     }
 
-    /// Sends a response, or keeps it until what it promises is durable.
+    /// Sends a response, or holds it until its obligation is fulfilled.
     fn end<S: Store>(
         &mut self,
         target: &mut Target<S>,
@@ -254,7 +254,7 @@ impl Full {
         }
     }
 
-    /// The sender's own commands that a function has aborted are not answered any more.
+    /// Drops this session's commands that a task management function has aborted.
     fn forget(&mut self, function: Function, request: &Manage) {
         match function {
             Function::AbortTask(..) => {

@@ -18,7 +18,7 @@ pub(super) fn read<S: Store>(unit: &mut Unit<S>, call: &mut Call<'_>) -> Done {
     DONE
 }
 
-/// Appends blocks that exist and are not too many.
+/// Appends the data of a validated block range.
 pub(crate) fn read_blocks<S: Store>(
     unit: &mut Unit<S>,
     (lba, blocks): Run,
@@ -45,7 +45,7 @@ pub(super) fn write<S: Store>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
     Ok(written(unit, call))
 }
 
-/// What must be durable after a write: all of it with FUA or without a write cache.
+/// Returns the obligation of a write: a sync if FUA is set or the write cache is off.
 pub(super) fn written<S>(unit: &Unit<S>, call: &Call<'_>) -> Obligation {
     let forced = call.command.length() > 6 && call.byte(1) & FUA != 0;
     if forced || !unit.modes.write_cache {
@@ -55,7 +55,7 @@ pub(super) fn written<S>(unit: &Unit<S>, call: &Call<'_>) -> Obligation {
     }
 }
 
-/// Nothing is written to a protected unit: 7/27/00 or 7/27/02.
+/// Checks that the unit is not write protected (7/27/00 or 7/27/02).
 pub(crate) fn writable<S>(unit: &Unit<S>) -> Result<(), Refusal> {
     let protect = |additional| Err(Sense::new(SenseKey::DataProtect, additional).into());
     match () {
@@ -65,8 +65,8 @@ pub(crate) fn writable<S>(unit: &Unit<S>) -> Result<(), Refusal> {
     }
 }
 
-/// Writes the blocks, which exist, from the front of `data`. Less data than blocks writes the
-/// whole blocks that there are: the initiator's transfer was shorter than its command.
+/// Writes a validated block range from the front of `data`. If the initiator sent less data, only
+/// its whole blocks are written.
 pub(crate) fn write_blocks<S: Store>(
     unit: &mut Unit<S>,
     (lba, blocks): Run,
@@ -96,8 +96,8 @@ fn is_mapped<S: Store>(unit: &mut Unit<S>, offset: u64, bytes: u64) -> bool {
     }
 }
 
-/// SBC-4 5.49. A boundary would allow several atomic pieces and is not offered. All of it is
-/// durable before GOOD: that is how no part of it can be lost without the rest.
+/// Executes WRITE ATOMIC (SBC-4 5.49). The data is durable before GOOD, so that no part is lost
+/// alone. Atomic boundaries are not supported.
 pub(super) fn write_atomic<S: Store>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
     let run = call.run();
     writable(unit)?;
@@ -109,13 +109,13 @@ pub(super) fn write_atomic<S: Store>(unit: &mut Unit<S>, call: &Call<'_>) -> Don
     Ok(Obligation::Sync(call.lun()))
 }
 
-/// The whole cache is written whatever range is named; no blocks means to the end.
+/// Executes SYNCHRONIZE CACHE, which writes the whole cache regardless of the range.
 pub(super) fn synchronize<S>(unit: &Unit<S>, call: &Call<'_>) -> Done {
     unit.check_run(call.run())?;
     Ok(Obligation::Sync(call.lun()))
 }
 
-/// SBC-4 5.12: there is no cache to fill but that of the host, so GOOD promises nothing.
+/// Executes PRE-FETCH (SBC-4 5.12), which only checks the range, because there is no read cache.
 pub(super) fn pre_fetch<S>(unit: &Unit<S>, call: &Call<'_>) -> Done {
     unit.check_run(call.run())?;
     DONE

@@ -1,7 +1,5 @@
-//! The table of commands: what each looks like, and which row of the conflict table it is in.
-//!
-//! REPORT SUPPORTED OPERATION CODES, the check of reserved bits and the conflict table all read
-//! it, so a command is described once.
+//! The table of supported commands. REPORT SUPPORTED OPERATION CODES, the check of reserved bits
+//! and the conflict check all use it.
 
 mod table;
 
@@ -12,7 +10,7 @@ use crate::config::UnitConfig;
 use crate::reservation::{Guard, Refusal};
 use table::{COMMANDS, SERVICE_ACTION};
 
-/// What carries a command out.
+/// The handler of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Operation {
     CompareAndWrite,
@@ -51,7 +49,7 @@ pub(crate) enum Operation {
     WriteSame,
 }
 
-/// All that is known of a command but its action.
+/// The description of a command.
 #[derive(Debug)]
 pub(crate) struct Command {
     pub operation: Operation,
@@ -78,20 +76,20 @@ const fn first_rows() -> [usize; 256] {
     first
 }
 
-/// All commands, as REPORT SUPPORTED OPERATION CODES lists them for a unit.
+/// Iterates over the commands that a unit supports.
 pub(crate) fn all(config: &UnitConfig) -> impl Iterator<Item = &'static Command> {
     COMMANDS.iter().filter(|command| command.exists_on(config))
 }
 
-/// The rows of an operation code: more than one only where there are service actions.
+/// Returns the rows of an operation code, one for each service action.
 pub(crate) fn rows(code: u8) -> &'static [Command] {
     let rows = COMMANDS.get(FIRST[usize::from(code)]..).unwrap_or_default();
     let count = rows.iter().take_while(|row| row.usage[0] == code).count();
     &rows[..count]
 }
 
-/// The row of a command: 5/20/00 for an unknown operation code, 5/24/00 for an unknown service
-/// action of a known one.
+/// Finds the row of a command. An unknown operation code gives 5/20/00, and an unknown service
+/// action 5/24/00.
 pub(crate) fn find(cdb: &[u8]) -> Result<&'static Command, Refusal> {
     let &[code, second, ..] = cdb else {
         return Err(asc::INVALID_OPERATION_CODE.into());
@@ -110,12 +108,12 @@ pub(crate) fn find(cdb: &[u8]) -> Result<&'static Command, Refusal> {
         .ok_or(field(1))
 }
 
-/// INQUIRY, REPORT LUNS and REQUEST SENSE go on whatever attention waits (SAM-5 5.14).
+/// Returns whether a command runs despite a pending unit attention (SAM-5 5.14).
 pub(crate) fn ignores_attention(code: u8) -> bool {
     matches!(code, op::INQUIRY | op::REPORT_LUNS | op::REQUEST_SENSE)
 }
 
-/// INVALID FIELD IN CDB that points at a byte.
+/// Returns INVALID FIELD IN CDB with a pointer to byte `at`.
 pub(crate) fn field(at: u16) -> Refusal {
     let [high, low] = at.to_be_bytes();
     let sense = Sense::illegal(asc::INVALID_FIELD_IN_CDB);
@@ -126,7 +124,8 @@ pub(crate) fn field(at: u16) -> Refusal {
 }
 
 impl Command {
-    /// The row of the conflict table: starting a unit and allowing removal pass everything.
+    /// Returns the command's row in the conflict table. Starting a unit and allowing removal never
+    /// conflict.
     pub(crate) fn guard(&self, cdb: &[u8]) -> Guard {
         let byte_4 = cdb.get(4).copied().unwrap_or(0);
         match self.operation {
@@ -144,7 +143,7 @@ impl Command {
         self.usage.len()
     }
 
-    /// Whether a unit has the command: nothing can be unmapped on a fully provisioned one.
+    /// Returns whether a unit supports the command.
     pub(crate) fn exists_on(&self, config: &UnitConfig) -> bool {
         match self.operation {
             Operation::Unmap => config.thin,
@@ -155,8 +154,8 @@ impl Command {
         }
     }
 
-    /// Whether it is carried out while a sanitize is under way: commands that only ask or reserve
-    /// are, and the one that ends a failed sanitize (SBC-4 4.11.3).
+    /// Returns whether the command runs during a sanitize, as queries, reservation commands and
+    /// EXIT FAILURE MODE do (SBC-4 4.11.3).
     pub(crate) fn passes_sanitize(&self) -> bool {
         let starts = matches!(
             self.operation,
@@ -166,7 +165,7 @@ impl Command {
         exits || !(self.needs_medium || starts || self.operation == Operation::ModeSelect)
     }
 
-    /// Bits that must be zero and are not: 5/24/00.
+    /// Checks that all reserved bits are zero (5/24/00).
     pub(crate) fn check_reserved_bits(&self, cdb: &[u8]) -> Result<(), Refusal> {
         let pairs = cdb.iter().zip(self.usage).skip(1);
         for (at, (byte, usage)) in (1_u16..).zip(pairs) {

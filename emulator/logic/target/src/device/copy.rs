@@ -23,7 +23,7 @@ const SEGMENT_BYTES_MAX: u64 = 16 << 20;
 /// NO RECEIVE COPY RESULTS: nothing is kept of the copy.
 const LIST_ID_UNUSED: u8 = 0x18;
 
-/// What RECEIVE COPY RESULTS tells of the last copy.
+/// The result of the last copy, for RECEIVE COPY RESULTS.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct CopyResult {
     nexus: NexusId,
@@ -32,7 +32,7 @@ pub(crate) struct CopyResult {
     failed: bool,
 }
 
-/// One block to block segment: from where to where how many blocks of the source.
+/// A block-to-block segment. `blocks` counts blocks of the source.
 #[derive(Debug, Clone, Copy)]
 struct Segment {
     from: Lun,
@@ -79,7 +79,7 @@ pub(super) fn extended_copy<S: Store>(target: &mut Target<S>, call: &Call<'_>) -
     DONE
 }
 
-/// Everything in the list is looked at before the first block is copied.
+/// Parses and validates the whole parameter list before any block is copied.
 fn parse<S: Store>(target: &Target<S>, list: &[u8]) -> Result<Vec<Segment>, Refusal> {
     let (targets, segments) = (usize::from(be16(list, 2)), be32(list, 8));
     let segments = usize::try_from(segments).unwrap_or(usize::MAX);
@@ -113,12 +113,12 @@ fn parse_targets<S: Store>(target: &Target<S>, list: &[u8]) -> Result<Vec<Lun>, 
         .collect()
 }
 
-/// The unit whose identity the descriptor repeats: key A, 0D/02 when there is none.
+/// Returns the unit that a descriptor identifies, or fails with A/0D/02.
 fn named_unit<S: Store>(target: &Target<S>, descriptor: &[u8]) -> Result<Lun, Refusal> {
     let length = usize::from(descriptor[7]).min(20);
     let kind = descriptor[5] & 0x3f;
     let name = &descriptor[8..8 + length];
-    // LU ID TYPE says nothing here: the descriptor holds no logical unit number.
+    // LU ID TYPE is ignored, because the descriptor has no logical unit number.
     if descriptor[1] & 0x1f != 0 {
         return Err(asc::INVALID_FIELD_IN_PARAMETER_LIST.into());
     }
@@ -188,8 +188,8 @@ fn copy<S: Store>(
     write_blocks(unit, run, &data)
 }
 
-/// Whether the copy manager may do at a unit what the sender asked for: its own commands are
-/// subject to reservations like any other.
+/// Checks that the copy may access a unit. Reservations apply to it as to the sender's own
+/// commands.
 fn access<S>(unit: &Unit<S>, nexus: NexusId, guard: Guard, run: Run) -> Result<(), Refusal> {
     unit.guard(nexus, guard)
         .map_err(|_| aborted(asc::THIRD_PARTY_FAILURE))?;
@@ -201,7 +201,7 @@ fn access<S>(unit: &Unit<S>, nexus: NexusId, guard: Guard, run: Run) -> Result<(
     unit.ready()
 }
 
-/// COPY ABORTED: trouble that belongs to a segment rather than to the list.
+/// Returns COPY ABORTED, the error for a segment as opposed to the list.
 fn aborted(additional: Additional) -> Refusal {
     Sense::new(SenseKey::CopyAborted, additional).into()
 }

@@ -144,7 +144,7 @@ fn provisioning<S>(unit: &Unit<S>) -> [u8; 4] {
     }
 }
 
-/// Whether a designator names the unit.
+/// Returns whether a designator identifies the unit.
 pub(super) fn has_name<S>(unit: &Unit<S>, association_and_type: u8, name: &[u8]) -> bool {
     let serial = unit.config.serial.as_bytes();
     match association_and_type {
@@ -201,7 +201,7 @@ pub(super) fn report_luns<S: Store>(target: &mut Target<S>, call: &mut Call<'_>)
     call.truncate(allocation)
 }
 
-/// SPC-4 6.39: what waits is told as data, and then no more.
+/// Executes REQUEST SENSE (SPC-4 6.39), which returns and clears a pending unit attention.
 pub(super) fn request_sense<S: Store>(target: &mut Target<S>, call: &mut Call<'_>) -> Done {
     let sense = match target.unit_mut(call.request.lun) {
         None => Sense::illegal(asc::UNSUPPORTED_UNIT),
@@ -219,7 +219,7 @@ pub(super) fn request_sense<S: Store>(target: &mut Target<S>, call: &mut Call<'_
     call.truncate(allocation)
 }
 
-/// What a unit has to say that is no event.
+/// Returns the sense data of a unit without a pending unit attention.
 fn condition<S>(unit: &Unit<S>) -> Sense {
     match &unit.sanitizing {
         Some(work) => work.sense(unit.config.blocks),

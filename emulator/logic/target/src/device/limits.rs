@@ -1,4 +1,4 @@
-//! How much one command may do: what the block limits page tells and every command keeps to.
+//! The size limits of commands, which the Block Limits page reports.
 
 use scsi::asc;
 
@@ -19,8 +19,8 @@ pub(crate) const UNMAP_DESCRIPTORS_MAX: u32 = 256;
 pub(crate) const ATOMIC_BYTES_MAX: u64 = 1 << 20;
 /// MAXIMUM WRITE SAME LENGTH, in bytes.
 const SAME_BYTES_MAX: u64 = TRANSFER_BYTES_MAX;
-/// What the store lets go of as one, in bytes: OPTIMAL UNMAP GRANULARITY is the larger of this
-/// and a physical block.
+/// The store's unit of deallocation in bytes. OPTIMAL UNMAP GRANULARITY is the larger of this and a
+/// physical block.
 pub(crate) const UNMAP_BYTES: u64 = 4096;
 
 impl<S> Unit<S> {
@@ -51,7 +51,7 @@ impl<S> Unit<S> {
         u64::from(self.config.block_bytes)
     }
 
-    /// Whether the blocks exist: 5/21/00.
+    /// Checks that the blocks exist (5/21/00).
     pub(crate) fn check_run(&self, (lba, blocks): Run) -> Result<(), Refusal> {
         match lba.checked_add(blocks) {
             Some(end) if end <= self.config.blocks => Ok(()),
@@ -59,7 +59,7 @@ impl<S> Unit<S> {
         }
     }
 
-    /// Whether the blocks exist and are not more than one command may move (SBC-4 6.6.4).
+    /// Checks that the blocks exist and do not exceed the maximum transfer length (SBC-4 6.6.4).
     pub(crate) fn check_transfer(&self, run: Run) -> Result<(), Refusal> {
         self.check_run(run)?;
         if run.1 > u64::from(self.transfer_blocks_max()) {

@@ -9,7 +9,7 @@ use crate::store::Store;
 use crate::target::Target;
 use crate::unit::{Medium, Unit};
 
-/// A medium that was put in may be another one: everyone else is told, as whoever did it knows.
+/// Executes START STOP UNIT. Loading a medium gives all other nexuses a unit attention.
 pub(super) fn start_stop<S: Store>(target: &mut Target<S>, call: &Call<'_>) -> Done {
     let unit = target
         .unit_mut(call.request.lun)
@@ -22,7 +22,7 @@ pub(super) fn start_stop<S: Store>(target: &mut Target<S>, call: &Call<'_>) -> D
     Ok(done)
 }
 
-/// Power conditions are accepted and change nothing; what counts is START and LOEJ.
+/// Applies START and LOEJ. Power conditions are accepted and have no effect.
 fn load_eject<S>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
     let flags = call.byte(4);
     let (condition, load_eject, start) = (flags >> 4, flags & 2 != 0, flags & 1 != 0);
@@ -35,7 +35,7 @@ fn load_eject<S>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
     if load_eject && !unit.prevented_by.is_empty() {
         return Err(asc::MEDIUM_REMOVAL_PREVENTED.into());
     }
-    // There is no spindle: stopped without being taken out, the unit starts again by itself.
+    // A unit that is stopped without ejecting stays ready, because there is no spindle.
     if load_eject {
         unit.medium = if start {
             Medium::Ready

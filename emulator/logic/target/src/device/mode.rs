@@ -10,7 +10,7 @@ use crate::store::Store;
 use crate::target::Target;
 use crate::unit::Unit;
 
-/// What MODE SELECT can change.
+/// The mode parameters that MODE SELECT can change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Modes {
     /// WCE: writes are acknowledged before they are durable.
@@ -82,7 +82,7 @@ impl Modes {
         }
     }
 
-    /// Reads a page that differs from the current one in nothing but changeable bits.
+    /// Applies a page, or returns `None` if it changes a bit that is not changeable.
     fn change(self, page: &[u8]) -> Option<Self> {
         let code = page.first()? & 0x3f;
         let current = self.page(code, false);
@@ -198,7 +198,7 @@ pub(super) fn select<S: Store>(target: &mut Target<S>, call: &Call<'_>) -> Done 
     DONE
 }
 
-/// Header, block descriptor, pages; nothing is changed unless all of it is right.
+/// Parses the header, block descriptor and pages. Any error rejects the whole list.
 fn parse<S>(unit: &Unit<S>, list: &[u8], short: bool) -> Result<Modes, Refusal> {
     let mut modes = unit.modes;
     if list.is_empty() {

@@ -11,7 +11,7 @@ use crate::reservation::Refusal;
 use crate::store::Store;
 use crate::target::Target;
 
-/// What a unit does for commands that come through a port.
+/// The asymmetric access state of a unit at one port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[repr(u8)]
 pub(crate) enum PathState {
@@ -33,7 +33,7 @@ impl PathState {
         })
     }
 
-    /// Whether commands for the medium pass: 2/04/0B, 2/04/0C.
+    /// Checks that the path allows medium access (2/04/0B, 2/04/0C).
     pub(crate) fn check(self) -> Result<(), Refusal> {
         let not_ready = |additional| Err(Sense::new(SenseKey::NotReady, additional).into());
         match self {

@@ -16,7 +16,7 @@ fn unless_reserved<S>(unit: &Unit<S>) -> Result<(), Refusal> {
     if unit.reserved.is_some() {
         return Err(Refusal::Conflict);
     }
-    // Without knowing who is registered, nothing may be said or changed.
+    // Fail closed while the registrations are unknown.
     if unit.reservations_unknown {
         unit.ready()
     } else {
@@ -117,8 +117,8 @@ fn register<S: Store>(
     })
 }
 
-/// The nexuses that a registration names besides its sender: initiator ports by SPEC_I_PT at the
-/// sender's target port, and with ALL_TG_PT everyone at every target port.
+/// Returns the nexuses that a registration adds besides its sender: the initiator ports of
+/// SPEC_I_PT, at all target ports if ALL_TG_PT is set.
 fn named<S: Store>(
     target: &mut Target<S>,
     sender: NexusId,
@@ -147,8 +147,8 @@ fn named<S: Store>(
     Ok(nexuses)
 }
 
-/// A name alone stands for all ports of that name that are known (SPC-4 7.6.4.6); if none is, the
-/// name is registered and belongs to the first of its ports that logs in.
+/// Resolves a TransportID to nexuses. A name without an ISID matches all known ports of that name
+/// (SPC-4 7.6.4.6). If there is none, the first port that logs in gets the registration.
 fn numbers<S: Store>(
     target: &mut Target<S>,
     initiator: &TransportId,
@@ -220,7 +220,7 @@ pub(super) fn release<S>(unit: &mut Unit<S>, nexus: NexusId) -> Done {
     DONE
 }
 
-/// Whom the persistent reservation admits gets GOOD, and nothing happens.
+/// Returns GOOD, without effect, if the persistent reservation admits the nexus.
 fn compatible<S>(unit: &Unit<S>, nexus: NexusId) -> Done {
     if unit.reservations.admits(nexus) {
         DONE

@@ -11,7 +11,7 @@ use crate::unit::{Unit, medium_sense};
 
 const DESCRIPTOR: usize = 16;
 
-/// All descriptors are looked at before the first block is let go of.
+/// Executes UNMAP. All descriptors are validated before any block is deallocated.
 pub(super) fn unmap<S: Store>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
     writable(unit)?;
     let length = usize::from(be16(call.cdb(), 7));
@@ -39,7 +39,7 @@ pub(super) fn unmap<S: Store>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
     DONE
 }
 
-/// Lets go of blocks: they read as zeros (LBPRZ = 1).
+/// Deallocates blocks, which then read as zeros (LBPRZ = 1).
 pub(super) fn discard<S: Store>(unit: &mut Unit<S>, (lba, blocks): Run) -> Result<(), Refusal> {
     let block = unit.block();
     if blocks == 0 {
@@ -107,10 +107,10 @@ pub(super) fn fill<S: Store>(
     Ok(())
 }
 
-/// How many bytes are written at once where one block is written over and over.
+/// The size of each write when a pattern is repeated.
 const FILL_BYTES: u64 = 1 << 20;
 
-/// How many descriptors one answer holds.
+/// The largest number of descriptors in one response.
 const STATUS_DESCRIPTORS_MAX: usize = 256;
 
 /// Runs of mapped and deallocated blocks from an address on; at least one descriptor.

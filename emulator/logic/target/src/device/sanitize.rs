@@ -1,8 +1,8 @@
-//! SANITIZE (SBC-4 5.30, 4.11): the whole medium is made unreadable.
+//! SANITIZE (SBC-4 5.30, 4.11), which erases the whole medium.
 //!
-//! The work is done in slices by [`Target::sanitize_slice`], which whoever drives the target calls
-//! now and then; until the last one the unit is not ready, whatever is reset or aborted. Not
-//! done here: going on after power loss, when a sanitize that was cut short is forgotten.
+//! The caller drives the work by calling [`Target::sanitize_slice`] periodically. The unit is not
+//! ready until the last slice, even after a reset or an abort. An interrupted sanitize does not
+//! resume after a power loss.
 
 use scsi::{Lun, Sense, SenseKey, asc, be16};
 
@@ -22,10 +22,10 @@ const UNRESTRICTED_EXIT: u8 = 0x20;
 /// In how many slices a sanitize is done.
 const SLICES: u64 = 50;
 
-/// A sanitize that has not ended well, or not yet.
+/// A sanitize that is running or has failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Sanitizing {
-    /// What is written over every block; absent: the blocks are let go of.
+    /// The overwrite pattern, or `None` to deallocate the blocks.
     pattern: Option<Vec<u8>>,
     /// The first block that is still to be done.
     next: u64,
@@ -84,7 +84,7 @@ impl Sanitizing {
         }
     }
 
-    /// Why the unit does not do what is asked of it now.
+    /// Returns the sense data with which the unit refuses commands now.
     pub(crate) fn sense(&self, blocks: u64) -> Sense {
         if self.failed {
             return Sense::new(SenseKey::MediumError, asc::SANITIZE_FAILED);
@@ -100,7 +100,7 @@ impl Sanitizing {
 }
 
 impl<S: Store> Target<S> {
-    /// Does a part of every sanitize that is under way. `false`: there is none.
+    /// Runs one slice of every running sanitize. Returns `false` if there is none.
     pub fn sanitize_slice(&mut self) -> bool {
         let mut any = false;
         for unit in self.units_mut() {
@@ -114,7 +114,7 @@ impl<S: Store> Target<S> {
 }
 
 impl<S: Store> Target<S> {
-    /// How the sanitize of a unit has ended; `None` while it is under way.
+    /// Returns the result of a unit's sanitize, or `None` while it is running.
     pub fn sanitized(&self, lun: Lun) -> Option<Response> {
         let Some(unit) = self.unit(Some(lun)) else {
             return Some(Response::GOOD);

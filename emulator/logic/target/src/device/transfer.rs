@@ -1,4 +1,4 @@
-//! How much data a command wants from its initiator, for residual counts and for asking.
+//! The size of each command's Data-Out buffer, for R2T and residual counts.
 
 use scsi::{be16, be32};
 
@@ -6,7 +6,7 @@ use super::commands::{Command, Operation};
 use super::run;
 use crate::unit::Unit;
 
-/// How many bytes the command descriptor block asks for.
+/// Returns the number of bytes that the command descriptor block announces.
 pub(crate) fn data_out_bytes<S>(unit: &Unit<S>, command: &Command, cdb: &[u8]) -> u64 {
     let block = unit.block();
     let blocks = run(command, cdb).1;

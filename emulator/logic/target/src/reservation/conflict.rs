@@ -21,7 +21,7 @@ pub(crate) enum Guard {
 }
 
 impl Reservations {
-    /// Whether a persistent reservation stops a command of `nexus`.
+    /// Returns whether the persistent reservation conflicts with a command of `nexus`.
     pub(crate) fn stops(&self, nexus: NexusId, guard: Guard) -> bool {
         let Some(held) = self.held else { return false };
         let stops_outsiders = match guard {
@@ -32,8 +32,8 @@ impl Reservations {
         stops_outsiders && !self.admits(nexus)
     }
 
-    /// Whether the reservation lets `nexus` do everything: it holds it, or is registered and the
-    /// type admits registrants.
+    /// Returns whether `nexus` has full access: it is the holder, or a registrant under a type that
+    /// admits registrants.
     pub(crate) fn admits(&self, nexus: NexusId) -> bool {
         let registrants = self.held.is_some_and(|held| held.kind.admits_registrants());
         self.is_holder(nexus) || (registrants && self.is_registered(nexus))

@@ -1,8 +1,8 @@
-//! The record of a unit's reservations that survives power loss (APTPL).
+//! The stored form of a unit's reservations under APTPL.
 //!
-//! Own format: magic, version, reservation, registrations with their TransportIDs, CRC-32C over
-//! all of it. A record that is not exactly as written is refused, and its unit stays not ready:
-//! a target that forgot who may write must not guess (SPC-4, APTPL).
+//! The format is our own: magic with version, reservation, registrations with their TransportIDs,
+//! and a CRC-32C of all that. A damaged record is refused and its unit stays not ready, because the
+//! target must not guess who may write (SPC-4, APTPL).
 
 use scsi::{ReservationKey, ReservationType, TransportId, be16, be32, be64};
 
@@ -37,7 +37,7 @@ pub(crate) struct Image {
     entries: Vec<(ReservationKey, bool, PortId, TransportId)>,
 }
 
-/// Writes the state down; empty where nothing is to survive.
+/// Encodes the state. The result is empty unless APTPL is set.
 pub(crate) fn encode(state: &Reservations, nexuses: &Nexuses) -> Vec<u8> {
     if !state.persist {
         return Vec::new();
@@ -114,7 +114,7 @@ fn entry(rest: &mut &[u8]) -> Option<(ReservationKey, bool, PortId, TransportId)
 }
 
 impl Image {
-    /// The state, with a number for every initiator port in it.
+    /// Rebuilds the state, and assigns a nexus number to each initiator port.
     pub(crate) fn restore(
         self,
         nexuses: &mut Nexuses,

@@ -22,8 +22,8 @@ pub(crate) struct List {
 
 const BASIC: usize = 24;
 
-/// The service action, scope and type are in the command, the rest in the list, whose length the
-/// command tells and `list` must have.
+/// Parses the parameter list of a service action. `told` is the length from the command, which
+/// `list` must have.
 pub(crate) fn parse(action: OutAction, told: u32, list: &[u8]) -> Result<List, Refusal> {
     let told = usize::try_from(told).unwrap_or(usize::MAX);
     let list = list.get(..told).ok_or(asc::PARAMETER_LIST_LENGTH_ERROR)?;
@@ -65,7 +65,7 @@ fn parse_basic(action: OutAction, list: &[u8]) -> Result<List, Refusal> {
     })
 }
 
-/// A length, and TransportIDs that fill it.
+/// Parses a length followed by TransportIDs of exactly that length.
 fn parse_ids(list: &[u8]) -> Result<Vec<TransportId>, Refusal> {
     let invalid = Refusal::from(asc::INVALID_FIELD_IN_PARAMETER_LIST);
     let length = usize::try_from(be32(list, 0)).map_err(|_| invalid)?;
@@ -100,7 +100,7 @@ fn parse_move(list: &[u8]) -> Result<List, Refusal> {
     })
 }
 
-/// The scope and type byte of a command; only the logical unit scope and six types are known.
+/// Parses the scope and type byte. Only the logical unit scope and the six types are valid.
 pub(crate) fn kind(byte: u8) -> Result<ReservationType, Refusal> {
     match ReservationType::from_code(byte & 0x0f) {
         Some(kind) if byte >> 4 == 0 => Ok(kind),

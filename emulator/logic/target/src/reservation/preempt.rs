@@ -11,9 +11,9 @@ pub(crate) struct Preempt {
     pub sender: NexusId,
     /// The sender's own key.
     pub key: Option<ReservationKey>,
-    /// The key whose registrations go; absent where the field is zero.
+    /// The key whose registrations are removed, or `None` if the field is zero.
     pub victim: Option<ReservationKey>,
-    /// Looked at only where the reservation is taken.
+    /// The new type, which is validated only if the reservation is taken.
     pub kind: Result<ReservationType, Refusal>,
     /// Whether the commands of those removed are aborted.
     pub abort: bool,
@@ -37,8 +37,8 @@ impl Reservations {
         Ok(())
     }
 
-    /// The type of the reservation that the sender gets, if it gets one; what is not allowed is
-    /// refused here, before anything has changed.
+    /// Validates the request, and returns the type of the reservation that the sender takes, if
+    /// any.
     fn taken_by(&self, ask: &Preempt) -> Result<Option<ReservationType>, Refusal> {
         let holder_key = match self.held {
             Some(Held {

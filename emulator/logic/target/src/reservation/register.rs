@@ -9,7 +9,7 @@ use crate::attention::Attention;
 #[derive(Debug, Clone)]
 pub(crate) struct Registering<'a> {
     pub sender: NexusId,
-    /// What the RESERVATION KEY field holds; not looked at when `ignore`.
+    /// The RESERVATION KEY field, which is unused if `ignore` is set.
     pub old: Option<ReservationKey>,
     pub new: Option<ReservationKey>,
     pub ignore: bool,
@@ -36,7 +36,8 @@ impl Reservations {
         }
     }
 
-    /// The sender is not registered. With no new key there is nothing to do, and nothing counts.
+    /// Registers an unregistered sender. Without a new key nothing changes, not even the
+    /// generation.
     fn register_new(&mut self, ask: &Registering<'_>) -> Result<(), Refusal> {
         let Some(key) = ask.new else { return Ok(()) };
         let new = |nexus: &NexusId| !self.is_registered(*nexus);
@@ -111,7 +112,7 @@ impl Reservations {
         self.count_generation();
     }
 
-    /// `nexus` unregisters of its own will (SPC-4).
+    /// Unregisters `nexus` at its own request (SPC-4).
     fn leave(&mut self, nexus: NexusId, consequences: &mut Consequences) {
         self.unregister(nexus);
         let Some(held) = self.held else { return };

@@ -5,7 +5,7 @@ use scsi::{NexusId, ReservationKey, asc};
 use super::{Held, REGISTRANTS_MAX, Refusal, Registration, Reservations};
 
 impl Reservations {
-    /// Whether `sender` may move the reservation at all: looked at before the destination is.
+    /// Checks that `sender` may move the reservation. This precedes the check of the destination.
     pub(crate) fn may_move(
         &self,
         sender: NexusId,

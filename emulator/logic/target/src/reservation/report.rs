@@ -1,4 +1,4 @@
-//! What PERSISTENT RESERVE IN returns.
+//! The responses to PERSISTENT RESERVE IN.
 
 use scsi::ReservationKey;
 use scsi::pr::{AllowCommands, Capabilities, TypeMask};
@@ -58,8 +58,9 @@ impl Reservations {
         out[start + 4..start + 8].copy_from_slice(&length.to_be_bytes());
     }
 
-    /// Whether one descriptor may stand for the initiator port at every target port: registered
-    /// so, with one key, and all or none of them holders (SPC-4 6.14.5).
+    /// Returns whether one descriptor can represent an initiator port at all target ports: it
+    /// registered with ALL_TG_PT and one key, and all or none of its nexuses are holders (SPC-4
+    /// 6.14.5).
     fn covers_all_ports(&self, one: &Registration, nexuses: &Nexuses, ports: usize) -> bool {
         let like = |it: &&Registration| {
             it.all_ports

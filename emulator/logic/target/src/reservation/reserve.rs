@@ -6,7 +6,7 @@ use super::{Consequences, Held, Refusal, Reservations};
 use crate::attention::Attention;
 
 impl Reservations {
-    /// The key and then the type are looked at, in that order.
+    /// Executes RESERVE. The key is checked before the type.
     pub(crate) fn reserve(
         &mut self,
         sender: NexusId,
@@ -23,7 +23,7 @@ impl Reservations {
         Ok(())
     }
 
-    /// `nexus` holds the reservation from now on.
+    /// Makes `nexus` the holder.
     pub(super) fn hold(&mut self, nexus: NexusId, kind: ReservationType) {
         let holder = (!kind.is_all_registrants()).then_some(nexus);
         self.held = Some(Held { kind, holder });

@@ -10,9 +10,9 @@ use super::{Extent, Store, StoreError};
 
 const PAGE_BYTES: usize = 4096;
 const PAGE: u64 = PAGE_BYTES as u64;
-/// What a disk writes as one: the unit of tearing.
+/// The sector size. A power loss can tear a write only between sectors.
 const SECTOR: usize = 512;
-/// How many writes wait in the cache.
+/// The largest number of unsynced writes.
 pub const UNSYNCED_MAX: usize = 256;
 
 type Page = Box<[u8; PAGE_BYTES]>;
@@ -24,11 +24,11 @@ pub struct Unsynced {
     pub offset: u64,
     /// How many bytes it covers.
     pub bytes: u64,
-    /// The data; absent when the bytes were let go of.
+    /// The data, or `None` for a deallocation.
     data: Option<Vec<u8>>,
 }
 
-/// What power loss makes of a write that no sync has covered.
+/// The effect of a power loss on an unsynced write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fate {
     /// It reached the medium.
@@ -42,9 +42,9 @@ pub enum Fate {
 /// A sparse store in memory with a volatile write cache.
 #[derive(Debug, Clone, Default)]
 pub struct MemoryStore {
-    /// What survives power loss.
+    /// The pages that survive a power loss.
     durable: BTreeMap<u64, Page>,
-    /// Pages that differ from it; `None` for a page that was let go of.
+    /// The changed pages, with `None` for a deallocated one.
     cached: BTreeMap<u64, Option<Page>>,
     unsynced: VecDeque<Unsynced>,
     discards_writes: bool,
@@ -70,7 +70,7 @@ impl MemoryStore {
         }
     }
 
-    /// The power goes: `fate` decides for each write since the last sync, oldest first.
+    /// Simulates a power loss. `fate` decides for each unsynced write, oldest first.
     pub fn power_loss(&mut self, mut fate: impl FnMut(&Unsynced) -> Fate) {
         self.cached.clear();
         for write in std::mem::take(&mut self.unsynced) {
@@ -85,7 +85,7 @@ impl MemoryStore {
         }
     }
 
-    /// Reads as many bytes as `into` is long, for those who only look.
+    /// Reads into `into` without needing mutable access.
     pub fn peek(&self, offset: u64, into: &mut [u8]) {
         for (at, within, range) in pages(offset, into.len() as u64) {
             let into = &mut into[range];
@@ -96,12 +96,12 @@ impl MemoryStore {
         }
     }
 
-    /// How many writes a power loss could take now.
+    /// Returns the number of unsynced writes.
     pub fn unsynced(&self) -> usize {
         self.unsynced.len()
     }
 
-    /// Applies the first `bytes` of a write to what survives.
+    /// Makes the first `bytes` of a write durable.
     fn apply(&mut self, write: &Unsynced, bytes: u64) {
         let Some(data) = &write.data else {
             return self.apply_discard(write.offset, bytes);
@@ -233,7 +233,7 @@ impl Store for MemoryStore {
 }
 
 impl MemoryStore {
-    /// Lets go of the bytes `from..to`, which lie in the page `at`.
+    /// Deallocates the bytes `from..to` of the page `at`.
     fn discard_within(&mut self, at: u64, from: u64, to: u64) {
         if to - from == PAGE {
             self.cached.insert(at, None);

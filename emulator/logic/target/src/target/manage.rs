@@ -1,4 +1,4 @@
-//! What is done to the target rather than asked of it: task management, faults.
+//! Task management and fault injection.
 
 use scsi::{Lun, NexusId};
 
@@ -9,18 +9,18 @@ use crate::store::Store;
 use crate::task::{Fate, Function, TaskTag};
 
 impl<S: Store> Target<S> {
-    /// Remembers a command that is under way without needing its sender, so that it can be
-    /// aborted. [`Self::end_task`] says what became of it.
+    /// Records a background command, so that it can be aborted. [`Self::end_task`] removes it.
     pub fn start_task(&mut self, nexus: NexusId, lun: Lun, tag: TaskTag) {
         self.tasks.enter(nexus, tag, lun);
     }
 
-    /// Whether a command that was under way is to be answered: it was not aborted.
+    /// Removes a recorded command, and returns whether it must be answered because it was not
+    /// aborted.
     pub fn end_task(&mut self, nexus: NexusId, tag: TaskTag) -> bool {
         self.tasks.leave(nexus, tag) == Fate::Runs
     }
 
-    /// Carries out a task management function. `false`: the task or unit does not exist.
+    /// Executes a task management function. Returns `false` if the task to abort does not exist.
     pub fn manage(&mut self, nexus: NexusId, function: Function) -> bool {
         match function {
             Function::AbortTask(_, tag) => return self.tasks.leave(nexus, tag) == Fate::Runs,
@@ -43,13 +43,13 @@ impl<S: Store> Target<S> {
         true
     }
 
-    /// TAS: whether those whose commands others abort are told.
+    /// Returns the unit's TAS bit: whether aborted commands end with TASK ABORTED.
     pub(super) fn tells_aborted(&self, lun: Lun) -> bool {
         self.unit(Some(lun))
             .is_some_and(|unit| unit.modes.aborted_status)
     }
 
-    /// The others learn that their commands were cleared (SAM-5 5.8.7).
+    /// Aborts all commands at a unit, and gives their other senders a unit attention (SAM-5 5.8.7).
     fn clear_task_set(&mut self, nexus: NexusId, lun: Lun) {
         let losers = self.tasks.abort(self.tells_aborted(lun), |_, at| at == lun);
         let Some(unit) = self.unit_mut(Some(lun)) else {
@@ -60,7 +60,8 @@ impl<S: Store> Target<S> {
         }
     }
 
-    /// Every attached nexus learns of a reset, the one that asked for it too (SAM-5 6.3.3).
+    /// Resets a unit and gives every attached nexus a unit attention, including the requester
+    /// (SAM-5 6.3.3).
     fn reset(&mut self, lun: Lun, attention: Attention) {
         let attached: Vec<NexusId> = self.attached().collect();
         let Some(unit) = self.unit_mut(Some(lun)) else {
@@ -72,8 +73,7 @@ impl<S: Store> Target<S> {
             .for_each(|nexus| unit.tell(nexus, attention));
     }
 
-    /// Tells everyone who has a session, but for the sender of a command, what it has done to its
-    /// unit.
+    /// Queues a unit attention for every attached nexus except the sender of `request`.
     pub(crate) fn tell_others(&mut self, request: &Request<'_>, what: Attention) {
         let attached: Vec<NexusId> = self.attached().collect();
         let others = attached.into_iter().filter(|it| *it != request.nexus);
@@ -82,7 +82,7 @@ impl<S: Store> Target<S> {
         }
     }
 
-    /// Breaks something. Unknown units have nothing to break.
+    /// Injects a fault. A fault of an unknown unit is ignored.
     pub fn fault(&mut self, fault: Fault) {
         let attached: Vec<NexusId> = self.attached().collect();
         let Some(unit) = self.unit_mut(Some(fault.lun())) else {

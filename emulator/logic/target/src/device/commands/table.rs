@@ -31,7 +31,7 @@ impl Command {
 }
 
 const F: u8 = 0xff;
-/// GROUP NUMBER: may be set and means nothing here.
+/// GROUP NUMBER, which is accepted and ignored.
 const G: u8 = 0x1f;
 pub(super) const SERVICE_ACTION: u8 = 0x1f;
 const DPO: u8 = 0x10;
@@ -142,7 +142,7 @@ const fn copy_results(action: u8) -> Command {
 
 use Guard::{Free, Query, Read, Reservation, Write};
 
-/// Rows with one operation code stand together.
+/// The commands. Rows with the same operation code must be adjacent.
 pub(super) static COMMANDS: &[Command] = &[
     medium(
         Operation::TestUnitReady,
