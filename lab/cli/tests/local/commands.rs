@@ -65,6 +65,7 @@ scenario:
 fn a_step_administers_its_own_lab_with_cluster_exe() {
     let bench = Bench::new("local");
     let scenario = "
+scenario:
   - expect: { group: app, is: online, within: 30s }
   - { do: exec, node: n1, command: cluster.exe node n2 /pause }
   - expect: { node: n2, is: paused, within: 5s }
