@@ -70,6 +70,20 @@ const NODES: Columns = Columns {
     ],
 };
 
+const GROUPS: Columns = Columns {
+    read: "Node",
+    ignored: "CCFEpochHigh FaultDomain PreferredSite StatusInformation",
+    limited: &[("LockedFromMoving", "#")],
+};
+
+/// The class of a resource is ignored because it follows from the type, which is read.
+const RESOURCES: Columns = Columns {
+    read: "Node",
+    ignored: "Characteristics IsNetworkClassResource IsStorageClassResource MonitorProcessId \
+        StatusInformation",
+    limited: &[("MaintenanceMode", "False 0")],
+};
+
 /// The columns of a shared volume are also those of a group, if its command is not known.
 const VOLUMES: Columns = Columns {
     read: "Name Node OwnerGroup OwnerNode Path PercentFree State StateRemark",
@@ -107,32 +121,8 @@ fn of(kind: Kind) -> (Columns, Option<Object>) {
                 "AutoMetric Ipv4Addresses Ipv4PrefixLengths Ipv6Addresses Ipv6PrefixLengths";
             (Columns { ignored, ..NONE }, Some(NETWORK))
         }
-        Kind::Group => {
-            let ignored = "CCFEpochHigh FaultDomain PreferredSite StatusInformation";
-            let limited = &[("LockedFromMoving", "#")];
-            (
-                Columns {
-                    read: "Node",
-                    ignored,
-                    limited,
-                },
-                Some(GROUP),
-            )
-        }
-        Kind::Resource => {
-            // The class of a resource follows from its type, which is read.
-            let ignored = "Characteristics IsNetworkClassResource IsStorageClassResource \
-                MonitorProcessId StatusInformation";
-            let limited = &[("MaintenanceMode", "False 0")];
-            (
-                Columns {
-                    read: "Node",
-                    ignored,
-                    limited,
-                },
-                Some(RESOURCE),
-            )
-        }
+        Kind::Group => (GROUPS, Some(GROUP)),
+        Kind::Resource => (RESOURCES, Some(RESOURCE)),
         Kind::Volume => (VOLUMES, None),
         Kind::Quorum => reading("QuorumResource QuorumType", ""),
         Kind::Interface => reading(
