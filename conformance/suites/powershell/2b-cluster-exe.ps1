@@ -9,6 +9,8 @@ it 'lists states in the columns of Windows' {
         (cluster CLU1 RES) -ccontains "ip                   app                  $owner              Online"
 }
 it 'pauses and resumes a node, lists owners and registers a name' {
+    # The eviction in an earlier script has removed n3 from the possible owners.
+    Set-ClusterOwnerNode -Resource prog -Owners n1, n2, n3
     $null = cluster node n2 /pause
     $paused = (Get-ClusterNode n2).State
     $null = cluster node n2 /resume

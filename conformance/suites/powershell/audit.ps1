@@ -30,8 +30,8 @@ it 'gathers the logs of all nodes on request' {
     & $Program why --commands --last 1h | Set-Content logs.ps1
     & { . ./logs.ps1 }
     $found = & $Program why cluster-logs.zip cluster.json --format json | ConvertFrom-Json
-    same "$($found.files.Where({ $_.is_whole }).Count)" "$(@(Get-ClusterNode).Count)"
-    same "$(@($found.notes -like '*cluster.json describes it*').Count)" '1'
+    (same "$($found.files.Where({ $_.is_whole }).Count)" "$(@(Get-ClusterNode).Count)") -and
+    (same "$(@($found.notes -like '*cluster.json describes it*').Count)" '1')
 }
 it 'gets a verdict from that file, which has no command line' {
     $found = & $Program audit cluster.json --format json | ConvertFrom-Json
