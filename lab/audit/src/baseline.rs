@@ -1,4 +1,4 @@
-//! The cluster before any failure: formed once, and cloned for each.
+//! The simulated cluster before any failure. It is formed once, and cloned for each failure.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
@@ -19,12 +19,12 @@ use crate::remedy::{Effect, Remedy};
 use crate::subject::{Subject, extended};
 use crate::zones::{self, Zones};
 
-/// How long the members may take to describe the cluster.
+/// The timeout for a snapshot of the cluster.
 const ANSWER_MAX: Duration = Duration::from_secs(30);
 
 /// A virtual machine that waits longer than this for its lost node counts as down.
 const ISOLATION_MAX: Duration = Duration::from_secs(3_600);
-/// More than the virtual machines of any lab need.
+/// A memory size in bytes that exceeds the needs of any lab's virtual machines.
 const AMPLE_MEMORY: u64 = 1 << 60;
 
 /// A group that runs before any failure, and is expected to run after it.
@@ -33,18 +33,21 @@ pub(crate) struct Role {
     pub(crate) name: String,
     pub(crate) state: GroupState,
     pub(crate) owner: Option<String>,
-    /// The resource that it exists for; none if it has only disks, names and addresses.
+    /// The role's main resource, such as SQL Server; none if it has only disks, names and
+    /// addresses.
     pub(crate) main: Option<String>,
     /// Whether it is an availability group whose primary is in a failover cluster instance.
     pub(crate) is_in_instance: bool,
-    /// Whether it or that instance has a disk, or it is a virtual machine on a shared volume.
+    /// Whether the role or its failover cluster instance has a disk, or is a virtual machine on a
+    /// shared volume.
     pub(crate) has_storage: bool,
-    /// Those of its resources that are online.
+    /// The role's resources that are online before the failure.
     needs: BTreeSet<ResourceId>,
 }
 
 impl Role {
-    /// Returns whether it serves with all that it had online before the failure.
+    /// Returns whether the role serves clients with all resources that were online before the
+    /// failure.
     pub(crate) fn is_up(&self, id: GroupId, world: &World) -> bool {
         serving::group_with(world, id, &|it| self.needs.contains(&it)).is_ok()
     }
@@ -53,27 +56,27 @@ impl Role {
 /// A cluster that has formed.
 #[derive(Debug)]
 pub(crate) struct Baseline {
-    /// Sessions cannot be shared between threads; they can be cloned by one after the other.
+    /// The simulation. A session is not `Sync`, so threads clone it under this lock.
     session: Mutex<Session>,
     pub(crate) lab: Lab,
-    /// `None` if it has no quorum.
+    /// The cluster's state; `None` if it has no quorum.
     pub(crate) snapshot: Option<Snapshot>,
     pub(crate) roles: BTreeMap<GroupId, Role>,
-    /// The steps of its scenario that did not pass, and the invariants that did not hold.
+    /// Descriptions of the setup steps that did not pass, and of the invariants that did not hold.
     pub(crate) troubles: Vec<String>,
     pub(crate) zones: Zones,
-    /// Where the witness share is.
+    /// The location of the witness share.
     pub(crate) witness: Location,
-    /// Where the arrays are.
+    /// The location of the arrays.
     pub(crate) array: Location,
-    /// The longest that members take to notice a lost one.
+    /// The maximum time that members need to detect a lost node.
     pub(crate) detection: Duration,
-    /// The longest that a lost node keeps its virtual machines.
+    /// The maximum time for which an isolated node keeps its virtual machines.
     pub(crate) isolation: Duration,
 }
 
 impl Baseline {
-    /// Forms the cluster of a subject, with these changes.
+    /// Forms the cluster of a subject, with these remedies applied.
     pub(crate) fn form(subject: &Subject, remedies: &[&Remedy]) -> Result<Self, Error> {
         let overlays: Vec<String> = remedies.iter().map(|it| it.overlay.clone()).collect();
         let mut lab = extended(&subject.text, &overlays)?;
@@ -96,7 +99,7 @@ impl Baseline {
             sim::open(lab.clone(), options).map_err(|why| Error::Lab(why.to_string()))?;
         let steps = play::prepare(&mut session);
         let troubles = troubles(&steps, session.world());
-        // The lab file is read when the first fault is, and then need not be by each clone.
+        // The first parsed action loads the lab file. Doing that here saves it in each clone.
         let _read = session.parse_action("do: heal");
         let snapshot = describe(session.clone());
         let (plan, model) = (&session.world().plan, subject.model());
@@ -121,7 +124,7 @@ impl Baseline {
         })
     }
 
-    /// With the witness share and the array where the options put them.
+    /// Applies the options `--witness-at` and `--array-at`.
     pub(crate) fn located(
         mut self,
         subject: &Subject,
@@ -148,7 +151,7 @@ impl Baseline {
         Ok(self)
     }
 
-    /// The arrays that are no pools.
+    /// Returns the names of the arrays that are not pools.
     pub(crate) fn arrays(&self) -> impl Iterator<Item = &String> {
         self.lab
             .storage
@@ -157,13 +160,13 @@ impl Baseline {
             .map(|it| &it.name)
     }
 
-    /// Whether this variant of a cluster has formed, and runs the roles of the `original`.
+    /// Returns whether this variant of a cluster has formed, and runs all roles of the `original`.
     pub(crate) fn stands_for(&self, original: &Self) -> bool {
         let runs_all = original.roles.keys().all(|it| self.roles.contains_key(it));
         runs_all && self.troubles.is_empty() && self.snapshot.is_some()
     }
 
-    /// A copy to break.
+    /// Returns a clone of the simulation, in which a failure can be played.
     pub(crate) fn session(&self) -> Session {
         self.session
             .lock()
@@ -188,7 +191,8 @@ fn troubles(steps: &[Step], world: &World) -> Vec<String> {
         .collect()
 }
 
-/// How unlikely a role exists for a resource of this type; `None` if it does not.
+/// Ranks a resource type as a role's main resource, lowest first; `None` for disks, names and
+/// addresses.
 fn rank_as_main(kind: ResourceKind) -> Option<u8> {
     match kind.runner() {
         Runner::Disk | Runner::Network | Runner::Witness => None,

@@ -1,4 +1,4 @@
-//! Causes that need no fix to be told: they follow from what has failed.
+//! Derives the cause of an outage from the failed component, where no remedy has removed it.
 
 use admin::Snapshot;
 use base::GroupId;
@@ -18,7 +18,7 @@ pub(crate) struct Harm<'a> {
 }
 
 impl Harm<'_> {
-    /// Why the cluster stops, if it would with any settings.
+    /// Returns why the cluster stops, if no setting could prevent that.
     pub(crate) fn unavoidable_stop(&self) -> Option<&'static str> {
         let networks = self.baseline.lab.networks.iter();
         let mut used = networks.filter(|it| it.role != NetworkRole::None);
@@ -29,7 +29,7 @@ impl Harm<'_> {
         }
     }
 
-    /// Why a role stays down, if it would with any settings.
+    /// Returns why a role stays down, if no setting could prevent that.
     pub(crate) fn unavoidable(&self, role: GroupId) -> Option<&'static str> {
         let is_common = |network: &String| self.members().all(|it| self.is_attached(it, network));
         let networks = self.networks_of(role);
@@ -108,7 +108,7 @@ impl Harm<'_> {
         interfaces.any(|it| it.node == *node && it.network == *network)
     }
 
-    /// Whether a node remains, with a working adapter on a network.
+    /// Returns whether a node survives the failure with a working adapter on a network.
     fn reaches(&self, node: &String, network: &String) -> bool {
         let takes_it = |it: &Part| {
             let is_its_adapter = it.kind == Adapter && it.object == *network;
@@ -120,7 +120,7 @@ impl Harm<'_> {
             && !self.failure.parts.iter().any(takes_it)
     }
 
-    /// The networks in which a role has an address.
+    /// Returns the networks in which a role has an address.
     fn networks_of(&self, role: GroupId) -> Vec<String> {
         let resources = self.baseline.snapshot.iter().flat_map(|it| &it.resources);
         let own = resources.filter(|it| it.group == self.baseline.roles[&role].name);

@@ -1,4 +1,4 @@
-//! The failures that can happen to a cluster, alone and in pairs.
+//! Enumerates the failures that can happen to a cluster, alone and in pairs.
 
 use std::fmt;
 use std::str::FromStr;
@@ -10,7 +10,7 @@ use crate::baseline::Baseline;
 use crate::subject::Subject;
 use crate::zones::Zones;
 
-/// What fails.
+/// The kind of a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FailureKind {
@@ -39,7 +39,7 @@ pub enum FailureKind {
 }
 
 impl FailureKind {
-    /// All of them, with their words.
+    /// All kinds, each with its name in options and JSON.
     pub const ALL: [(Self, &'static str); 11] = [
         (Self::Node, "node"),
         (Self::Witness, "witness"),
@@ -54,7 +54,7 @@ impl FailureKind {
         (Self::Pair, "pair"),
     ];
 
-    /// As the subject or object of a sentence.
+    /// Returns a noun phrase for this kind, such as "the loss of a node".
     pub(crate) fn phrase(self) -> &'static str {
         match self {
             Self::Node => "the loss of a node",
@@ -94,28 +94,28 @@ impl FromStr for FailureKind {
     }
 }
 
-/// One thing that fails.
+/// The failure of one component.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Part {
     pub(crate) kind: FailureKind,
-    /// The nodes that it is about.
+    /// The affected nodes.
     pub(crate) nodes: Vec<String>,
-    /// The network, site, array or role that it is about.
+    /// The name of the affected network, site, array or role.
     pub(crate) object: String,
     /// Whether the site is a rack.
     is_rack: bool,
 }
 
-/// When the second part of a pair comes.
+/// The timing of the second failure of a pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Timing {
-    /// At once, which for a drain is while it goes on.
+    /// At the same time as the first; for a drain, while it is in progress.
     Together,
-    /// When the cluster has got over the first.
+    /// After the cluster has recovered from the first.
     InSequence,
 }
 
-/// One part, or a pair.
+/// A single failure, or a pair.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Failure {
     pub(crate) parts: Vec<Part>,
@@ -133,7 +133,7 @@ impl Part {
         }
     }
 
-    /// The one node that it is about, unless it is about a site or no node.
+    /// Returns the affected node, if this is a failure of one node, of its adapter, or a drain.
     pub(crate) fn node(&self) -> Option<&String> {
         self.nodes.first().filter(|_| {
             matches!(
@@ -168,7 +168,8 @@ impl Part {
         }
     }
 
-    /// Whether nothing is left to fail of another part once this has.
+    /// Returns whether this failure includes `other`, as the loss of a node includes that of its
+    /// adapter.
     fn covers(&self, other: &Self) -> bool {
         let is_lost = matches!(self.kind, FailureKind::Node | FailureKind::Site);
         let is_inside = other.kind != FailureKind::Drain
@@ -195,7 +196,7 @@ impl Failure {
         self.parts.iter().any(|it| kinds.contains(&it.kind))
     }
 
-    /// For people; with the names of the `subject`, or else those of the lab.
+    /// Describes the failure with the real names of the `subject`, or else with those of the lab.
     pub(crate) fn words(&self, subject: Option<&Subject>) -> String {
         let joint = match self.timing {
             Timing::InSequence => ", then ",
@@ -210,7 +211,7 @@ impl Failure {
     }
 }
 
-/// Every failure of something that works now.
+/// Returns the failures of all components that currently work.
 pub(crate) fn all(baseline: &Baseline, with_pairs: bool) -> Vec<Failure> {
     let Some(snapshot) = &baseline.snapshot else {
         return Vec::new();
@@ -218,7 +219,8 @@ pub(crate) fn all(baseline: &Baseline, with_pairs: bool) -> Vec<Failure> {
     let members = snapshot.nodes.iter().filter(|it| it.state.is_member());
     let members: Vec<String> = members.map(|it| it.name.clone()).collect();
     let parts = parts(baseline, snapshot, &members);
-    // These say nothing new together with another failure.
+    // Resource failures and the cold start are not combined into pairs, which would show nothing
+    // new.
     let resources = baseline
         .roles
         .values()

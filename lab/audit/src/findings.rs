@@ -1,5 +1,5 @@
-//! Why a failure does harm. The cause is the first remedy, or pair of them, that prevents the harm
-//! when it is played; what none prevents is explained by what has failed.
+//! Finds why a failure does harm. The cause is named after the first remedy, or pair of remedies,
+//! that prevents the harm in the simulator. Remaining harm is explained by the failed component.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +19,7 @@ use crate::{Error, Progress, in_parallel};
 pub(crate) struct Damage {
     pub(crate) cause: String,
     pub(crate) fix: Vec<Command>,
-    /// What to change, if there is no fix.
+    /// Advice on what to change, for the case that there is no fix.
     pub(crate) change: String,
     /// Whether no design of the cluster would prevent it.
     pub(crate) is_unavoidable: bool,
@@ -75,7 +75,8 @@ impl Diagnosis {
                 failure,
                 outcome,
             });
-        // For a failure that counts every remedy is tried, also using a network of Role None.
+        // Only failures that do not count are set aside early. For the others every remedy is
+        // tried, even using a network of Role None.
         harms
             .clone()
             .enumerate()
@@ -129,7 +130,7 @@ impl Diagnosis {
         Ok(())
     }
 
-    /// Puts down to remedies the harm that a failure no longer does with them.
+    /// Attributes to `remedies` the harm that no longer occurs with them.
     fn credit(&mut self, at: usize, remedies: &[&Remedy], outcome: &Outcome) {
         let (open, left) = (&mut self.open[at], Open::of(outcome));
         let roles: Vec<GroupId> = open.roles.difference(&left.roles).copied().collect();
@@ -137,7 +138,7 @@ impl Diagnosis {
             return;
         }
         let causes: Vec<&str> = remedies.iter().map(|it| it.cause.as_str()).collect();
-        // Half of a fix is none.
+        // Commands are offered only if every remedy of the pair has some.
         let is_whole = remedies.iter().all(|it| !it.fix.is_empty());
         self.damages[at].push(Damage {
             cause: causes.join(", and "),
@@ -156,7 +157,7 @@ impl Diagnosis {
 
     fn explain_unavoidable(&mut self, at: usize, harm: &Harm<'_>) {
         let (open, damages) = (&mut self.open[at], &mut self.damages[at]);
-        // What stops the cluster may have a fix, with which the roles are played again.
+        // If the stop of the cluster may have a fix, its roles are left to the search for remedies.
         let stop = harm.unavoidable_stop().filter(|_| open.stops);
         if open.stops && stop.is_none() {
             return;
@@ -206,7 +207,7 @@ fn add(damages: &mut Vec<Damage>, (cause, is_unavoidable): (&str, bool), role: O
     }
 }
 
-/// The cluster with remedies, if it takes them and all its roles still run.
+/// Forms the cluster with remedies applied; `None` if it refuses them or a role no longer runs.
 pub(crate) fn changed(
     subject: &Subject,
     baseline: &Baseline,

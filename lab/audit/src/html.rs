@@ -9,12 +9,11 @@ use layout::{Cell, Page, Text, Tone};
 use crate::report::{Finding, Played, Report, Verdict};
 use crate::text::{Section, counted};
 
-/// Most replays in a page: those of findings, then those of single failures, then those of pairs.
+/// The maximum number of replays in a page. Those of findings have priority, then single failures.
 const REPLAYS_MAX: usize = 200;
-/// Most rows of the table of a finding, and of a replay.
+/// The maximum number of rows in the table of a finding or a replay.
 const ROWS_MAX: usize = 40;
-/// Most cells of a matrix. Beyond that only the roles that stay down after some failure have a
-/// column, and as many of those as fit.
+/// The maximum number of cells in the matrix. Beyond that, roles with findings get columns first.
 const CELLS_MAX: usize = 200_000;
 
 impl Report {
@@ -252,7 +251,7 @@ fn capitalized(text: &str) -> String {
         .collect()
 }
 
-/// The class and the text of a cell.
+/// Returns the CSS class and the text of a cell of the matrix.
 fn cell(played: &Played, role: &String) -> (&'static str, String) {
     match played.outages.get(role) {
         Some(outage) if outage.stays_down => ("down", "down".to_owned()),

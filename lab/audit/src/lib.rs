@@ -1,9 +1,9 @@
-//! What will take a cluster down, and what fixes it.
+//! Finds the failures that would take a cluster or its roles down, and fixes for them.
 //!
-//! The cluster forms once in the simulator and is compared with its listing. Each failure is then
-//! played on a clone of it; failures of nodes that are alike are played once. The cause of an
-//! outage is named after the change that prevents it, which is found by playing that too. Before
-//! a pass, facts that are in doubt are played with their worst value.
+//! Start at [`Audit::of`]. The cluster forms once in the simulator and is compared with its
+//! listing. Each failure is then played on a clone of it; failures of equivalent nodes are played
+//! once. For each outage the audit tries possible fixes and reports the first that works. Before a
+//! pass, doubtful facts are played with their worst value.
 //!
 //! A [`Rehearsal`] plays one incident from real logs in the same way, for `looksalive why`.
 
@@ -36,7 +36,7 @@ pub use text::OTHER_FINDINGS;
 pub use unknowns::UnknownFact;
 pub use workers::in_parallel;
 
-/// How to audit.
+/// The options of an audit.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// Whether pairs of failures are played too.
@@ -49,7 +49,7 @@ pub struct Options {
     pub strict: bool,
     /// The node, role or site that has the witness share, or `outside`; overrides the listing.
     pub witness_at: Option<String>,
-    /// The same for the array.
+    /// The node, role or site that has the array, or `outside`; overrides the listing.
     pub array_at: Option<String>,
 }
 
@@ -66,10 +66,10 @@ impl Default for Options {
     }
 }
 
-/// Why an audit could not be made.
+/// An error that prevents an audit.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// An option names something that the cluster has not.
+    /// An option names an object that the cluster does not have.
     #[error("{0}")]
     Usage(String),
     /// The simulator cannot build or play the lab.
@@ -77,16 +77,16 @@ pub enum Error {
     Lab(String),
 }
 
-/// Hears what is being done, how many runs of it have ended, and how many there are.
+/// A progress callback. Receives the current phase, and its finished and total number of runs.
 pub type Progress<'a> = &'a (dyn Fn(&str, usize, usize) + Sync);
 
 /// A finished audit.
 #[derive(Debug)]
 pub struct Audit {
-    /// What it found.
+    /// The results.
     pub report: Report,
     baseline: Baseline,
-    /// As [`Report::failures`], each with the variant of it that was worst.
+    /// The failures in the order of [`Report::failures`], each with the index of its worst variant.
     failures: Vec<(failure::Failure, usize)>,
 }
 
@@ -156,7 +156,8 @@ impl Audit {
         Ok(())
     }
 
-    /// The lab file that plays an entry of [`Report::failures`], and fails if a role stays down.
+    /// Returns the lab file that plays an entry of [`Report::failures`], and fails if a role stays
+    /// down.
     ///
     /// # Errors
     /// There is no such entry.

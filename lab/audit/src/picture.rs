@@ -10,12 +10,12 @@ use crate::subject::Subject;
 /// Sizes in pixels.
 const COLUMN: usize = 180;
 const LINE: usize = 18;
-/// Roles that a node shows before it counts the rest.
+/// The number of roles that a node lists before it counts the rest.
 const ROLES_SHOWN: usize = 5;
-/// Characters that fit a node.
+/// The number of characters that fit into a node's box.
 const LETTERS_MAX: usize = 24;
 
-/// What the picture shows, under the real names. It displays as an SVG element in a figure.
+/// The content of the picture, under the real names. It displays as an SVG element in a figure.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Picture {
     nodes: Vec<Node>,

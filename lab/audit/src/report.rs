@@ -1,4 +1,4 @@
-//! What an audit found: plain data for text, JSON and HTML.
+//! The results of an audit, as plain data for text, JSON and HTML.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,15 +19,15 @@ use crate::unknowns::UnknownFact;
 /// Version of the JSON document. It only gains keys.
 const VERSION: u32 = 1;
 
-/// How an audit ended.
+/// The verdict of an audit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
     /// No failure of the kinds that count takes a role down.
     Passed,
-    /// One does.
+    /// A failure of the kinds that count takes a role down.
     Failed,
-    /// The input does not allow that assessment.
+    /// The input is not sufficient for a verdict.
     Inconclusive,
 }
 
@@ -41,13 +41,14 @@ pub struct Report {
     pub cluster: String,
     /// The release that was simulated.
     pub generation: String,
-    /// How it ended.
+    /// The verdict.
     pub verdict: Verdict,
     /// The kinds of failures that the verdict is about.
     pub fail_on: Vec<FailureKind>,
     /// The roles that run now, and were assessed.
     pub roles: Vec<String>,
-    /// Where the simulated cluster is not the listed one. No failure is played if there is any.
+    /// The differences between the simulated and the listed cluster. If there are any, no failure
+    /// is played.
     pub differences: Vec<String>,
     /// One for each cause of harm, those that decide the verdict first.
     pub findings: Vec<Finding>,
@@ -60,7 +61,7 @@ pub struct Report {
     pub failures: Vec<Played>,
     /// Settings and states that published advice warns of.
     pub advice: Vec<Advice>,
-    /// What was assumed, and what was not modelled.
+    /// Notes on assumptions, and on settings that are not modelled.
     pub notes: Vec<Note>,
     #[serde(skip)]
     pub(crate) picture: Picture,
@@ -80,7 +81,7 @@ pub struct Finding {
     pub failures: Vec<usize>,
     /// The roles that stay down, or that a drain leaves behind.
     pub roles: BTreeSet<String>,
-    /// What prevents it, if anything that was tried does.
+    /// The change that prevents it, if one was found.
     pub fix: Option<Fix>,
     /// What to change, as a sentence, if no command is offered.
     pub change: Option<String>,
@@ -93,7 +94,7 @@ pub struct Finding {
 /// A change with which the failures of a finding were played again, and did not do its harm.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Fix {
-    /// A line for each change. Nothing runs it.
+    /// The PowerShell commands, one a line. The audit never runs them.
     pub powershell: String,
 }
 
@@ -111,9 +112,9 @@ impl Fix {
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Played {
-    /// What happens, such as `node n1 fails`.
+    /// The description of the failure, such as `node n1 fails`.
     pub failure: String,
-    /// What fails.
+    /// The kind of the failure.
     pub kind: FailureKind,
     /// False if it has the outcome of an equivalent failure, and was not played itself.
     pub played: bool,
@@ -123,21 +124,21 @@ pub struct Played {
     pub outages: BTreeMap<String, Outage>,
     /// The roles that a drain leaves on its node.
     pub undrained: Vec<String>,
-    /// What has to happen for this outcome, if the failure can end better.
+    /// The condition under which this outcome occurs, if the failure can also end better.
     pub only_if: Option<String>,
     /// The invariant that did not hold, which makes the audit inconclusive.
     pub violation: Option<String>,
     /// The longest time in which two nodes ran the same thing; only of a failure that was played.
     pub overlap: Option<play::report::Finding>,
-    /// The position of the failure that was played for it, which may be itself.
+    /// The position of the equivalent failure that was played; its own if it was played itself.
     #[serde(skip)]
     pub(crate) like: usize,
-    /// What happens, by the second; only of a failure that was played.
+    /// The events with their times in seconds; only of a failure that was played.
     #[serde(skip)]
     pub(crate) timeline: Vec<(u64, String)>,
 }
 
-/// What a failure does to a role.
+/// The downtime of a role after a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Outage {
@@ -148,7 +149,7 @@ pub struct Outage {
 }
 
 impl Played {
-    /// Whether the cluster stops, a role stays down, or a drain does not finish.
+    /// Returns whether the cluster stops, a role stays down, or a drain does not finish.
     #[must_use]
     pub fn does_harm(&self) -> bool {
         self.stops_cluster
@@ -309,8 +310,8 @@ impl Report {
         self.fail_on = fail_on.to_vec();
     }
 
-    /// Takes the fix from a finding about roles that cannot be judged, and leaves the sentence
-    /// about what to change only to findings without a fix.
+    /// Removes the fix from findings about roles with an inconclusive note, and the advice sentence
+    /// from findings that have a fix.
     fn withhold_fixes(&mut self) {
         let doubts = self
             .notes
@@ -345,7 +346,7 @@ impl Report {
     }
 }
 
-/// Roles that a lab file starts, and that do not come online.
+/// Returns a message for each role that a lab file starts and that does not come online.
 fn not_running<'a>(subject: &Subject, baseline: &'a Baseline) -> impl Iterator<Item = String> + 'a {
     let (is_lab, running): (_, BTreeSet<&String>) = (
         subject.model().is_none(),

@@ -1,4 +1,4 @@
-//! What is audited: the lab of a listed cluster, or a lab file.
+//! The cluster to audit: a listed real cluster, or that of a lab file.
 
 use admin::Snapshot;
 use admin::snapshot::ResourceInfo;
@@ -16,7 +16,7 @@ const FORMING: &str = "5m";
 pub struct Subject {
     /// A lab file whose scenario brings the cluster into the state that is audited.
     pub(crate) text: String,
-    /// What was listed, and what the lab makes of that.
+    /// The listings and the model of a real cluster.
     real: Option<Real>,
     /// Whether the simulator keeps the whole log of its runs.
     pub(crate) keeps_log: bool,
@@ -30,12 +30,12 @@ struct Real {
 }
 
 impl Subject {
-    /// A real cluster; `generation` overrides its listed release.
+    /// Creates the subject for a real cluster; `generation` overrides its listed release.
     ///
     /// # Errors
-    /// The listings describe something that no lab can be.
+    /// The listings describe a cluster that is not a valid lab.
     pub fn of_listing(mut listed: Listed, generation: Option<Generation>) -> Result<Self, Problem> {
-        // Replays are handed around.
+        // The lab files of findings get shared, and command lines may hold passwords.
         listed.forget_commands();
         Self::of_model(Model::of(&listed, generation), listed, generation)
     }
@@ -58,7 +58,8 @@ impl Subject {
         })
     }
 
-    /// The cluster with the worst value of these unknowns; `None` if no lab can be that bad.
+    /// Returns the cluster with the worst value of these unknowns; `None` if that cannot be
+    /// simulated.
     pub(crate) fn at_worst(&self, unknowns: &[Unknown]) -> Option<Self> {
         let Real {
             listed, generation, ..
@@ -68,8 +69,8 @@ impl Subject {
         Self::of_model(model, listed.clone(), *generation).ok()
     }
 
-    /// The cluster of a lab once it has formed. Of the scenario only a first step `as-listed` is
-    /// played, as imported labs have it.
+    /// Creates the subject for a lab's cluster. Of the scenario only a first step `as-listed` is
+    /// played, which imported labs have.
     ///
     /// # Errors
     /// The lab cannot be written without its scenario.
@@ -94,7 +95,7 @@ impl Subject {
         })
     }
 
-    /// A lab file whose scenario brings the cluster into the state that is audited.
+    /// Returns a lab file whose scenario brings the cluster into the state that is audited.
     #[must_use]
     pub fn lab_file(&self) -> &str {
         &self.text
@@ -104,25 +105,25 @@ impl Subject {
         self.real.as_ref().map(|it| &it.model)
     }
 
-    /// The real cluster under its own names.
+    /// Returns the listed cluster, under its real names.
     pub(crate) fn listed(&self) -> Option<&Snapshot> {
         self.real.as_ref().map(|it| &it.listed.snapshot)
     }
 
-    /// What the real cluster calls a resource of the lab.
+    /// Returns the name that a resource of the lab has in the real cluster.
     pub(crate) fn resource_name<'a>(&'a self, resource: &'a ResourceInfo) -> &'a str {
         self.model()
             .map_or(&resource.name, |it| it.real_resource(resource))
     }
 
-    /// What the real cluster calls a node, network, site or group of the lab.
+    /// Returns the name that a node, network, site or group of the lab has in the real cluster.
     #[must_use]
     pub fn name<'a>(&'a self, name: &'a str) -> &'a str {
         self.model().map_or(name, |it| it.real_name(name))
     }
 }
 
-/// A lab file with others laid over it, as `include` merges them.
+/// Merges overlays into a lab file, as `include` does, and checks the result.
 pub(crate) fn extended(text: &str, overlays: &[String]) -> Result<Lab, Error> {
     let overlays = overlays
         .iter()

@@ -1,4 +1,5 @@
-//! Nodes that are alike in everything that decides a failover, so that one stands for all.
+//! Finds nodes that are equal in everything that decides a failover, so that only one of them needs
+//! to be failed.
 
 use std::collections::BTreeMap;
 
@@ -17,12 +18,12 @@ pub(crate) struct Symmetry {
     classes: BTreeMap<String, usize>,
     /// The groups of each node; those of nodes of one class correspond by position.
     groups: BTreeMap<String, Vec<GroupId>>,
-    /// For each role its group, and the first role of the same shape.
+    /// For each role, its group id and the name of the first role with an equal `shape`.
     roles: BTreeMap<String, (GroupId, String)>,
 }
 
 impl Symmetry {
-    /// With `is_off`, no two nodes count as alike.
+    /// Classifies the nodes and roles of a cluster. With `is_off`, no two count as equal.
     pub(crate) fn of(baseline: &Baseline, is_off: bool) -> Self {
         let (mut symmetry, mut signatures) = (Self::default(), BTreeMap::new());
         let Some(snapshot) = &baseline.snapshot else {
@@ -59,7 +60,8 @@ impl Symmetry {
         symmetry
     }
 
-    /// One failure of each class of equivalent ones, and the position of its class for each.
+    /// Returns one failure of each equivalence class, and for each of `all` the position of its
+    /// class.
     pub(crate) fn classify<'a>(&self, all: &'a [Failure]) -> (Vec<&'a Failure>, Vec<usize>) {
         let (mut distinct, mut known) = (Vec::new(), BTreeMap::new());
         let mut class = |failure: &'a Failure| {
@@ -85,14 +87,15 @@ impl Symmetry {
         (distinct, classes)
     }
 
-    /// The role whose resource fails.
+    /// Returns the entry of the role whose resource fails, if `part` is a resource failure.
     fn role(&self, part: &Part) -> Option<&(GroupId, String)> {
         self.roles
             .get(&part.object)
             .filter(|_| part.kind == FailureKind::Resource)
     }
 
-    /// For the groups that differ: which one fares in `actual` as a group did in `played`.
+    /// Maps each group in the `played` failure to the group that has the same outcome in the
+    /// equivalent `actual` failure. Groups that map to themselves may be missing.
     pub(crate) fn counterparts(
         &self,
         played: &Failure,
@@ -108,7 +111,7 @@ impl Symmetry {
             .zip(&actual.parts)
             .filter_map(|(one, other)| one.node().zip(other.node()))
         {
-            // Whichever node stood for `to` so far takes over what `from` stood for.
+            // Swap two entries, so that the mapping stays a permutation.
             let displaced = nodes.iter().find(|it| *it.1 == to).map_or(to, |it| *it.0);
             let before = nodes.get(from).copied().unwrap_or(from);
             nodes.insert(displaced, before);
@@ -122,7 +125,7 @@ impl Symmetry {
     }
 }
 
-/// All about a node but its name and its groups.
+/// Returns a key of all properties of a node except its name and its groups.
 fn signature(node: &NodeInfo, baseline: &Baseline, snapshot: &Snapshot) -> String {
     let adapters = snapshot
         .interfaces
@@ -148,7 +151,7 @@ fn signature(node: &NodeInfo, baseline: &Baseline, snapshot: &Snapshot) -> Strin
     )
 }
 
-/// The nodes that something treats unlike the others.
+/// Returns the nodes that a setting singles out, and that are therefore equal to no other.
 fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
     let lower = snapshot
         .cluster
@@ -159,7 +162,7 @@ fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
         .nodes
         .iter()
         .filter(|it| Some(it.id.into()) == lower);
-    // Order counts among preferred owners and links, and in who follows them.
+    // With preferred owners or links, the order of the nodes matters, so all are singled out.
     let is_ordered = snapshot
         .groups
         .iter()
@@ -186,7 +189,7 @@ fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
         .collect()
 }
 
-/// The groups of each node with their shapes, sorted by those.
+/// Returns the groups of each node, each with its `shape`, sorted by that.
 fn groups_by_owner(
     baseline: &Baseline,
     snapshot: &Snapshot,
@@ -226,8 +229,8 @@ fn groups_by_owner(
     owned
 }
 
-/// All about a group but its names. Only groups of plain programs and virtual machines that have
-/// nothing to do with others can have the shape of another.
+/// Returns a key of all settings of a group except its names. Only independent groups of plain
+/// programs and virtual machines can have equal keys.
 fn shape(model: &Model, id: GroupId, group: &GroupSettings) -> String {
     let is_plain = |it: &ResourceSettings| {
         it.parameters.hosted().is_some()

@@ -1,4 +1,4 @@
-//! An audit for people: the answer first, then what it rests on.
+//! Formats an audit as text: the verdict first, then the findings and the assumptions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write};
@@ -9,11 +9,12 @@ use import::{NoteKind, some_of};
 use crate::failure::FailureKind;
 use crate::report::{Finding, Played, Report, Verdict};
 
-/// Differences that are shown before the rest is counted.
+/// The number of differences that are listed before the rest is counted.
 const DIFFERENCES_SHOWN: usize = 12;
-/// Lines of a fix that are shown before the rest is counted.
+/// The number of lines of a fix that are listed before the rest is counted.
 const FIX_LINES_SHOWN: usize = 8;
-/// Checks that Windows' own defaults fail, and so a sound cluster too.
+/// Checks that a sound cluster with Windows' defaults fails too. They are shown as hints, not
+/// warnings.
 const HINTS: [&str; 5] = [
     "migration-network",
     "one-network",
@@ -22,14 +23,14 @@ const HINTS: [&str; 5] = [
     "slow-listener",
 ];
 
-/// What stands above the findings that do not decide the verdict.
+/// The heading above the findings that do not decide the verdict.
 pub const OTHER_FINDINGS: &str = "Also found, in failures that do not count";
 
 /// A heading with its lines.
 pub(crate) type Section = (&'static str, Vec<String>);
 
 impl Report {
-    /// The verdict as a sentence.
+    /// Returns the verdict with its reason, as one sentence.
     #[must_use]
     pub fn summary(&self) -> String {
         match self.verdict {
@@ -130,7 +131,7 @@ impl Report {
         }
     }
 
-    /// What limits the verdict, in sentences that follow the findings.
+    /// Returns the sentences after the findings, which state the limits of the verdict.
     #[must_use]
     pub fn closing_lines(&self) -> Vec<String> {
         let unavoidable: Vec<String> = self
@@ -162,7 +163,7 @@ impl Report {
             .collect()
     }
 
-    /// What makes it inconclusive, which comes before the findings.
+    /// Returns the sections that make the audit inconclusive. They precede the findings.
     pub(crate) fn doubts(&self) -> [Section; 2] {
         let more = self
             .differences
@@ -184,7 +185,7 @@ impl Report {
         ]
     }
 
-    /// What comes after the findings.
+    /// Returns the sections that follow the findings.
     pub(crate) fn details(&self) -> [Section; 5] {
         [
             ("Two owners at once, as on Windows", self.overlaps()),
@@ -198,7 +199,7 @@ impl Report {
         ]
     }
 
-    /// The longest overlap of each kind of failure.
+    /// Describes the longest time with two owners, for each kind of failure.
     fn overlaps(&self) -> Vec<String> {
         let all = self.failures.iter();
         let mut all: Vec<_> = all
@@ -223,7 +224,7 @@ impl Report {
         )
     }
 
-    /// What a finding of this report does, and its cause.
+    /// Returns the effect and the cause of a finding of this report.
     #[must_use]
     pub fn headline(&self, finding: &Finding) -> String {
         let mut failures = finding.failures.iter().map(|at| &self.failures[*at]);
@@ -237,7 +238,7 @@ impl Report {
         format!("{harm}: {}", finding.cause)
     }
 
-    /// The first failures of a finding of this report, as a clause after "when".
+    /// Returns the first failures of a finding of this report, as a clause to follow "when".
     #[must_use]
     pub fn when(&self, finding: &Finding) -> String {
         let words = |at: &usize| {
@@ -283,7 +284,7 @@ impl Report {
         }
     }
 
-    /// For each kind of failure that does no lasting harm, the one with the longest outage.
+    /// Describes the longest outage for each kind of failure that does no lasting harm.
     fn survived(&self) -> Vec<String> {
         let mut kinds = BTreeMap::<FailureKind, Vec<&Played>>::new();
         self.failures
@@ -316,7 +317,7 @@ impl Report {
     }
 }
 
-/// What names say stays text on a terminal.
+/// Control characters in names are replaced, so that a terminal does not execute them.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (roles, failures) = (
@@ -377,7 +378,7 @@ fn advice(advice: &Advice) -> String {
     )
 }
 
-/// The kinds of these failures, for a sentence.
+/// Lists the kinds of these failures as a phrase, with `last_joint` before the last.
 fn kinds<'a>(failures: impl Iterator<Item = &'a Played>, last_joint: &str) -> String {
     let kinds: BTreeSet<FailureKind> = failures.map(|it| it.kind).collect();
     let phrases: Vec<&str> = kinds.into_iter().map(FailureKind::phrase).collect();
@@ -407,7 +408,7 @@ fn section((heading, lines): &Section, text: &mut String) -> fmt::Result {
     lines.iter().try_for_each(line)
 }
 
-/// Replaces what would break a line or control the terminal.
+/// Replaces line breaks and control characters with `?`.
 fn one_line(text: &str) -> String {
     text.replace(
         |c: char| c.is_control() || "\u{2028}\u{2029}".contains(c),

@@ -1,4 +1,4 @@
-//! Whether the verdict depends on facts that were not listed. Each fact that is in doubt is played
+//! Checks whether the verdict depends on facts that were not listed. Each doubtful fact is played
 //! with its worst value, and then all of them together.
 
 use import::{Fact, Note, NoteKind, Unknown};
@@ -13,11 +13,11 @@ use crate::{Error, Options, Progress, in_parallel, trial};
 /// A fact that was not listed, and that can or does decide the verdict.
 #[derive(Clone, Debug, Serialize)]
 pub struct UnknownFact {
-    /// What is not known, as a clause: `which nodes have a vote`.
+    /// The question that the fact answers, as a clause: `which nodes have a vote`.
     pub question: &'static str,
-    /// What the audit has played in its place.
+    /// The value that the audit has assumed.
     pub assumed: &'static str,
-    /// The command or option that tells it.
+    /// The command or option that provides the fact.
     pub command: &'static str,
     /// The objects that it is about; none if it is about the cluster.
     pub about: Vec<String>,
@@ -45,8 +45,8 @@ impl UnknownFact {
     }
 }
 
-/// The unknowns to report. One whose worst value leaves the verdict as it is, is not among them.
-/// Nothing is played unless the audit `may_pass`.
+/// Returns the unknown facts to report, without those whose worst value does not change the
+/// verdict. Nothing is played unless the audit `may_pass`.
 pub(crate) fn assess(
     (subject, baseline): (&Subject, &Baseline),
     options: &Options,
@@ -102,8 +102,8 @@ pub(crate) fn assess(
         .collect())
 }
 
-/// Whether a failure that counts does harm if these unknowns have their worst values. It does if
-/// the cluster cannot even come to its listed state with them.
+/// Returns whether a failure that counts does harm if these unknowns have their worst values. That
+/// includes the case in which the cluster cannot reach its listed state with them.
 fn does_harm(
     (subject, original): (&Subject, &Baseline),
     unknowns: &[Unknown],

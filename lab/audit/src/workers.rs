@@ -7,7 +7,7 @@ use crate::Progress;
 /// Runs jobs on all processors; returns their results in the order of the jobs.
 ///
 /// # Errors
-/// That of the first job that fails.
+/// The error of the first job that fails.
 pub fn in_parallel<T: Sync, R: Send, Error: Send>(
     jobs: &[T],
     (what, progress): (&str, Progress<'_>),
@@ -21,7 +21,7 @@ pub fn in_parallel<T: Sync, R: Send, Error: Send>(
         Some((at, result))
     };
     let work = || std::iter::from_fn(next).collect::<Vec<_>>();
-    // WebAssembly has no threads, and says so here.
+    // On WebAssembly this call fails, so no threads are started.
     let helpers = std::thread::available_parallelism()
         .map_or(0, |it| it.get().min(jobs.len()).saturating_sub(1));
     let mut results = std::thread::scope(|scope| {

@@ -1,4 +1,4 @@
-//! Sites and racks: the nodes that fail together, and what else is there.
+//! Sites and racks: the groups of nodes that fail together, and the location of the witness.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use import::Location;
 use crate::Error;
 use crate::subject::Subject;
 
-/// The word for a witness or array that no node or site takes along.
+/// The option value for a witness or array that fails with no node or site.
 const OUTSIDE: &str = "outside";
 
 /// Groups of members that fail together. There are none, or at least two.
@@ -20,8 +20,8 @@ pub(crate) struct Zones {
 }
 
 impl Zones {
-    /// The sites; if there is only one, its racks; or else the networks of clients, if the members
-    /// have none in common.
+    /// Groups the members by site; with only one site, by rack; or else by client network, if no
+    /// such network reaches all of them.
     pub(crate) fn of(snapshot: &Snapshot, lab: &Lab) -> Self {
         let members = || {
             snapshot
@@ -63,7 +63,7 @@ impl Zones {
         found.or_else(|| by(&network, false)).unwrap_or_default()
     }
 
-    /// The location that an option names.
+    /// Returns the location that an option names.
     pub(crate) fn find(
         &self,
         name: &str,
@@ -104,18 +104,18 @@ impl Zones {
     }
 }
 
-/// The site or rack that a node is in.
+/// Returns the name of the site or rack that contains a node.
 fn domain_of(snapshot: &Snapshot, node: &str, kind: FaultDomainKind) -> Option<String> {
     let named = |name: &str| snapshot.fault_domains.iter().find(|it| it.name == name);
     let above = std::iter::successors(named(node), |it| named(it.parent.as_ref()?));
-    // A node, its chassis, its rack and its site.
+    // The hierarchy has at most four levels: node, chassis, rack and site.
     above
         .take(4)
         .find(|it| it.kind == kind)
         .map(|it| it.name.clone())
 }
 
-/// Where a lab file has put its witness share.
+/// Returns the location of a lab file's witness share.
 pub(crate) fn witness_of(lab: &Lab) -> Location {
     let at = |site: &String| {
         let nodes = lab.nodes.iter().filter(|it| it.site.as_ref() == Some(site));

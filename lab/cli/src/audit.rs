@@ -107,7 +107,7 @@ impl Audit {
         })
     }
 
-    /// The cluster, or the exit code once it was said why there is none.
+    /// Loads the cluster to audit. On bad input, prints the error and returns the exit code.
     fn subject(&self) -> anyhow::Result<Result<Subject, Exit>> {
         let lab = match self.sources.files.as_slice() {
             [name] if !name.exists() && name.as_os_str() != "-" => {
@@ -182,7 +182,7 @@ impl Audit {
     }
 }
 
-/// A lab file that was read already; says what is wrong with it.
+/// Checks a lab file that has been read already, and prints its errors and warnings.
 fn lab_of(path: Option<&PathBuf>, input: &import::Input) -> Option<file::model::Lab> {
     let checked = file::check_at(
         &input.name,

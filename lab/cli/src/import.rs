@@ -1,4 +1,4 @@
-//! `looksalive import`: the lab file of a real cluster, from what PowerShell lists of it.
+//! `looksalive import`: writes a lab file from PowerShell listings of a real cluster.
 
 pub(crate) mod collect;
 mod sources;
@@ -83,7 +83,7 @@ impl Import {
     }
 }
 
-/// The lab's name of a node that can be lost.
+/// Returns the lab's name of the node that `--lose` names, which must be up.
 fn member<'a>(model: &'a Model, name: &str) -> Result<&'a str, Refusal> {
     let mut nodes = model.snapshot.nodes.iter();
     let all: Vec<&str> = nodes.clone().map(|it| model.real_name(&it.name)).collect();

@@ -15,13 +15,14 @@ const OF_ALL: &str = "Caption CimClass CimInstanceProperties CimSystemProperties
     Description HasErrors Id ItemArray Length PSComputerName PSShowComputerName RowError RowState \
     RunspaceId Table";
 
-/// The columns of one kind of listing, beside [`OF_ALL`] and the properties that labs have.
+/// The known columns of one kind of listing, in addition to [`OF_ALL`] and the properties of labs.
 struct Columns {
-    /// Those that are read, separated by spaces.
+    /// The columns that the import reads, separated by spaces.
     read: &'static str,
-    /// Those that cannot change a verdict. `*` stands for all others, unless they report a fault.
+    /// The columns that cannot change a verdict. `*` stands for all other columns, unless their
+    /// value reports a fault.
     ignored: &'static str,
-    /// Those that are understood only with one of these values; `#` stands for any number.
+    /// Columns with the values that are understood in them; `#` stands for any number.
     limited: &'static [(&'static str, &'static str)],
 }
 
@@ -84,14 +85,14 @@ const RESOURCES: Columns = Columns {
     limited: &[("MaintenanceMode", "False 0")],
 };
 
-/// The columns of a shared volume are also those of a group, if its command is not known.
+/// A listing of shared volumes may be taken for one of groups if its command is not known.
 const VOLUMES: Columns = Columns {
     read: "Name Node OwnerGroup OwnerNode Path PercentFree State StateRemark",
     ignored: "FreeSpace FriendlyVolumeName RedirectedAccess SharedVolumeInfo Size UsedSpace",
     limited: &[("FaultState", "NoFaults 0"), ("MaintenanceMode", "False 0")],
 };
 
-/// Returns the columns of a kind, and the object of a lab that has its properties.
+/// Returns the known columns of a kind of listing, and the lab object whose properties it may have.
 fn of(kind: Kind) -> (Columns, Option<Object>) {
     let reading = |read, ignored| {
         (
@@ -157,7 +158,7 @@ fn of(kind: Kind) -> (Columns, Option<Object>) {
         ),
         Kind::Replica | Kind::ReplicaGroup => reading("", replicas::IGNORED),
         Kind::AffinityRule => reading("Enabled Groups Name RuleType SoftAntiAffinity", ""),
-        // The collector's errors and counts are read whole; the rest has dozens of settings.
+        // All columns of the collector's errors and counts are read.
         Kind::Error | Kind::Counts => reading("*", ""),
         Kind::Machine => limited(
             "Name VMName",
@@ -175,7 +176,7 @@ fn lists(names: &str, name: &str) -> bool {
         .any(|it| it.eq_ignore_ascii_case(name))
 }
 
-/// What the reviewed list says about a column.
+/// How a column is treated, according to the reviewed list.
 enum Rule {
     Accepted,
     Only(&'static str),
@@ -213,8 +214,8 @@ fn rule(kind: Kind, name: &str) -> Rule {
     }
 }
 
-/// Notes each column of a listing that is not understood, which prevents a pass. An empty cell
-/// says nothing.
+/// Adds a note for each column that is not understood, which prevents a pass. Empty cells are
+/// ignored.
 pub(crate) fn check(kind: Kind, records: &[Record], notes: &mut Notes) {
     let mut rules = std::collections::BTreeMap::new();
     for record in records {
@@ -250,7 +251,7 @@ fn is_among(values: &str, text: &str) -> bool {
         .any(|it| may_be_same(it, text) || (it == "#" && is_number))
 }
 
-/// Returns whether a word is the state of something that does not work.
+/// Returns whether a word is a failure state, such as `Offline`.
 pub(crate) fn reports_fault(word: &str) -> bool {
     const FAULTS: &str = "Degraded Detached Disconnected Down Failed Incomplete Isolated \
         NOT_HEALTHY NotSynchronizing Offline Partitioned Paused PausedCritical Quarantined \

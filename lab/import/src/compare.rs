@@ -1,4 +1,4 @@
-//! Whether a running lab is the cluster that was listed.
+//! Compares a running lab with the listed cluster that it was imported from.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -11,7 +11,7 @@ use base::restype::Hosted;
 
 use crate::model::Model;
 
-/// Collects differences, each as a sentence.
+/// The differences found so far, each as a sentence.
 #[derive(Default)]
 struct Differences(Vec<String>);
 
@@ -32,7 +32,7 @@ impl Differences {
     fn properties(&mut self, object: &str, listed: &Properties, simulated: &Properties) {
         let shown =
             |it: Option<&Value>| it.map_or("absent".to_owned(), |it| it.to_string().to_lowercase());
-        // A lab does not show these as they are given, and they follow from what is compared.
+        // A lab reports these two in another form. They follow from the compared properties.
         for (name, value) in listed
             .iter()
             .filter(|it| it.0 != Hosted::VOLUME && it.0 != "Network")
@@ -209,7 +209,7 @@ impl Differences {
 }
 
 impl Model {
-    /// Where the snapshot of a lab differs from this model, a sentence for each difference.
+    /// Returns a sentence for each difference between this model and the snapshot of a lab.
     #[must_use]
     pub fn differences(&self, simulated: &Snapshot) -> Vec<String> {
         let (listed, mut all) = (&self.snapshot, Differences::default());
@@ -235,7 +235,7 @@ impl Model {
             .filter(|it| it.replicas.is_some())
             .map(|it| it.group.as_str())
             .collect();
-        // A witness that fails takes the core group from node to node.
+        // With a failed witness the core group keeps moving, so its owner is not compared.
         let wanders = listed
             .witness()
             .is_some_and(|it| it.state == admin::ResourceState::Failed);

@@ -1,4 +1,4 @@
-//! Which commands the input has the output of, and which of them should tell about every object.
+//! Tracks which commands the input has output of, and which of that output should be complete.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,10 +6,10 @@ use crate::inventory::NEEDED;
 use crate::kind::Kind;
 use crate::record::Listing;
 
-/// So many parameters of two resources each show that nobody has picked rows.
+/// A parameter listing counts as unfiltered if two resources each have this many parameters in it.
 const PARAMETERS_UNFILTERED: usize = 5;
 
-/// What was asked of the cluster.
+/// The kinds of listings that the input has.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Coverage {
     expected: BTreeSet<Kind>,
@@ -17,12 +17,13 @@ pub(crate) struct Coverage {
 }
 
 impl Coverage {
-    /// Whether what a listing of this kind lacks was lost, as opposed to never asked for.
+    /// Returns whether listings of this kind should be complete, so that a missing value means lost
+    /// data and not a filter.
     pub(crate) fn expects(&self, kind: Kind) -> bool {
         self.expected.contains(&kind)
     }
 
-    /// Whether there is a listing of this kind, if only of no objects.
+    /// Returns whether there is a listing of this kind, even an empty one.
     pub(crate) fn has(&self, kind: Kind) -> bool {
         self.answered.contains(&kind)
     }
@@ -48,13 +49,13 @@ impl Coverage {
         self.answered.extend((!listing.has_failed).then_some(kind));
     }
 
-    /// The collector has recorded an error of this kind.
+    /// Marks a kind as not listed, because the collector failed to read it.
     pub(crate) fn fail(&mut self, kind: Kind) {
         self.answered.remove(&kind);
     }
 }
 
-/// Whether a command line goes on, or sends its output elsewhere.
+/// Returns whether a command line is continued on the next line, or redirects its output.
 fn prints_nothing(listing: &Listing) -> bool {
     let typed = listing
         .origin
@@ -67,7 +68,7 @@ fn prints_nothing(listing: &Listing) -> bool {
             .any(|it| typed.contains(it))
 }
 
-/// Whether all resources were piped into a command without arguments, and no rows were picked.
+/// Returns whether the command pipes all resources into a cmdlet without arguments or filters.
 fn is_of_all_resources(listing: &Listing) -> bool {
     let typed = listing
         .origin
@@ -85,7 +86,8 @@ fn is_of_all_resources(listing: &Listing) -> bool {
         && stages.all(only_prints)
 }
 
-/// By the command, or by the cluster's own resources, which nobody would pick.
+/// Returns whether a list of owners covers all resources: the command shows that, or the list
+/// includes the core resources, which users do not select.
 fn has_all_owners(listing: &Listing) -> bool {
     let mut objects = listing
         .records

@@ -1,4 +1,4 @@
-//! All listed objects by kind. An object that was listed twice is one.
+//! Collects the listed objects by kind, and merges objects that are listed more than once.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +13,10 @@ use crate::record::{
 };
 use crate::snapshot::values::typed;
 
-/// Where a resource names its group; older releases call that otherwise.
+/// The names of the column with a resource's group, in newer and in older releases.
 pub(crate) const OWNER_GROUP: &[&str] = &["OwnerGroup", "Group"];
 
-/// Listings without which there is no lab.
+/// The listings that a lab cannot be built without.
 pub(crate) const NEEDED: [Kind; 4] = [Kind::Node, Kind::Network, Kind::Group, Kind::Resource];
 
 /// Properties on which two listings of one object have to agree.
@@ -29,12 +29,13 @@ const DECISIVE: [&str; 6] = [
     "QuorumResource",
 ];
 
-/// Names with the positions of their objects; a reference may be cut, and so may a name.
+/// An index from names to the positions of their objects. PowerShell may have truncated both the
+/// indexed names and the names that are looked up.
 #[derive(Debug, Default)]
 pub(crate) struct Index {
-    /// By lower-case name.
+    /// The positions, by lower-case name.
     positions: BTreeMap<String, Vec<usize>>,
-    /// The beginnings of the names that are cut, by their lengths.
+    /// The lengths of the truncated names, without their ellipsis.
     cut_lengths: Vec<usize>,
 }
 
@@ -54,7 +55,7 @@ impl Index {
         self.positions.entry(name).or_default().push(at);
     }
 
-    /// The objects that a name may stand for.
+    /// Returns the positions of the objects that `name` may refer to.
     pub(crate) fn find(&self, name: &str) -> Vec<usize> {
         let name = normal(name);
         let Some(beginning) = cut(&name) else {
@@ -76,7 +77,7 @@ impl Index {
         found
     }
 
-    /// The objects whose names may be this one, cut.
+    /// Returns the positions of the objects whose name is a truncated form of `name`.
     fn cut_from(&self, name: &str) -> Vec<usize> {
         let beginnings = self.cut_lengths.iter().filter_map(|it| name.get(..*it));
         beginnings
@@ -91,7 +92,10 @@ fn normal(name: &str) -> String {
     name.to_lowercase().replace('\u{2026}', "...")
 }
 
-/// The one object that a name stands for, if any.
+/// Returns the single position in `found`, or `None` if it is empty.
+///
+/// # Errors
+/// `name` matches several objects.
 pub(crate) fn only(
     found: &[usize],
     what: &str,
@@ -109,7 +113,7 @@ pub(crate) fn only(
     ))
 }
 
-/// Everything that was listed.
+/// All listed objects, by kind.
 #[derive(Debug, Default)]
 pub(crate) struct Inventory {
     objects: BTreeMap<Kind, (Vec<Record>, Index)>,
@@ -165,7 +169,8 @@ impl Inventory {
         ))
     }
 
-    /// A section that has lost rows is as good as one that the collector could not get.
+    /// Marks a section of the collector's file as failed if it has fewer rows than the file's
+    /// count.
     fn check_counts(&mut self) {
         let counts = self.objects.remove(&Kind::Counts).unwrap_or_default().0;
         for (section, count) in counts.iter().flat_map(|it| &it.fields) {
@@ -176,7 +181,7 @@ impl Inventory {
         }
     }
 
-    /// Notes what the collector could not get, and returns the first error of a necessary listing.
+    /// Adds a note for each error of the collector. Returns the first error in a required listing.
     fn note_errors(&mut self, notes: &mut Notes) -> Option<String> {
         let mut fatal = None;
         for error in self.objects.remove(&Kind::Error).unwrap_or_default().0 {
@@ -202,7 +207,7 @@ impl Inventory {
         let earlier = known.len();
         for record in records {
             let key = key(kind, &record).unwrap_or_default();
-            // Names that were cut alike in one listing are of different objects.
+            // Two rows of one listing with the same truncated name are different objects.
             let is_whole = cut(&key).is_none() && record.any(OWNER_GROUP).and_then(cut).is_none();
             let mut same = if key.is_empty() {
                 Vec::new()
@@ -222,7 +227,7 @@ impl Inventory {
     }
 }
 
-/// Names the output of a command that no verdict depends on.
+/// Adds a note that the output of a command is ignored, because no verdict depends on it.
 fn note_unrelated(listing: &Listing, notes: &mut Notes) {
     let origin = listing.origin.as_deref().unwrap_or_default();
     let text = match listing.records.iter().any(|it| it.has("Message")) {
@@ -233,7 +238,8 @@ fn note_unrelated(listing: &Listing, notes: &mut Notes) {
     columns::check(Kind::Unrelated, &listing.records, notes);
 }
 
-/// Of two listings that only look like nodes, the one that names no owner is of networks.
+/// Returns the kind of each listing. A bare table of names and states is taken for networks, and
+/// not nodes, if none of its names is the owner of anything.
 fn kinds(listings: &[Listing]) -> Vec<Option<Kind>> {
     let mut kinds: Vec<Option<Kind>> = listings.iter().map(Kind::of).collect();
     let records = listings.iter().flat_map(|it| &it.records);
@@ -256,7 +262,8 @@ fn kinds(listings: &[Listing]) -> Vec<Option<Kind>> {
     kinds
 }
 
-/// What tells an object from the others of its kind; `None` for rows that only refer to objects.
+/// Returns the key that identifies an object within its kind; `None` for rows that only refer to
+/// objects.
 fn key(kind: Kind, record: &Record) -> Option<String> {
     match kind {
         Kind::Cluster | Kind::Quorum => Some("the cluster".to_owned()),

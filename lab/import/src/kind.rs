@@ -1,10 +1,10 @@
-//! Which command a listing is the output of, and the words for the numbers in it.
+//! Determines which command printed a listing, and translates enum numbers in it into names.
 
 use admin::Value;
 
 use crate::record::{Listing, Record, may_be_same};
 
-/// What a listing is of.
+/// The kind of objects in a listing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
     Cluster,
@@ -19,7 +19,7 @@ pub(crate) enum Kind {
     VolumeState,
     Dependency,
     Parameter,
-    /// Of groups or of resources.
+    /// The owners of groups or of resources; the listing does not show which.
     Owners,
     PreferredOwners,
     PossibleOwners,
@@ -35,15 +35,15 @@ pub(crate) enum Kind {
     Host,
     /// The memory or the files of virtual machines.
     Machine,
-    /// What the collector could not get.
+    /// The errors of the collector.
     Error,
-    /// How many rows the collector wrote in each section.
+    /// The number of rows that the collector wrote in each section.
     Counts,
-    /// Says nothing that a verdict depends on.
+    /// Output that no verdict depends on.
     Unrelated,
 }
 
-/// Nouns of commands, names of types and sections of the collector.
+/// The kind for each cmdlet noun, .NET type name and section of the collector.
 const NOUNS: [(&str, Kind); 29] = [
     ("Cluster", Kind::Cluster),
     ("ClusterQuorum", Kind::Quorum),
@@ -76,13 +76,13 @@ const NOUNS: [(&str, Kind); 29] = [
     ("Errors", Kind::Error),
 ];
 
-/// Nouns of commands that people run beside those, and whose output no verdict depends on.
+/// The nouns of other cmdlets that users often run, whose output no verdict depends on.
 const UNRELATED: &str = "ClusterAccess ClusterAccessRule ClusterLog ClusterPerf ClusterS2D \
     ClusterPerformanceHistory ClusterResourceType ClusterStorageSpacesDirect Command ComputerInfo \
     Date Disk EventLog HotFix Location Module NetAdapter NetIPAddress NetIPConfiguration Partition \
     PhysicalDisk Process Service StorageJob StoragePool VMSwitch Volume WindowsFeature WinEvent";
 
-/// Properties that tell a kind if a listing has all of them; the first row that fits decides.
+/// Sets of columns that identify a kind of listing. The first set that a listing has decides.
 const MARKS: [(&[&str], Kind); 41] = [
     (&["SameSubnetDelay"], Kind::Cluster),
     (&["SameSubnetThreshold"], Kind::Cluster),
@@ -138,7 +138,7 @@ const MARKS: [(&[&str], Kind); 41] = [
 
 type Labels = &'static [(u32, &'static str)];
 
-// The numbers of the enums of Microsoft.FailoverClusters.PowerShell, which JSON has for the words.
+// The values of the enums of Microsoft.FailoverClusters.PowerShell, which JSON has as numbers.
 const NODE_STATES: Labels = &[(0, "Up"), (1, "Down"), (2, "Paused"), (3, "Joining")];
 const NODE_STATUS: Labels = &[(0, "Normal"), (1, "Isolated"), (2, "Quarantined")];
 const GROUP_STATES: Labels = &[
@@ -177,7 +177,7 @@ const FAULT_DOMAINS: Labels = &[
 ];
 const HEALTH: Labels = &[(0, "Healthy")];
 
-/// Whether a word is the state of any object.
+/// Returns whether a word is a state of any kind of object.
 pub(crate) fn is_state(word: &str) -> bool {
     let all = [
         NODE_STATES,
@@ -190,10 +190,10 @@ pub(crate) fn is_state(word: &str) -> bool {
     all.iter().any(|labels| label_for(labels, word).is_some())
 }
 
-/// The property that takes the remark of a state.
+/// The property that holds the remark in brackets after a state.
 pub(crate) const REMARK: &str = "StateRemark";
 
-/// `Online (Redirected Access)` as a state and a remark.
+/// Splits a text such as `Online (Redirected Access)` into the state and the remark.
 fn split_remark(state: &str) -> (&str, Option<&str>) {
     state
         .split_once('(')
@@ -202,7 +202,7 @@ fn split_remark(state: &str) -> (&str, Option<&str>) {
         })
 }
 
-/// The word for a number, or for another spelling or the beginning of only that word.
+/// Returns the label for a number, for another spelling of it, or for an unambiguous truncation.
 fn label_for(labels: Labels, text: &str) -> Option<&'static str> {
     let text = text.replace(' ', "");
     let fits =
@@ -214,7 +214,7 @@ fn label_for(labels: Labels, text: &str) -> Option<&'static str> {
 }
 
 impl Kind {
-    /// The kind of a listing; `None` for the output of another command.
+    /// Returns the kind of a listing, or `None` if it is not recognised.
     pub(crate) fn of(listing: &Listing) -> Option<Self> {
         let origin = listing.origin.as_deref().unwrap_or_default();
         let Some(first) = listing.records.first().filter(|_| !listing.is_collected) else {
@@ -230,7 +230,7 @@ impl Kind {
             (Some(Self::Unrelated), _) => Some(Self::Unrelated),
             (Some(Self::Owners), Some(Self::Owners)) => Some(Self::of_owners(origin)),
             (named @ Some(Self::Tier), Some(Self::VirtualDisk)) => named,
-            // A shared volume can be listed with no more than a group has.
+            // A listing of shared volumes may have the same columns as one of groups.
             (
                 named @ Some(Self::PreferredOwners | Self::PossibleOwners | Self::Volume),
                 Some(Self::Owners | Self::Group),
@@ -239,7 +239,8 @@ impl Kind {
         }
     }
 
-    /// By the last command of a pipeline; several commands do not tell which printed what.
+    /// Returns the kind that the last `Get-` cmdlet of a command line prints. A line with several
+    /// statements gives `None`, because their output cannot be told apart.
     pub(crate) fn named(origin: &str) -> Option<Self> {
         let origin = origin.to_ascii_lowercase();
         let noun = match origin.rsplit_once("get-") {
@@ -268,8 +269,8 @@ impl Kind {
         }
     }
 
-    /// Nodes and networks may both show no more than a name and a state; the name of a node has no
-    /// space. The inventory sets right what is left.
+    /// Distinguishes nodes from networks in a listing of only names and states: node names have no
+    /// spaces. The inventory corrects the remaining mistakes.
     fn by_states(listing: &Listing) -> Option<Self> {
         let all = |labels| {
             listing.records.iter().all(|it| {
@@ -285,13 +286,13 @@ impl Kind {
         }
     }
 
-    /// The command that prints it.
+    /// Returns the name of the cmdlet that prints this kind of listing.
     pub(crate) fn command(self) -> String {
         let noun = NOUNS.iter().find(|it| it.1 == self).map_or("", |it| it.0);
         format!("Get-{noun}")
     }
 
-    /// Gives the names and the enums of an object one spelling, whatever the format.
+    /// Normalises the property names and enum values of an object, which differ between formats.
     pub(crate) fn spell(self, record: &mut Record) {
         record
             .fields

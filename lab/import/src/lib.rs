@@ -1,11 +1,11 @@
-//! From what PowerShell lists of a real cluster to a lab file.
+//! Converts PowerShell listings of a real cluster into a lab file.
 //!
-//! [`read()`] makes a typed [`Snapshot`] of the listings. [`Model::of`] turns that into a snapshot
-//! that a lab can have, and every change that it makes leaves a [`Note`]. All that is left is
-//! written into the lab file, and [`Model::differences`] checks a running lab against it.
+//! Start at [`read()`], which parses the listings into a typed [`Snapshot`]. [`Model::of`] reduces
+//! that to what a lab can reproduce, and records each change as a [`Note`]. The model is then
+//! written as a lab file, and [`Model::differences`] compares a running lab with it.
 //!
-//! A [`Fact`] that was not listed is an [`Unknown`]. The model has its usual value, and
-//! [`Model::assuming`] makes one with the unfavourable value.
+//! A [`Fact`] that was not listed is an [`Unknown`]. The model assumes its usual value, and
+//! [`Model::assuming`] builds a model with the unfavourable value.
 
 mod columns;
 mod compare;
@@ -36,7 +36,7 @@ pub use snapshot::replicas::SERVERS;
 pub use unknown::{Fact, Unknown};
 pub use write::SETUP_STEP;
 
-/// A script for Windows PowerShell 3.0 or later that writes all that is read here into one JSON
+/// A script for Windows PowerShell 3.0 or later that writes all input of the import into one JSON
 /// file, and on request gathers logs. It changes nothing on the cluster.
 pub const COLLECTOR: &str = concat!(
     include_str!("collect.ps1"),
@@ -54,16 +54,17 @@ pub fn replica_query() -> &'static str {
 /// A cluster as it was listed.
 #[derive(Clone, Debug)]
 pub struct Listed {
-    /// Its objects. What was not listed is absent, empty or unknown; the `id` of an object is the
-    /// file and line that it was read from.
+    /// The cluster's objects. Values that were not listed are absent, empty or unknown. The `id` of
+    /// an object is the file and line that it was read from.
     pub snapshot: Snapshot,
-    /// What had to be assumed or was not read.
+    /// Notes on assumptions, and on input that was not read.
     pub notes: Notes,
     coverage: coverage::Coverage,
 }
 
 impl Listed {
-    /// Forgets how programs are started. No verdict depends on that, and it may hold passwords.
+    /// Removes the command lines of programs. No verdict depends on them, and they may hold
+    /// passwords.
     pub fn forget_commands(&mut self) {
         let programs = self.snapshot.resources.iter_mut();
         for program in programs.filter(|it| it.resource_type.starts_with("Generic ")) {

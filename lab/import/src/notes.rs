@@ -1,27 +1,27 @@
-//! What a reader has to know before trusting a lab of a real cluster.
+//! Notes on the ways in which an imported lab differs from the real cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::Serialize;
 
-/// Names that a line for people shows before it counts the rest.
+/// The number of names that a sentence lists before it counts the rest.
 const NAMES_SHOWN: usize = 4;
 
-/// How a note limits a verdict.
+/// The way in which a note limits a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NoteKind {
-    /// The lab lacks something that can take a role down, so nothing may count as passed.
+    /// The lab lacks something that can take a role down, so the audit cannot pass.
     Inconclusive,
-    /// It was not listed, and the lab has what is usual.
+    /// A value was not listed, and the lab has the usual one.
     Assumed,
-    /// It was listed, and the lab does not have it.
+    /// A value was listed, and the lab does not model it.
     NotModelled,
 }
 
 impl NoteKind {
-    /// What stands above notes of this kind.
+    /// Returns the heading for notes of this kind.
     #[must_use]
     pub fn heading(self) -> &'static str {
         match self {
@@ -35,7 +35,7 @@ impl NoteKind {
 /// One remark, about any number of objects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Note {
-    /// How it limits a verdict.
+    /// The way in which the note limits a verdict.
     pub kind: NoteKind,
     /// The remark.
     pub text: String,
@@ -52,7 +52,7 @@ impl fmt::Display for Note {
     }
 }
 
-/// The first few names, and how many more there are.
+/// Joins the first few names with commas, and counts the rest.
 #[must_use]
 pub fn some_of(names: &[String]) -> String {
     match names.split_at_checked(NAMES_SHOWN) {
@@ -63,11 +63,11 @@ pub fn some_of(names: &[String]) -> String {
     }
 }
 
-/// Notes; those with the same text are one.
+/// A set of notes. Notes with the same kind and text are merged.
 #[derive(Clone, Debug, Default)]
 pub struct Notes {
     about: BTreeMap<(NoteKind, String), BTreeSet<String>>,
-    /// The texts of those that say nothing about the cluster.
+    /// The texts of the notes that concern only the lab file, and not the cluster.
     of_file: BTreeSet<String>,
 }
 
@@ -98,12 +98,12 @@ impl Notes {
         self.of_file.insert(text.to_owned());
     }
 
-    /// The notes without those that only a reader of the lab file needs.
+    /// Returns the notes, without those that concern only the lab file.
     pub fn about_cluster(&self) -> impl Iterator<Item = Note> + '_ {
         self.all().filter(|it| !self.of_file.contains(&it.text))
     }
 
-    /// All notes, the gravest kind first.
+    /// Returns all notes, the most serious kind first.
     pub fn all(&self) -> impl Iterator<Item = Note> + '_ {
         self.about.iter().map(|((kind, text), about)| Note {
             kind: *kind,

@@ -13,9 +13,9 @@ use serde_json::{Map, Value};
 /// A part of the collector.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Part {
-    /// What any member knows.
+    /// The objects that any member can list.
     Cluster,
-    /// What only the node that runs it knows.
+    /// The objects that only their own node can list.
     Node,
 }
 
@@ -34,10 +34,10 @@ impl Part {
     }
 }
 
-/// What one node has listed.
+/// The output of the collector's part on one node.
 #[derive(Deserialize)]
 struct NodePart {
-    /// The errors of the cluster's part that it settles.
+    /// The errors of the cluster's part that this output resolves.
     #[serde(rename = "Done")]
     done: Vec<Value>,
     #[serde(flatten)]

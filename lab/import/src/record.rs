@@ -10,7 +10,7 @@ use admin::Value;
 pub struct Place {
     /// The file's name in messages.
     pub file: Arc<str>,
-    /// Counted from 1.
+    /// The line number, counted from 1.
     pub line: usize,
 }
 
@@ -31,15 +31,15 @@ impl Place {
     }
 }
 
-/// Why input gives no lab.
+/// An error in the input that prevents the import.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{place}: {message}\n  help: {hint}")]
 pub struct Problem {
     /// `file:line:column`, or the file alone.
     pub place: String,
-    /// What is wrong.
+    /// The description of the error.
     pub message: String,
-    /// What to do about it.
+    /// Advice on how to fix it.
     pub hint: String,
 }
 
@@ -53,14 +53,14 @@ impl Problem {
     }
 }
 
-/// The hint for whatever the collector avoids.
+/// The hint for errors that cannot occur in the collector's output.
 pub(crate) const USE_COLLECTOR: &str =
     "list it again with `| Format-List *`, or run the script of `looksalive import --commands`";
 
-/// What one command printed.
+/// The output of one command.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Listing {
-    /// What says which command that was: the line that was typed, or the type of the objects.
+    /// The typed command line, or the type name of the objects, which identifies the command.
     pub(crate) origin: Option<String>,
     pub(crate) records: Vec<Record>,
     /// Whether it is a section of the collector's file, which has all objects and properties.
@@ -78,7 +78,7 @@ impl Listing {
         }
     }
 
-    /// Gives an object an empty value for each setting that it lacks and the others have.
+    /// Adds an empty value for each decisive setting that one object lacks and others have.
     pub(crate) fn mark_lost_settings(&mut self) {
         for name in NEVER_EMPTY {
             if self.records.iter().any(|it| it.has(name)) {
@@ -88,7 +88,7 @@ impl Listing {
         }
     }
 
-    /// The first object with a property whose name can be none.
+    /// Returns the first object with an invalid property name.
     pub(crate) fn garbled(&self) -> Option<&Record> {
         let is_name = |it: &str| {
             it.chars()
@@ -100,7 +100,7 @@ impl Listing {
     }
 }
 
-/// Settings that decide verdicts. They always have a value, so an empty one was lost.
+/// Settings that decide verdicts. They always have a value, so an empty one means lost data.
 pub(crate) const NEVER_EMPTY: [&str; 6] = [
     "ClusterEnforcedAntiaffinity",
     "DynamicQuorum",
@@ -122,7 +122,7 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    /// A property; case does not count.
+    /// Returns a property, ignoring the case of its name.
     pub(crate) fn field(&self, name: &str) -> Option<&Value> {
         let found = self
             .fields
@@ -135,7 +135,7 @@ impl Record {
         self.field(name).is_some()
     }
 
-    /// A property that is a text, and not an empty one.
+    /// Returns a property if it is a non-empty text.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         match self.field(name)? {
             Value::Text(text) if !text.is_empty() => Some(text),
@@ -143,7 +143,7 @@ impl Record {
         }
     }
 
-    /// The first of these that is there: releases call some properties differently.
+    /// Returns the first of these properties that is present. Some names differ between releases.
     pub(crate) fn any(&self, names: &[&str]) -> Option<&str> {
         names.iter().find_map(|name| self.get(name))
     }
@@ -152,17 +152,20 @@ impl Record {
         self.get("Name").unwrap_or_default()
     }
 
-    /// As [`Self::any`], for a property that the object is of no use without.
+    /// Returns a required property, like [`Self::any`].
+    ///
+    /// # Errors
+    /// None of the properties is present.
     pub(crate) fn need(&self, names: &[&str]) -> Result<&str, Problem> {
         let message = || format!("this object has no {}", names.join(" or "));
         self.any(names)
             .ok_or_else(|| self.place.problem(message(), USE_COLLECTOR))
     }
 
-    /// The items of a property; none if it is absent.
+    /// Returns the items of a property; none if it is absent.
     ///
     /// # Errors
-    /// PowerShell has left items out.
+    /// PowerShell has truncated the list.
     pub(crate) fn list(&self, name: &str) -> Result<Vec<String>, Problem> {
         let items = match self.field(name) {
             Some(Value::Texts(items)) => items.clone(),
@@ -184,25 +187,25 @@ impl Record {
     }
 }
 
-/// The beginning of a value that did not fit its column.
+/// Returns a truncated value without its ellipsis, or `None` if the value is complete.
 pub(crate) fn cut(text: &str) -> Option<&str> {
     text.strip_suffix("...")
         .or_else(|| text.strip_suffix('\u{2026}'))
 }
 
-/// Whether a value was cut, or is the name of a type that `Export-Csv` writes for a list.
+/// Returns whether a value was truncated, or is the type name that `Export-Csv` writes for a list.
 pub(crate) fn is_lossy(text: &str) -> bool {
     cut(text).is_some() || text.starts_with("System.Collections.") || text.ends_with("[]")
 }
 
-/// Whether two names can be the same, if either may be cut.
+/// Returns whether two names may be equal, given that either may be truncated.
 pub(crate) fn may_be_same(one: &str, other: &str) -> bool {
     let (one, other) = (one.to_lowercase(), other.to_lowercase());
     let begins = |whole: &str, part: &str| cut(part).is_some_and(|it| whole.starts_with(it));
     one == other || begins(&one, &other) || begins(&other, &one)
 }
 
-/// Finds the line of byte offsets that come in ascending order.
+/// Converts ascending byte offsets into line numbers.
 pub(crate) struct Lines<'a> {
     text: &'a [u8],
     offset: usize,

@@ -1,5 +1,5 @@
-//! One spelling for the name of each property. PowerShell ignores case, and its modules differ from
-//! the documents in some names, such as LowerQuorumPriorityNodeId.
+//! Normalises the spelling of property names. PowerShell ignores case, and its modules differ from
+//! the documentation in some names, such as LowerQuorumPriorityNodeId.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

@@ -7,26 +7,26 @@ use crate::kind::Kind;
 
 macro_rules! facts {
     ($($fact:ident: $question:literal, $usual:literal, $command:literal;)+) => {
-        /// Something that can decide a verdict.
+        /// A fact about a cluster that can decide a verdict.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Fact {
             $(#[doc = $question] $fact,)+
         }
 
         impl Fact {
-            /// What it answers, as a clause: `which nodes have a vote`.
+            /// Returns the question that the fact answers, as a clause: `which nodes have a vote`.
             #[must_use]
             pub fn question(self) -> &'static str {
                 match self { $(Self::$fact => $question,)+ }
             }
 
-            /// What a lab has if it is not listed, as a sentence.
+            /// Returns the value that is assumed if the fact is not listed, as a sentence.
             #[must_use]
             pub fn usual(self) -> &'static str {
                 match self { $(Self::$fact => $usual,)+ }
             }
 
-            /// The command that lists it, or the option of the audit that tells it.
+            /// Returns the command that lists the fact, or the option of the audit that states it.
             #[must_use]
             pub fn command(self) -> &'static str {
                 match self { $(Self::$fact => $command,)+ }
@@ -121,7 +121,7 @@ facts! {
 }
 
 impl Fact {
-    /// Whether only the loss or the isolation of a site depends on it.
+    /// Returns whether the fact matters only when a site is lost or isolated.
     #[must_use]
     pub fn is_about_sites(self) -> bool {
         matches!(self, Self::WitnessSite | Self::ArraySite | Self::Sites)
@@ -131,17 +131,17 @@ impl Fact {
 /// A fact that was not listed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Unknown {
-    /// What is not known.
+    /// The fact.
     pub fact: Fact,
-    /// True if the input should have had it, or no value of it is usual. False if its command was
-    /// not run, and it is as usual unless somebody has changed it.
+    /// True if the input should have included the fact, or it has no usual value. False if its
+    /// command was not run and its usual value is a safe guess.
     pub is_doubtful: bool,
 }
 
-/// Collects what is not known, and says for which of it a model is to have the unfavourable value.
+/// Collects the unknown facts, and knows which of them get their unfavourable value.
 #[derive(Clone, Debug)]
 pub(crate) struct Unknowns {
-    /// With the objects that each is about.
+    /// The unknown facts, each with the objects that it concerns.
     pub(crate) found: BTreeMap<Unknown, BTreeSet<String>>,
     unfavourable: Vec<Unknown>,
     /// `None` for the snapshot of a lab, which lacks nothing.
@@ -157,18 +157,18 @@ impl Unknowns {
         }
     }
 
-    /// As [`Coverage::expects`].
+    /// Returns whether listings of this kind should be complete; see [`Coverage::expects`].
     pub(crate) fn expects(&self, kind: Kind) -> bool {
         self.coverage.as_ref().is_some_and(|it| it.expects(kind))
     }
 
-    /// As [`Coverage::has`].
+    /// Returns whether there is a listing of this kind; see [`Coverage::has`].
     pub(crate) fn has(&self, kind: Kind) -> bool {
         self.coverage.as_ref().is_none_or(|it| it.has(kind))
     }
 
-    /// Records an unknown of an object, or of the cluster if `about` is empty. Returns whether it
-    /// is to have its unfavourable value.
+    /// Records an unknown fact of an object, or of the cluster if `about` is empty. Returns whether
+    /// the fact gets its unfavourable value.
     pub(crate) fn add(&mut self, fact: Fact, is_doubtful: bool, about: &str) -> bool {
         if self.coverage.is_none() {
             return false;
@@ -179,7 +179,8 @@ impl Unknowns {
         self.unfavourable.contains(&unknown)
     }
 
-    /// As [`Self::add`], for a fact that a listing of this kind would have.
+    /// Records an unknown fact like [`Self::add`]. It is doubtful if listings of `kind` should be
+    /// complete.
     pub(crate) fn lacks(&mut self, fact: Fact, kind: Kind, about: &str) -> bool {
         self.add(fact, self.expects(kind), about)
     }

@@ -16,14 +16,14 @@ const MINUTE: i64 = 60_000;
 const QUARTER: i64 = 15 * MINUTE;
 /// The largest offset from UTC, in quarters of an hour.
 const QUARTERS_MAX: i64 = 56;
-/// Two rows on one happening are at most so many milliseconds apart, beside their resolution.
+/// The maximum time between two rows about the same event in milliseconds, plus their resolution.
 const SAME_HAPPENING: i64 = 5_000;
-/// The same for two rows of different kinds on one incident.
+/// The maximum time between rows of different kinds about the same incident, in milliseconds.
 const SAME_INCIDENT: i64 = 90_000;
-/// The most rows of a clock that are compared with the others.
+/// The maximum number of rows of one clock that are compared with the others.
 const SAMPLE_MAX: usize = 200;
 
-/// What the user says about times that the input leaves open.
+/// The user's settings for times that the input leaves ambiguous.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Options {
     /// Local time minus UTC, in minutes.
@@ -35,7 +35,7 @@ pub struct Options {
 /// The clocks that rows may have, in the order in which they are aligned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Clock {
-    /// UTC, or so many minutes from it.
+    /// A known offset from UTC, in minutes.
     Known(i32),
     /// A cluster log without its head.
     ProbablyUtc,
@@ -57,7 +57,7 @@ impl Clock {
     }
 }
 
-/// Returns the class of the rows that several logs have on one happening.
+/// Returns the class of a fact. Rows of one class in different logs describe the same event.
 fn class(fact: &Fact) -> Option<u8> {
     match fact.kind {
         Kind::QuorumLost => Some(0),
@@ -68,7 +68,7 @@ fn class(fact: &Fact) -> Option<u8> {
     }
 }
 
-/// The rows whose time is settled, as sorted times by class.
+/// The times of the rows that are aligned already, sorted, by class.
 #[derive(Default)]
 struct Settled([Vec<i64>; 4]);
 
@@ -104,10 +104,10 @@ impl Settled {
     }
 }
 
-/// One way to read the times of a clock.
+/// One interpretation of the times of a clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Reading {
-    /// What is subtracted, in milliseconds.
+    /// The offset from UTC that is subtracted, in milliseconds.
     offset: i64,
     is_day_first: bool,
 }

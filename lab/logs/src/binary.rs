@@ -1,4 +1,4 @@
-//! Zip archives and `.evtx` files.
+//! Reads zip archives and `.evtx` files.
 
 use std::io::{self, Read, Seek};
 
@@ -16,9 +16,9 @@ use crate::text::xml::EventBuilder;
 const FILE_HEADER: u64 = 4_096;
 /// The bytes before the XML of a record.
 const RECORD_HEADER: usize = 24;
-/// The most files that are read of one zip.
+/// The maximum number of files in a zip.
 const ENTRIES_MAX: usize = 10_000;
-/// The most bytes that one zip may unpack to.
+/// The maximum unpacked size of a zip, in bytes.
 const UNPACKED_MAX: u64 = 32 << 30;
 
 impl Reader {
@@ -113,7 +113,7 @@ fn record(nodes: &[Node], number: u64) -> Record {
     builder.finish()
 }
 
-/// The library bounds the depth of the tree.
+/// Passes the XML nodes of a record to `builder`. The library bounds the depth of the tree.
 fn visit(nodes: &[Node], builder: &mut EventBuilder) {
     for node in nodes {
         match node {

@@ -25,7 +25,7 @@ impl Time {
         (self.0 - earlier.0) as f64 / 1_000.0
     }
 
-    /// Returns the time so many seconds later.
+    /// Returns this time plus a number of seconds.
     #[must_use]
     pub fn plus(self, seconds: i64) -> Self {
         Self(self.0 + seconds * 1_000)
@@ -53,7 +53,7 @@ impl Serialize for Time {
 /// One row that was recognised. [`Kind`] says what its values mean.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fact {
-    /// What the row says.
+    /// The kind of fact that the row states.
     pub kind: Kind,
     /// Where the row's phrase or number is published.
     pub source: Source,
@@ -79,7 +79,7 @@ pub struct Fact {
     pub detail: Option<Name>,
 }
 
-/// What was read of one file.
+/// The statistics of one input file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct File {
     /// Its name; `ARCHIVE/NAME` inside a zip.
@@ -93,23 +93,23 @@ pub struct File {
     pub rows: u64,
     /// The rows that were not understood.
     pub not_understood: u64,
-    /// Those of them that have the level of an error or a warning.
+    /// The rows not understood that have the level of an error or a warning.
     pub errors_not_understood: u64,
-    /// Those of them that have no form of a log.
+    /// The rows not understood that are in no log format at all.
     pub other_text: u64,
     /// The time of its last row of a cluster log.
     #[serde(skip)]
     pub last_row: Option<Time>,
 }
 
-/// All that was read.
+/// The facts of all input files.
 #[derive(Clone, Debug, Default)]
 pub struct Logs {
     /// The facts, oldest first. Those of the same time keep the order of the input.
     pub facts: Vec<Fact>,
     /// The files, in the order in which they were read.
     pub files: Vec<File>,
-    /// How times were aligned, what is ambiguous, and what could not be read or kept.
+    /// Notes on the alignment of times, on ambiguities, and on input that was not read or kept.
     pub notes: Vec<String>,
     /// Whether the times are known to be UTC.
     pub is_utc: bool,
@@ -119,7 +119,8 @@ pub struct Logs {
     pub nodes: Vec<Name>,
     /// The type of each resource for which a row or a table gives it.
     pub types: BTreeMap<Name, Name>,
-    /// The files that are no logs, such as listings, each with its index in `files`; 32 MiB in all.
+    /// The contents of files that are not logs, such as listings, each with its index in `files`.
+    /// At most 32 MiB in total.
     pub others: Vec<(usize, Vec<u8>)>,
 }
 

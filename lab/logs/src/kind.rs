@@ -1,4 +1,4 @@
-//! The kinds of facts, each with its words for a timeline.
+//! The kinds of facts, each with its text template for a timeline.
 
 use serde::Serialize;
 
@@ -6,8 +6,9 @@ use crate::Fact;
 
 macro_rules! kinds {
     ($($name:ident: $weight:ident $($about:ident)?, $words:literal;)+) => {
-        /// What a row says. In its words `{s}` is [`Fact::subject`], `{o}` the object, `{r}` the
-        /// role and `{d}` the detail; a part in brackets is left out if its value is missing.
+        /// The kind of fact that a row states. In its template `{s}` is [`Fact::subject`], `{o}`
+        /// the object, `{r}` the role and `{d}` the detail; a part in brackets is left out if its
+        /// value is missing.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
         #[serde(rename_all = "kebab-case")]
         pub enum Kind {
@@ -124,7 +125,7 @@ kinds! {
 }
 
 impl Fact {
-    /// Returns what the row says, in this project's words.
+    /// Returns the fact as a sentence, from the template of its kind.
     #[must_use]
     pub fn words(&self) -> String {
         let value = |letter: char| match letter {

@@ -16,7 +16,7 @@ enum Encoding {
 }
 
 impl Encoding {
-    /// Goes by the byte order mark, or else by where the zero bytes of ASCII characters are.
+    /// Detects the encoding by the byte order mark, or else by the zero bytes of ASCII characters.
     fn of(start: &[u8]) -> Self {
         let zeros = |parity: usize| {
             let bytes = start.iter().take(4_096).skip(parity).step_by(2);

@@ -1,7 +1,7 @@
 //! Gives each node one name, and each resource its role.
 //!
-//! Rows call a node by its name, its number or an address. Tables, heads and rows that have two of
-//! these tie them together. A node whose name is not known is called `node 2`, or by its address.
+//! Rows refer to a node by its name, its number or an address. Tables, heads and rows that have two
+//! of these link them. A node whose name is not known is called `node 2`, or by its address.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -9,12 +9,12 @@ use std::net::IpAddr;
 use crate::store::{Input, Store};
 use crate::{Fact, Kind, Name};
 
-/// Rows about the loss of one node follow each other within so many milliseconds.
+/// The maximum gap between rows about the loss of one node, in milliseconds.
 const SAME_LOSS: i64 = 1_000;
-/// The most entries of each map.
+/// The maximum number of entries of each map.
 const ENTRIES_MAX: usize = 100_000;
 
-/// What is known of the names in the rows.
+/// The node aliases, and the roles and types of resources, that the rows have shown.
 #[derive(Debug, Default)]
 pub(crate) struct Names {
     /// From an address to a number or a name, and from a number to a name.
@@ -25,7 +25,7 @@ pub(crate) struct Names {
     pub(crate) types: BTreeMap<Name, Name>,
 }
 
-/// How well a text tells a node.
+/// The forms of a reference to a node, from the least to the most readable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     Address,
@@ -56,7 +56,7 @@ fn insert<K: Ord, V>(map: &mut BTreeMap<K, V>, key: Option<K>, value: Option<V>)
 }
 
 impl Names {
-    /// Notes that two texts mean the same node. The first claim about an alias stands.
+    /// Records that two texts refer to the same node. The first mapping of an alias is kept.
     pub(crate) fn learn_node(&mut self, one: &str, other: &str) {
         let (one, other) = (classify(one), classify(other));
         let (alias, better) = (one.min(other), one.max(other));
@@ -120,7 +120,7 @@ impl Names {
         }
     }
 
-    /// Ties the addresses, the number and the name in the rows of one file about one lost node.
+    /// Links the addresses, the number and the name in one file's rows about one lost node.
     fn learn_from_loss(&mut self, rows: &[&Fact]) {
         let lost = rows.iter().filter_map(|fact| fact.subject.as_deref());
         let lost = BTreeSet::from_iter(lost.flat_map(str::split_whitespace).map(classify));
@@ -158,7 +158,7 @@ pub(crate) fn resolve(facts: &mut [Fact], store: &mut Store) -> Vec<Name> {
     for fact in facts.iter() {
         names.learn_from(fact, &inputs[fact.file]);
     }
-    // A service that stops says so first without its name, and then with it.
+    // A stopping service logs first its node's number, and then its name.
     let stops = Vec::from_iter(facts.iter().filter(|fact| fact.kind == Kind::StopRequested));
     for [first, second] in stops.array_windows() {
         let is_same = first.file == second.file && second.at.0 - first.at.0 <= SAME_LOSS;

@@ -7,7 +7,7 @@
 /// The values of a row in the order subject, object, role, detail.
 pub(crate) type Values<'a> = [Option<&'a str>; 4];
 
-/// How many occurrences of one fixed text are tried in a row.
+/// The maximum number of occurrences of one fixed text that are tried in a row.
 const STARTS_MAX: usize = 4;
 
 /// Returns the index in [`Values`] for the letter of a placeholder.

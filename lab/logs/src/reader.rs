@@ -1,4 +1,4 @@
-//! Reads files one after the other, and joins what they say.
+//! Reads files one after the other, and merges their facts.
 
 use std::io::{self, Read, Seek};
 
@@ -8,7 +8,7 @@ use crate::{File, Logs, Options, align, lines, names};
 
 const ZIP: &[u8] = b"PK\x03\x04";
 const EVTX: &[u8] = b"ElfFile\0";
-/// The most bytes of [`Logs::others`].
+/// The maximum total size of [`Logs::others`], in bytes.
 const OTHERS_BYTES_MAX: usize = 32 << 20;
 /// The bytes that [`is_log`] looks at.
 const START: usize = 256 << 10;
@@ -100,7 +100,7 @@ impl Reader {
             .push(format!("{name} was not read: {why}."));
     }
 
-    /// Aligns the times and the names of all that was read.
+    /// Aligns the times and resolves the names of all facts, and returns the result.
     #[must_use]
     pub fn finish(self, options: Options) -> Logs {
         let mut store = self.store;
@@ -164,7 +164,7 @@ fn is_mostly_rows(file: &File) -> bool {
     file.is_whole || file.other_text * 2 < file.rows
 }
 
-/// Reads the first bytes of a file, which tell its form.
+/// Reads the first bytes of a file, which identify its format.
 fn start_of(input: &mut impl Read) -> io::Result<Vec<u8>> {
     let mut start = Vec::new();
     input.take(EVTX.len() as u64).read_to_end(&mut start)?;

@@ -1,4 +1,4 @@
-//! A row or an event, in whatever form it was printed, and the fact that it states.
+//! A log row or event in any input format, and the recognition of the fact that it states.
 
 use base::restype::ResourceKind;
 
@@ -84,7 +84,8 @@ impl Record {
         (is_type && self.form == Form::ClusterLog).then_some((kind, name))
     }
 
-    /// The number of an event outranks its text, in which other phrases may occur as advice.
+    /// Recognises the record by a key phrase. For a known event number only that event's phrases
+    /// count, because its text may contain other phrases as advice.
     fn by_phrase(&self) -> Option<(&'static Rule, Values<'_>)> {
         let is_listed = self.rules_of_number().next().is_some();
         if self.provider == Provider::Other {

@@ -1,4 +1,4 @@
-//! Keeps the facts of all files within a bound on memory, and what is known of each file.
+//! Stores the facts of all files in bounded memory, and the state of each file.
 
 use std::collections::BTreeSet;
 
@@ -7,22 +7,22 @@ use crate::record::{Form, Record};
 use crate::stamp::DateForm;
 use crate::{Fact, File, Kind, Name, Source, Time};
 
-/// The most facts that are kept. Beyond it, the oldest of those that show no trouble are dropped.
+/// The maximum number of facts. Beyond it, routine facts are dropped first, oldest first.
 pub const FACTS_MAX: usize = 500_000;
-/// The most bytes of different names and values that are kept.
+/// The maximum total size of the interned names and values, in bytes.
 const NAME_BYTES_MAX: usize = 16 << 20;
-/// What a name costs beside its letters.
+/// The memory overhead of one interned name, in bytes.
 const NAME_OVERHEAD: usize = 64;
-/// Longer values are cut.
+/// The maximum length of a value in bytes; longer ones are truncated.
 const VALUE_MAX: usize = 160;
-/// The most rows whose text is kept although they were not understood.
+/// The maximum number of unrecognised errors whose text is kept.
 const ERRORS_MAX: usize = 20_000;
 /// The tags of the rows that the cluster service writes itself, and no resource host.
 const SERVICE_TAGS: [&str; 7] = [
     "[CORE]", "[RGP]", "[NODE]", "[GUM]", "[RCM]", "[DM]", "[NM]",
 ];
 
-/// A fact with what is needed to align its time.
+/// A fact whose time is not aligned yet, with the format of its row and its date.
 #[derive(Debug)]
 pub(crate) struct Unaligned {
     pub(crate) fact: Fact,
@@ -30,7 +30,7 @@ pub(crate) struct Unaligned {
     pub(crate) date: DateForm,
 }
 
-/// A file, and what its head says of its clock.
+/// An input file, and the state of its clock and its writer.
 #[derive(Debug, Default)]
 pub(crate) struct Input {
     pub(crate) file: File,
@@ -50,7 +50,7 @@ pub(crate) struct Input {
     undated: Time,
 }
 
-/// All that has been read so far.
+/// The facts and files that have been read so far.
 #[derive(Debug, Default)]
 pub(crate) struct Store {
     pub(crate) facts: Vec<Unaligned>,
@@ -58,7 +58,7 @@ pub(crate) struct Store {
     pub(crate) names: Names,
     pub(crate) notes: Vec<String>,
     pub(crate) build: Option<u32>,
-    /// The facts that were recognised and not kept.
+    /// The number of facts that were recognised and not kept.
     pub(crate) dropped: usize,
     values: BTreeSet<Name>,
     value_bytes: usize,
@@ -81,7 +81,7 @@ impl Store {
         self.inputs.last_mut().expect("a file has been opened")
     }
 
-    /// Returns the one copy of a value; `None` once there are too many different ones.
+    /// Returns the shared copy of a value; `None` once the size limit is reached.
     pub(crate) fn intern(&mut self, value: &str) -> Option<Name> {
         let value = &value[..value.floor_char_boundary(VALUE_MAX)];
         if let Some(known) = self.values.get(value) {
@@ -134,7 +134,7 @@ impl Store {
         }
     }
 
-    /// Notes the order of dates, and lets times without a date go on after midnight.
+    /// Records the file's date order, and advances times without a date by a day after midnight.
     fn follow_clock(&mut self, record: &mut Record) {
         let (input, Some(stamp)) = (self.input(), &mut record.stamp) else {
             return;

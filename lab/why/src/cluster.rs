@@ -1,11 +1,12 @@
-//! Finds the description of the cluster among the files that are no logs.
+//! Finds the cluster's listings or lab file among the input files that are not logs.
 
 use audit::Subject;
 use import::Input;
 use logs::Logs;
 
-/// Returns the cluster if the files without rows are its listings or its lab file. These then no
-/// longer count as rows that were not understood. Otherwise a note says why they are neither.
+/// Returns the cluster that the files without log rows describe, if they are listings or a lab
+/// file. Their lines then do not count as rows that were not understood. Otherwise a note gives the
+/// reason.
 pub fn listed_cluster(logs: &mut Logs) -> Option<Subject> {
     let (indices, bytes): (Vec<usize>, Vec<Vec<u8>>) =
         std::mem::take(&mut logs.others).into_iter().unzip();

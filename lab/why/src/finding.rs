@@ -1,4 +1,4 @@
-//! What one rule concludes from one burst of rows, and the words that rules share.
+//! The conclusion of one rule about one burst of log rows, and text helpers that the rules share.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,10 +8,10 @@ use logs::{Fact, Kind, Name, Source, Time};
 
 use crate::{Cause, Certainty, Class};
 
-/// Rows of one kind belong to one burst while they are at most so many seconds apart. A node that
-/// is one vote short waits 90 s before it gives up.
+/// The maximum gap between two rows of one burst, in seconds. A node that is one vote short waits
+/// 90 s before it gives up.
 pub(crate) const BURST_GAP: i64 = 100;
-/// The most names in one sentence.
+/// The maximum number of names in one sentence.
 const NAMES_MAX: usize = 6;
 
 /// A conclusion, which is an incident unless it follows from an earlier one.
@@ -22,14 +22,14 @@ pub(crate) struct Finding<'a> {
     pub(crate) certainty: Certainty,
     /// Other causes that fit.
     pub(crate) others: Vec<Cause>,
-    /// The rows that it rests on; at least one.
+    /// The log rows that support it; at least one.
     pub(crate) facts: Vec<&'a Fact>,
-    /// When it began, which for a silent node is before its first row.
+    /// The start time. For a silent node that is before the first row.
     pub(crate) start: Time,
     pub(crate) summary: String,
     pub(crate) details: Vec<String>,
     pub(crate) checks: Vec<String>,
-    /// The faults that a lab plays for it, each with how long it lasts if the rows show that.
+    /// The faults that a replay injects, each with its duration if the rows show that.
     pub(crate) faults: Vec<(Fault, Option<Duration>)>,
 }
 
@@ -96,12 +96,12 @@ impl<'a> Finding<'a> {
 
 /// Looks up facts in a list that is in order of time.
 pub(crate) trait Facts<'a>: IntoIterator<Item = &'a Fact> + Sized {
-    /// Returns those of these kinds.
+    /// Returns the facts of these kinds.
     fn of(self, kinds: &[Kind]) -> impl Iterator<Item = &'a Fact> {
         self.into_iter().filter(|fact| kinds.contains(&fact.kind))
     }
 
-    /// Returns the first of this kind.
+    /// Returns the first fact of this kind.
     fn first_of(self, kind: Kind) -> Option<&'a Fact> {
         self.into_iter().find(|fact| fact.kind == kind)
     }

@@ -1,4 +1,5 @@
-//! Decides which findings follow from an earlier one, and makes incidents of the others.
+//! Groups findings into incidents: each finding is either a consequence of an earlier one or starts
+//! an incident.
 
 use std::collections::BTreeMap;
 
@@ -9,14 +10,14 @@ use crate::replay::Setting;
 use crate::resources::is_witness;
 use crate::{Cause, Certainty, Class, Incident, outages, timeline};
 
-/// A finding follows from another only within so many seconds of that one's last row.
+/// The maximum time between a cause's last row and its consequence, in seconds.
 const REACH: i64 = 180;
-/// The most findings that are open to consequences at one time.
+/// The maximum number of findings that are considered as causes at one time.
 const OPEN_MAX: usize = 64;
-/// The most consequences that an incident names.
+/// The maximum number of consequences that an incident lists.
 const CONSEQUENCES_MAX: usize = 6;
 
-/// A finding with those that follow from it.
+/// A finding and its consequences.
 struct Chain<'a> {
     root: Finding<'a>,
     consequences: Vec<Finding<'a>>,
@@ -33,7 +34,8 @@ fn lead(finding: &Finding<'_>) -> i64 {
         .iter()
         .any(|fact| fact.kind == Kind::HeartbeatsMissed);
     let lead = match finding.class {
-        // Events without times have no order, and a paused volume is what such a list states.
+        // Events without times have no order. In such a list, a paused volume (lead 20) is ranked
+        // before a lost node.
         Class::NodeLost if !finding.is_timed() && is_events_only => 16,
         Class::NodeLost if has_onset || finding.cause == Cause::InterfaceFailed => 25,
         Class::NodeLost => 60,
@@ -115,7 +117,7 @@ fn chains<'a>(logs: &Logs, mut findings: Vec<Finding<'a>>) -> Vec<Chain<'a>> {
     for finding in findings {
         open.retain(|index| finding.start <= chains[*index].last.plus(REACH));
         let is_cause = |index: &&usize| explains(logs, &chains[**index].root, &finding);
-        // A fault explains more than a move that was requested at the same time.
+        // Prefer a fault to a move that was requested at the same time.
         let cause = open
             .iter()
             .filter(is_cause)
@@ -138,7 +140,7 @@ fn chains<'a>(logs: &Logs, mut findings: Vec<Finding<'a>>) -> Vec<Chain<'a>> {
     chains
 }
 
-/// Lets a used-up threshold stand for a failure before it whose own cause is not known.
+/// Merges a failure of unknown cause into the exceeded failover threshold that follows it.
 fn merge_thresholds(chains: Vec<Chain<'_>>) -> Vec<Chain<'_>> {
     let mut merged: Vec<Chain<'_>> = Vec::new();
     for mut chain in chains {
@@ -156,7 +158,8 @@ fn merge_thresholds(chains: Vec<Chain<'_>>) -> Vec<Chain<'_>> {
     merged
 }
 
-/// Counts the repeats of what has had no consequences, such as missed heartbeats, in its first.
+/// Merges repeats of a finding without consequences, such as missed heartbeats, into the first, and
+/// counts them.
 fn merge_repeats(chains: Vec<Chain<'_>>) -> Vec<Chain<'_>> {
     let (mut merged, mut first): (Vec<Chain<'_>>, BTreeMap<String, usize>) = Default::default();
     for chain in chains {
@@ -200,7 +203,7 @@ impl Chain<'_> {
             || matches!(class, Class::Network | Class::Name) && self.consequences.is_empty()
     }
 
-    /// `next` is when the next incident begins.
+    /// Builds the incident. `next` is the start of the next incident.
     fn incident(&self, logs: &Logs, next: Option<Time>) -> Incident {
         let root = &self.root;
         let own = root
@@ -224,7 +227,7 @@ impl Chain<'_> {
         let end = next.map_or(end, |next| end.min(Time(next.0 - 1)));
         let (timeline, rows_omitted) = timeline::of(logs, &own, logs.between(first.plus(-5), end));
         let mut details = root.details.clone();
-        // What only says that something failed is in the outages and the timeline.
+        // Findings that only state a failure are left out: the outages and the timeline show them.
         let is_telling = |finding: &&Finding<'_>| {
             !matches!(
                 finding.class,
@@ -269,7 +272,8 @@ impl Chain<'_> {
     }
 }
 
-/// Returns the answer for rows without trouble. Missing rows prove nothing, so it is never proven.
+/// Returns the incident for logs without any finding. Missing rows prove nothing, so it is never
+/// proven.
 fn quiet(logs: &Logs) -> Option<Incident> {
     if logs.is_empty() {
         return None;

@@ -1,4 +1,4 @@
-//! Says what has happened to a cluster, from the facts in its logs.
+//! Explains what happened to a cluster, from the facts in its logs.
 //!
 //! Start at [`Report::of`]. The rules in `nodes` and `resources` each turn a burst of related rows
 //! into a finding. `incidents` then decides which findings follow from an earlier one; each that
@@ -26,6 +26,6 @@ pub use replay::{Milestone, Replay};
 pub use report::{Cause, Certainty, Class, Incident, Outage, Report, Row};
 pub use status::{STATUSES, Status};
 
-/// What to tell somebody whose input has no row of a log.
+/// The error message for input without any log row.
 pub const NOTHING_UNDERSTOOD: &str = "no row has the form of a cluster log, an event or SQL \
     Server's ERRORLOG. Get-ClusterLog -TimeSpan 60 -Destination . writes the logs of all nodes";

@@ -1,4 +1,4 @@
-//! Which roles an incident took down, and for how long.
+//! Finds the roles that an incident took down, and for how long.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,15 +8,16 @@ use crate::finding::Finding;
 use crate::resources::is_sql_server;
 use crate::{Class, Outage};
 
-/// The most rows after an incident that are searched for the return of its roles.
+/// The maximum number of rows that are searched for the return of an incident's roles.
 const SEARCH_MAX: usize = 50_000;
-/// A role that goes down later than so many seconds after the last row is not part of it.
+/// A role that goes down more than this many seconds after an incident's last row is not part of
+/// it.
 const AFTERMATH: i64 = 60;
 
-/// What a row says of a role, or of one of its resources.
+/// A state change of a role, or of one of its resources.
 enum Change<'a> {
     Down(Option<&'a Name>),
-    /// Its node was lost, so it has been down since the incident began.
+    /// The role's node was lost, so the role has been down since the incident began.
     Orphaned,
     Up(Option<&'a Name>),
 }
@@ -53,13 +54,14 @@ struct Role<'a> {
     from: Option<Time>,
     /// Its resources that are down; `None` is the role as a whole.
     down: BTreeSet<Option<&'a Name>>,
-    /// The row with which it was last back.
+    /// The row in which the role last came back.
     back: Option<&'a Fact>,
 }
 
 impl<'a> Role<'a> {
     fn apply(&mut self, change: &Change<'a>, fact: &'a Fact) {
-        // A node that comes back ends its own copy of a role that has long run elsewhere.
+        // A returning node terminates its stale copy of a role that runs elsewhere; that is no
+        // outage.
         let is_stale = self
             .back
             .is_some_and(|back| back.node.is_some() && back.node != fact.node);

@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::replay::{Replay, Setting};
 use crate::{incidents, nodes, resources};
 
-/// The most incidents of a report. Older ones are counted in a note.
+/// The maximum number of incidents in a report. Older ones are counted in a note.
 const INCIDENTS_MAX: usize = 200;
 
 macro_rules! words {
@@ -32,7 +32,7 @@ macro_rules! words {
 words! {
     /// Why an incident happened.
     Cause {
-        /// Running nodes stopped hearing each other.
+        /// Running nodes stopped receiving each other's heartbeats.
         NetworkLost = "network-lost",
         /// An adapter or its routes failed.
         InterfaceFailed = "interface-failed",
@@ -60,7 +60,7 @@ words! {
         NameAccount = "name-account",
         /// A resource did not come online.
         OnlineFailed = "online-failed",
-        /// The cluster turned a node away.
+        /// The cluster refused to let a node join.
         JoinRefused = "join-refused",
         /// A role had failed too often to be moved.
         FailoverThreshold = "failover-threshold",
@@ -84,7 +84,7 @@ words! {
 }
 
 words! {
-    /// What failed first. It is known also where the cause is not.
+    /// The component that failed first. It is known even if the cause is not.
     Class {
         /// A node fell silent or left the membership.
         NodeLost = "node-lost",
@@ -128,9 +128,9 @@ pub struct Row {
     pub time: Option<Time>,
     /// The node that wrote it.
     pub node: Option<String>,
-    /// What it says.
+    /// The kind of fact that the row states.
     pub fact: logs::Kind,
-    /// The same for people.
+    /// The fact as a sentence.
     pub text: String,
     /// The number of its event.
     pub event: Option<u16>,
@@ -153,16 +153,16 @@ pub struct Outage {
     pub seconds: Option<f64>,
 }
 
-/// Something that happened to the cluster, with all that followed from it.
+/// An incident in the cluster, with its consequences.
 #[derive(Clone, Debug, Serialize)]
 pub struct Incident {
-    /// The best reading. With the certainty `unknown` it is only the first of `possible`.
+    /// The most likely cause. With the certainty `unknown` it is only the first of `possible`.
     pub cause: Cause,
     /// How well the rows support it.
     pub certainty: Certainty,
     /// The causes that fit the rows.
     pub possible: Vec<Cause>,
-    /// What failed first.
+    /// The component that failed first.
     pub class: Class,
     /// When it began; `None` for rows without times.
     pub start: Option<Time>,
@@ -170,7 +170,7 @@ pub struct Incident {
     pub count: usize,
     /// The cause in one sentence.
     pub summary: String,
-    /// What else the rows show, and what followed.
+    /// Further observations and consequences.
     pub details: Vec<String>,
     /// The roles that were down.
     pub outages: Vec<Outage>,
@@ -178,26 +178,26 @@ pub struct Incident {
     pub checks: Vec<String>,
     /// The rows of all nodes, in order.
     pub timeline: Vec<Row>,
-    /// How many more rows there are.
+    /// The number of rows that the timeline leaves out.
     pub rows_omitted: usize,
     /// The faults that fit, each played in the simulator.
     pub replays: Vec<Replay>,
-    /// What the replays take for granted, or why there are none.
+    /// The assumptions of the replays, or the reason why there are no replays.
     pub assumptions: Vec<String>,
     #[serde(skip)]
     pub(crate) setting: Setting,
 }
 
-/// What logs say.
+/// The incidents that were found in logs.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
     /// The incidents with an outage or a fault first, each kind oldest first.
     pub incidents: Vec<Incident>,
-    /// What was read.
+    /// The files that were read.
     pub files: Vec<File>,
     /// Whether the times are UTC, and not as the input has them.
     pub is_utc: bool,
-    /// What is ambiguous in the input, and what was left out.
+    /// Notes on ambiguous input, and on input that was left out.
     pub notes: Vec<String>,
 }
 

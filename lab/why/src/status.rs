@@ -1,4 +1,5 @@
-//! The status codes of event 5120, and the error numbers of logs that no lab produces.
+//! The meanings of the status codes of event 5120, and of error numbers that occur only in real
+//! logs.
 
 /// A status with which I/O to a shared volume is paused.
 #[derive(Clone, Copy, Debug)]
@@ -7,7 +8,7 @@ pub struct Status {
     pub code: u32,
     /// Its symbol.
     pub name: &'static str,
-    /// What has happened, as a noun.
+    /// The meaning, as a noun phrase.
     pub meaning: &'static str,
     /// What to check.
     pub check: &'static str,

@@ -1,11 +1,11 @@
-//! A report for the terminal, and the words that its page shares.
+//! Formats a report for the terminal, and provides the texts that the HTML page shares.
 
 use std::fmt::{self, Display, Formatter};
 
 use crate::finding::span;
 use crate::{Certainty, Incident, Milestone, Outage, Replay, Report, Row};
 
-/// The most outages that the text lists of one incident; JSON has all.
+/// The maximum number of outages that the text lists for one incident; JSON has all.
 const OUTAGES_MAX: usize = 12;
 
 /// Replaces the control characters in text from a log, which a terminal would obey.

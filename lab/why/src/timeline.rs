@@ -1,4 +1,4 @@
-//! The rows of one incident from all nodes, without repeats.
+//! Builds the timeline of one incident from the rows of all nodes, without repeats.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,11 +7,11 @@ use logs::{Fact, Kind, Logs, Time};
 use crate::Row;
 use crate::resources::{fails_while_online, is_sql_server};
 
-/// The most rows of a timeline.
+/// The maximum number of rows in a timeline.
 const ROWS_MAX: usize = 60;
-/// The most rows around an incident that are looked at.
+/// The maximum number of rows that are examined for a timeline.
 const CANDIDATES_MAX: usize = 20_000;
-/// A node logs one happening in several rows and logs within so many seconds.
+/// Equal facts of one node within this many seconds are repeats of one event.
 const REPEAT: i64 = 2;
 
 /// Returns whether a row that no finding rests on still helps a reader.
@@ -37,7 +37,7 @@ pub(crate) fn of(logs: &Logs, own: &[&Fact], around: &[Fact]) -> (Vec<Row>, usiz
         .take(CANDIDATES_MAX)
         .filter(|fact| is_of_interest(fact));
     let mut facts = Vec::from_iter(own.iter().copied().take(CANDIDATES_MAX).chain(others));
-    // The addresses follow the order of `logs.facts`.
+    // Sorting by address restores the order of `logs.facts`.
     facts.sort_by_key(|fact| std::ptr::from_ref(*fact));
     let mut seen: BTreeMap<_, Time> = BTreeMap::new();
     facts.retain(|fact| {

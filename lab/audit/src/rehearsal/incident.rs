@@ -1,16 +1,16 @@
-//! What logs say of an incident, as far as a lab can play it.
+//! An incident from real logs, reduced to a fault that a lab can inject.
 
 use std::fmt;
 use std::time::Duration;
 
 use import::some_of;
 
-/// What may have happened. Nodes have the names of the real cluster.
+/// A fault that may have caused an incident. Nodes have the names of the real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// These nodes lose power.
     PowerOff(Vec<String>),
-    /// These nodes stand still.
+    /// These nodes pause, as a frozen virtual machine does.
     Freeze(Vec<String>),
     /// These nodes cannot reach the others.
     Partition(Vec<String>),
@@ -22,13 +22,13 @@ pub enum Fault {
     KillService(Vec<String>),
     /// The witness cannot be reached.
     Witness,
-    /// Something happens to a resource: the named one, or else the first that it can happen to.
+    /// A fault of a resource: the named one, or else the first of a suitable type.
     Resource(Option<String>, ResourceFault),
     /// An administrator moves a role: the named one, or else the first.
     Move(Option<String>),
 }
 
-/// What happens to a resource.
+/// A fault of a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResourceFault {
     /// It stops working until it is restarted.
@@ -41,7 +41,7 @@ pub enum ResourceFault {
     DiskOffline,
     /// The reservation of its disk is taken by another node.
     ReservationTaken,
-    /// Nothing of SQL Server runs.
+    /// The whole SQL Server process stalls.
     SqlStalls,
     /// SQL Server sends no health reports.
     SqlUnresponsive,
@@ -54,7 +54,7 @@ pub enum ResourceFault {
 /// An incident to play.
 #[derive(Clone, Debug)]
 pub struct Incident {
-    /// What happens.
+    /// The fault.
     pub fault: Fault,
     /// How long the fault lasts; `None` if it stays.
     pub lasts: Option<Duration>,
@@ -63,7 +63,7 @@ pub struct Incident {
 }
 
 impl Fault {
-    /// Returns the nodes that it happens to; none for a fault of a resource or the witness.
+    /// Returns the affected nodes; none for a fault of a resource or the witness.
     #[must_use]
     pub fn nodes(&self) -> &[String] {
         match self {

@@ -15,13 +15,13 @@ use crate::trial::{self, Outcome, Step};
 
 pub use incident::{Fault, Incident, ResourceFault};
 
-/// By how much timeouts are multiplied, until a pause is survived.
+/// The factors by which timeouts are multiplied, in order, until a pause causes no failover.
 const FACTORS: [u64; 4] = [2, 3, 4, 6];
 
 /// A change with which the simulated incident does less harm.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Prevention {
-    /// What the change does, and what it costs.
+    /// A description of the change's effect and cost.
     pub text: String,
     /// The commands that make it; empty if none does.
     pub powershell: String,

@@ -1,4 +1,4 @@
-//! An incident as steps of a lab file.
+//! Translates an incident into steps of a lab file.
 
 use std::time::Duration;
 
@@ -163,7 +163,7 @@ impl<'a> Scene<'a> {
         })))
     }
 
-    /// Returns whether the lab's `name` is that of the real cluster.
+    /// Returns whether the lab's `name` stands for the name `real` in the real cluster.
     fn is(&self, name: &str, real: &str) -> bool {
         self.subject.name(name).eq_ignore_ascii_case(real)
     }

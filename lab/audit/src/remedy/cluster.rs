@@ -72,8 +72,8 @@ impl Search<'_> {
         self.witness_outside(cause)
     }
 
-    /// Microsoft advises no votes for a recovery site: a site that runs no role, and whose replicas
-    /// of availability groups take over only by hand. Fewer than three votes then need a witness.
+    /// Removes the votes of a recovery site, as Microsoft advises: a site that runs no role, and
+    /// whose replicas fail over only manually. Adds a witness if fewer than three votes remain.
     pub(super) fn take_votes_from_recovery_site(&self) -> Option<Remedy> {
         let replicas = || {
             self.listed
@@ -195,7 +195,8 @@ impl Search<'_> {
         self.set_on_cluster(("DynamicQuorum", 0, 1), "dynamic quorum is off")
     }
 
-    /// The import has made classes of the affinity rules that keep roles apart.
+    /// Stops enforcing anti-affinity. That includes affinity rules, which the import has turned
+    /// into classes.
     pub(super) fn relax_anti_affinity(&self) -> Option<Remedy> {
         let mut remedy = self.set_on_cluster(
             ("ClusterEnforcedAntiaffinity", 1, 0),
@@ -207,7 +208,7 @@ impl Search<'_> {
                 Value::Texts(classes) => Some(classes),
                 _ => None,
             });
-        // Labs lack the cmdlets for rules, so none of them can be verified.
+        // Labs lack the cmdlets for affinity rules, so a fix with them cannot be verified.
         if classes.flatten().any(|it| it.starts_with(RULE)) {
             remedy.cause = "affinity rules keep roles on different nodes".to_owned();
             remedy.fix.clear();

@@ -18,15 +18,16 @@ use crate::subject::Subject;
 
 pub(crate) use timers::Timer;
 
-/// The cause that the model Disk Only is.
+/// The cause text for the quorum model Disk Only.
 pub(crate) const DISK_ONLY: &str = "quorum rests on the disk alone";
 
 /// A change, and the weakness that it removes.
 #[derive(Clone, Debug)]
 pub(crate) struct Remedy {
-    /// The weakness, for people.
+    /// The weakness, as a clause for the report.
     pub(crate) cause: String,
-    /// None if no command makes the change, or the listing does not show that one can.
+    /// The commands. Empty if no command makes the change, or the listing does not show that one
+    /// would work.
     pub(crate) fix: Vec<Command>,
     /// What to change, as a sentence; empty if the commands say it.
     pub(crate) change: String,
@@ -38,14 +39,14 @@ pub(crate) struct Remedy {
 }
 
 impl Remedy {
-    /// Adds what a person has to change where no command does it.
+    /// Adds a sentence on what to change, for a remedy without commands.
     fn saying(self, change: impl Into<String>) -> Self {
         let change = change.into();
         Self { change, ..self }
     }
 }
 
-/// What a remedy changes that its overlay cannot say.
+/// An effect of a remedy that its lab file overlay cannot express.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Effect {
     None,
@@ -81,7 +82,7 @@ pub(crate) struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    /// `None` if the cluster has no quorum.
+    /// Creates the search; returns `None` if the cluster has no quorum.
     pub(crate) fn of((subject, baseline): (&'a Subject, &'a Baseline)) -> Option<Self> {
         let snapshot = baseline.snapshot.as_ref()?;
         let listed = subject.model().map_or(snapshot, |it| &it.listed);
@@ -93,7 +94,7 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Those that apply to the cluster, repairs before changes of its design.
+    /// Returns the remedies that apply to the cluster, repairs before changes of its design.
     pub(crate) fn all(&self) -> Vec<Remedy> {
         let repairs = [
             self.start_nodes(),
@@ -147,7 +148,7 @@ impl<'a> Search<'a> {
         )
     }
 
-    /// The real names of nodes, networks or groups as a list of PowerShell strings.
+    /// Returns the real names of nodes, networks or groups as a list of PowerShell strings.
     fn strings<'n>(&self, names: impl IntoIterator<Item = &'n String>) -> String {
         let strings = names.into_iter().map(|it| string(self.subject.name(it)));
         strings.collect::<Vec<_>>().join(", ")
@@ -176,7 +177,8 @@ fn string(text: &str) -> String {
     }
 }
 
-/// The steps follow the cluster's own, and the cluster gets time to act on them.
+/// Builds a remedy. Its steps run after the lab's own, followed by three minutes for the cluster to
+/// act.
 pub(crate) fn remedy(
     cause: &str,
     lines: impl IntoIterator<Item = String>,

@@ -8,7 +8,7 @@ use import::{SERVERS, kind_of, some_of};
 
 use super::{Change, Remedy, Search, for_roles, string};
 
-/// What keeps a node from taking over, the easiest to change first.
+/// The reason why a node cannot take over automatically, the easiest to change first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Obstacle {
     NotSynchronized,
@@ -16,7 +16,8 @@ enum Obstacle {
     Manual,
     /// As `Manual`, where the listing does not name the replicas.
     Unlisted,
-    /// It commits asynchronously at another site, which is a choice that only its owner can revise.
+    /// The replica commits asynchronously at another site. That is a design choice, so no command
+    /// is offered.
     Remote,
     NoReplica,
 }
@@ -57,7 +58,7 @@ const NO_PARTNER: &str = "no other replica fails over automatically";
 
 /// A node that could become the automatic partner of a group.
 struct Partner<'a> {
-    /// As it was listed.
+    /// The availability group as it was listed.
     group: &'a ResourceInfo,
     primary: &'a String,
     node: &'a String,
@@ -198,7 +199,8 @@ impl<'a> Search<'a> {
         format!(r"SQLSERVER:\SQL\{server}{instance}\AvailabilityGroups\{name}")
     }
 
-    /// A group survives the loss of a replica if it requires one secondary less than it has.
+    /// Lowers the number of required secondaries to one less than a group has, so that it survives
+    /// the loss of a replica.
     pub(super) fn require_fewer_secondaries(&self) -> Option<Remedy> {
         let mut keys = String::new();
         let change = |group: &'a ResourceInfo| {
@@ -235,7 +237,7 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Returns what SQL Server calls the replica on a node.
+/// Returns SQL Server's name for the replica on a node.
 fn server<'a>(group: &'a ResourceInfo, node: &'a String) -> &'a str {
     let at = group
         .replicas
@@ -252,7 +254,7 @@ fn replica<'a>(group: &'a ResourceInfo, node: &String) -> Option<&'a ReplicaInfo
     group.replicas.iter().flatten().find(|it| it.node == *node)
 }
 
-/// The entry of a lab file that makes both replicas automatic.
+/// Returns the lab file entry that makes both replicas synchronous and automatic.
 fn keys(partner: &Partner<'_>) -> String {
     let [primary, node] = [partner.primary, partner.node]
         .map(|it| format!("{it}: {{ commit: synchronous, failover: automatic }}"));

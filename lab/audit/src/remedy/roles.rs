@@ -14,7 +14,7 @@ use crate::trial::list;
 type Resources<'a> = (&'a String, Vec<&'a ResourceInfo>);
 
 impl<'a> Search<'a> {
-    /// The resources of each running role.
+    /// Returns the resources of each running role.
     pub(super) fn by_role(
         &self,
         snapshot: &'a Snapshot,
@@ -33,8 +33,8 @@ impl<'a> Search<'a> {
         all
     }
 
-    /// The roles as they were listed whose owners are restricted. SQL Server sets the owners of an
-    /// availability group itself.
+    /// Returns the listed roles with restricted possible owners. Availability groups are left out,
+    /// because SQL Server sets their owners.
     fn restricted(&self) -> impl Iterator<Item = Resources<'a>> {
         let count = self.snapshot.nodes.len();
         self.by_role(self.listed)
@@ -46,7 +46,8 @@ impl<'a> Search<'a> {
             })
     }
 
-    /// The nodes that the listing shows SQL Server on; all if the role has none, or none is shown.
+    /// Returns the nodes that have the role's SQL Server installed; all nodes if the role has none,
+    /// or the listing does not show that.
     fn capable(&self, own: &[&ResourceInfo]) -> Vec<&'a String> {
         let servers = own.iter().filter(|it| {
             it.resource_type.starts_with("SQL Server") && !it.possible_owners.is_empty()
@@ -63,7 +64,7 @@ impl<'a> Search<'a> {
             .collect()
     }
 
-    /// Makes these nodes possible owners of all resources of a role.
+    /// Returns the steps that make these nodes possible owners of all resources of a role.
     fn own(own: &[&ResourceInfo], nodes: &[&String]) -> Vec<String> {
         let step = |it: &&ResourceInfo| {
             let missing: Vec<&String> = nodes
@@ -120,7 +121,8 @@ impl<'a> Search<'a> {
         )
     }
 
-    /// Only the setup of SQL Server can add a node.
+    /// Advises to install SQL Server on more nodes. Only its setup can do that, so there is no
+    /// command.
     pub(super) fn install_elsewhere(&self) -> Option<Remedy> {
         let (played, all) = (self.by_role(self.snapshot), self.capable(&[]));
         let change = |(role, own): Resources<'a>| {
@@ -218,7 +220,7 @@ impl<'a> Search<'a> {
         )
     }
 
-    /// As often as by default.
+    /// Resets a FailoverThreshold of 0 to its default, the number of nodes minus one.
     pub(super) fn allow_failovers(&self) -> Option<Remedy> {
         let usual = self.snapshot.nodes.len().saturating_sub(1) as u64;
         self.set_on_groups(
@@ -252,7 +254,8 @@ impl<'a> Search<'a> {
     }
 }
 
-/// For a role whose software the listing does not show on the new owners.
+/// Returns a comment for the fix if the listing does not show that the new owners have the role's
+/// software.
 fn caveat(own: &[&ResourceInfo]) -> &'static str {
     let is_software = |it: &&&ResourceInfo| {
         it.resource_type.starts_with("Generic ") || it.resource_type == "SQL Server"

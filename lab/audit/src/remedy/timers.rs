@@ -1,4 +1,4 @@
-//! Longer timeouts, with which a cluster sits out a pause instead of failing over.
+//! Remedies that raise timeouts, so that a pause does not cause a failover.
 
 use admin::Value;
 use admin::snapshot::ResourceInfo;
@@ -9,7 +9,7 @@ use super::{Remedy, Search, path, remedy, string};
 /// The largest threshold of heartbeats that Windows accepts.
 const THRESHOLD_MAX: u64 = 120;
 
-/// A timeout that ends a pause with a failover.
+/// A timeout whose expiry causes a failover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Timer {
     Heartbeats,
@@ -23,13 +23,14 @@ pub(crate) struct Longer {
     pub(crate) remedy: Remedy,
     /// The property with its new value.
     pub(crate) setting: String,
-    /// What it costs.
+    /// The drawback of the change, as a clause.
     pub(crate) price: String,
 }
 
 impl Search<'_> {
     /// Returns the remedies that multiply these timeouts by `factor`; `None` if the cluster lacks
-    /// one of them. The heartbeats follow a lease that would outlast them, as Microsoft requires.
+    /// one of them. The heartbeat threshold is raised too if half the lease would exceed it, as
+    /// Microsoft requires.
     pub(crate) fn longer(&self, timers: &[Timer], factor: u64) -> Option<Vec<Longer>> {
         let lease = self
             .with_parameter("LeaseTimeout")
@@ -80,7 +81,8 @@ impl Search<'_> {
         })
     }
 
-    /// SQL Server's resources give up after `1 / share` of the parameter `name`.
+    /// Multiplies the parameter `name` of SQL Server's resources by `factor`. They time out after
+    /// `1 / share` of its value.
     fn longer_parameter(&self, name: &str, factor: u64, share: u64) -> Option<Longer> {
         let old = self.with_parameter(name).map(|(_, value)| value).min()?;
         let new = old * factor;

@@ -21,24 +21,24 @@ use steps::Variant;
 pub(crate) use steps::{Step, list, witness_fault};
 pub(crate) use timeline::{Event, Timeline};
 
-/// How exactly outages are measured.
+/// The resolution with which outages are measured.
 const RESOLUTION: Duration = Duration::from_millis(100);
 /// How long a failure takes to show once it can be detected: the interval of IsAlive and the wait
 /// of a guest for its storage are a minute each.
 const LATENCY: Duration = Duration::from_secs(130);
-/// How long a role gets to come back, beside the time for which a lost node keeps its machines.
+/// The time that a role gets to come back, in addition to the isolation period of a lost node.
 const RECOVERY_MAX: Duration = Duration::from_secs(600);
 /// How long before the end a role has to be up, and the cluster must have had quorum.
 const STABLE: Duration = Duration::from_secs(60);
 
-/// What a failure did to a role.
+/// The downtime of one role.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Downtime {
     pub(crate) total: Duration,
     pub(crate) stays_down: bool,
 }
 
-/// What a failure did.
+/// The outcome of a failure.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Outcome {
     /// No node has quorum in the end.
@@ -56,7 +56,7 @@ pub(crate) struct Outcome {
     pub(crate) has_lost_pool: bool,
     pub(crate) timeline: Timeline,
     pub(crate) variant: usize,
-    /// What has to be so for this outcome, if other variants end better.
+    /// The condition under which this outcome occurs, if other variants end better.
     pub(crate) condition: Option<&'static str>,
 }
 
@@ -68,7 +68,7 @@ impl Outcome {
             .map(|it| *it.0)
     }
 
-    /// Whether a verdict that counts the failure cannot be a pass.
+    /// Returns whether this outcome prevents a pass, provided that its failure counts.
     pub(crate) fn is_bad(&self) -> bool {
         self.damage() != Self::default().damage()
     }
@@ -87,7 +87,7 @@ fn longest(overlaps: Vec<Overlap>) -> Option<Overlap> {
     overlaps.into_iter().max_by_key(|it| it.took.duration())
 }
 
-/// The worst outcome of all variants of a failure.
+/// Plays all variants of a failure, and returns the worst outcome.
 pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, Error> {
     let (mut worst, mut best) = (None::<Outcome>, None);
     let rank = |it: &Outcome| {
@@ -119,7 +119,7 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
     Ok(worst)
 }
 
-/// Plays these steps; returns what they did, and the cluster afterwards.
+/// Plays these steps; returns their outcome, and the simulation afterwards.
 pub(crate) fn of_steps(baseline: &Baseline, steps: &[Step]) -> Result<(Outcome, Session), Error> {
     let mut trial = Trial::new(baseline);
     Ok((trial.play(None, steps)?, trial.session))
@@ -133,12 +133,12 @@ fn variants(baseline: &Baseline, failure: &Failure) -> Vec<Variant> {
     )
 }
 
-/// How long after its last step a failure is assessed.
+/// Returns how long a failure is observed after its last step.
 fn horizon(baseline: &Baseline) -> Duration {
     baseline.detection + baseline.isolation + RECOVERY_MAX
 }
 
-/// A lab file that plays a variant, and then expects all to be well.
+/// Returns a lab file that plays a variant, and then expects quorum and all roles to run.
 pub(crate) fn lab_file(
     baseline: &Baseline,
     failure: &Failure,
@@ -161,8 +161,8 @@ pub(crate) fn lab_file(
     )
 }
 
-/// Returns a lab file that plays `steps`, and then expects all to be well and no role to be on the
-/// `drained` nodes.
+/// Returns a lab file that plays `steps`, and then expects quorum and all roles to run, none of
+/// them on the `drained` node.
 pub(crate) fn lab_of_steps(
     baseline: &Baseline,
     about: &str,
@@ -213,7 +213,7 @@ pub(crate) fn lab_of_steps(
     .text)
 }
 
-/// One run.
+/// One simulation run of a failure.
 struct Trial<'a> {
     baseline: &'a Baseline,
     session: Session,
@@ -225,7 +225,7 @@ struct Trial<'a> {
     /// When a role or the set of members last changed.
     changed_at: Timestamp,
     members: NodeSet,
-    /// When there last was a member, if there is none now.
+    /// The time at which quorum was lost, if it has not returned.
     quorum_lost_at: Option<Timestamp>,
     outcome: Outcome,
 }
@@ -257,7 +257,7 @@ impl<'a> Trial<'a> {
             .map_err(Error::Lab)?;
         self.changed_at = self.now();
         let end = self.now() + horizon(self.baseline);
-        // A cluster in which all is well, and has been for a while, stays so.
+        // Stop early once quorum and all roles have been stable for a while.
         while self.now() < end && (!self.is_well() || self.now() < self.quiet_at()) {
             self.advance(if self.is_well() {
                 self.quiet_at().min(end)
@@ -284,7 +284,7 @@ impl<'a> Trial<'a> {
             }
             Step::Do(text) => {
                 let action = self.session.parse_action(text)?;
-                // After a first failure there may be nobody to ask.
+                // After a first failure there may be no member left to take the command.
                 if let Ok(underway) = self.session.act(&action) {
                     let requests = underway.requests().iter();
                     requests.for_each(|it| self.await_answer(*it));
@@ -309,7 +309,7 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// Runs to the next change and a little beyond, so that one look sees many changes.
+    /// Runs until the next change and slightly longer, so that one poll covers many changes.
     fn advance(&mut self, limit: Timestamp) {
         if self.session.run_to_change(limit) == Stop::Changed {
             let until = limit.min(self.now() + RESOLUTION);

@@ -1,4 +1,4 @@
-//! A failure as steps of a lab file, in each variant that may end differently.
+//! Translates a failure into steps of a lab file, in each variant that may end differently.
 
 use std::time::Duration;
 
@@ -12,10 +12,10 @@ use crate::failure::FailureKind::{
 };
 use crate::failure::{Failure, FailureKind, Part, Timing};
 
-/// By how much a race is begun later in its other variants. Owners check their disk every 3 s and
-/// send heartbeats every second.
+/// The delays of the further variants of a race. Owners check their disk every 3 s and send
+/// heartbeats every second.
 const OFFSETS: [Duration; 2] = [Duration::from_millis(1_300), Duration::from_millis(2_600)];
-/// How long a drain has gone on when something fails during it.
+/// The time from the start of a drain to a failure during it.
 const INTO_DRAIN: Duration = Duration::from_millis(100);
 /// How long all nodes are without power before a cold start.
 const WITHOUT_POWER: Duration = Duration::from_secs(30);
@@ -41,7 +41,7 @@ impl Step {
 /// One way in which a failure may happen.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Variant {
-    /// What has to be so for it, for people.
+    /// The condition under which this variant occurs, for the report.
     pub(super) condition: Option<&'static str>,
     pub(super) steps: Vec<Step>,
 }
@@ -52,7 +52,8 @@ struct Scene<'a> {
     snapshot: &'a Snapshot,
 }
 
-/// The first variant is the failure as it is. `rest` is how long the cluster takes to get over one.
+/// Returns the variants of a failure, the plain one first. `rest` is the time that the cluster
+/// needs to recover from a failure.
 pub(super) fn variants(baseline: &Baseline, failure: &Failure, rest: Duration) -> Vec<Variant> {
     let Some(snapshot) = &baseline.snapshot else {
         return Vec::new();
@@ -143,7 +144,7 @@ impl Scene<'_> {
         vec![Step::Fault(fault)]
     }
 
-    /// The faults of the witness share and the array, if they are on nodes that are lost.
+    /// Returns the faults of the witness share and the array, if they are on nodes that are lost.
     fn taken_along(&self, part: &Part) -> Vec<Step> {
         let is_lost = |it: &Location| it.is_among(&part.nodes, part.kind == Site);
         let arrays = self
@@ -156,7 +157,8 @@ impl Scene<'_> {
         arrays.chain(witness).collect()
     }
 
-    /// The side of a split that has not the witness share or the array loses its way to them.
+    /// Returns the faults that cut one side of a split off from a witness share or array on the
+    /// other side.
     fn cut_off(&self, part: &Part, [inside, outside]: [&String; 2]) -> Vec<Step> {
         let far_from = |it: &Location| match it {
             Location::Outside => None,
@@ -174,8 +176,9 @@ impl Scene<'_> {
         paths.chain(witness).map(Step::Fault).collect()
     }
 
-    /// Without a witness, dynamic quorum takes the vote of a random one of an even number of nodes.
-    /// These steps choose a node on either side of the failure instead.
+    /// Returns setup steps that give the deciding vote to either side of the failure. Without a
+    /// witness, dynamic quorum would choose at random which of an even number of nodes loses its
+    /// vote.
     fn ties(&self, failure: &Failure) -> Vec<Vec<Step>> {
         let is = |name, number| {
             self.snapshot.cluster.properties.get(name) == Some(&Value::Number(number))

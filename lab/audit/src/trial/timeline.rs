@@ -1,11 +1,11 @@
-//! What happens to roles and members in one trial, in order.
+//! Records the changes of roles and members in one trial, in order.
 
 use std::time::Duration;
 
 use base::{GroupId, NodeId, NodeSet};
 use import::some_of;
 
-/// Most events of a trial. A role that keeps failing would add them to its end.
+/// The maximum number of events. A role that keeps failing would add events until the trial ends.
 const EVENTS_MAX: usize = 4_000;
 
 /// One change.

@@ -1,4 +1,4 @@
-//! The files of an audit: its report, and the lab files of its findings.
+//! Writes the report of an audit and the lab files of its findings.
 
 use std::fs::{self, OpenOptions};
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::Context;
 use audit::Report;
 
-/// Fails early if there is no room: an audit may take long.
+/// Checks that the output paths are writable, before an audit that may take long.
 pub(super) fn prepare(page: Option<&Path>, folder: Option<&Path>) -> anyhow::Result<()> {
     if let Some(path) = page {
         let opened = OpenOptions::new().append(true).create(true).open(path);
@@ -30,7 +30,7 @@ pub(super) fn report(folder: &Path, report: &Report) -> anyhow::Result<()> {
     for (number, finding) in (1..).zip(&report.findings) {
         fs::write(folder.join(lab_name(number)), &finding.lab)?;
     }
-    // Those of an earlier audit would pass for findings of this one.
+    // Remove the lab files of an earlier audit, which could be mistaken for findings of this one.
     let mut earlier = (report.findings.len() + 1..)
         .map(|it| folder.join(lab_name(it)))
         .take_while(|it| it.is_file());

@@ -9,7 +9,7 @@ use crate::cluster_name::ClusterName;
 use crate::import::{Inputs, Refusal};
 use crate::output;
 
-/// Connects to the nodes of a cluster; returns the sessions, and the name that it should have.
+/// Connects to the nodes of a cluster. Returns the sessions, and the cluster's expected name.
 pub(crate) fn connect(
     name: &ClusterName,
 ) -> anyhow::Result<Result<(Reader, Option<String>), Refusal>> {

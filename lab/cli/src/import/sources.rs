@@ -1,4 +1,4 @@
-//! Where the listings of a real cluster come from: files, folders, standard input, or its nodes.
+//! Reads the listings of a real cluster from files, folders, standard input, or its nodes.
 
 use std::fs::{self, File};
 use std::io::{IsTerminal, Read, stdin};
@@ -12,7 +12,7 @@ use super::collect::collect;
 use crate::cluster_name::{ClusterFlags, ClusterName};
 use crate::output;
 
-/// The endings of the files of a folder that are read.
+/// The file extensions that are read in a folder.
 const ENDINGS: [&str; 4] = ["xml", "json", "csv", "txt"];
 
 #[derive(Debug, Args)]
@@ -26,7 +26,7 @@ pub(crate) struct Sources {
     cluster: ClusterFlags,
 }
 
-/// Why input gives no cluster; `None` if that was said already.
+/// The reason why the input is refused; `None` if it has been printed already.
 #[derive(Debug)]
 pub(crate) struct Refusal(Option<String>);
 
@@ -35,7 +35,7 @@ impl Refusal {
         Self(Some(why))
     }
 
-    /// The mistakes of a subject file, which were printed with their places.
+    /// The refusal of a subject file whose errors have been printed already.
     pub(crate) const BAD_SUBJECT_FILE: Self = Self(None);
 
     pub(crate) fn why(&self) -> &str {
@@ -54,11 +54,11 @@ impl From<Problem> for Refusal {
     }
 }
 
-/// What was read.
+/// The files that were read.
 #[derive(Debug)]
 pub(crate) struct Inputs {
     pub(crate) files: Vec<Input>,
-    /// The subject file, and the name that it says the cluster has.
+    /// The path of the subject file, and the cluster name that it expects.
     pub(crate) expected: Option<(PathBuf, String)>,
 }
 
@@ -110,8 +110,8 @@ impl Sources {
     }
 }
 
-/// A file itself, or those in a folder. Where some are named after cluster commands, as in a
-/// package of Get-SddcDiagnosticInfo, the hundreds of others are left alone.
+/// Returns `path` if it is a file, or else the files in that folder. If some are named after
+/// cluster cmdlets, as in a package of Get-SddcDiagnosticInfo, only those are returned.
 fn files_of(path: &Path) -> std::io::Result<Vec<PathBuf>> {
     if !path.is_dir() {
         return Ok(vec![path.to_owned()]);

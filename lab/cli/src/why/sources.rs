@@ -1,4 +1,4 @@
-//! Where logs come from: files, folders, standard input, or the nodes of a real cluster.
+//! Reads logs from files, folders, standard input, or the nodes of a real cluster.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead, Cursor, IsTerminal, Read, Seek, SeekFrom, stdin};
@@ -13,17 +13,18 @@ use crate::import::{Refusal, collect};
 use crate::output;
 use crate::progress::with_progress;
 
-/// The endings of the files in a folder that are read. So are those without one, and `ERRORLOG.1`.
+/// The file extensions that are read in a folder. Files without one, and `ERRORLOG.1`, are read
+/// too.
 const ENDINGS: [&str; 9] = [
     "log", "txt", "csv", "tsv", "xml", "json", "evtx", "zip", "yaml",
 ];
-/// The most files that are read of the folders.
+/// The maximum number of files in a folder and its subfolders.
 const FILES_MAX: usize = 10_000;
-/// The largest zip that is taken from a pipe or from a node.
+/// The maximum size of a zip from a pipe or from a node.
 const ZIP_BYTES_MAX: usize = 128 << 20;
 
 impl Why {
-    /// Reads all that the arguments name.
+    /// Reads all logs that the arguments name.
     pub(super) fn read(&self, reader: &mut Reader) -> anyhow::Result<Result<(), Refusal>> {
         // A scheduled task has no console, and no input either.
         let has_no_input =
@@ -95,7 +96,7 @@ fn read_path(path: &Path, reader: &mut Reader, progress: Progress<'_>) -> io::Re
         .into_iter()
         .partition(|it| may_be_log(it));
     for log in logs {
-        // One locked file of a package is no reason to say nothing.
+        // A locked file must not prevent reading the others.
         if let Err(why) = read_file(&log, reader, progress) {
             reader.skip(&log.display().to_string(), &why.to_string());
         }
@@ -161,7 +162,7 @@ fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// A file that reports each further 16 MiB that have been read of it.
+/// A file that reports progress after every 16 MiB read.
 struct Watched<F> {
     file: File,
     bytes: u64,

@@ -1,4 +1,4 @@
-//! Subnets, and the addresses that are given out in them.
+//! Subnets, and the allocation of addresses in them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 
 use admin::snapshot::NetworkInfo;
 
-/// An IPv4 subnet with room for machines.
+/// An IPv4 subnet with a prefix of 8 to 30 bits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Subnet {
     first: u32,
@@ -14,7 +14,7 @@ pub(crate) struct Subnet {
 }
 
 impl Subnet {
-    /// From any address in it.
+    /// Returns the subnet that contains `address`.
     pub(super) fn new(address: &str, bits: u32) -> Option<Self> {
         let address = u32::from(address.parse::<Ipv4Addr>().ok()?);
         (8..=30).contains(&bits).then(|| Self {
@@ -27,7 +27,7 @@ impl Subnet {
         Self::new(&network.address, network.prefix_length?)
     }
 
-    /// Subnets for networks that have none listed, large enough for any cluster.
+    /// Returns subnets for networks whose own is not listed. Each is large enough for any cluster.
     pub(super) fn made_up() -> impl Iterator<Item = Self> {
         let firsts = (0..=u8::MAX).rev().map(|it| Ipv4Addr::new(10, it, 0, 0));
         let firsts = firsts.chain((16..32).chain(0..16).map(|it| Ipv4Addr::new(172, it, 0, 0)));
@@ -49,7 +49,7 @@ impl Subnet {
         self.first <= other.last() && other.first <= self.last()
     }
 
-    /// The address in this text, if a machine in the subnet can have it.
+    /// Parses an address; returns `None` unless it is a host address of this subnet.
     pub(crate) fn host(self, text: &str) -> Option<u32> {
         let address = u32::from(text.parse::<Ipv4Addr>().ok()?);
         (self.first + 1..self.last())
@@ -64,13 +64,13 @@ impl fmt::Display for Subnet {
     }
 }
 
-/// The addresses that are in use.
+/// Allocates addresses, each only once.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Addresses {
     taken: BTreeSet<u32>,
-    /// Listed ones, which are not given to anybody else.
+    /// The addresses in the listings, which are reserved for their owners.
     listed: BTreeSet<u32>,
-    /// Below which free ones are looked for next.
+    /// For each subnet, the address below which the search for a free one continues.
     cursors: BTreeMap<Subnet, u32>,
 }
 
@@ -80,7 +80,7 @@ impl Addresses {
             .extend(listed.parse::<Ipv4Addr>().map(u32::from));
     }
 
-    /// The listed address if it is in the subnet and free; else one from the end of the subnet.
+    /// Allocates the listed address if it is in the subnet and free, or else the highest free one.
     pub(super) fn take(&mut self, subnet: Subnet, listed: &str) -> String {
         if subnet.host(listed).is_some_and(|it| self.taken.insert(it)) {
             return listed.to_owned();

@@ -1,5 +1,5 @@
-//! Finds the facts that a listing lacks, and gives those that are asked for their worst value.
-//! Memory, files and locations are found where they are modelled.
+//! Finds the facts that the listings lack, and sets the requested ones to their worst value. Gaps
+//! in memory, files and locations are found in the modules that model those.
 
 use std::collections::BTreeSet;
 
@@ -33,7 +33,7 @@ impl Model {
         for group in groups.iter_mut().filter(runs) {
             let own = positions.get(&group.name).map_or(&[][..], Vec::as_slice);
             if own.is_empty() {
-                // An empty role is rarer than a table that has lost its end.
+                // A role without resources is less likely than a truncated table of resources.
                 let is_doubtful = !self.unknowns.expects(Kind::Resource);
                 self.cannot_play(Fact::Resources, is_doubtful, &group.name);
             }
@@ -44,12 +44,14 @@ impl Model {
         self.snapshot.groups = groups;
     }
 
-    /// Records an unknown whose unfavourable value no lab can have. It takes a role down.
+    /// Records an unknown whose unfavourable value cannot be simulated, but is known to take a role
+    /// down.
     pub(super) fn cannot_play(&mut self, fact: Fact, is_doubtful: bool, about: &str) {
         self.is_known_to_fail |= self.unknowns.add(fact, is_doubtful, about);
     }
 
-    /// Gives a setting that is not listed, or not readable, its `worst` value if that is asked for.
+    /// Records a setting that is missing or unreadable as unknown, and sets it to `worst` on
+    /// request.
     fn find_unknown_setting(
         &mut self,
         (fact, is_expected, about): (Fact, bool, &str),
@@ -70,7 +72,8 @@ impl Model {
         }
     }
 
-    /// At worst one node has the only vote.
+    /// Records unknown node weights and an unknown quorum model. In the worst case only one node
+    /// has a vote.
     fn find_unknown_votes(&mut self) {
         let mut nodes = std::mem::take(&mut self.snapshot.nodes);
         let votes = |it: &Properties| {
@@ -104,7 +107,7 @@ impl Model {
             .properties
             .get("QuorumType")
             .map(Value::to_string);
-        // Without a listed type a disk may be the model Disk Only.
+        // If the quorum type is not listed, a witness disk may mean the model Disk Only.
         let is_known = model
             .as_ref()
             .is_some_and(|it| it.contains("Majority") || it.parse::<u8>().is_ok())
@@ -118,7 +121,7 @@ impl Model {
     fn find_unknown_topology(&mut self) {
         let snapshot = &self.snapshot;
         let subnets = snapshot.networks.iter().filter(|it| role(it) == 3).count();
-        // Such a role stays down if the other nodes are only in another subnet.
+        // A role without an address in every subnet stays down on the nodes of the other subnets.
         let lacks_address = self.resources_by_group().values().any(|own| {
             let addresses = own
                 .iter()
@@ -178,7 +181,8 @@ impl Model {
             .for_each(|(fact, name)| self.cannot_play(*fact, is_doubtful, name));
     }
 
-    /// Returns whether anti-affinity may be enforced between roles.
+    /// Records unknown cluster settings. Returns whether anti-affinity may be enforced between
+    /// roles.
     fn find_unknown_cluster_settings(&mut self, has_several_roles: bool) -> bool {
         let mut properties = std::mem::take(&mut self.snapshot.cluster.properties);
         let unknown = (
@@ -204,7 +208,8 @@ impl Model {
         is_enforced && has_several_roles
     }
 
-    /// At worst a role can run only where it does.
+    /// Records unknown possible owners and replica states. In the worst case a role can run only on
+    /// its current owner.
     fn find_unknown_owners(&mut self, group: &GroupInfo, own: &[usize]) {
         for at in own {
             let resource = &mut self.snapshot.resources[*at];
@@ -224,7 +229,7 @@ impl Model {
             let (unknowns, name) = (&mut self.unknowns, &group.name);
             let mut stays = match () {
                 () if !resource.possible_owners.is_empty() => false,
-                // SQL Server makes the owners of an availability group follow its replicas.
+                // SQL Server sets the possible owners of an availability group from its replicas.
                 () if is_replicated => !has_modes && unknowns.add(Fact::Replicas, true, name),
                 () if resource.shared_volume => {
                     unknowns.lacks(Fact::VolumeOwners, Kind::VolumeOwners, &resource.name)
@@ -278,7 +283,8 @@ impl Model {
         }
     }
 
-    /// Where nodes are in different subnets, a role needs an address in each, and any one must do.
+    /// Records unknown addresses and dependencies. With nodes in several subnets, a role needs an
+    /// address in each, and its name must depend on any one of them.
     fn find_unknown_addresses(&mut self, group: &GroupInfo, own: &[usize]) {
         let resources = || own.iter().map(|at| &self.snapshot.resources[*at]);
         let addresses = || resources().filter(|it| kind_of(it) == ResourceKind::IpAddress);

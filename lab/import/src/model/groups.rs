@@ -1,4 +1,4 @@
-//! Groups, their states and their owners as a lab can have them.
+//! Adapts groups, their states and their owners to what a lab can reproduce.
 
 use std::collections::BTreeSet;
 
@@ -9,11 +9,12 @@ use file::model::core::{CLUSTER_NAME, CORE_GROUP, cluster_address, cluster_disk}
 
 use super::{Model, is_address, is_program, kind_of};
 
-/// The type of what stands for the resources of a group that has none listed.
+/// The type of the placeholder resource for a group whose resources are not listed.
 const UNLISTED: &str = "Unlisted Resources";
 
 impl Model {
-    /// A lab's core group has its name, its addresses and its witness, under their English names.
+    /// Reduces the core group to the cluster's name, addresses and witness, under their English
+    /// names.
     pub(super) fn adapt_core_group(&mut self) {
         let witness = self.snapshot.witness().cloned();
         let listed: Vec<ResourceInfo> = self
@@ -44,7 +45,8 @@ impl Model {
         self.replace_core_group(listed.first().map(|it| it.group.as_str()));
         let properties = &mut self.snapshot.cluster.properties;
         properties.remove("QuorumResource");
-        // Without a witness Windows lists 0, and a lab the vote that one would have.
+        // Without a witness, Windows lists a weight of 0, while a lab lists the weight that a
+        // witness would get.
         if core
             .iter()
             .all(|it| is_address(it) || kind_of(it) == ResourceKind::NetworkName)
@@ -57,7 +59,7 @@ impl Model {
         self.snapshot.resources.splice(0..0, core);
     }
 
-    /// Available Storage goes, with its disks: nothing runs there.
+    /// Renames the core group, and removes Available Storage with its unused disks.
     fn replace_core_group(&mut self, name: Option<&str>) {
         let (groups, resources) = (&mut self.snapshot.groups, &mut self.snapshot.resources);
         for group in groups.extract_if(.., |it| it.core && Some(it.name.as_str()) != name) {
@@ -106,7 +108,7 @@ impl Model {
                 _ => self.keep(group, own.is_empty()),
             }
         }
-        // Without a listed core group its address has none.
+        // The core group's address has no state if that group was not listed.
         self.snapshot
             .resources
             .iter_mut()
@@ -121,7 +123,8 @@ impl Model {
         self.snapshot.groups.push(group);
     }
 
-    /// Online or offline; only the witness stays failed, since a role would fail over again.
+    /// Sets a resource to online or offline. Only the witness may stay failed; a failed role would
+    /// fail over again in the lab.
     fn adapt_state(&mut self, at: usize, group: &GroupInfo) {
         let is_witness = group.core
             && self
@@ -157,7 +160,8 @@ impl Model {
         }
     }
 
-    /// By its resources. Partly online is settled once it is known which addresses can be online.
+    /// Derives a group's state from its resources. `adapt_owners` later decides whether it is only
+    /// partly online, once it is known which addresses can be online.
     fn state_of(&mut self, group: &GroupInfo, own: &[usize]) -> GroupState {
         self.turn_off_with_machine(group, own);
         let all = &mut self.snapshot.resources;
@@ -195,8 +199,8 @@ impl Model {
         }
     }
 
-    /// Windows lists a virtual machine that is turned off as an offline group whose configuration
-    /// and disks stay online.
+    /// Sets all resources offline in the role of a virtual machine that is turned off. Windows
+    /// lists such a role as offline, while its configuration and disks stay online.
     fn turn_off_with_machine(&mut self, group: &GroupInfo, own: &[usize]) {
         let all = &mut self.snapshot.resources;
         let is_off = |at: &usize| {
@@ -240,7 +244,8 @@ impl Model {
         self.snapshot.groups = groups;
     }
 
-    /// Whether a resource is offline for another reason than that it belongs to another subnet.
+    /// Returns whether a resource is offline, unless it is an address of a subnet that the owner is
+    /// not in.
     pub(crate) fn is_kept_offline(&self, resource: &ResourceInfo, owner: Option<&str>) -> bool {
         let network = resource
             .private
@@ -255,7 +260,7 @@ impl Model {
         resource.state == ResourceState::Offline && !is_elsewhere()
     }
 
-    /// The nodes that may own every resource of a group (reference section 3.1).
+    /// Returns the nodes that may own every resource of a group (reference section 3.1).
     fn possible_owners(&mut self, group: &GroupInfo, own: &[usize]) -> Vec<String> {
         let lists = own
             .iter()

@@ -1,4 +1,4 @@
-//! Where the witness share and the array are, and so which losses take them along.
+//! Finds where the witness share and the array are, which decides the failures that affect them.
 
 use admin::snapshot::server_of;
 use admin::{ResourceState, Value};
@@ -7,26 +7,26 @@ use super::{Model, Subnet, kind_of};
 use crate::kind::Kind;
 use crate::unknown::Fact;
 
-/// Where a witness or an array is.
+/// The location of a witness or an array.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Location {
-    /// Where no loss of a node or site reaches it.
+    /// Outside the cluster: the loss of a node or site does not affect it.
     #[default]
     Outside,
     /// On this node.
     Node(String),
-    /// In a role of the cluster, which is on this node.
+    /// In a role of the cluster, which runs on this node.
     Role(String),
     /// At the site of these nodes.
     Site(Vec<String>),
-    /// On whichever node is lost: the worst that an unknown server can be.
+    /// On every node that fails: the worst case for an unknown server.
     AnyNode,
-    /// At whichever site is lost: the worst that an unknown site can be.
+    /// At every site that fails: the worst case for an unknown site.
     AnySite,
 }
 
 impl Location {
-    /// Of the node or role that [`admin::Snapshot::own_server`] has found.
+    /// Returns the location of a node or role that [`admin::Snapshot::own_server`] has found.
     #[must_use]
     pub fn of_server((name, node): (&str, Option<&str>)) -> Self {
         match node {
@@ -36,7 +36,7 @@ impl Location {
         }
     }
 
-    /// The node that it is on, if that is known.
+    /// Returns the node at this location, if that is known.
     #[must_use]
     pub fn node(&self) -> Option<&String> {
         match self {
@@ -45,7 +45,8 @@ impl Location {
         }
     }
 
-    /// Whether it is lost with these nodes, which are a whole site if `is_site`.
+    /// Returns whether this location fails together with `nodes`, which are a whole site if
+    /// `is_site`.
     #[must_use]
     pub fn is_among(&self, nodes: &[String], is_site: bool) -> bool {
         match self {
@@ -59,7 +60,7 @@ impl Location {
 }
 
 impl Model {
-    /// While all still has its real name.
+    /// Locates the witness and the array. Must run before objects are renamed.
     pub(super) fn locate(&mut self) {
         self.witness = self.locate_witness();
         let mut disks = self
@@ -112,7 +113,8 @@ impl Model {
         }
     }
 
-    /// Whether it is an address that a node may have without that being listed.
+    /// Returns whether `server` is an address that may belong to a node whose addresses are not
+    /// listed.
     fn may_be_node(&self, server: &str) -> bool {
         let is_address = |it: &str| it.parse::<std::net::Ipv4Addr>().is_ok();
         let mut networks = self.snapshot.networks.iter();
@@ -136,7 +138,7 @@ impl Model {
             })
     }
 
-    /// The nodes in the subnet of an address, if they are not all.
+    /// Returns the nodes in the subnet of an address; `None` if that is none or all of the nodes.
     fn neighbours(&self, address: &str) -> Option<Vec<String>> {
         let mut networks = self.snapshot.networks.iter();
         let network =

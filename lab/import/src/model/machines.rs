@@ -1,4 +1,4 @@
-//! Virtual machines: where their files are, and whether other hosts have memory for them.
+//! Models where the files of virtual machines are, and whether other hosts have memory for them.
 
 use std::collections::BTreeMap;
 
@@ -11,14 +11,14 @@ use crate::kind::Kind;
 use crate::snapshot::machines::{ASSIGNED, CAPACITY, FILES, FREE, STARTUP};
 use crate::unknown::Fact;
 
-/// Where a file is.
+/// The kind of storage that a virtual machine's file is on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Storage {
-    /// On a shared volume, which is at this position among the resources if it is known which.
+    /// A shared volume, with its position among the resources if that is known.
     Volume(Option<usize>),
-    /// On a disk of the role, or on a file server.
+    /// A disk of the role, or a file server.
     Shared,
-    /// Only the owner has it.
+    /// A local disk of the owner.
     Local,
     Unknown,
 }
@@ -139,19 +139,20 @@ impl Model {
             {
                 Storage::Volume(None)
             }
-            // The node that has the share may be another than the owner.
+            // A share on a node may be on another node than the owner.
             Some(server) if is_on_node(server) => Storage::Unknown,
             Some("?" | ".") if !has_disk => Storage::Unknown,
             Some(_) => Storage::Shared,
             None if !is_on_drive || crate::record::is_lossy(path) => Storage::Unknown,
-            // No clustered disk has the letter of the system.
+            // Drive C: is never a clustered disk.
             None if has_disk && !folder(path).starts_with("c:") => Storage::Shared,
             None => Storage::Local,
         }
     }
 
-    /// A machine gets what it needs to start, and a host what is free now beside its machines. At
-    /// worst nothing is free on a host, and a machine is larger than all that is free anywhere.
+    /// Sets the memory of each virtual machine to its startup size, and that of each host to its
+    /// free memory plus that of its machines. In the worst case for unknown sizes, a host has no
+    /// free memory, and a machine fits on no other host.
     fn size_memory(&mut self, running: &[(usize, &String)]) {
         let size =
             |of: &Properties, names: [&str; 2]| names.iter().find_map(|it| of.get(*it)?.number());

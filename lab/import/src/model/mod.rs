@@ -1,5 +1,5 @@
-//! From the snapshot of a real cluster to one that a lab can have. Whatever is changed or left out
-//! on the way leaves a note.
+//! Reduces the snapshot of a real cluster to one that a lab can reproduce. Each change or omission
+//! is recorded as a note.
 
 mod addresses;
 mod gaps;
@@ -27,46 +27,49 @@ use crate::unknown::{Unknown, Unknowns};
 pub(crate) use addresses::Subnet;
 pub use location::Location;
 
-/// A real cluster as a lab has it.
+/// A real cluster, reduced to what a lab can reproduce.
 #[derive(Clone, Debug)]
 pub struct Model {
-    /// All that the lab reproduces, under the lab's names.
+    /// The objects that the lab reproduces, under the lab's names.
     pub snapshot: Snapshot,
-    /// What was assumed, and what was left out.
+    /// Notes on assumptions and omissions.
     pub notes: Notes,
     /// The cluster as it was listed, under the lab's names.
     pub listed: Snapshot,
-    /// Where the witness share is.
+    /// The location of the witness share.
     pub witness: Location,
-    /// Where the disks are that are not in a pool.
+    /// The location of the array, which has all disks that are not in a pool.
     pub array: Location,
-    /// For each virtual machine with a file that only its owner has, by role: that file.
+    /// The roles of virtual machines that have a file on a local disk, each with the path of that
+    /// file.
     pub local_files: BTreeMap<String, String>,
-    /// Whether an unfavourable value takes a role down that no lab can have.
+    /// Whether an assumed unfavourable value takes a role down, but cannot be simulated.
     pub is_known_to_fail: bool,
-    /// What the cluster calls the objects that the lab has to call otherwise, by the lab's name; a
-    /// resource by `group/resource`.
+    /// The real names of renamed objects, by their names in the lab. The key of a resource is
+    /// `group/resource`.
     real_names: BTreeMap<String, String>,
     unknowns: Unknowns,
-    /// MiB that a node has for virtual machines, and that a machine (`group/resource`) needs.
+    /// The MiB that each node has for virtual machines, and that each machine (`group/resource`)
+    /// needs.
     pub(crate) memory: BTreeMap<String, u64>,
     pub(crate) generation: Generation,
     pub(crate) is_disk_only: bool,
     /// The networks that a router joins.
     pub(crate) routed: Vec<String>,
-    /// Where the witness share or cloud account is: network and address.
+    /// The network and the address of the witness share or cloud account.
     pub(crate) endpoint: Option<(String, String)>,
     addresses: addresses::Addresses,
 }
 
 impl Model {
-    /// `generation` overrides the listed release.
+    /// Builds the model of a listed cluster. `generation` overrides the listed release.
     #[must_use]
     pub fn of(listed: &Listed, generation: Option<Generation>) -> Self {
         Self::assuming(listed, generation, &[])
     }
 
-    /// As [`Self::of`], with the worst value that each of these unknowns can have.
+    /// Builds the model like [`Self::of`], with the worst value for each of the `unfavourable`
+    /// unknowns.
     #[must_use]
     pub fn assuming(
         listed: &Listed,
@@ -134,26 +137,26 @@ impl Model {
         }
     }
 
-    /// What was not listed, with the objects that it is about.
+    /// Returns the facts that were not listed, each with the objects that it concerns.
     #[must_use]
     pub fn unknowns(&self) -> &BTreeMap<Unknown, BTreeSet<String>> {
         &self.unknowns.found
     }
 
-    /// What the real cluster calls a resource of the lab.
+    /// Returns the name that a resource of the lab has in the real cluster.
     #[must_use]
     pub fn real_resource<'a>(&'a self, resource: &'a ResourceInfo) -> &'a str {
         let path = format!("{}/{}", resource.group, resource.name);
         self.real_names.get(&path).unwrap_or(&resource.name)
     }
 
-    /// What the real cluster calls a node, network, site or group of the lab.
+    /// Returns the name that a node, network, site or group of the lab has in the real cluster.
     #[must_use]
     pub fn real_name<'a>(&'a self, name: &'a str) -> &'a str {
         self.real_names.get(name).map_or(name, String::as_str)
     }
 
-    /// The nodes that are up or paused.
+    /// Returns the nodes that are up or paused.
     pub(crate) fn members(&self) -> impl Iterator<Item = &NodeInfo> + Clone {
         self.snapshot.nodes.iter().filter(|it| it.state.is_member())
     }
@@ -164,7 +167,7 @@ impl Model {
             .is_some_and(|it| it.state == ResourceState::Online)
     }
 
-    /// The resources of each group, by its name.
+    /// Returns the resources of each group, by the group's name.
     pub(crate) fn resources_by_group(&self) -> BTreeMap<&str, Vec<&ResourceInfo>> {
         let mut all = BTreeMap::<_, Vec<_>>::new();
         self.snapshot
@@ -174,7 +177,7 @@ impl Model {
         all
     }
 
-    /// The positions of those resources, to change them.
+    /// Returns the positions of each group's resources in the snapshot, by the group's name.
     fn positions_by_group(&self) -> BTreeMap<String, Vec<usize>> {
         let mut all = BTreeMap::<_, Vec<_>>::new();
         let resources = self.snapshot.resources.iter().enumerate();
@@ -183,7 +186,7 @@ impl Model {
     }
 }
 
-/// The type of a resource; [`ResourceKind::Registered`] if labs do not have it.
+/// Returns the type of a resource; [`ResourceKind::Registered`] if labs do not have it.
 #[must_use]
 pub fn kind_of(resource: &ResourceInfo) -> ResourceKind {
     ResourceKind::from_label(&resource.resource_type).unwrap_or(ResourceKind::Registered)
@@ -196,7 +199,7 @@ pub(crate) fn is_address(resource: &ResourceInfo) -> bool {
     )
 }
 
-/// Whether it is of a type that roles exist for, such as SQL Server or a virtual machine.
+/// Returns whether a resource is the workload of its role, such as SQL Server or a virtual machine.
 fn is_program(resource: &ResourceInfo) -> bool {
     let kind = kind_of(resource);
     kind != ResourceKind::Registered

@@ -1,4 +1,4 @@
-//! Names for the lab: those of the cluster wherever lab files allow them.
+//! Chooses the names of objects in the lab. Real names are kept where lab files allow them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,9 +8,9 @@ use file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 use super::{Location, Model};
 use crate::notes::NoteKind;
 
-/// Longest name that is made here, in characters, with room for a number.
+/// The maximum length of a generated name in characters, which leaves room for a number.
 const NAME_MAX: usize = 56;
-/// Longest name that clients see (NetBIOS).
+/// The maximum length of a NetBIOS name.
 const CLIENT_NAME_MAX: usize = 15;
 const RENAMED: &str = "names that lab files do not allow";
 
@@ -34,7 +34,7 @@ impl Names {
         }
     }
 
-    /// A name that nothing else has, as near to the real one as can be.
+    /// Returns an unused name that is as close to `real` as possible.
     pub(super) fn give(&mut self, real: &str) -> String {
         let stem: String = (self.fit)(real);
         let numbered = |number: usize| {
@@ -45,7 +45,7 @@ impl Names {
         };
         let is_free =
             |it: &String| !file::is_selector(it) && !self.taken.contains(&it.to_lowercase());
-        // Counting on from those that are taken keeps thousands of equal names from costing much.
+        // Starting after the names already given keeps this fast with thousands of equal names.
         let others = (self.taken.len().min(1) + self.given.len().max(1)..).map(numbered);
         let name = std::iter::once(stem.clone())
             .chain(others)
@@ -58,7 +58,7 @@ impl Names {
         name
     }
 
-    /// Changes a reference to something that was given a name.
+    /// Updates a reference to an object that has been renamed.
     pub(super) fn follow(&self, reference: &mut String) {
         if let Some(name) = self.given.get(reference) {
             reference.clone_from(name);
@@ -66,7 +66,8 @@ impl Names {
     }
 }
 
-/// For machines, networks, sites and disks: letters, digits and dashes, beginning with a letter.
+/// Returns a valid name for a machine, network, site or disk: a letter, then letters, digits and
+/// dashes.
 pub(super) fn plain(real: &str) -> String {
     if file::is_name(real) {
         return real.to_owned();
@@ -83,7 +84,7 @@ pub(super) fn plain(real: &str) -> String {
     start.chars().chain(name.chars()).take(NAME_MAX).collect()
 }
 
-/// For groups, resources and their types.
+/// Returns a valid name for a group, a resource or a resource type.
 pub(super) fn object(real: &str) -> String {
     if file::is_object_name(real) && !file::is_selector(real) {
         return real.to_owned();
@@ -99,7 +100,7 @@ pub(super) fn object(real: &str) -> String {
     format!("{}_", name.trim())
 }
 
-/// For names that clients see.
+/// Returns a valid NetBIOS name.
 pub(super) fn short(real: &str) -> String {
     let name: String = plain(real)
         .replace('_', "-")
@@ -109,7 +110,7 @@ pub(super) fn short(real: &str) -> String {
     name.trim_end_matches('-').to_owned()
 }
 
-/// For nodes, which may be listed with their domain.
+/// Returns a valid name for a node, which may be listed with its domain.
 fn host(real: &str) -> String {
     let label = real.split('.').next().unwrap_or(real);
     let name = Some(plain(label)).filter(|it| it.len() <= CLIENT_NAME_MAX);

@@ -1,4 +1,4 @@
-//! Keeps the properties that a lab acts on, and names all others.
+//! Keeps the properties that have an effect in a lab, and lists all others in notes.
 
 use admin::snapshot::ResourceInfo;
 use admin::{Properties, Value};
@@ -11,7 +11,7 @@ use super::{Model, kind_of};
 use crate::notes::Notes;
 use crate::record::{NEVER_EMPTY, is_lossy};
 
-/// Properties that say which object it is, or that were read into other fields.
+/// Properties that identify an object, or that have been read into other fields.
 pub(crate) const READ: [&str; 28] = [
     "Address",
     "AddressMask",
@@ -42,7 +42,7 @@ pub(crate) const READ: [&str; 28] = [
     "MajorVersion",
     "MinorVersion",
 ];
-/// Properties that cannot be set, but that a faithful lab comes to have.
+/// Read-only properties whose listed value the lab has to reach by itself.
 pub(crate) const FOLLOWING: [&str; 2] = ["DynamicWeight", "WitnessDynamicWeight"];
 
 pub(crate) const GROUP: Object = Object::Group { group: GroupId(0) };
@@ -56,7 +56,7 @@ pub(crate) const NODE: Object = Object::Node {
     node: NodeId::FIRST,
 };
 
-/// The value of a property that nobody has set.
+/// Returns the default value of a property.
 pub(crate) fn default_of(property: &Property, generation: Generation) -> Value {
     match (property.unset, property.form) {
         (Unset::Dword(number), _) => Value::Number(number.into()),
@@ -67,7 +67,7 @@ pub(crate) fn default_of(property: &Property, generation: Generation) -> Value {
     }
 }
 
-/// A listed value in the form of its property, if the property can have it.
+/// Converts a listed value to its property's type; `None` if the property does not accept it.
 fn fitted(property: &Property, value: &Value) -> Option<Value> {
     let is_plain =
         |text: &str| !is_lossy(text) && !text.contains("${") && !text.contains(char::is_control);
@@ -94,7 +94,7 @@ fn is_unreadable(property: Option<&Property>, value: &Value) -> bool {
     is_number && value.number().is_none() && !value.to_string().is_empty()
 }
 
-/// Sorts the properties of objects.
+/// Removes the properties that a lab cannot have, and adds a note for each.
 struct Sieve<'a> {
     notes: &'a mut Notes,
     generation: Generation,
@@ -191,7 +191,7 @@ impl Model {
                 .collect();
         }
         for network in &mut snapshot.networks {
-            // A metric that the cluster has chosen follows from the role.
+            // An automatic metric follows from the network's role.
             if network.properties.remove("AutoMetric") != Some(Value::Number(0))
                 && network.properties.remove("Metric").is_some()
             {
@@ -206,7 +206,7 @@ impl Model {
             );
         }
         for group in &mut snapshot.groups {
-            // Clusters list the default, "as the cluster", as either number.
+            // Clusters list the default, "use the cluster's setting", as either of two numbers.
             group
                 .properties
                 .retain(|name, it| name != "ResiliencyPeriod" || *it != Value::Number(NONE.into()));
@@ -227,7 +227,8 @@ impl Model {
     }
 }
 
-/// Labs refuse a RetryPeriodOnFailure below RestartPeriod, which the documentation forbids.
+/// Raises RetryPeriodOnFailure to RestartPeriod. The documentation forbids a lower value, and labs
+/// refuse it.
 fn drop_early_retry(resource: &mut ResourceInfo, sieve: &mut Sieve<'_>) {
     const RETRY: &str = "RetryPeriodOnFailure";
     let number = |name| {

@@ -1,4 +1,4 @@
-//! The replicas of availability groups as a lab can have them.
+//! Adapts the replicas of availability groups to what a lab can reproduce.
 
 use admin::snapshot::{GroupInfo, ReplicaInfo};
 use admin::{ReplicaRole, ReplicaState};
@@ -6,8 +6,9 @@ use admin::{ReplicaRole, ReplicaState};
 use super::Model;
 
 impl Model {
-    /// SQL Server makes the primary and its automatic partners the possible and preferred owners,
-    /// and so does the lab. Returns no possible owners for that reason.
+    /// Adapts the replicas of one availability group. Returns an empty list of possible owners,
+    /// because the lab derives them from the primary and its automatic partners, as SQL Server
+    /// does.
     pub(super) fn adapt_replicas(
         &mut self,
         at: usize,
@@ -49,7 +50,7 @@ impl Model {
                 );
                 replica.automatic = false;
             }
-            // It does not count among the required secondaries.
+            // A replica that is behind does not count among the required secondaries.
             replica.synchronous &= !(is_behind && required > 0);
         }
         let synchronous = replicas.iter().skip(1).filter(|it| it.synchronous).count();
@@ -65,8 +66,8 @@ impl Model {
         Vec::new()
     }
 
-    /// Notes a replica whose instance may own a node that has another replica of the group. SQL
-    /// Server cannot run both there, and a lab would not try.
+    /// Adds a note if a replica's failover cluster instance may move to a node that has another
+    /// replica of the group. SQL Server cannot run both there, and the lab does not model that.
     fn check_instances(&mut self, at: usize) {
         let group = &self.snapshot.resources[at];
         let replicas = || group.replicas.iter().flatten();

@@ -1,4 +1,5 @@
-//! Resources as a lab can have them: types, dependencies, addresses and the names that clients see.
+//! Adapts the types, dependencies, addresses and network names of resources to what a lab can
+//! reproduce.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +13,7 @@ use super::topology::role;
 use super::{Model, Subnet, is_address, kind_of};
 use crate::notes::NoteKind;
 
-/// A type that takes part in failovers in a way that no model here has.
+/// A resource type that affects failovers in a way that labs do not model.
 const UNJUDGED: &str = "Storage Replica";
 
 impl Model {
@@ -48,7 +49,7 @@ impl Model {
         self.snapshot.cluster.name = names.give(&real);
     }
 
-    /// Where none are listed, a resource depends on what its type usually does.
+    /// Gives a resource the usual dependencies of its type, if none are listed.
     fn adapt_dependencies(&mut self, at: usize, own: &[usize]) {
         let all = &mut self.snapshot.resources;
         if all[at].properties.remove("DependencyExpression").is_some() || all[at].core {
@@ -69,7 +70,8 @@ impl Model {
         all[at].depends = depends;
     }
 
-    /// A resource that a lab cannot have as its type becomes a plain model of a registered one.
+    /// Replaces a resource that a lab cannot have with its real type by one of a registered type,
+    /// which only starts, stops and fails over.
     fn adapt_type(&mut self, at: usize, own: &[usize]) {
         let (kind, all) = (
             kind_of(&self.snapshot.resources[at]),
@@ -110,8 +112,8 @@ impl Model {
         (resource.disk, resource.replicas) = (None, None);
     }
 
-    /// A lab's virtual machine includes its configuration, and runs on without the cluster service.
-    /// So it depends on disks only, also on those of the resources that it depended on.
+    /// Makes a virtual machine depend on disks only, including the disks of its providers. In a lab
+    /// the machine includes its configuration, and keeps running without the cluster service.
     fn free_machine(&mut self, at: usize, own: &[usize]) {
         let all = &mut self.snapshot.resources;
         if !kind_of(&all[at]).is_machine() {
@@ -210,7 +212,8 @@ impl Model {
         vec![("Address", address), ("Network", name)]
     }
 
-    /// By its address, or its Network; else one of the owner's if it is online, and another if not.
+    /// Returns the network of an address resource, by its address or its Network property. Without
+    /// either, an online address is on a network of its owner, and an offline one on another.
     fn network_of(
         &self,
         resource: &ResourceInfo,
@@ -266,7 +269,7 @@ fn client_name(resource: &ResourceInfo) -> Option<String> {
     listed.map(Value::to_string).filter(|it| !it.is_empty())
 }
 
-/// Whether a lab file takes a resource of this kind in a role, with these providers.
+/// Returns whether a lab file accepts a resource of this kind with these providers in a role.
 fn can_be(kind: ResourceKind, providers: &[ResourceKind]) -> bool {
     let has = |kinds: &[ResourceKind]| kinds.iter().any(|it| providers.contains(it));
     match kind {
@@ -283,7 +286,7 @@ fn usual_dependencies(
     siblings: &[&ResourceInfo],
     has_or: bool,
 ) -> Vec<Vec<String>> {
-    // What is online cannot depend on what is not.
+    // An online resource cannot depend on one that is not online.
     let works = |it: &ResourceInfo| {
         resource.state != ResourceState::Online || it.state == ResourceState::Online
     };

@@ -1,4 +1,4 @@
-//! Disks and pools as a lab can have them.
+//! Adapts disks and storage pools to what a lab can reproduce.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,8 @@ use super::names::{Names, plain};
 use crate::snapshot::storage::ARRAY;
 
 impl Model {
-    /// Notes pools that are not online. Before 2016 a pool is on shared disks, which labs have as
-    /// an array.
+    /// Adds a note for each pool that is not online. Before 2016 a pool is on shared disks, which
+    /// become an array in the lab.
     pub(super) fn check_pools(&mut self) {
         let resources = &mut self.snapshot.resources;
         for pool in resources
@@ -51,7 +51,8 @@ impl Model {
         }
     }
 
-    /// A pool is an array in a lab, and no resource.
+    /// Removes the pool resources, because a pool is an array in a lab, and adapts the virtual
+    /// disks.
     pub(super) fn adapt_pools(&mut self) {
         let is_whole = self.members().count() == self.snapshot.nodes.len();
         let snapshot = &mut self.snapshot;

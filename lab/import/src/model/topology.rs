@@ -1,4 +1,4 @@
-//! Nodes, votes, sites and networks as a lab can have them.
+//! Adapts nodes, votes, sites and networks to what a lab can reproduce.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::notes::NoteKind;
 
 const LOWER_PRIORITY: &str = "LowerQuorumPriorityNodeID";
 
-/// The Role of a network: 0 none, 1 the cluster, 3 clients too.
+/// Returns the Role of a network: 0 for none, 1 for the cluster only, 3 for cluster and clients.
 pub(super) fn role(network: &NetworkInfo) -> u64 {
     network
         .properties
@@ -40,7 +40,8 @@ impl Model {
         self.adapt_fault_domains();
     }
 
-    /// Dynamic quorum takes a vote from a random node; the lab names the one that it was.
+    /// Sets LowerQuorumPriorityNodeID to the node that has lost its vote. Dynamic quorum chooses
+    /// that node at random, and the lab has to choose the same one.
     fn adapt_votes(&mut self) {
         let number = |it: &Properties, name| it.get(name).and_then(Value::number);
         let listed =
@@ -76,7 +77,7 @@ impl Model {
         );
     }
 
-    /// Keeps sites, their racks, and the nodes in either.
+    /// Keeps sites, their racks, and the nodes in either; drops all other fault domains.
     fn adapt_fault_domains(&mut self) {
         let listed = with_site(std::mem::take(&mut self.snapshot.fault_domains));
         let mut kept = BTreeMap::new();
@@ -158,7 +159,7 @@ impl Model {
         }
     }
 
-    /// Its own, or that of an address resource in it.
+    /// Returns the subnet that is listed for a network, or else for an address resource on it.
     fn listed_subnet(&self, network: &NetworkInfo) -> Option<Subnet> {
         let of_address = |it: &Properties| {
             it.get("Network")
@@ -197,7 +198,8 @@ impl Model {
                 .map(|it| self.addresses.take(it, &interface.address))
                 .unwrap_or_default();
             interface.properties.clear();
-            // The cluster does not watch these.
+            // The cluster does not monitor adapters on unused networks, or those of nodes that are
+            // down.
             let is_unused = networks
                 .iter()
                 .any(|it| it.name == interface.network && role(it) == 0);
@@ -211,7 +213,8 @@ impl Model {
         }
     }
 
-    /// A network that is not up is so because of the adapters that are not, or else as a whole.
+    /// Reproduces a network that is not up by its failed adapters, or else by failing the whole
+    /// network.
     fn adapt_network_states(&mut self) {
         let interfaces = &mut self.snapshot.interfaces;
         for interface in interfaces.iter_mut().filter(|it| {
@@ -242,7 +245,7 @@ impl Model {
         }
     }
 
-    /// Nodes that share no network of clients need a router between those that they have.
+    /// Adds a router between the client networks if no such network reaches all nodes.
     fn add_router(&mut self) {
         let of_role = |wanted| {
             self.snapshot
@@ -273,7 +276,8 @@ impl Model {
     }
 }
 
-/// Lab files have racks only in sites, and the zones of a rack aware cluster are in none.
+/// Puts racks without a site into a new one. Lab files have racks only in sites, but a rack aware
+/// cluster has no sites.
 fn with_site(mut domains: Vec<FaultDomainInfo>) -> Vec<FaultDomainInfo> {
     let is_loose = |it: &FaultDomainInfo| it.kind == FaultDomainKind::Rack && it.parent.is_none();
     if let Some(rack) = domains.iter().find(|it| is_loose(it)).cloned() {
@@ -291,7 +295,7 @@ fn with_site(mut domains: Vec<FaultDomainInfo>) -> Vec<FaultDomainInfo> {
     domains
 }
 
-/// The name of the fault domain of this kind that another is in.
+/// Returns the name of the fault domain of this `kind` that contains `domain`.
 fn above(
     all: &[FaultDomainInfo],
     domain: &FaultDomainInfo,

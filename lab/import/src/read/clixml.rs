@@ -1,4 +1,4 @@
-//! Files of `Export-Clixml` (MS-PSRP section 2.2.5).
+//! Reads files of `Export-Clixml` (MS-PSRP section 2.2.5).
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use quick_xml::events::{BytesStart, Event};
 
 use crate::record::{Lines, Listing, Place, Problem, Record};
 
-/// Deepest nesting of elements; `Export-Clixml` needs 4 for each level of its `-Depth`.
+/// The maximum nesting of elements; `Export-Clixml` needs 4 for each level of its `-Depth`.
 const DEPTH_MAX: usize = 128;
 
 #[derive(Debug, Default)]
@@ -171,7 +171,7 @@ fn element(tag: &BytesStart<'_>, offset: usize) -> Element {
     }
 }
 
-/// Control characters and some underscores are written as `_x005F_`.
+/// Decodes escapes such as `_x005F_`, which stand for control characters and some underscores.
 fn unescape(text: &str) -> String {
     let mut parts = text.trim().split("_x");
     let mut plain = parts.next().unwrap_or_default().to_owned();

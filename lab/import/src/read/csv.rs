@@ -1,4 +1,4 @@
-//! Files of `Export-Csv`, also after a spreadsheet has saved them.
+//! Reads files of `Export-Csv`, also after a spreadsheet has saved them.
 
 use admin::Value;
 
@@ -19,7 +19,7 @@ pub(super) fn is_csv(text: &str) -> bool {
     is_marked || (names.len() > 1 && names.into_iter().all(is_name))
 }
 
-/// Files that were joined have a `#TYPE` line each, unless they were written without.
+/// Parses CSV into listings. In concatenated files, each `#TYPE` line begins a new listing.
 pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Problem> {
     let (mut lines, mut found) = (Lines::new(text, first), Vec::<Listing>::new());
     let (mut names, mut reader) = (Vec::<String>::new(), reader(text));

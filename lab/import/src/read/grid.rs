@@ -1,4 +1,4 @@
-//! Tables whose cells are separated by a character: a grid that was copied from SQL Server
+//! Reads tables whose cells are separated by a character: a grid that was copied from SQL Server
 //! Management Studio or a spreadsheet, a table of Markdown or Jira, and CSV among other text.
 
 use super::lines::Line;
@@ -6,7 +6,7 @@ use super::table::misfit;
 use super::text::{command, value};
 use crate::record::{Place, Problem, Record};
 
-/// The head of such a table.
+/// The column names and the separator of a table.
 pub(super) struct Grid {
     names: Vec<String>,
     separator: char,
@@ -33,7 +33,7 @@ impl Grid {
         (is_head && (is_marked || separator == '\t')).then_some(Self { names, separator })
     }
 
-    /// Returns its rows, and the number of lines that the table takes.
+    /// Returns the table's rows, and the number of lines that it takes.
     pub(super) fn read(
         &self,
         lines: &[Line],

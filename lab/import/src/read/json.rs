@@ -1,4 +1,4 @@
-//! Output of `ConvertTo-Json`, and of the collector.
+//! Reads the output of `ConvertTo-Json` and of the collector.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::record::{Lines, Listing, Place, Problem, Record, USE_COLLECTOR};
 const VERSION: &str = "looksalive";
 
 /// The sections of the collector's document that a verdict can depend on, each with the version
-/// that it came with.
+/// that introduced it.
 const SECTIONS: [(&str, u32); 19] = [
     ("Cluster", 1),
     ("ClusterQuorum", 1),
@@ -51,7 +51,8 @@ pub(super) fn broken(first: &Place, why: &serde_json::Error) -> Problem {
     )
 }
 
-/// Any number of documents: each an object, a list of them, or such lists by name.
+/// Parses a sequence of JSON documents. Each is an object, a list of objects, or a map of such
+/// lists.
 pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Problem> {
     let (mut lines, mut found) = (Lines::new(text, first), Vec::new());
     let offset = |part: &RawValue| part.get().as_ptr().addr() - text.as_ptr().addr();
@@ -73,10 +74,10 @@ pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Proble
     Ok(found)
 }
 
-/// A name, if it has one, and its objects.
+/// A section of a document: its name, if it has one, and its objects.
 type Section<'a> = (Option<String>, &'a RawValue);
 
-/// The version of the collector that wrote a document, or 0, and its sections.
+/// Returns the version of the collector that wrote a document (0 for other JSON), and its sections.
 fn sections<'a>(document: &'a RawValue, first: &Place) -> Result<(u32, Vec<Section<'a>>), Problem> {
     let mut keys: BTreeMap<String, &RawValue> =
         serde_json::from_str(document.get()).unwrap_or_default();
@@ -102,7 +103,7 @@ fn sections<'a>(document: &'a RawValue, first: &Place) -> Result<(u32, Vec<Secti
     Ok((version, sections))
 }
 
-/// The sections that a document of this version should have, and has not.
+/// Returns a failed listing for each section that a document of this version should have but lacks.
 fn missing(version: u32, sections: &[Section<'_>]) -> Vec<Listing> {
     let is_missing = |(name, since): &(&str, u32)| {
         *since <= version && sections.iter().all(|it| it.0.as_deref() != Some(name))
@@ -136,7 +137,8 @@ fn value(json: &Json) -> Value {
     }
 }
 
-/// An object stands for its name; an enum that came through remoting has its word in `Value`.
+/// Converts a JSON value to text. An object gives its `Name`; an enum that came through remoting
+/// gives its `Value`.
 fn text(json: &Json) -> String {
     match json {
         Json::Null | Json::Array(_) => String::new(),

@@ -1,10 +1,11 @@
-//! The lines of a text without what terminals, mail, tickets, wikis and chats put around them.
+//! Splits text into lines, and removes the markup that terminals, mail, tickets, wikis and chats
+//! add.
 
 use super::table::is_rule;
 use super::text::property;
 use crate::columns::reports_fault;
 
-/// One line without its colours.
+/// A line of the input, without colour codes.
 pub(super) struct Line {
     pub(super) number: usize,
     pub(super) text: String,
@@ -35,7 +36,8 @@ pub(super) fn of(text: &str) -> Vec<Line> {
     lines
 }
 
-/// Removes the marks of quoted mail. A run of such lines without data is one of prompts.
+/// Removes the `>` marks of quoted mail. Marked lines without any data are prompts, and stay
+/// unchanged.
 fn unquote(lines: &mut [Line]) {
     fn unquoted(line: &str) -> &str {
         let mut rest = line;
@@ -73,7 +75,7 @@ pub(super) fn counts_rows(line: &str) -> bool {
 }
 
 /// Returns whether a line only marks the beginning or the end of a block. Dashes below a single
-/// word are the rule of a table with one column instead.
+/// word are no separator: they underline the head of a table with one column.
 fn is_separator(line: &str, above: &str) -> bool {
     let fences = [
         "```",
@@ -96,8 +98,8 @@ fn is_separator(line: &str, above: &str) -> bool {
         || (is_made_of('-') && !is_head)
 }
 
-/// Returns whether a line is more like a row of a table than like a sentence or the text of an
-/// error: it has columns, or the state of something that does not work.
+/// Returns whether a line looks like a table row and not like a sentence or an error message: it
+/// has columns, or contains a failure state.
 pub(super) fn is_like_row(line: &str) -> bool {
     let line = line.trim();
     let is_framed = line.starts_with('|') && line.ends_with('|') && line.len() > 1;

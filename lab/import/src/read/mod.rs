@@ -1,4 +1,4 @@
-//! Bytes to listings: the encoding and the format of a file are told from its content.
+//! Parses files into listings. Encoding and format are detected from the content.
 
 mod clixml;
 mod csv;
@@ -14,19 +14,19 @@ use admin::Snapshot;
 use crate::notes::Notes;
 use crate::record::{Listing, Place, Problem};
 
-/// Largest input file in bytes. `Export-Clixml` takes about 4 KiB for each resource.
+/// The maximum size of an input file in bytes. `Export-Clixml` takes about 4 KiB for each resource.
 pub const INPUT_BYTES_MAX: usize = 256 << 20;
 
 /// A file with listings.
 #[derive(Clone, Debug)]
 pub struct Input {
-    /// Its name in messages.
+    /// The file's name in messages.
     pub name: String,
-    /// Its content.
+    /// The file's content.
     pub bytes: Vec<u8>,
 }
 
-/// Whether a file is meant as input here, and not as a lab file.
+/// Returns whether a file is meant as a listing, and not as a lab file.
 #[must_use]
 pub fn is_listing(input: &Input) -> bool {
     let is_lab_key = |line: &str| {
@@ -40,7 +40,7 @@ pub fn is_listing(input: &Input) -> bool {
     text.contains("\"told-by\"") || !text.lines().any(is_lab_key)
 }
 
-/// The document of `looksalive cluster snapshot`, if the file is one.
+/// Parses the output of `looksalive cluster snapshot`; returns `None` for other files.
 pub(crate) fn snapshot(input: &Input) -> Result<Option<Snapshot>, Problem> {
     let text = decode(&input.bytes).0;
     if !text.trim_start().starts_with('{') || !text.contains("\"told-by\"") {
@@ -52,7 +52,8 @@ pub(crate) fn snapshot(input: &Input) -> Result<Option<Snapshot>, Problem> {
         .map_err(|why| json::broken(&start(input), &why))
 }
 
-/// Returns why a file is not read, if it is a log or the output of cluster.exe, and notes that.
+/// Detects a log or the output of cluster.exe, which are not read. Adds a note, and returns the
+/// error to report if the other files do not suffice.
 pub(crate) fn foreign(input: &Input, notes: &mut Notes) -> Option<Problem> {
     let text = decode(&input.bytes[..input.bytes.len().min(INPUT_BYTES_MAX)]).0;
     if text.contains("Get-Cluster") && text.contains("OwnerNode") {
@@ -115,7 +116,7 @@ fn start(input: &Input) -> Place {
     Place { file, line: 1 }
 }
 
-/// The text with `\n` for every line end, and whether it was in a code page.
+/// Decodes a file. Returns its text with `\n` as line end, and whether it was read as Latin-1.
 fn decode(bytes: &[u8]) -> (String, bool) {
     let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
         let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(unit).collect();
@@ -127,7 +128,7 @@ fn decode(bytes: &[u8]) -> (String, bool) {
         (_, Ok(text)) => (text.to_owned(), false),
         (_, Err(_)) => (bytes.iter().copied().map(char::from).collect(), true),
     };
-    // Files that were joined have a byte order mark each.
+    // Concatenated files have a byte order mark each.
     let text = text
         .replace('\u{feff}', "")
         .replace("\r\r\n", "\n")

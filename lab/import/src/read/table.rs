@@ -1,4 +1,4 @@
-//! Tables as `Format-Table` prints them.
+//! Reads tables as `Format-Table` prints them.
 
 use unicode_width::UnicodeWidthChar;
 
@@ -10,10 +10,10 @@ use crate::record::{Place, Problem, Record};
 
 /// Columns that no row leaves empty, unless it continues the row above.
 const ALWAYS_FILLED: [&str; 4] = ["State", "ResourceType", "OwnerNodes", "Type"];
-/// Most lines that the names of columns are wrapped into.
+/// The maximum number of lines that column names are wrapped into.
 const HEAD_LINES_MAX: usize = 16;
 
-/// The line below the names of columns.
+/// Returns whether a line is the row of dashes below the column names.
 pub(super) fn is_rule(line: &str) -> bool {
     line.contains("--") && line.chars().all(|c| c == '-' || c.is_whitespace())
 }
@@ -21,14 +21,14 @@ pub(super) fn is_rule(line: &str) -> bool {
 /// The head of a table.
 pub(super) struct Table {
     names: Vec<String>,
-    /// The screen column at which the rule of each column begins.
+    /// The screen column at which the dashes of each table column begin.
     starts: Vec<usize>,
-    /// The number of its lines, with the rule.
+    /// The number of lines of the head, including the dashes.
     height: usize,
 }
 
 impl Table {
-    /// The table that begins with the first line, if one does.
+    /// Returns the head of the table that begins at the first line, if there is one.
     pub(super) fn at(lines: &[Line]) -> Option<Self> {
         let above = lines.iter().take(HEAD_LINES_MAX + 1);
         let mut above = above.take_while(|it| it.text.contains(|c: char| !c.is_whitespace()));
@@ -40,8 +40,8 @@ impl Table {
         let begins = |at: &usize| dashes[*at] == '-' && (*at == 0 || dashes[at - 1] != '-');
         let starts: Vec<usize> = (0..dashes.len()).filter(begins).collect();
         let mut names = cells(&starts, &first.text, true)?;
-        // The rule is as long as the first line of each name, which tells a wrapped head from a row
-        // above a head.
+        // Each run of dashes is as long as the first line of its column's name. That distinguishes
+        // a wrapped head from other text above a head.
         let fits_rule = |cells: &[String]| {
             let lengths = cells.iter().map(|it| it.chars().count());
             lengths.eq(rule.text.split_whitespace().map(str::len))
@@ -63,7 +63,7 @@ impl Table {
         })
     }
 
-    /// Its rows, and the number of lines that the table takes.
+    /// Returns the table's rows, and the number of lines that it takes.
     pub(super) fn read(
         &self,
         lines: &[Line],
@@ -100,7 +100,7 @@ impl Table {
         Ok((rows.into_iter().map(record).collect(), length))
     }
 
-    /// An empty line ends a table, unless a row of it follows.
+    /// Returns the number of lines of the table. An empty line ends it, unless another row follows.
     fn length(&self, lines: &[Line]) -> usize {
         let (mut length, mut has_gap) = (self.height, false);
         for (at, line) in lines.iter().enumerate().skip(self.height) {
@@ -122,7 +122,8 @@ impl Table {
             .any(|(name, it)| name.eq_ignore_ascii_case("State") && is_state(&it))
     }
 
-    /// Consoles give wide characters two columns, but some hosts pad by the number of characters.
+    /// Splits a row into cells. Consoles give wide characters two columns, but some hosts pad by
+    /// the number of characters, so both are tried.
     fn cells(&self, line: &str) -> Option<Vec<String>> {
         let is_sound = |cells: &Vec<String>| !self.continues(cells);
         let by_width = cells(&self.starts, line, true);
@@ -142,7 +143,7 @@ impl Table {
         cells.first().is_some_and(String::is_empty) || columns.any(is_gap)
     }
 
-    /// Of its columns. The last one is at least as wide as its longest cell.
+    /// Returns the widths of the columns. The last one is as wide as its longest cell.
     fn widths(&self, longest_last: usize) -> Vec<usize> {
         let inner = self.starts.windows(2).map(|it| it[1] - it[0] - 1);
         inner.chain([longest_last]).collect()
@@ -162,8 +163,8 @@ pub(super) fn misfit(place: &Place) -> Problem {
     )
 }
 
-/// Cuts a line into cells. Text begins where the rule of its column does; a number ends there, and
-/// so may begin before it.
+/// Splits a line at the column starts. Numbers are right-aligned, and so may begin before their
+/// column's dashes.
 fn cells(rule_starts: &[usize], line: &str, by_width: bool) -> Option<Vec<String>> {
     let width = |c: char| c.width().filter(|_| by_width).unwrap_or(1);
     let spread = |(at, c): (usize, char)| std::iter::repeat_n((at, c), width(c));

@@ -1,4 +1,4 @@
-//! A console session or transcript: prompts, tables and lists among other output.
+//! Reads a console session or transcript: prompts, tables and lists among other output.
 
 use admin::Value;
 
@@ -38,7 +38,7 @@ pub(super) fn listings(
         } else if !line.text.trim().is_empty() {
             let silent = found.last_mut().filter(|it| it.records.is_empty());
             silent.into_iter().for_each(|it| it.has_failed = true);
-            // A block is named once.
+            // Only the first line of an unread block gets a note.
             let is_row = lines::is_like_row(&line.text);
             match last_unread.replace((line.number, is_row)) {
                 Some(last) if last == (line.number - 1, is_row) => {}
@@ -52,13 +52,14 @@ pub(super) fn listings(
     Ok(found)
 }
 
-/// Reads the table that begins with the first line, if one does: its rows, and its length in lines.
+/// Reads the table that begins at the first line, if there is one. Returns its rows, and its length
+/// in lines.
 fn table_at(lines: &[Line], first: &Place) -> Option<Result<(Vec<Record>, usize), Problem>> {
     let grid = Grid::at(lines).map(|grid| grid.read(lines, first));
     grid.or_else(|| Some(Table::at(lines)?.read(lines, first)))
 }
 
-/// What was typed, if the line is a prompt or a command.
+/// Returns the typed command, if the line is a prompt or a command.
 pub(super) fn command(line: &str) -> Option<&str> {
     let line = line.trim();
     let remote = line.strip_prefix('[').and_then(|it| it.split_once("]: "));
@@ -73,7 +74,7 @@ pub(super) fn command(line: &str) -> Option<&str> {
     let is_command = line
         .get(..4)
         .is_some_and(|it| it.eq_ignore_ascii_case("get-"));
-    // An error begins with the name of its command.
+    // An error message begins with the name of the failed command.
     let is_error = line
         .split_once(": ")
         .is_some_and(|it| !it.0.trim().contains(' '));
@@ -88,7 +89,7 @@ fn block_length(lines: &[Line]) -> usize {
     lines.iter().take_while(goes_on).count()
 }
 
-/// `Name : value`, as `Format-List` writes it.
+/// Parses a line `Name : value`, as `Format-List` writes it.
 pub(super) fn property(line: &str) -> Option<(&str, &str)> {
     let (name, value) = line.split_once(" :")?;
     let name = name.trim();
@@ -96,7 +97,7 @@ pub(super) fn property(line: &str) -> Option<(&str, &str)> {
     (is_word && name.starts_with(char::is_alphabetic)).then(|| (name, value.trim()))
 }
 
-/// The object in a list, and the first line that is no part of a property.
+/// Parses one object of `Format-List`. Also returns the first line that belongs to no property.
 fn record<'a>(block: &'a [Line], first: &Place) -> (Record, Option<&'a Line>) {
     let mut unread = None;
     let indent = |it: &Line| it.text.len() - it.text.trim_start().len();
@@ -126,12 +127,12 @@ fn record<'a>(block: &'a [Line], first: &Place) -> (Record, Option<&'a Line>) {
     (record, unread)
 }
 
-/// A text, or the items of `{a, b}`.
+/// Parses a value: a text, or a list such as `{a, b}`.
 pub(super) fn value(text: String) -> Value {
     let Some(inner) = text.strip_prefix('{') else {
         return Value::Text(text);
     };
-    // Without its brace a list has lost its end.
+    // A list without its closing brace was truncated.
     let inner = inner
         .strip_suffix('}')
         .map_or_else(|| format!("{inner}..."), str::to_owned);
@@ -144,15 +145,16 @@ pub(super) fn value(text: String) -> Value {
     )
 }
 
-/// Gives objects to the command that has printed nothing yet. One of a list may also continue the
-/// objects before it.
+/// Adds records to the last listing if its command has no output yet, or else to a new listing.
+/// With `may_continue`, they may also extend a listing of objects with the same properties.
 fn add(found: &mut Vec<Listing>, records: Vec<Record>, may_continue: bool) {
     let covers = |one: &Record, other: &Record| other.fields.iter().all(|it| one.has(&it.0));
     let takes = |it: &&mut Listing| match (it.records.last(), records.first()) {
         (None, _) => true,
         (Some(last), Some(next)) if may_continue => {
             let fits = [covers(last, next), covers(next, last)];
-            // The objects of one command are alike, unless one of them has lost a line.
+            // The objects of one command have the same properties, unless a line was lost in
+            // copying.
             let is_one_command = it.origin.as_deref().and_then(Kind::named).is_some();
             let differs_little = last.fields.len().abs_diff(next.fields.len()) == 1;
             fits == [true; 2] || (is_one_command && differs_little && fits.contains(&true))

@@ -1,5 +1,5 @@
-//! Values that go on in the next line. PowerShell breaks a line between words in some cultures and
-//! anywhere in others, so a break after a full line may or may not stand for a space.
+//! Joins values that are wrapped onto several lines. PowerShell wraps between words in some
+//! cultures and anywhere in others, so a break after a full line may or may not stand for a space.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use admin::Value;
 
 use crate::record::Listing;
 
-/// Stands for such a break until the whole file is read. A character for private use.
+/// A private-use character that marks such a break until the whole file has been read.
 const BREAK: char = '\u{e000}';
 
 /// Appends the next line of a wrapped value.
@@ -22,13 +22,14 @@ pub(super) fn join(value: &mut String, rest: &str, was_full: bool) {
     value.push_str(rest);
 }
 
-/// Spells each broken value as the file does elsewhere, or else without spaces at its breaks.
+/// Gives each wrapped value the spelling that it has elsewhere in the file, or else joins its parts
+/// without spaces.
 pub(super) fn resolve(listings: &mut [Listing]) {
     if !texts(listings).any(|it| it.contains(BREAK)) {
         return;
     }
     let letters = |text: &str| text.replace([' ', BREAK], "");
-    // A spelling without a break is certain; of the others, each space is.
+    // Prefer a spelling without a break, and then the one with the most known spaces.
     let rank = |text: &str| (!text.contains(BREAK), text.matches(' ').count());
     let mut spellings = BTreeMap::<String, String>::new();
     for text in texts(listings) {

@@ -1,5 +1,5 @@
-//! Affinity rules. Labs have none, but a rule that keeps roles on different nodes acts as a class
-//! of enforced anti-affinity does.
+//! Imports affinity rules. Labs have none, but a rule that keeps roles on different nodes is
+//! equivalent to an enforced anti-affinity class.
 
 use admin::Value;
 
@@ -8,7 +8,7 @@ use crate::inventory::only;
 use crate::kind::Kind;
 use crate::record::{Problem, Record};
 
-/// What the name of a class begins with that stands for a rule.
+/// The prefix of the name of an anti-affinity class that stands for a rule.
 pub const RULE: &str = "rule ";
 
 pub(crate) const CLASSES: &str = "AntiAffinityClassNames";
@@ -25,7 +25,7 @@ impl Builder<'_> {
             .groups
             .iter()
             .filter_map(|it| it.properties.get(CLASSES));
-        // Enforcing the rules would enforce the classes too.
+        // Enforcing the rules would also enforce the existing classes.
         let can_enforce = self.snapshot.cluster.properties.get(ENFORCED) == Some(&Value::Number(1))
             || classes.all(|it| it.to_string().is_empty());
         for rule in self.inventory.all(Kind::AffinityRule) {

@@ -1,4 +1,4 @@
-//! Groups, their owners, and which of them is the core group.
+//! Imports groups and their owners, and finds the core group.
 
 use admin::snapshot::{GroupInfo, ResourceInfo};
 use admin::{GroupState, Properties, Value};
@@ -12,8 +12,8 @@ use crate::kind::Kind;
 use crate::model::kind_of;
 use crate::record::{Problem, Record, USE_COLLECTOR, may_be_same};
 
-/// What Windows calls the core group in some languages. Unsourced; other languages are recognised
-/// by the witness or by the group's resources.
+/// The names of the core group in some languages. Unsourced; in other languages it is recognised by
+/// the witness or by its resources.
 const CORE_NAMES: [&str; 8] = [
     CORE_GROUP,
     "Clustergruppe",
@@ -24,7 +24,7 @@ const CORE_NAMES: [&str; 8] = [
     "群集组",
     "클러스터 그룹",
 ];
-/// The same for the group of unused disks.
+/// The names of the group of unused disks in some languages. Unsourced.
 const AVAILABLE_NAMES: [&str; 6] = [
     AVAILABLE_STORAGE,
     "Verfügbarer Speicher",
@@ -50,7 +50,7 @@ impl Builder<'_> {
         Ok(())
     }
 
-    /// Owners of a group are its preferred owners, those of a resource its possible ones.
+    /// Adds the preferred owners of groups and the possible owners of resources.
     pub(super) fn add_owners(&mut self) -> Result<(), Problem> {
         let unlabelled = self.inventory.all(Kind::Owners);
         for (kind, records) in [
@@ -70,7 +70,8 @@ impl Builder<'_> {
         Ok(())
     }
 
-    /// A group and a resource may have one name; the rows around it tell which is meant.
+    /// Decides whether a row lists the owners of a group or of a resource. Both may have the same
+    /// name, in which case the neighbouring rows decide.
     fn kind_of_owners(&self, records: &[Record], at: usize) -> Result<Kind, Problem> {
         let kind = |it: &Record| {
             let name = it.get("ClusterObject")?;
@@ -153,7 +154,7 @@ impl Builder<'_> {
         self.add_quorum()
     }
 
-    /// The only group with a name and nothing but addresses and disks beside it.
+    /// Guesses the core group: the only group that has network resources, and otherwise only disks.
     fn guess_core_group(&mut self) -> Result<Option<usize>, Problem> {
         let is_like = |group: &GroupInfo| {
             let own = self
@@ -207,7 +208,7 @@ impl Builder<'_> {
         found.first().copied().map(Some).ok_or_else(missing)
     }
 
-    /// Records what `Get-ClusterQuorum` says as properties of the cluster.
+    /// Stores the output of `Get-ClusterQuorum` as properties of the cluster.
     fn add_quorum(&mut self) -> Result<(), Problem> {
         let Some(record) = self.inventory.all(Kind::Quorum).first() else {
             return Ok(());
@@ -228,7 +229,7 @@ impl Builder<'_> {
     }
 }
 
-/// A group of which nothing is known but its name and owner.
+/// Returns a group of which only the name and the owner are known.
 pub(super) fn group(name: &str, record: &Record, owner: Option<String>) -> GroupInfo {
     GroupInfo {
         name: name.to_owned(),

@@ -1,4 +1,4 @@
-//! What Hyper-V lists: the memory of hosts and virtual machines, and the files of the machines.
+//! Imports Hyper-V's listings: the memory of hosts and virtual machines, and the machines' files.
 
 use std::collections::BTreeMap;
 
@@ -9,19 +9,19 @@ use crate::kind::Kind;
 use crate::model::kind_of;
 use crate::record::Record;
 
-// Our private properties. Memory is in bytes.
-/// Of a node: all its memory.
+// Private properties that the import adds to the snapshot. Memory is in bytes.
+/// A node's total memory.
 pub(crate) const CAPACITY: &str = "MemoryCapacity";
-/// Of a node: what is free now.
+/// A node's free memory.
 pub(crate) const FREE: &str = "MemoryFree";
-/// Of a virtual machine: what it has now.
+/// The memory that a virtual machine currently has.
 pub(crate) const ASSIGNED: &str = "MemoryAssigned";
-/// Of a virtual machine: what it needs to start.
+/// The memory that a virtual machine needs to start.
 pub(crate) const STARTUP: &str = "MemoryStartup";
-/// Of a virtual machine: the paths of its configuration and its drives.
+/// The paths of a virtual machine's configuration and drives.
 pub(crate) const FILES: &str = "Files";
 
-/// A column, the property that it is, and its unit in bytes.
+/// Columns, each with the property that it sets and its unit in bytes.
 type Columns = [(&'static str, &'static str, u64)];
 
 const OF_HOSTS: &Columns = &[
@@ -38,8 +38,8 @@ const OF_MACHINES: &Columns = &[
 ];
 
 impl Builder<'_> {
-    /// Rows of other computers and of machines that are not clustered are left out. What they leave
-    /// unlisted is unknown.
+    /// Adds the sizes and files of hosts and virtual machines. Rows of other computers and of
+    /// machines that are not clustered are skipped.
     pub(super) fn add_machines(&mut self) {
         for record in self.inventory.all(Kind::Host) {
             let name = record.any(&["CSName", "ComputerName", "PSComputerName", "Name"]);
@@ -74,7 +74,7 @@ impl Builder<'_> {
         }
     }
 
-    /// The positions of virtual machines by all that they may be called; none where two share that.
+    /// Returns the positions of virtual machines by name, role and id; `None` for an ambiguous key.
     fn machines_by_name(&self) -> BTreeMap<String, Option<usize>> {
         let (all, mut found) = (self.snapshot.resources.iter().enumerate(), BTreeMap::new());
         for (at, machine) in all.filter(|it| kind_of(it.1).is_machine()) {
@@ -91,7 +91,8 @@ impl Builder<'_> {
 
 fn add_sizes(record: &Record, columns: &Columns, into: &mut Properties) {
     for (column, property, unit) in columns {
-        // The table of Get-VMHost has fractions; three digits may be thousands instead.
+        // Get-VMHost prints fractions. Three digits after the separator may be thousands, so such a
+        // value is skipped.
         let size = record
             .get(column)
             .filter(|it| it.split(['.', ',']).nth(1).is_none_or(|it| it.len() != 3))

@@ -1,4 +1,4 @@
-//! From listed objects to the typed snapshot. Every reference is resolved here, or refused.
+//! Builds the typed snapshot from the listed objects, and resolves the references between them.
 
 pub(crate) mod affinity;
 mod groups;
@@ -58,7 +58,7 @@ pub(crate) fn build(inventory: &Inventory, notes: &mut Notes) -> Result<Snapshot
 }
 
 impl Builder<'_> {
-    /// The name of a listed node, as that listing spells it.
+    /// Returns a node's name as the listing of nodes spells it.
     fn node(&self, name: &str, place: &Place) -> Result<String, Problem> {
         let found = only(&self.nodes.find(name), "node", name, place)?;
         let missing = || {
@@ -72,14 +72,14 @@ impl Builder<'_> {
             .ok_or_else(missing)
     }
 
-    /// One listing tells about an object that its own listing lacks, so that one is not whole.
+    /// Adds a note that an object is referred to but not listed, so its own listing is incomplete.
     fn note_unlisted(&mut self, name: &str) {
         let text = "these objects are named, but not listed (Get-ClusterGroup, \
                     Get-ClusterResource, Get-ClusterSharedVolume)";
         self.notes.doubt(text, name);
     }
 
-    /// The node that a record names as its owner, if it does.
+    /// Returns the owner node of a record, if it names one.
     fn owner(&self, record: &Record) -> Result<Option<String>, Problem> {
         let name = record.any(&["OwnerNode", "Node"]);
         name.map(|it| self.node(it, &record.place)).transpose()
@@ -119,7 +119,7 @@ fn empty(cluster: Option<&Record>) -> Snapshot {
     }
 }
 
-/// By the functional level, which there is from 2016 on, or else by the oldest node.
+/// Returns the cluster's release: by its functional level (from 2016), or else by its oldest node.
 fn release(snapshot: &Snapshot) -> Option<Generation> {
     let level = snapshot
         .cluster
@@ -131,7 +131,7 @@ fn release(snapshot: &Snapshot) -> Option<Generation> {
     by_level.or_else(|| snapshot.nodes.iter().filter_map(release_of).min())
 }
 
-/// The newest release that a node's build is not older than, or the oldest of its version.
+/// Returns a node's release: by its build number, or else the oldest with its Windows version.
 pub(crate) fn release_of(node: &NodeInfo) -> Option<Generation> {
     let number = |name: &str| {
         u32::try_from(node.properties.get(name)?.number()?)

@@ -1,5 +1,5 @@
-//! One row about a replica, from the catalogue views of SQL Server or from the objects of the
-//! modules SqlServer and dbatools.
+//! Interprets one row about a replica, from the catalogue views of SQL Server or from the objects
+//! of the modules SqlServer and dbatools.
 //!
 //! The words and their numbers are those of `sys.availability_replicas`,
 //! `sys.dm_hadr_availability_replica_states` and `sys.dm_hadr_database_replica_states`. The enums
@@ -10,18 +10,18 @@ use admin::{ReplicaState, Value};
 
 use crate::record::{Record, may_be_same};
 
-/// What a cell says about a replica.
+/// The meaning of one cell for its replica.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Meaning {
     Synchronous(bool),
     Automatic(bool),
     Primary(bool),
     State(ReplicaState),
-    /// Nothing that decides a failover.
+    /// A value that does not affect failovers.
     Nothing,
 }
 
-/// A column: its names without case, underscores and `desc`, and its values.
+/// A known column: its names without case, underscores and `desc`, and the meanings of its values.
 struct Column {
     names: &'static [&'static str],
     values: &'static [(&'static str, Meaning)],
@@ -83,13 +83,13 @@ const COLUMNS: [Column; 11] = [
     // The state of the object in the module SqlServer.
     Column { names: &["state"], values: &[("existing", Nothing)] },
 ];
-/// So many of [`COLUMNS`] have words that no other column has.
+/// The number of leading [`COLUMNS`] that can be recognised by their values alone.
 const DISTINCTIVE: usize = 5;
 
-/// Values by which a secondary says that it does not know about another replica.
+/// The values that a secondary reports for a replica whose state it does not know.
 const UNKNOWN: [&str; 4] = ["", "null", "none", "unknown"];
 
-/// Returns a name or a word in lower case, without what the tools spell differently.
+/// Normalises a name or value: lower case, without underscores, spaces and the suffix `desc`.
 pub(super) fn plain(text: &str) -> String {
     let text = text.to_lowercase().replace(['_', ' '], "");
     text.strip_suffix("desc").unwrap_or(&text).to_owned()
@@ -106,14 +106,15 @@ pub(super) fn is_column(name: &str) -> bool {
     column(name).is_some()
 }
 
-/// Returns the usual name of a column that has an alias, if its value tells it.
+/// Returns the standard name of a renamed column, if its value identifies the column.
 pub(super) fn name_by_value(value: &Value) -> Option<&'static str> {
     let word = Some(plain(&value.to_string())).filter(|word| word.len() > 1)?;
     let has_it = |column: &&Column| column.values.iter().any(|it| it.0 == word);
     Some(COLUMNS[..DISTINCTIVE].iter().find(has_it)?.names[0])
 }
 
-/// Returns what each cell of a row says, or else the cell, whose value is not understood.
+/// Returns the meaning of each known cell of a row, or a description of a cell that is not
+/// understood.
 pub(super) fn meanings(record: &Record) -> impl Iterator<Item = Result<Meaning, String>> {
     record.fields.iter().filter_map(|(name, value)| {
         let (column, word) = (column(name)?, plain(&value.to_string()));

@@ -1,4 +1,4 @@
-//! The replicas of availability groups. A replica may have many rows, in several listings.
+//! Imports the replicas of availability groups. A replica may have many rows, in several listings.
 
 use std::collections::BTreeMap;
 
@@ -12,13 +12,14 @@ use crate::kind::Kind;
 use crate::model::kind_of;
 use crate::record::{Place, Problem, Record, USE_COLLECTOR, may_be_same};
 
-/// Our private property of an availability group: its replicas, in order, as SQL Server names them,
-/// such as `oak\SALES`.
+/// A private property that the import adds to an availability group: the server names of its
+/// replicas, in order, such as `oak\SALES`.
 pub const SERVERS: &str = "ReplicaServers";
-/// Our private property of an availability group that has replicas whose modes are not listed.
+/// A private property that marks an availability group with replicas whose modes are not listed.
 pub(crate) const MODES_UNLISTED: &str = "ReplicaModesUnlisted";
 
-/// Where dbatools has both, ComputerName is the server that was asked.
+/// The columns that may name a replica's server, by priority. ComputerName is last, because in
+/// dbatools it is the server that was queried.
 const SERVER: &[&str] = &[
     "replica_server_name",
     "Replica",
@@ -39,7 +40,7 @@ const REQUIRED: &[&str] = &[
 ];
 
 /// Columns about replicas that cannot change a verdict: names and ids, backups, routing, seeding,
-/// and the progress of the log, which the states sum up.
+/// and the progress of the log, which the states summarise.
 pub(crate) const IGNORED: &str = "AutomatedBackupPreference AvailabilityDatabases \
     AvailabilityGroupListeners AvailabilityReplicas BackupPriority ConnectionModeInPrimaryRole \
     ConnectionModeInSecondaryRole CreateDate DatabaseName DateLastModified EndpointUrl \
@@ -57,21 +58,21 @@ pub(crate) fn reads(name: &str) -> bool {
     is_column(name) || names.any(|it| it.eq_ignore_ascii_case(name))
 }
 
-/// Gives its usual name to each column that a query has renamed, if its value tells it.
+/// Restores the standard name of each column that a query has renamed, if its value identifies it.
 pub(crate) fn name_aliases(record: &mut Record) {
     let is_free = |name: &str| {
         let is_ignored = IGNORED.split(' ').any(|it| it.eq_ignore_ascii_case(name));
         plain(name) == "state" || !(reads(name) || is_ignored)
     };
     for (name, value) in record.fields.iter_mut().filter(|it| is_free(&it.0)) {
-        // The suffix keeps it apart from a column that has the usual name.
+        // The suffix avoids a clash with a column that already has the standard name.
         if let Some(usual) = name_by_value(value) {
             *name = format!("{usual}_desc");
         }
     }
 }
 
-/// The worst of what the rows say about one replica.
+/// All rows about one replica, merged. Where they differ, the worst value counts.
 #[derive(Default)]
 struct Rows {
     server: String,

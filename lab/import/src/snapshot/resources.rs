@@ -1,4 +1,4 @@
-//! Resources with their types, dependencies and private properties.
+//! Imports resources with their types, dependencies and private properties.
 
 use admin::snapshot::{ResourceInfo, TypeInfo};
 use admin::{Properties, ResourceState};
@@ -12,7 +12,7 @@ use crate::record::{Problem, Record, USE_COLLECTOR, cut, is_lossy, may_be_same};
 
 /// Parameters that decide verdicts, and that only resources have.
 const OF_RESOURCES: [&str; 3] = ["Address", "SharePath", "VmStoreRootPath"];
-/// Common types that labs do not have, by which a type that was cut is told from theirs.
+/// Common resource types that labs do not have. They are needed to identify a truncated type name.
 const OTHER_TYPES: [&str; 12] = [
     "Distributed File System",
     "Distributed Transaction Coordinator",
@@ -55,7 +55,8 @@ impl Builder<'_> {
         self.resources = Index::of(self.snapshot.resources.iter().map(|it| it.name.as_str()));
     }
 
-    /// The resource that a row is about. Only in labs can two groups have one of the same name.
+    /// Returns the position of the resource that a row refers to. Only in labs can two groups have
+    /// resources of the same name.
     pub(super) fn resource(&self, name: &str, record: &Record) -> Result<Option<usize>, Problem> {
         let mut found = self.resources.find(name);
         let group = record.any(OWNER_GROUP);
@@ -196,7 +197,7 @@ pub(super) fn resource(
     })
 }
 
-/// The name of a resource's type, also from its display name or its beginning.
+/// Returns the name of a resource's type, also from its display name or a truncated name.
 fn type_of(record: &Record) -> Result<String, Problem> {
     let listed = record.need(&["ResourceType"])?;
     let descriptors = ResourceKind::ALL.iter().map(|it| it.descriptor());
@@ -232,7 +233,8 @@ fn type_of(record: &Record) -> Result<String, Problem> {
     }
 }
 
-/// Whether a name is a GUID, or the beginning of one. People give their own groups other names.
+/// Returns whether a name is a GUID, possibly truncated. Only groups that Windows creates have such
+/// names.
 fn is_id(name: &str) -> bool {
     let name = cut(name).unwrap_or(name);
     name.find('-') == Some(8) && name.chars().all(|c| c == '-' || c.is_ascii_hexdigit())

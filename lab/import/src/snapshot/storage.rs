@@ -1,4 +1,4 @@
-//! Cluster Shared Volumes, and the virtual disks of Storage Spaces Direct.
+//! Imports Cluster Shared Volumes, and the virtual disks of Storage Spaces Direct.
 
 use admin::snapshot::{PoolInfo, ResourceInfo, VirtualDiskInfo};
 use admin::{PoolState, Value, VirtualDiskState};
@@ -9,14 +9,14 @@ use super::{Builder, groups, resources};
 use crate::kind::{Kind, REMARK};
 use crate::record::{Problem, Record};
 
-/// The names of arrays in the snapshot of a real cluster, whose listings name none.
+/// The names given to the array and the pool, which listings do not name.
 pub(crate) const ARRAY: &str = "san";
 const POOL: &str = "pool";
-/// Our private property of a volume that has tiers, whose copies are not listed.
+/// A private property that marks a volume with tiers whose copies are not listed.
 pub(crate) const TIERS_UNLISTED: &str = "TiersUnlisted";
 
 impl Builder<'_> {
-    /// Real clusters list shared volumes only by their own command.
+    /// Adds the shared volumes, which only Get-ClusterSharedVolume lists.
     pub(super) fn add_volumes(&mut self) -> Result<(), Problem> {
         for record in self.inventory.all(Kind::Volume) {
             let listed = self.resource(record.need(&["Name"])?, record)?;
@@ -136,7 +136,8 @@ impl Builder<'_> {
         is_direct
     }
 
-    /// Gives every disk its array: the pool if it is a virtual disk of Storage Spaces Direct.
+    /// Assigns each disk to the array, or to the pool if it is a virtual disk of Storage Spaces
+    /// Direct.
     pub(super) fn add_storage(&mut self) {
         let (is_direct, inventory) = (self.is_direct(), self.inventory);
         let (listed, tiers) = (inventory.all(Kind::VirtualDisk), inventory.all(Kind::Tier));
@@ -184,7 +185,8 @@ impl Builder<'_> {
     }
 }
 
-/// ReFS and tiers are always redirected, and so is a virtual disk on the nodes that do not own it.
+/// Returns whether a volume's I/O is redirected because of a fault. Redirection is normal for ReFS,
+/// for tiers, and for a virtual disk on the nodes that do not own it.
 fn is_redirected_by_fault(state: &Record) -> bool {
     const USUAL: [&str; 5] = [
         "NotFileSystemRedirected",
@@ -204,9 +206,8 @@ fn is_redirected_by_fault(state: &Record) -> bool {
     !is_usual && !matches!(state.get("StateInfo"), Some("Direct" | "2"))
 }
 
-/// Returns the row of each volume. The volume `Cluster Virtual Disk (data)` is the virtual disk
-/// `data`. A volume that was renamed may be any virtual disk that is left, so it is taken for the
-/// worst of them.
+/// Returns the virtual disk of each volume: `data` for `Cluster Virtual Disk (data)`. A renamed
+/// volume may be any unmatched virtual disk, so it gets the worst of those.
 fn records_of<'a>(
     volumes: &[&mut ResourceInfo],
     listed: &'a [Record],
@@ -236,7 +237,7 @@ fn records_of<'a>(
         .collect()
 }
 
-/// Its copies are 0 if they are not listed.
+/// Builds the virtual disk of a volume. Its number of copies is 0 if that is not listed.
 fn virtual_disk(
     volume: &mut ResourceInfo,
     record: Option<&Record>,
@@ -287,7 +288,7 @@ fn least_copies(disk: &Record, tiers: &[Record]) -> Option<u32> {
     copies(disk).or_else(|| tiers.iter().filter(is_own).map(copies).min()?)
 }
 
-/// As many as a mirror has that survives the same number of losses.
+/// Returns the number of copies of a mirror that survives as many failures as this disk or tier.
 fn copies(record: &Record) -> Option<u32> {
     let number = |name| record.get(name)?.parse::<u32>().ok();
     let losses = number("FaultDomainRedundancy").or_else(|| number("PhysicalDiskRedundancy"));

@@ -1,4 +1,4 @@
-//! Nodes, networks, interfaces and fault domains.
+//! Imports nodes, networks, interfaces and fault domains.
 
 use std::net::Ipv4Addr;
 
@@ -61,7 +61,7 @@ fn node(record: &Record) -> Result<NodeInfo, Problem> {
     let status = record.get("StatusInformation").map(NodeState::from_label);
     Ok(NodeInfo {
         name: record.need(&["Name", "NodeName"])?.to_owned(),
-        // Up to 2008 R2 the number is the end of a GUID of zeros.
+        // Up to 2008 R2 the id is a GUID of zeros that ends with the node's number.
         id: record
             .get("Id")
             .and_then(|it| it.rsplit('-').next()?.parse().ok())
@@ -104,7 +104,7 @@ fn fault_domain(record: &Record) -> Option<FaultDomainInfo> {
     domain(record.get("Type")?, record.name(), record.get("ParentName"))
 }
 
-/// A node names its fault domains as `{Site:east, Rack:, Chassis:}`.
+/// Parses a node's FaultDomain property, such as `{Site:east, Rack:, Chassis:}`.
 fn fault_domains_of(node: &Record) -> Vec<FaultDomainInfo> {
     let listed = node.list("FaultDomain").unwrap_or_default();
     let levels = listed

@@ -1,10 +1,10 @@
-//! Listed texts as typed values.
+//! Converts listed texts to typed values.
 
 use admin::{Properties, Value};
 
 use crate::record::{NEVER_EMPTY, Problem, Record, USE_COLLECTOR};
 
-/// Words that PowerShell prints for the numbers of properties.
+/// The names that PowerShell prints for numeric property values.
 const WORDS: [(&str, &str, u64); 10] = [
     ("Priority", "High", 3_000),
     ("Priority", "Medium", 2_000),
@@ -18,7 +18,7 @@ const WORDS: [(&str, &str, u64); 10] = [
     ("GroupType", "Cluster", 1),
 ];
 
-/// Every property that has a value, or should have one.
+/// Returns the properties of a record that have a value, and the decisive ones even if empty.
 pub(super) fn properties(record: &Record) -> Properties {
     let given = record
         .fields
@@ -46,7 +46,7 @@ pub(crate) fn typed(name: &str, value: &Value) -> Value {
     number.map_or_else(|| value.clone(), Value::Number)
 }
 
-/// The state of an object, by the parser of its kind; unknown if none was listed.
+/// Parses the state of an object with the parser of its kind; unknown if no state is listed.
 pub(super) fn state<T: PartialEq>(record: &Record, parse: fn(&str) -> T) -> Result<T, Problem> {
     match record.get("State") {
         Some(word) if parse(word) == parse("") => Err(record.place.problem(

@@ -1,4 +1,5 @@
-//! Common properties in a lab file: under their key if they have one, else set by a step.
+//! Writes common properties into a lab file: under their key if they have one, or else as a `set`
+//! step.
 
 use admin::{Properties, Value};
 use base::Generation;
@@ -8,7 +9,7 @@ use top::api::Object;
 use super::yaml::{Yaml, list, map, raw, text};
 use crate::model::properties::{FOLLOWING, default_of};
 
-/// `None` if the key cannot have the value.
+/// Converts a property's value for its key; `None` if the key does not accept it.
 fn written(unit: Unit, value: &Value) -> Option<Yaml> {
     match (unit, value) {
         (Unit::Names, Value::Texts(names)) => Some(list(names)),
@@ -24,8 +25,8 @@ pub(super) struct Setter {
 }
 
 impl Setter {
-    /// Puts the properties that differ from their defaults `into` an object's mapping. `target` is
-    /// how a step names the object.
+    /// Writes the properties that differ from their defaults `into` an object's mapping. `target`
+    /// is the key and the name by which a step refers to the object.
     pub(super) fn write(
         &mut self,
         (object, keys): (&Object, Table),
@@ -50,7 +51,7 @@ impl Setter {
                 None => without_key.push((name, value)),
             }
         }
-        // After each step RetryPeriodOnFailure has to be at least RestartPeriod.
+        // The steps are ordered so that RetryPeriodOnFailure is never below RestartPeriod.
         let period = object.property("RestartPeriod", generation);
         let period = period.and_then(|it| default_of(it, generation).number());
         without_key

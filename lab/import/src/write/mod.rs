@@ -1,4 +1,4 @@
-//! The lab file of a model.
+//! Writes a model as a lab file.
 
 mod keys;
 mod roles;
@@ -20,21 +20,21 @@ use yaml::{Yaml, list, map, raw, text};
 
 pub use scenario::SETUP_STEP;
 
-/// The names of the endpoint of the witness and of the router.
+/// The names of the witness's endpoint and of the router in the lab file.
 const WITNESS: &str = "witness";
 const ROUTER: &str = "wan";
 
 impl Model {
-    /// The lab file. Its scenario brings the cluster into the listed state, and then powers off
-    /// the node `lost` of the lab, or each in turn.
+    /// Returns the lab file. Its scenario brings the cluster into the listed state, and then powers
+    /// off the node `lost`, or each node in turn.
     ///
     /// # Errors
-    /// The listings describe something that no lab can be.
+    /// The listings describe a cluster that is not a valid lab.
     pub fn lab_file(&self, lost: Option<&str>) -> Result<String, Problem> {
         self.file(self.losses(lost))
     }
 
-    /// The lab file with no more than its first step, [`SETUP_STEP`].
+    /// Returns the lab file with only its first step, [`SETUP_STEP`].
     ///
     /// # Errors
     /// As [`Self::lab_file`].
@@ -71,7 +71,8 @@ impl Model {
         }
     }
 
-    /// Says at which listed object a lab file is refused, since nobody has seen that file.
+    /// Reports an error in the generated lab file at the listed object that caused it, because the
+    /// user has not seen that file.
     fn blame(&self, error: &file::Diagnostic, source: &file::Source) -> Problem {
         let (line, snapshot) = (
             source.slice(source.line_span(error.span.start)),
@@ -100,7 +101,7 @@ impl Model {
         )
     }
 
-    /// The notes, as comments.
+    /// Returns the notes as YAML comments.
     fn head(&self) -> String {
         let comment = |it: crate::Note| {
             format!(
@@ -166,7 +167,8 @@ impl Model {
         }))
     }
 
-    /// Generic services only come online on nodes that have them.
+    /// Returns the services that all nodes get, because a generic service needs to be installed to
+    /// come online.
     fn services(&self) -> Yaml {
         let service = |it: &ResourceInfo| match kind_of(it).runner() {
             Runner::Service { name, .. } => {
@@ -227,7 +229,7 @@ impl Model {
         keys
     }
 
-    /// Of a node or a resource. A lab file has no size of nothing.
+    /// Returns the memory of a node or resource. Lab files do not accept a size of 0.
     fn memory_of(&self, name: &str) -> Yaml {
         match self.memory.get(name) {
             Some(0) if name.contains('/') => Yaml::EMPTY,

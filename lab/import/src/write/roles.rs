@@ -1,4 +1,4 @@
-//! Groups and resources in a lab file.
+//! Writes groups and resources into a lab file.
 
 use std::collections::BTreeSet;
 
@@ -96,7 +96,7 @@ impl Model {
     }
 }
 
-/// Takes the properties of a failback that is on.
+/// Removes the failback properties if failback is enabled, and returns them as the key `failback`.
 fn failback(properties: &mut Properties) -> Yaml {
     if properties.remove("AutoFailbackType") != Some(Value::Number(1)) {
         return Yaml::EMPTY;
@@ -181,7 +181,8 @@ fn resource(resource: &ResourceInfo, setter: &mut Setter) -> Yaml {
     keys
 }
 
-/// A key that a type cannot do without has the name of the resource where nothing is listed.
+/// Writes a private property. A required key that is not listed gets the resource's name as its
+/// value.
 fn put_private(resource: &ResourceInfo, property: &Property, keys: &mut Yaml) {
     let listed = resource
         .private

@@ -1,4 +1,4 @@
-//! The scenario of an imported lab: the listed state, a check of it, and the loss of nodes.
+//! Writes the scenario of an imported lab: it sets up the listed state, checks it, and fails nodes.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +34,8 @@ fn within(time: &str, mut claim: Yaml) -> Yaml {
     claim
 }
 
-/// If this does not come true the lab is not the cluster, which makes the run inconclusive.
+/// Returns a step that waits for a condition. If it times out, the lab does not match the cluster,
+/// and the run is inconclusive.
 fn wait_for(claim: Yaml) -> Yaml {
     map([("when", within("10m", claim)), ("run", raw("1s"))])
 }
@@ -98,7 +99,8 @@ impl Model {
             .filter(|it| !it.core && it.state != GroupState::Offline)
     }
 
-    /// Most groups start where they were listed; the others are started or moved.
+    /// Returns the steps that start or move the groups which do not start on their listed owner by
+    /// themselves.
     fn placement(&self) -> Vec<Yaml> {
         let (mut steps, resources) = (Vec::new(), self.resources_by_group());
         for group in self.running().filter(|it| !starts_by_itself(it)) {
@@ -160,7 +162,8 @@ impl Model {
             })
     }
 
-    /// The cluster spreads volumes over its nodes, and virtual machines follow them to their site.
+    /// Returns whether shared volumes affect where a group starts: the cluster spreads volumes over
+    /// its nodes, and virtual machines follow them to their site.
     fn has_volume(&self, group: &GroupInfo) -> bool {
         let has_sites = !self.snapshot.fault_domains.is_empty();
         let mut volumes = self.snapshot.resources.iter().filter(|it| it.shared_volume);
@@ -191,7 +194,8 @@ impl Model {
         barred.map(step).collect()
     }
 
-    /// Nodes stop one by one, so that dynamic quorum follows as it has in the real cluster.
+    /// Returns the steps that pause and stop nodes. They stop one by one, so that dynamic quorum
+    /// adjusts the votes.
     fn absences(&self) -> Vec<Yaml> {
         let of_state = |state| {
             self.snapshot
@@ -246,7 +250,7 @@ impl Model {
         steps
     }
 
-    /// The listed state, as far as expectations can tell it.
+    /// Returns conditions that check the listed state, as far as expectations can express it.
     fn conditions(&self) -> Vec<Yaml> {
         let mut nodes = BTreeMap::<_, Vec<_>>::new();
         self.snapshot
@@ -315,7 +319,7 @@ impl Model {
             "expect",
             Yaml::List([within("2m", quorate())].into_iter().chain(roles).collect()),
         )]);
-        // Right after the loss nobody has noticed it, and all would still look well.
+        // Wait until the loss is detected; before that, the cluster still looks healthy.
         let steps = self
             .worst_votes(node)
             .into_iter()
@@ -332,7 +336,8 @@ impl Model {
         vec![named, back, run("5m")]
     }
 
-    /// Longer than the survivors can take to notice a loss and count their votes.
+    /// Returns a time that is longer than the survivors need to detect a loss and count their
+    /// votes.
     fn detection(&self) -> String {
         let number = |name: String| {
             self.snapshot
@@ -352,7 +357,8 @@ impl Model {
         format!("{}s", longest.unwrap_or(0) / 1_000 + 100)
     }
 
-    /// Where a tie is broken at random and the listing does not say how, a survivor loses its vote.
+    /// Returns steps that make a survivor lose its vote in a tie, if the cluster would choose that
+    /// node at random.
     fn worst_votes(&self, lost: &NodeInfo) -> Vec<Yaml> {
         let is_open = self.generation.defaults().dynamic_witness
             && !self.has_working_witness()

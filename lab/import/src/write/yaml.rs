@@ -1,13 +1,13 @@
-//! YAML as people write lab files: short values in one line, long ones as blocks.
+//! Writes YAML in the style of lab files: short values on one line, long ones as blocks.
 
 use file::edit::quote;
 
-/// Longest line that a mapping or list is put into.
+/// The maximum width of a mapping or list on one line.
 const WIDTH: usize = 100;
 
 #[derive(Clone, Debug)]
 pub(super) enum Yaml {
-    /// Written as it is.
+    /// Text that is written without quoting.
     Raw(String),
     List(Vec<Self>),
     Map(Vec<(String, Self)>),

@@ -7,7 +7,8 @@ use super::Source::{self, EventList, OldRelease, SqlGuide, SystemLog, Unverified
 use super::{Rule, row};
 use crate::Kind as K;
 
-/// An event of the cluster service; `values` are the letters of [`Rule::values`].
+/// Returns the rule for an event of the cluster service; `values` are the letters of
+/// [`Rule::values`].
 const fn event(id: u16, kind: K, values: &'static str, phrase: &'static str) -> Rule {
     Rule {
         values: Some(values),
@@ -15,7 +16,7 @@ const fn event(id: u16, kind: K, values: &'static str, phrase: &'static str) -> 
     }
 }
 
-/// A wording of an event that its number alone does not imply.
+/// Returns the rule for one wording of an event, which applies only if its phrase matches.
 const fn wording(id: u16, kind: K, phrase: &'static str) -> Rule {
     Rule {
         event: Some((Cluster, id)),

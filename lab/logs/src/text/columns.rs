@@ -1,4 +1,5 @@
-//! Events as CSV or with tabs: from Event Viewer, Export-Csv and SQL Server's Log File Viewer.
+//! Reads events as CSV or with tabs: from Event Viewer, Export-Csv and SQL Server's Log File
+//! Viewer.
 
 use super::fields::Field;
 use crate::record::{Form, Record};

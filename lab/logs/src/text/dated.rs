@@ -1,4 +1,4 @@
-//! A line that has a time near its start: a row of ERRORLOG, or of a table of events as
+//! Parses a line that has a time near its start: a row of ERRORLOG, or of a table of events as
 //! Get-WinEvent, Get-EventLog and Event Viewer print them.
 
 use super::fields::Field;
@@ -7,9 +7,9 @@ use crate::stamp::Stamp;
 use crate::table::Provider;
 
 const GAPS: [char; 6] = [' ', '\t', ',', ';', '|', '"'];
-/// The most words before the time: an index, or a level.
+/// The maximum number of words before the time, such as an index or a level.
 const WORDS_BEFORE_MAX: usize = 2;
-/// The most words between the time and the event's number.
+/// The maximum number of words between the time and the event's number.
 const WORDS_AFTER_MAX: usize = 8;
 
 /// Returns the first words of `text`, each with its offset.

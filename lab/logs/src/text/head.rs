@@ -1,4 +1,4 @@
-//! What a log says of itself: the head and the tables of cluster.log, and the first rows of
+//! Reads the metadata of a log: the head and the tables of cluster.log, and the first rows of
 //! ERRORLOG.
 
 use std::collections::BTreeMap;
@@ -8,7 +8,7 @@ use crate::store::Store;
 
 /// The sections of cluster.log that have rows with a time. All others have a head or a table.
 const LOGS: [&str; 5] = ["System", "logs", "Logs", "Verbose", "/"];
-/// The most rows of the table Resources that are kept until the table Groups has been read.
+/// The maximum number of rows of the table Resources that are kept until the table Groups is read.
 const RESOURCES_MAX: usize = 100_000;
 
 /// The state of a file's sections.
@@ -40,7 +40,7 @@ impl Head {
         true
     }
 
-    /// Returns whether `line` belongs to the head or to a table, and notes what it says.
+    /// Reads a line of the head or of a table; returns false for any other line.
     pub(super) fn read(&mut self, line: &str, store: &mut Store) -> bool {
         match self.table.as_deref() {
             None | Some("Cluster") => read_head(line, store) || self.table.is_some(),
@@ -102,7 +102,7 @@ impl Head {
     }
 }
 
-/// Notes what a line of the head of cluster.log says; returns whether it is one.
+/// Reads a line of the head of cluster.log; returns false for any other line.
 fn read_head(line: &str, store: &mut Store) -> bool {
     if let Some(name) = between(line, "Current node: name (", ")") {
         let number = between(line, " id (", ")");
@@ -110,7 +110,7 @@ fn read_head(line: &str, store: &mut Store) -> bool {
         let file = &mut store.input().file;
         (file.node, file.is_whole) = (Some(name.to_owned()), true);
     } else if let Some(minutes) = between(line, "time zone offset of this machine is ", " ") {
-        // The line gives what is added to local time.
+        // The line gives UTC minus local time, so the sign is inverted.
         let minutes = minutes.parse::<i16>().ok();
         store.input().utc_offset = minutes.map(|minutes| -i32::from(minutes));
     } else if let Some((_, clock)) = line.split_once("The logs were generated using ") {

@@ -171,7 +171,8 @@ impl<'a> TextReader<'a> {
             .add(open.record, if is_text { open.lines } else { 1 });
     }
 
-    /// A field that the open event has already, or that Event Viewer begins with, starts the next.
+    /// Adds a labelled field to the open event. A repeated field, or one after the message, starts
+    /// a new event.
     fn add_field(&mut self, number: u32, field: Field, value: &str) {
         let belongs = self.open.as_ref().is_some_and(|open| {
             let is_in_message = open.fields.last() == Some(&Field::Message) && self.follows_blank;
@@ -219,7 +220,7 @@ impl<'a> TextReader<'a> {
         }
     }
 
-    /// Gives `line` to the event whose end is awaited; returns what is left of it.
+    /// Appends `line` to the incomplete XML or CSV event; returns the text after that event's end.
     fn continue_unparsed<'l>(&mut self, line: &'l str, is_new: bool) -> &'l str {
         const END: &str = "</Event>";
         let (rest, is_complete, length) = match &mut self.unparsed {
@@ -292,7 +293,8 @@ fn is_frame(line: &str) -> bool {
         .any(|start| line.starts_with(start))
 }
 
-/// Undoes what editors, web pages and Event Viewer add: marks, typographic quotes, special spaces.
+/// Removes invisible marks, and replaces the typographic quotes and special spaces that editors,
+/// web pages and Event Viewer add.
 fn plain(line: &str) -> Cow<'_, str> {
     if line.is_ascii() {
         return line.into();

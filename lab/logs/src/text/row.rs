@@ -5,7 +5,7 @@
 use crate::record::{Form, Record};
 use crate::stamp::{DateForm, Stamp};
 
-/// The ids of a row begin within so many bytes.
+/// The maximum offset of a row's process and thread ids, in bytes.
 const PREFIX_MAX: usize = 160;
 /// The sections whose rows begin with their name.
 const SECTIONS: [&str; 3] = ["[System] ", "[Operational] ", "[Verbose] "];

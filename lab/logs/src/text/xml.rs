@@ -1,4 +1,4 @@
-//! Events as XML, from Event Viewer, `wevtutil` and `ToXml()`.
+//! Parses events as XML, from Event Viewer, `wevtutil` and `ToXml()`.
 
 use quick_xml::events::{BytesStart, Event};
 
@@ -6,7 +6,7 @@ use crate::record::{Form, Record, event_number};
 use crate::stamp::Stamp;
 use crate::table::Provider;
 
-/// The most values that are kept of an event.
+/// The maximum number of values that are kept of an event.
 const VALUES_MAX: usize = 16;
 
 /// Makes a record of the elements of one event.
@@ -66,7 +66,7 @@ impl EventBuilder {
     }
 }
 
-/// Parses one `<Event>` that begins on `line`. What follows a syntax error is missing.
+/// Parses one `<Event>` that begins on `line`. Parsing stops at a syntax error.
 pub(super) fn parse(xml: &str, line: u32) -> Record {
     let (mut reader, mut builder) = (quick_xml::Reader::from_str(xml), EventBuilder::new(line));
     reader.config_mut().check_end_names = false;

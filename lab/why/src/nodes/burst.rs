@@ -1,4 +1,5 @@
-//! A burst of rows about nodes: who lost whom, when the silence began, and what followed.
+//! A burst of log rows about nodes: which node lost which, when the heartbeats stopped, and what
+//! followed.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,13 +12,13 @@ use crate::finding::{Facts, and, span, values};
 pub(super) const LOSSES: [Kind; 3] = [Kind::NodeLost, Kind::NodeRemoved, Kind::NodeIsolated];
 /// The rows with which a node reports trouble on a route.
 pub(super) const ROUTES: [Kind; 3] = [Kind::HeartbeatsMissed, Kind::RouteLost, Kind::Reconnected];
-/// Nodes that are lost within so many seconds are lost together.
+/// Nodes that are lost within this many seconds count as lost together.
 const TOGETHER: i64 = 30;
-/// How far rows after a burst are searched for a node's return, in seconds.
+/// The time after a burst that is searched for a node's return, in seconds.
 const RETURN_MAX: i64 = 3_600;
-/// How far rows before a burst are searched for a node that was missing already, in seconds.
+/// The time before a burst that is searched for a node that was missing already, in seconds.
 const EARLIER_MAX: i64 = 48 * 3_600;
-/// The most rows that such a search looks at.
+/// The maximum number of rows in either search.
 const SEARCH_MAX: usize = 20_000;
 
 /// Returns the nodes that a row is about.
@@ -77,7 +78,7 @@ pub(super) struct Burst<'a> {
     pub(super) facts: Vec<&'a Fact>,
     /// The first row that reports a lost node.
     pub(super) loss: Option<&'a Fact>,
-    /// The nodes that fell silent, as the side that kept quorum saw it.
+    /// The nodes whose heartbeats stopped, as seen by the side that kept quorum.
     pub(super) silent: Vec<&'a str>,
     /// When the heartbeats stopped, as far as the rows show.
     pub(super) start: Time,
@@ -201,7 +202,7 @@ impl<'a> Burst<'a> {
             .map(|fact| fact.at.since(self.start))
     }
 
-    /// Returns sentences on what the rows show beside the cause.
+    /// Returns sentences about the other observations in the rows.
     pub(super) fn details(&self) -> Vec<String> {
         let around = self.around();
         let count = around
@@ -298,7 +299,8 @@ impl<'a> Burst<'a> {
     }
 }
 
-/// Leaves out numbers and addresses if there are as many names, for which they probably stand.
+/// Returns the names, numbers or addresses among `nodes`, whichever are most. The three forms
+/// probably refer to the same nodes; names win a tie.
 fn prefer_names<'a>(logs: &Logs, nodes: BTreeSet<&'a str>) -> Vec<&'a str> {
     let is_name = |node: &&str| logs.nodes.iter().any(|known| **known == **node);
     let (names, others): (Vec<&str>, Vec<&str>) = nodes.into_iter().partition(is_name);

@@ -35,9 +35,9 @@ const KINDS: [Kind; 18] = [
     Kind::ServiceHalted,
     Kind::UncleanShutdown,
 ];
-/// The others lose a node that stops in order within so many seconds.
+/// The maximum time between a graceful stop and its detection by other nodes, in seconds.
 const STOP_TAKES: i64 = 30;
-/// What a lost node logs later than this many seconds is a new incident.
+/// Rows that a lost node logs after more than this many seconds belong to a new incident.
 const ABSENCE_MAX: i64 = 7_200;
 
 /// Returns a finding for each burst of rows about nodes, or two if a stop explains only a part.
@@ -51,7 +51,8 @@ pub(crate) fn findings(logs: &Logs) -> Vec<Finding<'_>> {
     findings
 }
 
-/// A node that was lost logs its own side when it runs again, which belongs to the same burst.
+/// Splits the rows about nodes into bursts. Rows that a lost node logs when it runs again belong to
+/// the burst of its loss.
 fn bursts(logs: &Logs) -> Vec<Vec<&Fact>> {
     let mut bursts: Vec<Vec<&Fact>> = Vec::new();
     let mut absent: BTreeSet<&str> = BTreeSet::new();
@@ -91,7 +92,8 @@ fn stopped(request: &Fact) -> Option<&str> {
     request.subject.as_deref().or(request.node.as_deref())
 }
 
-/// Explains a burst that begins with a request to stop; returns the rows that this leaves open.
+/// Explains a burst that begins with a request to stop. Also returns the rows that remain
+/// unexplained.
 fn orderly_stop<'a>(logs: &'a Logs, facts: Vec<&'a Fact>) -> (Option<Finding<'a>>, Vec<&'a Fact>) {
     let Some(first) = facts.first().copied() else {
         return (None, facts);
@@ -123,7 +125,7 @@ fn orderly_stop<'a>(logs: &'a Logs, facts: Vec<&'a Fact>) -> (Option<Finding<'a>
     let explained = |fact: &&Fact| latest.iter().any(|request| follows(fact, request));
     let (mut own, mut rest): (Vec<_>, Vec<_>) = facts.iter().copied().partition(explained);
     if let Some(open) = rest.first().map(|fact| fact.at) {
-        // Lost quorum has no subject, and follows from the last loss before it.
+        // A row about lost quorum names no node, so it belongs to the last loss before it.
         rest.extend(own.extract_if(.., |fact| fact.at >= open && fact.kind == Kind::QuorumLost));
         rest.sort_by_key(|fact| fact.at);
     }

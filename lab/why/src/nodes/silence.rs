@@ -1,5 +1,5 @@
-//! Why a node fell silent. The others cannot tell a lost power supply from a lost network, so each
-//! rule looks for a row that does, most of them in the silent node's own logs.
+//! Finds why a node's heartbeats stopped. Other nodes cannot distinguish lost power from a lost
+//! network, so each rule looks for a row that does, mostly in the silent node's own logs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,12 +11,12 @@ use super::burst::{Burst, LOSSES, ROUTES, subjects};
 use crate::finding::{Facts, Finding, and, span, values};
 use crate::{Cause, Certainty, Class};
 
-/// Two nodes miss each other's heartbeats at the same time if their warnings are at most so many
-/// seconds apart. Their clocks may differ by a second or two.
+/// The maximum time between two nodes' warnings about the same missed heartbeats, in seconds. Their
+/// clocks may differ by a second or two.
 const SAME_TIME: i64 = 5;
-/// A machine takes at least so many seconds to start again.
+/// The minimum time that a machine needs to restart, in seconds.
 const BOOT: f64 = 90.0;
-/// From this many nodes on, a loss at one moment is more often one of the network than of power.
+/// If this many nodes are lost at once, a network failure is more likely than a power failure.
 const MANY: usize = 3;
 
 const NETWORK_CHECK: &str = "Check the switches, firewalls (UDP and TCP 3343), and the adapters' \
@@ -108,7 +108,7 @@ fn service_advice<'a>(finding: Finding<'a>, end: &Fact) -> Finding<'a> {
         )
 }
 
-/// Quorum is lost before any node is: through the witness, or in rows that are missing.
+/// Explains quorum that is lost before any node is: the witness has failed, or rows are missing.
 fn quorum_first<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     let lost = begins_with(burst, Kind::QuorumLost)?;
     let is_precise = lost.resolution.is_some_and(|step| step < 1_000);
@@ -141,7 +141,7 @@ fn adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     let nodes = failures.iter().flat_map(|fact| subjects(fact));
     let nodes = Vec::from_iter(nodes.chain(removal.and_then(|(fact, _)| fact.node.as_deref())));
     let names = and(nodes.iter().copied()).unwrap_or_else(|| "this node".to_owned());
-    // The cluster also calls an adapter failed that only reaches nobody, or whose node is off.
+    // The cluster also reports an adapter as failed if it reaches no peer, or if its node is off.
     let has_lost_link =
         |fact: &&Fact| removal.is_some_and(|(removal, _)| removal.node == fact.subject);
     if removal.is_none() && mutual(burst).is_some() {
@@ -199,7 +199,8 @@ fn adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     )
 }
 
-/// Two nodes that each miss the other's heartbeats are both running.
+/// Proves a network failure: two nodes that each log the other's missed heartbeats are both
+/// running.
 fn mutual<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     let mut missed: BTreeMap<(&str, &str), Time> = BTreeMap::new();
     let warnings = burst.all().of(&[Kind::HeartbeatsMissed]);
@@ -295,7 +296,8 @@ fn own_log_end(burst: &Burst<'_>) -> Option<Time> {
     own.filter_map(|file| file.last_row).max()
 }
 
-/// The silent node notices nothing until later, and is still the same process then.
+/// Detects a pause: the silent node logs nothing for a while, and then continues in the same
+/// process.
 fn paused<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     own_log_end(burst)?;
     let warned = burst.all().of(&ROUTES).next()?;
@@ -323,7 +325,7 @@ fn paused<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     Some(finding.played_as(Fault::Freeze(burst.silent_nodes()), lasting(Some(took))))
 }
 
-/// The silent node's log breaks off, and goes on with a new process or not at all.
+/// Detects a crash: the silent node's log ends, or continues with a new process.
 fn stopped_writing<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     let loss = burst.loss?;
     let restart = burst
@@ -356,7 +358,7 @@ fn stopped_writing<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     ))
 }
 
-/// Something shows that the silent node was running, or that the network was at fault.
+/// Detects signs that the silent node was running, or that the network failed.
 fn alive<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     let has = |kinds: &[Kind]| burst.all().of(kinds).next().is_some();
     let is_call = |fact: &&Fact| fact.at > burst.start && burst.is_about_silent(fact);

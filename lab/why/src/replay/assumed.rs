@@ -1,4 +1,5 @@
-//! The smallest cluster that fits the rows of an incident, for logs that come without listings.
+//! Builds the smallest cluster that fits the rows of an incident, for logs that come without
+//! listings.
 
 use std::collections::BTreeSet;
 
@@ -10,14 +11,14 @@ use crate::finding::Facts;
 use crate::nodes::heartbeat_threshold;
 use crate::resources::is_witness;
 
-/// The most nodes of an assumed cluster.
+/// The maximum number of nodes of an assumed cluster.
 const NODES_MAX: usize = 16;
 /// The one role of an assumed cluster, and its resources.
 const ROLE: &str = "app";
 const DISK: &str = "disk";
 const WITNESS: &str = "File Share Witness";
 
-/// Selectors, words of YAML and names of the lab, which no node may have.
+/// Reserved words that cannot be node names: selectors, YAML keywords and other names of the lab.
 const TAKEN: [&str; 14] = [
     "all",
     "any",
@@ -35,11 +36,11 @@ const TAKEN: [&str; 14] = [
     ROLE,
 ];
 
-/// An assumed cluster, and the incident in its names.
+/// An assumed cluster, and the incident translated to that cluster's names.
 pub(super) struct Assumed {
     pub(super) subject: Subject,
     pub(super) incident: audit::Incident,
-    /// What is assumed, for people.
+    /// A description of the assumptions for the report.
     pub(super) words: String,
 }
 
@@ -50,11 +51,11 @@ enum Witness {
     Disk,
 }
 
-/// What the rows say of the cluster.
+/// The properties of the cluster that follow from the rows.
 struct Shape {
-    /// The nodes of the fault first.
+    /// The nodes, those affected by the fault first.
     nodes: Vec<String>,
-    /// How many of them the fault is about.
+    /// The number of affected nodes.
     affected: usize,
     witness: Witness,
     release: Generation,
@@ -62,7 +63,7 @@ struct Shape {
     has_sql: bool,
     /// The name of the role's main resource.
     main: String,
-    /// Whether the role starts on a node that the fault is not about.
+    /// Whether the role starts on a node that the fault does not affect.
     is_role_elsewhere: bool,
 }
 
@@ -174,7 +175,7 @@ impl Shape {
                 .iter()
                 .any(|it| fact.node.as_deref() == Some(it))
         };
-        // The side that has lost quorum was no majority.
+        // The side that lost quorum had at most half of the nodes.
         let has_lost = real.of(&[Kind::QuorumLost]).any(|fact| is_other(&fact));
         let (affected, others) = match left.filter(|_| has_lost && is_of_nodes) {
             Some(left) => (named.max(left), left),

@@ -6,24 +6,26 @@ use serde::Serialize;
 use crate::finding::span;
 use crate::resources::fails_while_online;
 
-/// By how many seconds a milestone may differ, beside a tenth of its time. Heartbeats and clocks
-/// of different nodes each account for a second.
+/// The allowed difference between a real and a simulated milestone in seconds, plus a tenth of its
+/// time. Heartbeat intervals and clock differences each account for a second.
 const TOLERANCE: f64 = 2.5;
 
-/// Something that happens in an incident, in seconds after the first one that both sides have.
+/// An event of an incident. Times are seconds after the first milestone that both logs and
+/// simulator have.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Milestone {
-    /// What happens.
+    /// The description of the event.
     pub what: &'static str,
-    /// Whether the logs have it.
+    /// Whether the real logs have the event.
     pub is_in_logs: bool,
-    /// When the logs have it; `None` also if its row has no time.
+    /// The time in the real logs; `None` also if its row has no time.
     pub real: Option<f64>,
-    /// When the simulator has it.
+    /// The time in the simulator.
     pub simulated: Option<f64>,
 }
 
-/// What a milestone is, how its row is known, and whether the cluster's own timers decide its time.
+/// A milestone's description, the test for its row, and whether the cluster's timers decide its
+/// time.
 type Definition = (&'static str, fn(&Fact) -> bool, bool);
 
 const MILESTONES: [Definition; 10] = [

@@ -16,14 +16,14 @@ use assumed::Assumed;
 
 pub use milestones::Milestone;
 
-/// The most incidents that are replayed.
+/// The maximum number of incidents that are replayed.
 const REPLAYED_MAX: usize = 5;
-/// How much longer than its timeout a pause is taken to be if the rows do not show its end.
+/// The seconds by which a pause is assumed to exceed its timeout if the rows do not show its end.
 const PAUSE_MARGIN: u64 = 5;
-/// The longest fault that is played with its end.
+/// A fault that lasted longer than this is replayed as permanent.
 const LASTS_MAX: Duration = Duration::from_secs(900);
 
-/// What a replay needs to know of an incident.
+/// The input for the replay of an incident.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Setting {
     /// The faults that fit, each with how long it lasted if the rows show that.
@@ -37,9 +37,9 @@ pub(crate) struct Setting {
 pub struct Replay {
     /// The fault.
     pub fault: String,
-    /// What happened when, in the logs and in the simulator.
+    /// The milestones, with their times in the logs and in the simulator.
     pub milestones: Vec<Milestone>,
-    /// Where the two differ.
+    /// The differences between the logs and the simulator.
     pub differences: Vec<String>,
     /// The changes with which the simulated incident does less harm.
     pub remedies: Vec<Prevention>,

@@ -27,7 +27,7 @@ impl<'a> Burst<'a> {
         self.facts.iter().copied()
     }
 
-    /// Returns the rows of all kinds from so many seconds before the first row to as many after.
+    /// Returns the rows of all kinds within `seconds` of the burst's first row.
     fn around(&self, seconds: i64) -> &'a [Fact] {
         let first = self.facts[0].at;
         self.logs.between(first.plus(-seconds), first.plus(seconds))

@@ -1,4 +1,4 @@
-//! Deadlocks, failed resources, names, joins, and roles that move or go offline.
+//! Explains deadlocks, failed resources, network names, joins, and roles that move or go offline.
 
 use audit::{Fault, ResourceFault};
 use logs::{Fact, Kind};
@@ -10,9 +10,10 @@ use crate::{Cause, Certainty, Class};
 
 /// Statuses of a failed join that mean that the sponsor was not reached.
 const NOT_REACHED: [&str; 6] = ["53", "1460", "1722", "1726", "1753", "10060"];
-/// The most reasons in one sentence.
+/// The maximum number of reasons in one sentence.
 const REASONS_MAX: usize = 3;
-/// The most rows before a failed Online that are searched for the resource's earlier state.
+/// The maximum number of rows before a failed Online that are searched for the resource's earlier
+/// state.
 const HISTORY_MAX: usize = 2_000;
 
 impl Burst<'_> {
@@ -97,7 +98,8 @@ pub(super) fn deadlock<'a>(burst: &Burst<'a>) -> Finding<'a> {
     )
 }
 
-/// These errors are also logged without any outage, and their advice is stock text.
+/// Explains errors of a network name's computer account. The cause is only likely, because Windows
+/// also logs these errors without an outage.
 pub(super) fn name_account<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let name = burst.resource().map_or("A network name".to_owned(), |it| {
         format!("The network name {it}")
@@ -161,7 +163,7 @@ pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
 
 pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let (first, resources) = (burst.facts[0], burst.resources());
-    // If the resource was online before and nobody has moved it, something else took it down.
+    // A resource that was online and was not moved has failed for another reason first.
     let earlier = burst
         .logs
         .between(logs::Time(i64::MIN), first.at)

@@ -1,4 +1,4 @@
-//! The reasons for which the resource DLLs of SQL Server fail their resource.
+//! Explains why the resource DLLs of SQL Server failed their resource.
 
 use audit::{Fault, ResourceFault};
 use logs::Kind;
@@ -7,7 +7,7 @@ use super::Burst;
 use crate::finding::{Facts, Finding, values};
 use crate::{Cause, Certainty, Class};
 
-/// From this percentage of processor time on, a lease may have expired for want of a processor.
+/// From this CPU load on, in percent, a lease may have expired because SQL Server got no CPU time.
 const BUSY: u32 = 80;
 
 /// Explains a burst by its first row. A server that has failed once fails other checks as well.
@@ -80,7 +80,8 @@ fn processor(burst: &Burst<'_>) -> Option<String> {
     ))
 }
 
-/// The cluster also ends SQL Server's process when its resource has failed for another reason.
+/// Explains a crash of SQL Server's service. The cause is only likely, because the cluster also
+/// ends that process when its resource has failed for another reason.
 pub(super) fn crashed<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let service = values(burst.all().of(&[Kind::WindowsServiceCrashed]), |fact| {
         &fact.subject

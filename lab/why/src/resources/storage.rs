@@ -1,4 +1,4 @@
-//! Lost devices, lost reservations and paused shared volumes.
+//! Explains lost devices, lost reservations and paused shared volumes.
 
 use audit::{Fault, ResourceFault};
 use logs::Kind;
@@ -11,7 +11,7 @@ use crate::{Cause, Certainty, Class};
 const PATHS: &str = "Look in the System log for events of the disk, MPIO, iSCSI or the HBA at that \
     time, and in the log of the array.";
 
-/// Explains a burst by its first row that says more than that a disk has failed.
+/// Explains a burst by its first row that is more specific than a failed disk.
 pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let explained = burst.all().find_map(|fact| match fact.kind {
         Kind::DeviceError | Kind::DiskRemoved => Some(device(burst)),
@@ -52,7 +52,8 @@ fn device<'a>(burst: &Burst<'a>) -> Finding<'a> {
     .check(PATHS)
 }
 
-/// A node reports a lost reservation whenever its check fails, also when the disk is gone.
+/// Explains a lost reservation. The cause is only likely, because a node also reports that when the
+/// disk is gone.
 fn reservation<'a>(burst: &Burst<'a>, kind: Kind) -> Finding<'a> {
     let disks = values(burst.all(), |fact| &fact.subject).unwrap_or_else(|| "a disk".to_owned());
     let status = burst
