@@ -50,7 +50,7 @@ impl Import {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         if self.commands || self.query {
             output::print(if self.query {
-                import::replica_query()
+                import::REPLICA_QUERY
             } else {
                 import::COLLECTOR
             })?;

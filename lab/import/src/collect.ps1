@@ -2,7 +2,7 @@
 # node, in Windows PowerShell 3.0 or later. It only reads the cluster, and writes cluster.json.
 # It writes no command lines, descriptions, accounts or keys. After `$LooksaliveHours = 24` it also
 # writes the logs of that time into cluster-logs.zip, for `looksalive why`; logs may name accounts.
-& {
+function Get-LooksaliveCluster([string]$replicaQuery) {
     $ErrorActionPreference = 'Stop'
     $ProgressPreference = 'SilentlyContinue'
     $failures = New-Object Collections.ArrayList
@@ -62,24 +62,6 @@
         if (Get-Command Get-LabAvailabilityReplica -ErrorAction Ignore) {
             return Get-LabAvailabilityReplica "SQLSERVER:\SQL\$node\DEFAULT\AvailabilityGroups\$group"
         }
-        $query = @'
--- Lists the replicas of availability groups for `looksalive audit`. Run it on each primary, with
--- VIEW SERVER STATE and VIEW ANY DEFINITION, and save the result with the names of its columns.
--- A column that an older SQL Server lacks is taken from `older`.
-SELECT g.name AS ag_name, r.replica_server_name, r.availability_mode_desc, r.failover_mode_desc,
-    s.role_desc, s.connected_state_desc, s.synchronization_health_desc,
-    c.database_name, d.synchronization_state_desc, c.is_failover_ready, d.is_suspended,
-    (SELECT required_synchronized_secondaries_to_commit FROM sys.availability_groups
-        WHERE group_id = g.group_id) AS required_synchronized_secondaries_to_commit
-FROM (SELECT group_id, name FROM sys.availability_groups) AS g
-CROSS JOIN (SELECT 0 AS required_synchronized_secondaries_to_commit, 0 AS is_distributed) AS older
-JOIN sys.availability_replicas AS r ON r.group_id = g.group_id
-LEFT JOIN sys.dm_hadr_availability_replica_states AS s ON s.replica_id = r.replica_id
-LEFT JOIN sys.dm_hadr_database_replica_cluster_states AS c ON c.replica_id = r.replica_id
-LEFT JOIN sys.dm_hadr_database_replica_states AS d
-    ON d.replica_id = c.replica_id AND d.group_database_id = c.group_database_id
-WHERE (SELECT is_distributed FROM sys.availability_groups WHERE group_id = g.group_id) = 0;
-'@
         $table = New-Object Data.DataTable
         $why = "no instance of SQL Server on $node shows it"
         $servers = @(Get-CimInstance Win32_Service @at |
@@ -94,7 +76,7 @@ WHERE (SELECT is_distributed FROM sys.availability_groups WHERE group_id = g.gro
         })
         foreach ($server in $servers) {
             $connection = "Server=$server;Integrated Security=SSPI;Connect Timeout=10"
-            $adapter = New-Object Data.SqlClient.SqlDataAdapter $query, $connection
+            $adapter = New-Object Data.SqlClient.SqlDataAdapter $replicaQuery, $connection
             try { $null = $adapter.Fill($table) } catch { $why = "${server}: $_" }
         }
         $rows = @($table.Rows | Where-Object { $_.ag_name -eq $group.Name })
@@ -165,4 +147,4 @@ WHERE (SELECT is_distributed FROM sys.availability_groups WHERE group_id = g.gro
     $document.Errors = @($failures)
     # PowerShell 3.0 and 4.0 fail to indent texts that end with a backslash.
     $document | ConvertTo-Json -Depth 4 -Compress:($PSVersionTable.PSVersion.Major -lt 5)
-} | Set-Content cluster.json -Encoding UTF8
+}

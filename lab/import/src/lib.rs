@@ -7,6 +7,7 @@
 //! A [`Fact`] that was not listed is an [`Unknown`]. The model assumes its usual value, and
 //! [`Model::assuming`] builds a model with the unfavourable value.
 
+mod collector;
 mod columns;
 mod compare;
 mod coverage;
@@ -25,6 +26,7 @@ mod write;
 
 use admin::Snapshot;
 
+pub use collector::{COLLECTOR, REPLICA_QUERY};
 pub use gathering::{collector_with_logs, gathered_logs, logs_script};
 pub use model::{Location, Model, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
@@ -35,21 +37,6 @@ pub use snapshot::RULE;
 pub use snapshot::replicas::SERVERS;
 pub use unknown::{Fact, Unknown};
 pub use write::SETUP_STEP;
-
-/// A script for Windows PowerShell 3.0 or later that writes all input of the import into one JSON
-/// file, and on request gathers logs. It changes nothing on the cluster.
-pub const COLLECTOR: &str = concat!(
-    include_str!("collect.ps1"),
-    include_str!("logs.ps1"),
-    include_str!("save_logs.ps1")
-);
-
-/// Returns the T-SQL query with which the collector lists the replicas of availability groups.
-#[must_use]
-pub fn replica_query() -> &'static str {
-    let here_string = COLLECTOR.split_once("@'\n").unwrap_or_default().1;
-    here_string.split_once("'@\n").unwrap_or_default().0
-}
 
 /// A cluster as it was listed.
 #[derive(Clone, Debug)]

@@ -10,6 +10,8 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
+use crate::collector::LISTING;
+
 /// A part of the collector.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Part {
@@ -27,10 +29,7 @@ impl Part {
             Self::Cluster => "cluster",
             Self::Node => "node",
         };
-        let (script, _saving) = include_str!("collect.ps1")
-            .rsplit_once('|')
-            .unwrap_or_default();
-        format!("$LooksalivePart = '{name}'\n{script}")
+        format!("$LooksalivePart = '{name}'\n{LISTING}\n")
     }
 }
 

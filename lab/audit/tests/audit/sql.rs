@@ -61,7 +61,7 @@ const COLUMNS: [&str; 12] = [
 #[test]
 fn the_result_of_the_query_is_read_as_each_tool_gives_it() {
     let head = COLUMNS;
-    assert!(head.iter().all(|it| import::replica_query().contains(it)));
+    assert!(head.iter().all(|it| import::REPLICA_QUERY.contains(it)));
     let others = pair()
         .outputs(true)
         .into_iter()
