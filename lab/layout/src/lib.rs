@@ -129,10 +129,20 @@ pub fn table<'a>(
 /// Returns a list under a heading, or nothing if it is empty.
 #[must_use]
 pub fn list(heading: &str, lines: &[String]) -> String {
+    list_under("h2", heading, lines)
+}
+
+/// Returns a list under a subheading, or nothing if it is empty.
+#[must_use]
+pub fn sublist(heading: &str, lines: &[String]) -> String {
+    list_under("h3", heading, lines)
+}
+
+fn list_under(tag: &str, heading: &str, lines: &[String]) -> String {
     let items = lines.iter().map(|line| format!("<li>{}</li>", Text(line)));
     match items.collect::<String>() {
         items if items.is_empty() => items,
-        items => format!("<h2>{}</h2><ul>{items}</ul>\n", Text(heading)),
+        items => format!("<{tag}>{}</{tag}><ul>{items}</ul>\n", Text(heading)),
     }
 }
 

@@ -1,6 +1,6 @@
 //! A report as one web page, in the layout of the other reports.
 
-use layout::{Cell, Page, Text, Tone, list, table};
+use layout::{Cell, Page, Text, Tone, list, sublist, table};
 
 use crate::{Cause, Certainty, Incident, Milestone, Outage, Replay, Report, Row};
 
@@ -13,11 +13,6 @@ fn paragraphs<'a>(texts: impl IntoIterator<Item = &'a String>) -> String {
         .into_iter()
         .map(|text| format!("<p>{}</p>\n", Text(text)))
         .collect()
-}
-
-/// Returns a list under a heading inside an incident, or nothing if it is empty.
-fn part(heading: &str, lines: &[String]) -> String {
-    list(heading, lines).replacen("h2>", "h3>", 2)
 }
 
 impl Report {
@@ -65,11 +60,11 @@ impl Incident {
     fn html(&self, number: usize) -> String {
         let mut html = format!("<h2>Incident {number}: {}</h2>", Text(&self.heading()));
         html += &paragraphs([&self.summary].into_iter().chain(&self.details));
-        html += &part(
+        html += &sublist(
             "Down",
             &Vec::from_iter(self.outages.iter().map(Outage::to_string)),
         );
-        html += &part("Check next", &self.checks);
+        html += &sublist("Check next", &self.checks);
         html += "<h3>Timeline</h3>";
         html += &table(
             ["Time", "Node", "What", "Row"],
@@ -79,7 +74,7 @@ impl Incident {
             (self.rows_omitted > 0).then(|| format!("<p>And {} more rows.</p>", self.rows_omitted)),
         );
         html.extend(self.replays.iter().map(Replay::html));
-        html + &part("Assumed", &self.assumptions)
+        html + &sublist("Assumed", &self.assumptions)
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::fmt::{self, Display, Formatter};
 
+use base::counted;
+
 use crate::finding::span;
 use crate::{Certainty, Incident, Milestone, Outage, Replay, Report, Row};
 
@@ -82,8 +84,7 @@ impl Replay {
         let verdict = match self.differences.len() {
             0 if is_compared => "agrees with the logs".to_owned(),
             0 => "the logs have too few milestones to compare".to_owned(),
-            1 => "1 difference".to_owned(),
-            count => format!("{count} differences"),
+            count => counted(count, "difference"),
         };
         format!("Replay ({}): {verdict}", self.fault)
     }
@@ -95,9 +96,7 @@ impl Report {
     pub fn reading(&self) -> String {
         let sum = |count: fn(&logs::File) -> u64| self.files.iter().map(count).sum::<u64>();
         let (rows, unknown) = (sum(|file| file.rows), sum(|file| file.not_understood));
-        let count =
-            |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
-        let (rows, files) = (count(rows, "row"), count(self.files.len() as u64, "file"));
+        let (rows, files) = (counted(rows, "row"), counted(self.files.len(), "file"));
         let clock = if self.is_utc {
             "UTC"
         } else {

@@ -78,7 +78,9 @@ pub(crate) fn of(logs: &Logs, own: &[&Fact], around: &[Fact]) -> (Vec<Row>, usiz
         )
     }));
     ranked.sort_by_key(|(rank, index, _)| (*rank, *index));
-    let omitted = ranked.split_off(ROWS_MAX.min(ranked.len())).len();
+    let unexamined = around.iter().skip(CANDIDATES_MAX);
+    let omitted = ranked.split_off(ROWS_MAX.min(ranked.len())).len()
+        + unexamined.filter(|fact| is_of_interest(fact)).count();
     ranked.sort_by_key(|(_, index, _)| *index);
     let row = |(_, _, fact): (usize, usize, &Fact)| Row {
         time: fact.resolution.map(|_| fact.at),

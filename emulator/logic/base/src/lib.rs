@@ -20,6 +20,7 @@ mod name_event;
 mod notice;
 mod outbox;
 mod placement;
+mod plural;
 pub mod property;
 mod regroup;
 pub mod restype;
@@ -52,6 +53,7 @@ pub use notice::{
 };
 pub use outbox::Outbox;
 pub use placement::{Placement, PlacementRule};
+pub use plural::counted;
 pub use regroup::RegroupStage;
 pub use rng::Rng;
 pub use shared_map::SharedMap;
