@@ -78,7 +78,7 @@ pub(crate) struct Baseline {
 impl Baseline {
     /// Forms the cluster of a subject, with these remedies applied.
     pub(crate) fn form(subject: &Subject, remedies: &[&Remedy]) -> Result<Self, Error> {
-        let overlays: Vec<String> = remedies.iter().map(|it| it.overlay.clone()).collect();
+        let overlays: Vec<String> = remedies.iter().map(|it| it.overlay()).collect();
         let mut lab = extended(&subject.text, &overlays)?;
         if remedies.iter().any(|it| it.effect == Effect::AmpleMemory) {
             lab.nodes

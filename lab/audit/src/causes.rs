@@ -7,8 +7,78 @@ use file::model::NetworkRole;
 use crate::baseline::Baseline;
 use crate::failure::FailureKind::{Adapter, Array, Drain, Network, Node, Resource, Site, Witness};
 use crate::failure::{Failure, Part};
-use crate::remedy::DISK_ONLY;
 use crate::trial::Outcome;
+
+/// The cause of harm that no remedy has removed.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Cause<'a> {
+    /// The cause, as a clause.
+    pub(crate) text: &'a str,
+    /// What to change, as a sentence.
+    pub(crate) change: &'static str,
+}
+
+impl<'a> Cause<'a> {
+    /// Returns a cause for which no advice is known.
+    pub(crate) fn without_advice(text: &'a str) -> Self {
+        let change = "No change that was tried prevents it; its replay shows what happens.";
+        Self { text, change }
+    }
+}
+
+const PLACE_VOTES: &str = "Place the votes so that more than half of them remain connected: add a \
+                           node or a witness outside what fails.";
+
+const ONE_NETWORK: Cause<'_> = Cause {
+    text: "there is only one network",
+    change: "Add a second network for the cluster.",
+};
+const NO_NETWORK: Cause<'_> = Cause {
+    text: "no network is left",
+    change: "Add one more network for the cluster.",
+};
+const ONE_ARRAY: Cause<'_> = Cause {
+    text: "the disks are on one array",
+    change: "Replicate the disks to a second array.",
+};
+const ONE_CLIENT_NETWORK: Cause<'_> = Cause {
+    text: "the clients have only one network",
+    change: "Team two adapters on each node, on two switches.",
+};
+pub(crate) const DISK_ONLY: Cause<'_> = Cause {
+    text: "quorum rests on the disk alone",
+    change: "Change the quorum model to a majority with a witness.",
+};
+const VOTES_SPLIT: Cause<'_> = Cause {
+    text: "too few votes can reach each other",
+    change: PLACE_VOTES,
+};
+const VOTES_LOST: Cause<'_> = Cause {
+    text: "too few votes remain",
+    change: PLACE_VOTES,
+};
+const NO_TAKER: Cause<'_> = Cause {
+    text: "no other node takes the role",
+    change: "Make one more node a possible owner of the role.",
+};
+const REPLICA_IN_INSTANCE: Cause<'_> = Cause {
+    text: "a replica in a failover cluster instance has no automatic failover",
+    change: "If the group fails while its instance runs, move the instance to another node by \
+             hand.",
+};
+const ARRAY_LOST: Cause<'_> = Cause {
+    text: "the array is lost too",
+    change: "Move the array off that node or site, or replicate its disks.",
+};
+const POOL_LOST: Cause<'_> = Cause {
+    text: "too little of the pool remains",
+    change: "Repair the pool, or give the virtual disks one more copy on one more node.",
+};
+const NO_ADDRESS: Cause<'_> = Cause {
+    text: "no remaining node is on a network where the role has an address",
+    change: "Give the role one address in each subnet, and let its name depend on any one of \
+             them.",
+};
 
 /// A failure that has done harm.
 pub(crate) struct Harm<'a> {
@@ -19,34 +89,34 @@ pub(crate) struct Harm<'a> {
 
 impl Harm<'_> {
     /// Returns why the cluster stops, if no setting could prevent that.
-    pub(crate) fn unavoidable_stop(&self) -> Option<&'static str> {
+    pub(crate) fn unavoidable_stop(&self) -> Option<Cause<'static>> {
         let networks = self.baseline.lab.networks.iter();
         let mut used = networks.filter(|it| it.role != NetworkRole::None);
         match (used.clone().count(), used.all(|it| self.is_down(&it.name))) {
-            (1, true) => Some("there is only one network"),
-            (_, true) => Some("no network is left"),
+            (1, true) => Some(ONE_NETWORK),
+            (_, true) => Some(NO_NETWORK),
             _ => None,
         }
     }
 
     /// Returns why a role stays down, if no setting could prevent that.
-    pub(crate) fn unavoidable(&self, role: GroupId) -> Option<&'static str> {
+    pub(crate) fn unavoidable(&self, role: GroupId) -> Option<Cause<'static>> {
         let is_common = |network: &String| self.members().all(|it| self.is_attached(it, network));
         let networks = self.networks_of(role);
         match () {
             () if self.baseline.roles[&role].has_storage && self.failure.has(&[Array]) => {
-                Some("the disks are on one array")
+                Some(ONE_ARRAY)
             }
             () if !networks.is_empty()
                 && networks.iter().all(|it| self.is_down(it) && is_common(it)) =>
             {
-                Some("the clients have only one network")
+                Some(ONE_CLIENT_NETWORK)
             }
             () => self.unavoidable_stop(),
         }
     }
 
-    pub(crate) fn why_it_stops(&self) -> &'static str {
+    pub(crate) fn why_it_stops(&self) -> Cause<'static> {
         let is_disk_only = self
             .baseline
             .snapshot
@@ -54,12 +124,12 @@ impl Harm<'_> {
             .is_some_and(Snapshot::is_disk_only);
         match () {
             () if is_disk_only && self.failure.has(&[Witness, Array]) => DISK_ONLY,
-            () if self.failure.has(&[Network, Adapter]) => "too few votes can reach each other",
-            () => "too few votes remain",
+            () if self.failure.has(&[Network, Adapter]) => VOTES_SPLIT,
+            () => VOTES_LOST,
         }
     }
 
-    pub(crate) fn why_it_stays(&self, role: GroupId) -> &str {
+    pub(crate) fn why_it_stays(&self, role: GroupId) -> Cause<'_> {
         let has_storage = self.baseline.roles[&role].has_storage;
         let takes_array = self
             .losses()
@@ -71,16 +141,14 @@ impl Harm<'_> {
                 .outcome
                 .refusal
                 .as_deref()
-                .unwrap_or("no other node takes the role"),
+                .map_or(NO_TAKER, Cause::without_advice),
             () if self.baseline.roles[&role].is_in_instance && self.failure.has(&[Resource]) => {
-                "a replica in a failover cluster instance has no automatic failover"
+                REPLICA_IN_INSTANCE
             }
-            () if has_storage && takes_array => "the array is lost too",
-            () if has_storage && self.outcome.has_lost_pool => "too little of the pool remains",
-            () if !networks.is_empty() && !self.members().any(can_serve) => {
-                "no remaining node is on a network where the role has an address"
-            }
-            () => "the cause was not found",
+            () if has_storage && takes_array => ARRAY_LOST,
+            () if has_storage && self.outcome.has_lost_pool => POOL_LOST,
+            () if !networks.is_empty() && !self.members().any(can_serve) => NO_ADDRESS,
+            () => Cause::without_advice("the cause was not found"),
         }
     }
 
@@ -127,63 +195,4 @@ impl Harm<'_> {
         own.filter_map(|it| Some(it.private.get("Network")?.to_string()))
             .collect()
     }
-}
-
-/// Returns what to change against a cause that no remedy has removed.
-pub(crate) fn change_for(cause: &str) -> &'static str {
-    let beginnings = [
-        (
-            "a replica in a failover",
-            "If the group fails while its instance runs, move the instance to another node by \
-             hand.",
-        ),
-        (
-            "too few votes",
-            "Place the votes so that more than half of them remain connected: add a node or a \
-             witness outside what fails.",
-        ),
-        (
-            DISK_ONLY,
-            "Change the quorum model to a majority with a witness.",
-        ),
-        (
-            "there is only one network",
-            "Add a second network for the cluster.",
-        ),
-        (
-            "no network is left",
-            "Add one more network for the cluster.",
-        ),
-        (
-            "the clients have only one network",
-            "Team two adapters on each node, on two switches.",
-        ),
-        (
-            "the disks are on one array",
-            "Replicate the disks to a second array.",
-        ),
-        (
-            "the array is lost too",
-            "Move the array off that node or site, or replicate its disks.",
-        ),
-        (
-            "too little of the pool",
-            "Repair the pool, or give the virtual disks one more copy on one more node.",
-        ),
-        (
-            "no remaining node is on a network",
-            "Give the role one address in each subnet, and let its name depend on any one of them.",
-        ),
-        (
-            "no other node takes the role",
-            "Make one more node a possible owner of the role.",
-        ),
-    ];
-    let found = beginnings
-        .into_iter()
-        .find(|(beginning, _)| cause.starts_with(beginning));
-    found.map_or(
-        "No change that was tried prevents it; its replay shows what happens.",
-        |it| it.1,
-    )
 }

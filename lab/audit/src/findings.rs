@@ -7,7 +7,7 @@ use base::GroupId;
 use import::Location;
 
 use crate::baseline::Baseline;
-use crate::causes::{Harm, change_for};
+use crate::causes::{Cause, Harm};
 use crate::failure::{Failure, FailureKind};
 use crate::remedy::{Command, Effect, Remedy, Search};
 use crate::subject::Subject;
@@ -176,7 +176,8 @@ impl Diagnosis {
     fn explain_rest(&mut self, at: usize, harm: &Harm<'_>) {
         let (open, damages) = (&self.open[at], &mut self.damages[at]);
         let stop = open.stops.then(|| harm.why_it_stops());
-        for cause in stop.into_iter().chain(harm.outcome.violation.as_deref()) {
+        let violation = harm.outcome.violation.as_deref();
+        for cause in stop.into_iter().chain(violation.map(Cause::without_advice)) {
             add(damages, (cause, false), None);
         }
         for role in &open.roles {
@@ -194,13 +195,17 @@ fn change_of(remedy: &Remedy) -> String {
 }
 
 /// Adds harm that has no fix.
-fn add(damages: &mut Vec<Damage>, (cause, is_unavoidable): (&str, bool), role: Option<GroupId>) {
-    match damages.iter_mut().find(|it| it.cause == cause) {
+fn add(
+    damages: &mut Vec<Damage>,
+    (cause, is_unavoidable): (Cause<'_>, bool),
+    role: Option<GroupId>,
+) {
+    match damages.iter_mut().find(|it| it.cause == cause.text) {
         Some(known) => known.roles.extend(role),
         None => damages.push(Damage {
-            cause: cause.to_owned(),
+            cause: cause.text.to_owned(),
             fix: Vec::new(),
-            change: change_for(cause).to_owned(),
+            change: cause.change.to_owned(),
             is_unavoidable,
             roles: Vec::from_iter(role),
         }),

@@ -1,13 +1,14 @@
 //! An audit as one web page for a manager: the cluster, what it survives, the findings with their
 //! replays, and a matrix of failures by roles.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
+use base::counted;
 use layout::{Cell, Page, Text, Tone};
 
 use crate::report::{Finding, Played, Report, Verdict};
-use crate::text::{Section, counted};
+use crate::text::{Line, Section, first_and_rest};
 
 /// The maximum number of replays in a page. Those of findings have priority, then single failures.
 const REPLAYS_MAX: usize = 200;
@@ -20,7 +21,6 @@ impl Report {
     /// Returns the page, which needs no other file.
     #[must_use]
     pub fn html(&self) -> String {
-        let list = |(heading, lines): &Section| layout::list(heading, lines);
         let replayed = self.replayed();
         let link = |at: usize| {
             let like = self.failures[at].like;
@@ -40,12 +40,8 @@ impl Report {
         let closing = self.closing_lines();
         body.extend(closing.iter().map(|it| format!("<p>{}</p>\n", Text(it))));
         body.extend((!self.failures.is_empty()).then(|| self.matrix(&link)));
-        body.extend(
-            self.details()
-                .iter()
-                .filter(|it| it.0 != "Survived")
-                .map(list),
-        );
+        body += &list(&self.overlaps());
+        body.extend(self.remarks().iter().map(list));
         body.extend(replayed.first().map(|_| "<h2>Replays</h2>"));
         body.extend(replayed.iter().map(|at| replay(*at, &self.failures[*at])));
         let (verdict, tone) = match self.verdict {
@@ -54,13 +50,10 @@ impl Report {
             Verdict::Failed => ("failed", Tone::Bad),
             Verdict::Inconclusive => ("inconclusive", Tone::Doubtful),
         };
-        let summary = self.summary();
         let page = Page {
             title: format!("Audit of {}", self.cluster),
             verdict: (verdict.to_owned(), tone),
-            lead: summary
-                .split_once(": ")
-                .map(|(_, why)| format!("{}.", capitalized(why))),
+            lead: Some(format!("{}.", capitalized(&self.reason()))),
             facts: vec![
                 (
                     "Cluster",
@@ -79,12 +72,9 @@ impl Report {
     fn replayed(&self) -> Vec<usize> {
         let mut played =
             Vec::from_iter((0..self.failures.len()).filter(|at| self.failures[*at].played));
-        let has_finding = |at: &usize| {
-            self.findings
-                .iter()
-                .any(|it| self.failures[it.failures[0]].like == *at)
-        };
-        played.sort_by_key(|at| !has_finding(at));
+        let firsts = self.findings.iter().map(|finding| finding.failures[0]);
+        let of_findings = BTreeSet::from_iter(firsts.map(|at| self.failures[at].like));
+        played.sort_by_key(|at| !of_findings.contains(at));
         played.truncate(REPLAYS_MAX);
         played.sort_unstable();
         played
@@ -137,14 +127,8 @@ impl Report {
                 };
             vec![Cell::plain(role), outage]
         };
-        let more = finding.roles.len().checked_sub(ROWS_MAX + 1);
-        let more = more.map(|it| {
-            vec![Cell::plain(&format!(
-                "and {}",
-                counted(it + 1, "more role")
-            ))]
-        });
-        let rows = finding.roles.iter().take(ROWS_MAX).map(row).chain(more);
+        let rest = |more| vec![Cell::plain(&format!("and {}", counted(more, "more role")))];
+        let rows = first_and_rest(finding.roles.iter().map(row), ROWS_MAX, rest);
         html.extend(
             finding
                 .roles
@@ -220,17 +204,24 @@ impl Report {
     }
 }
 
+fn list((heading, lines): &Section) -> String {
+    let text = |line: &Line| match &line.source {
+        Some(source) => format!("{} ({source})", line.text),
+        None => line.text.clone(),
+    };
+    layout::list(heading, &Vec::from_iter(lines.iter().map(text)))
+}
+
 /// Returns the timeline of the failure at a position.
 fn replay(at: usize, played: &Played) -> String {
     let first = (0, capitalized(&played.failure));
     let rows = [&first]
         .into_iter()
         .chain(played.timeline.iter().take(ROWS_MAX));
-    let more = played.timeline.len().checked_sub(ROWS_MAX + 1);
-    let last = match more {
-        Some(more) => format!("And {}", counted(more + 1, "more change")),
-        None if played.does_harm() => "Nothing more changes until somebody acts".to_owned(),
-        None => "All roles run".to_owned(),
+    let last = match played.timeline.len().saturating_sub(ROWS_MAX) + played.events_omitted {
+        0 if played.does_harm() => "Nothing more changes until somebody acts".to_owned(),
+        0 => "All roles run".to_owned(),
+        more => format!("And {}", counted(more, "more change")),
     };
     let rows =
         rows.map(|(second, what)| vec![Cell::plain(&format!("{second} s")), Cell::plain(what)]);

@@ -136,16 +136,18 @@ impl Audit {
             &options.fail_on,
             progress,
         )?;
-        for (failure, class) in all.iter().zip(classes) {
+        // The failure that is played for a class is its first.
+        let mut played = Vec::new();
+        for (at, (failure, class)) in all.iter().zip(classes).enumerate() {
+            if class == played.len() {
+                played.push(at);
+            }
             let counterpart = symmetry.counterparts(distinct[class], failure);
             let case = report::Case {
                 failure,
                 outcome: &outcomes[class],
-                is_played: distinct[class] == failure,
-                like: all
-                    .iter()
-                    .position(|it| std::ptr::eq(it, distinct[class]))
-                    .unwrap_or_default(),
+                is_played: played[class] == at,
+                like: played[class],
                 counterpart: &counterpart,
             };
             self.report

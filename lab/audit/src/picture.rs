@@ -6,6 +6,7 @@ use layout::Text;
 
 use crate::baseline::Baseline;
 use crate::subject::Subject;
+use crate::text::first_and_rest;
 
 /// Sizes in pixels.
 const COLUMN: usize = 180;
@@ -94,17 +95,9 @@ impl Picture {
             "<rect class='{tone}' x='{left}' y='22' width='170' height='{}' rx='6'/>",
             bottom - 22
         )?;
-        let more = node
-            .roles
-            .len()
-            .checked_sub(ROLES_SHOWN + 1)
-            .map(|it| format!("and {} more", it + 1));
-        let roles = node
-            .roles
-            .iter()
-            .take(ROLES_SHOWN)
-            .chain(&more)
-            .map(|it| ("role", it));
+        let roles = node.roles.iter().cloned();
+        let roles = first_and_rest(roles, ROLES_SHOWN, |more| format!("and {more} more"));
+        let roles = roles.iter().map(|role| ("role", role));
         let lines = [
             ("site", &node.site),
             ("name", &node.name),

@@ -136,6 +136,9 @@ pub struct Played {
     /// The events with their times in seconds; only of a failure that was played.
     #[serde(skip)]
     pub(crate) timeline: Vec<(u64, String)>,
+    /// The number of events after the end of `timeline`.
+    #[serde(skip)]
+    pub(crate) events_omitted: usize,
 }
 
 /// The downtime of a role after a failure.
@@ -256,6 +259,7 @@ impl Report {
             } else {
                 Vec::new()
             },
+            events_omitted: case.outcome.timeline.omitted,
             failure: case.failure.words(Some(subject)),
             kind: case.failure.kind(),
             played: case.is_played,

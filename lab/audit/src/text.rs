@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write};
 
 use admin::Advice;
+use base::counted;
 use import::{NoteKind, some_of};
 
 use crate::failure::FailureKind;
@@ -27,16 +28,39 @@ const HINTS: [&str; 5] = [
 pub const OTHER_FINDINGS: &str = "Also found, in failures that do not count";
 
 /// A heading with its lines.
-pub(crate) type Section = (&'static str, Vec<String>);
+pub(crate) type Section = (&'static str, Vec<Line>);
+
+/// A line of a section.
+pub(crate) struct Line {
+    pub(crate) text: String,
+    /// The address of the publication that supports it.
+    pub(crate) source: Option<String>,
+}
+
+impl From<String> for Line {
+    fn from(text: String) -> Self {
+        Self { text, source: None }
+    }
+}
 
 impl Report {
     /// Returns the verdict with its reason, as one sentence.
     #[must_use]
     pub fn summary(&self) -> String {
+        let verdict = match self.verdict {
+            Verdict::Passed => "passed",
+            Verdict::Failed => "failed",
+            Verdict::Inconclusive => "inconclusive",
+        };
+        format!("{verdict}: {}", self.reason())
+    }
+
+    /// Returns the reason for the verdict, as a clause.
+    pub(crate) fn reason(&self) -> String {
         match self.verdict {
-            Verdict::Passed => format!("passed: {}", self.why_passed()),
-            Verdict::Failed => format!("failed: {}", self.why_failed()),
-            Verdict::Inconclusive => format!("inconclusive: {}", self.why_inconclusive()),
+            Verdict::Passed => self.why_passed(),
+            Verdict::Failed => self.why_failed(),
+            Verdict::Inconclusive => self.why_inconclusive(),
         }
     }
 
@@ -165,31 +189,22 @@ impl Report {
 
     /// Returns the sections that make the audit inconclusive. They precede the findings.
     pub(crate) fn doubts(&self) -> [Section; 2] {
-        let more = self
-            .differences
-            .len()
-            .checked_sub(DIFFERENCES_SHOWN + 1)
-            .map(|it| format!("and {} more", it + 1));
-        let differences = self
-            .differences
-            .iter()
-            .take(DIFFERENCES_SHOWN)
-            .cloned()
-            .chain(more);
+        let differences = self.differences.iter().cloned();
+        let differences = first_and_rest(differences, DIFFERENCES_SHOWN, |more| {
+            format!("and {more} more")
+        });
         [
             (
                 "Differences between the listing and the lab",
-                differences.collect(),
+                differences.into_iter().map(Line::from).collect(),
             ),
             self.notes_of(NoteKind::Inconclusive),
         ]
     }
 
-    /// Returns the sections that follow the findings.
-    pub(crate) fn details(&self) -> [Section; 5] {
+    /// Returns the sections on advice and assumptions, which end the report.
+    pub(crate) fn remarks(&self) -> [Section; 3] {
         [
-            ("Two owners at once, as on Windows", self.overlaps()),
-            ("Survived", self.survived()),
             (
                 "Settings to check",
                 self.advice.iter().map(advice).collect(),
@@ -200,7 +215,7 @@ impl Report {
     }
 
     /// Describes the longest time with two owners, for each kind of failure.
-    fn overlaps(&self) -> Vec<String> {
+    pub(crate) fn overlaps(&self) -> Section {
         let all = self.failures.iter();
         let mut all: Vec<_> = all
             .filter_map(|it| Some((it, it.overlap.as_ref()?)))
@@ -208,9 +223,10 @@ impl Report {
         all.sort_by_key(|(played, it)| (played.kind, std::cmp::Reverse(it.took.duration())));
         all.dedup_by_key(|(played, _)| played.kind);
         let line = |(played, it): (&Played, &play::report::Finding)| {
-            format!("when {}: {}", played.failure, it.text)
+            format!("when {}: {}", played.failure, it.text).into()
         };
-        all.into_iter().map(line).collect()
+        let lines = all.into_iter().map(line).collect();
+        ("Two owners at once, as on Windows", lines)
     }
 
     fn notes_of(&self, kind: NoteKind) -> Section {
@@ -219,7 +235,7 @@ impl Report {
             self.notes
                 .iter()
                 .filter(|it| it.kind == kind)
-                .map(ToString::to_string)
+                .map(|note| note.to_string().into())
                 .collect(),
         )
     }
@@ -248,11 +264,8 @@ impl Report {
                 |it| format!("{} (if {it})", played.failure),
             )
         };
-        let shown: Vec<String> = finding.failures.iter().take(3).map(words).collect();
-        match finding.failures.len() - shown.len() {
-            0 => shown.join("; "),
-            more => format!("{}; and {more} more", shown.join("; ")),
-        }
+        let all = finding.failures.iter().map(words);
+        first_and_rest(all, 3, |more| format!("and {more} more")).join("; ")
     }
 
     fn finding(&self, mark: &str, finding: &Finding, text: &mut String) -> fmt::Result {
@@ -269,23 +282,21 @@ impl Report {
         if let Some(change) = &finding.change {
             writeln!(text, "   change {}", one_line(change))?;
         }
-        let mut lines = finding.fix.iter().flat_map(|it| it.powershell.lines());
-        lines
-            .by_ref()
-            .take(FIX_LINES_SHOWN)
-            .try_for_each(|it| writeln!(text, "   fix    {it}"))?;
-        match lines.count() {
-            0 => Ok(()),
-            more => writeln!(
-                text,
+        let lines = finding.fix.iter().flat_map(|it| it.powershell.lines());
+        let lines = lines.map(|line| format!("   fix    {line}"));
+        let rest = |more| {
+            format!(
                 "          and {} in --format json",
                 counted(more, "more line")
-            ),
-        }
+            )
+        };
+        first_and_rest(lines, FIX_LINES_SHOWN, rest)
+            .iter()
+            .try_for_each(|line| writeln!(text, "{line}"))
     }
 
     /// Describes the longest outage for each kind of failure that does no lasting harm.
-    fn survived(&self) -> Vec<String> {
+    fn survived(&self) -> Section {
         let mut kinds = BTreeMap::<FailureKind, Vec<&Played>>::new();
         self.failures
             .iter()
@@ -313,7 +324,8 @@ impl Report {
                 all.len()
             ))
         };
-        kinds.into_iter().filter_map(line).collect()
+        let lines = kinds.into_iter().filter_map(line).map(Line::from);
+        ("Survived", lines.collect())
     }
 }
 
@@ -353,14 +365,15 @@ impl fmt::Display for Report {
                 .first()
                 .map(|_| format!("\n{}\n", closing.join("\n"))),
         );
-        self.details()
+        [self.overlaps(), self.survived()]
             .iter()
+            .chain(&self.remarks())
             .try_for_each(|it| section(it, &mut text))?;
         f.write_str(&text.replace(|c: char| c.is_control() && c != '\n', "?"))
     }
 }
 
-fn advice(advice: &Advice) -> String {
+fn advice(advice: &Advice) -> Line {
     let level = match advice.error {
         true => "error",
         false if HINTS.contains(&advice.check.as_str()) => "hint",
@@ -370,12 +383,10 @@ fn advice(advice: &Advice) -> String {
         .objects
         .first()
         .map(|_| format!(": {}", some_of(&advice.objects)));
-    format!(
-        "{level}: {}{} ({})",
-        advice.text,
-        objects.unwrap_or_default(),
-        advice.source
-    )
+    Line {
+        text: format!("{level}: {}{}", advice.text, objects.unwrap_or_default()),
+        source: Some(advice.source.clone()),
+    }
 }
 
 /// Lists the kinds of these failures as a phrase, with `last_joint` before the last.
@@ -388,24 +399,28 @@ fn kinds<'a>(failures: impl Iterator<Item = &'a Played>, last_joint: &str) -> St
     }
 }
 
-pub(crate) fn counted(count: usize, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+/// Returns the first `count` items, and then the result of `rest` for the number of the others.
+pub(crate) fn first_and_rest<T>(
+    mut items: impl Iterator<Item = T>,
+    count: usize,
+    rest: impl FnOnce(usize) -> T,
+) -> Vec<T> {
+    let mut shown = Vec::from_iter(items.by_ref().take(count));
+    shown.extend(Some(items.count()).filter(|more| *more > 0).map(rest));
+    shown
 }
 
 fn section((heading, lines): &Section, text: &mut String) -> fmt::Result {
     if !lines.is_empty() {
         writeln!(text, "\n{heading}")?;
     }
-    // The source of an advice gets a line of its own.
-    let line = |it: &String| match one_line(it).rsplit_once(" (https://") {
-        Some((advice, source)) => writeln!(
-            text,
-            "  {advice}\n    https://{}",
-            source.trim_end_matches(')')
-        ),
-        None => writeln!(text, "  {}", one_line(it)),
-    };
-    lines.iter().try_for_each(line)
+    for line in lines {
+        writeln!(text, "  {}", one_line(&line.text))?;
+        if let Some(source) = &line.source {
+            writeln!(text, "    {source}")?;
+        }
+    }
+    Ok(())
 }
 
 /// Replaces line breaks and control characters with `?`.

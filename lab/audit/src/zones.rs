@@ -63,6 +63,11 @@ impl Zones {
         found.or_else(|| by(&network, false)).unwrap_or_default()
     }
 
+    /// Returns the members of each site; none if the zones are racks.
+    pub(crate) fn sites(&self) -> impl Iterator<Item = &Vec<String>> + Clone {
+        self.members.values().filter(|_| !self.are_racks)
+    }
+
     /// Returns the location that an option names.
     pub(crate) fn find(
         &self,

@@ -7,7 +7,8 @@ use admin::{NodeState, ResourceState, Value};
 use file::model::NetworkRole;
 use import::{Location, RULE};
 
-use super::{DISK_ONLY, Effect, Remedy, Search, is, path, remedy, string};
+use super::{Effect, Remedy, Search, is, path, remedy, string};
+use crate::causes::DISK_ONLY;
 use crate::trial::list;
 
 /// The name of the endpoint of a new witness.
@@ -59,7 +60,7 @@ impl Search<'_> {
         let cause = match (self.snapshot.witness(), &self.baseline.witness) {
             (None, _) => "there is no witness",
             (Some(it), _) if it.state == ResourceState::Failed => "the witness has failed",
-            _ if self.snapshot.is_disk_only() => DISK_ONLY,
+            _ if self.snapshot.is_disk_only() => DISK_ONLY.text,
             (Some(it), _) if it.disk.is_some() => {
                 "the witness is a disk, which fails with its array and stays with a node that \
                  has lost its network"
@@ -91,12 +92,7 @@ impl Search<'_> {
         let is_recovery = |nodes: &&Vec<String>| {
             nodes.iter().all(is_standby) && replicas().any(|it| nodes.contains(&it.node))
         };
-        let zones = &self.baseline.zones;
-        let sites = zones
-            .members
-            .values()
-            .filter(|_| !zones.are_racks)
-            .filter(is_recovery);
+        let sites = self.baseline.zones.sites().filter(is_recovery);
         let voters =
             self.nodes(|it| it.state.is_member() && !is(&it.properties, "NodeWeight", 0))?;
         let (remote, main): (Vec<String>, Vec<String>) = voters
@@ -112,8 +108,7 @@ impl Search<'_> {
         }
         let mut both = self.witness_outside(&cause)?;
         both.fix.extend(votes.fix);
-        // The steps of both end their overlays.
-        both.overlay += votes.overlay.trim_start_matches("+scenario:\n");
+        both.steps += &votes.steps;
         Some(both)
     }
 
@@ -134,8 +129,7 @@ impl Search<'_> {
         );
         let step = format!("{{ do: quorum, witness: {{ share: {NEW_WITNESS} }} }}");
         let mut remedy = remedy(cause, [line.to_owned()], [step]);
-        let endpoints = format!("endpoints: {{ {NEW_WITNESS}: {} }}\n", self.new_endpoint()?);
-        remedy.overlay.insert_str(0, &endpoints);
+        remedy.keys = format!("endpoints: {{ {NEW_WITNESS}: {} }}\n", self.new_endpoint()?);
         remedy.effect = Effect::NewWitness;
         Some(remedy)
     }

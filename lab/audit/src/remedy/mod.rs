@@ -18,9 +18,6 @@ use crate::subject::Subject;
 
 pub(crate) use timers::Timer;
 
-/// The cause text for the quorum model Disk Only.
-pub(crate) const DISK_ONLY: &str = "quorum rests on the disk alone";
-
 /// A change, and the weakness that it removes.
 #[derive(Clone, Debug)]
 pub(crate) struct Remedy {
@@ -31,14 +28,21 @@ pub(crate) struct Remedy {
     pub(crate) fix: Vec<Command>,
     /// What to change, as a sentence; empty if the commands say it.
     pub(crate) change: String,
-    /// A lab file that makes the change when it is laid over the cluster's.
-    pub(crate) overlay: String,
+    /// The keys of a lab file that make the change, as YAML lines.
+    keys: String,
+    /// The scenario steps that make the change, as YAML lines.
+    steps: String,
     pub(crate) effect: Effect,
     /// The roles that it is for; `None` if it is for the whole cluster.
     pub(crate) roles: Option<BTreeSet<String>>,
 }
 
 impl Remedy {
+    /// Returns a lab file that makes the change when it is laid over the cluster's.
+    pub(crate) fn overlay(&self) -> String {
+        format!("{}+scenario:\n{}", self.keys, self.steps)
+    }
+
     /// Adds a sentence on what to change, for a remedy without commands.
     fn saying(self, change: impl Into<String>) -> Self {
         let change = change.into();
@@ -192,7 +196,8 @@ pub(crate) fn remedy(
             .map(|line| Command { role: None, line })
             .collect(),
         change: String::new(),
-        overlay: format!("+scenario:\n{steps}  - run: 3m\n"),
+        keys: String::new(),
+        steps: steps + "  - run: 3m\n",
         effect: Effect::None,
         roles: None,
     }

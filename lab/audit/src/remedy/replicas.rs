@@ -102,7 +102,7 @@ impl<'a> Search<'a> {
                 let names = some_of(&Vec::from_iter(partners.clone().map(name)));
                 remedy = remedy.saying(format!("{change}: {names}."));
             }
-            remedy.overlay += &format!(
+            remedy.keys = format!(
                 "cluster:\n  groups:\n{}",
                 partners.map(keys).collect::<String>()
             );
@@ -117,9 +117,8 @@ impl<'a> Search<'a> {
         if is_in_instance(primary) {
             return None;
         }
-        let zones = &self.baseline.zones;
         let is_remote = |node: &String| {
-            let mut sites = zones.members.values().filter(|_| !zones.are_racks);
+            let mut sites = self.baseline.zones.sites();
             sites.any(|site| site.contains(primary) && !site.contains(node))
         };
         let is_automatic = |of: &ResourceInfo, node| {
@@ -232,7 +231,7 @@ impl<'a> Search<'a> {
         };
         let cause = "the primary requires all its synchronized secondaries to commit";
         let mut remedy = for_roles(cause, self.listed.resources.iter().filter_map(change))?;
-        remedy.overlay += &format!("cluster:\n  groups:\n{keys}");
+        remedy.keys = format!("cluster:\n  groups:\n{keys}");
         Some(remedy)
     }
 }

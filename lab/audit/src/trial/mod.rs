@@ -14,7 +14,7 @@ use top::api::AdminReply;
 
 use crate::Error;
 use crate::baseline::Baseline;
-use crate::failure::{Failure, FailureKind};
+use crate::failure::Failure;
 use crate::subject::extended;
 use steps::Variant;
 
@@ -149,16 +149,7 @@ pub(crate) fn lab_file(
         .nth(variant)
         .unwrap_or_default()
         .steps;
-    let drain = failure
-        .parts
-        .first()
-        .filter(|_| failure.kind() == FailureKind::Drain);
-    lab_of_steps(
-        baseline,
-        &failure.words(None),
-        &steps,
-        drain.map(|it| &it.nodes),
-    )
+    lab_of_steps(baseline, &failure.words(None), &steps, failure.drained())
 }
 
 /// Returns a lab file that plays `steps`, and then expects quorum and all roles to run, none of
@@ -167,7 +158,7 @@ pub(crate) fn lab_of_steps(
     baseline: &Baseline,
     about: &str,
     steps: &[Step],
-    drained: Option<&Vec<String>>,
+    drained: Option<&String>,
 ) -> Result<String, Error> {
     let mut scenario: String = steps
         .iter()
@@ -198,7 +189,7 @@ pub(crate) fn lab_of_steps(
             .cluster
             .members
             .iter()
-            .filter(|it| !drained.contains(it));
+            .filter(|it| *it != drained);
         scenario += &format!(
             "      - {{ group: {}, node: {} }}\n",
             list(baseline.roles.values().map(|it| &it.name)),
@@ -297,7 +288,7 @@ impl<'a> Trial<'a> {
                 }
             }
         }
-        self.look();
+        self.poll();
         Ok(())
     }
 
@@ -314,40 +305,37 @@ impl<'a> Trial<'a> {
         if self.session.run_to_change(limit) == Stop::Changed {
             let until = limit.min(self.now() + RESOLUTION);
             self.session.run_to(until);
-            self.look();
+            self.poll();
         }
     }
 
-    fn look(&mut self) {
+    fn poll(&mut self) {
         let (now, observer) = (self.now(), self.session.observer());
+        let mut events = Vec::new();
         for (id, role) in &self.baseline.roles {
-            match (
-                role.is_up(*id, self.session.world()),
-                self.down.get(id).copied(),
-            ) {
+            let is_up = role.is_up(*id, self.session.world());
+            match (is_up, self.down.get(id).copied()) {
                 (false, None) => {
                     self.down.insert(*id, now);
-                    self.outcome
-                        .timeline
-                        .add(now.since(self.began), Event::Down(*id));
+                    events.push(Event::Down(*id));
                 }
                 (true, Some(since)) => {
                     self.outcome.roles.entry(*id).or_default().total += now.since(since);
                     self.down.remove(id);
                     self.back.insert(*id, now);
-                    let event = Event::Up(*id, observer.group(*id).owner());
-                    self.outcome.timeline.add(now.since(self.began), event);
+                    events.push(Event::Up(*id, observer.group(*id).owner()));
                 }
-                _ => continue,
+                _ => {}
             }
-            self.changed_at = now;
         }
         let members = observer.quorate();
         if std::mem::replace(&mut self.members, members) != members {
-            (self.changed_at, self.quorum_lost_at) = (now, members.is_empty().then_some(now));
-            self.outcome
-                .timeline
-                .add(now.since(self.began), Event::Members(members));
+            self.quorum_lost_at = members.is_empty().then_some(now);
+            events.push(Event::Members(members));
+        }
+        for event in events {
+            self.changed_at = now;
+            self.outcome.timeline.add(now.since(self.began), event);
         }
     }
 

@@ -19,14 +19,21 @@ pub(crate) enum Event {
     Up(GroupId, Option<NodeId>),
 }
 
-/// The events, each with the time since the failure began.
+/// The events of a trial.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Timeline(Vec<(Duration, Event)>);
+pub(crate) struct Timeline {
+    /// The first events, each with the time since the failure began.
+    events: Vec<(Duration, Event)>,
+    /// The number of later events, which were not kept.
+    pub(crate) omitted: usize,
+}
 
 impl Timeline {
     pub(super) fn add(&mut self, at: Duration, event: Event) {
-        self.0
-            .extend((self.0.len() < EVENTS_MAX).then_some((at, event)));
+        match self.events.len() < EVENTS_MAX {
+            true => self.events.push((at, event)),
+            false => self.omitted += 1,
+        }
     }
 
     /// Returns the seconds and the sentence of each row. Roles that do the same in the same second
@@ -37,7 +44,7 @@ impl Timeline {
         node: impl Fn(NodeId) -> String,
     ) -> Vec<(u64, String)> {
         let mut rows = Vec::<(u64, String, Vec<String>)>::new();
-        for (at, event) in &self.0 {
+        for (at, event) in &self.events {
             let (second, (what, names)) = (
                 at.as_secs(),
                 match event {
@@ -64,5 +71,20 @@ impl Timeline {
             false => (second, format!("{what}: {}", some_of(&names))),
         };
         rows.into_iter().map(sentence).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn events_beyond_the_limit_are_counted() {
+        let mut timeline = Timeline::default();
+        for second in 0..EVENTS_MAX as u64 + 7 {
+            timeline.add(Duration::from_secs(second), Event::Down(GroupId(1)));
+        }
+        let rows = timeline.rows(|_| "app".to_owned(), |node| node.to_string());
+        assert_eq!((rows.len(), timeline.omitted), (EVENTS_MAX, 7));
     }
 }
