@@ -9,8 +9,20 @@
 //! first anyway; the view's leader decides for groups without a living owner. While a view is being
 //! agreed on nothing is decided or proposed, and what runs goes on running.
 //!
+//! [`Rcm`] only routes inputs to the parts that own the state. Each part calls only those after it:
+//!
+//! | part | owns | does |
+//! | --- | --- | --- |
+//! | `Admin` | unanswered requests | forwards commands, and answers them |
+//! | `Supervisor` | the two parts below | starts, stops, takes and hands over groups |
+//! | `Resources` | resources and their hosts | calls entry points, checks health, restarts |
+//! | `Groups` | groups, owners, fencing | chooses owners |
+//!
+//! Commands are validated by functions in `requests` that only read these parts.
+//!
 //! Absent: who is isolated or quarantined (`middle::resilience`).
 
+mod config;
 mod deadlines;
 mod groups;
 mod invariants;
@@ -23,16 +35,15 @@ mod requests;
 mod resources;
 mod stop;
 mod storage;
+mod supervisor;
 #[cfg(test)]
 mod tests;
 mod turn;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use base::{
-    Defaults, GroupId, Manager, NodeSet, Outbox, ResourceId, ResourceState, SharedMap, Timestamp,
-};
+use base::{Defaults, Manager, Notice, Outbox, Timestamp};
+use middle::database::{Hive, Update};
 
 pub use crate::restype::{
     NameReport, NameSettings, ResourceKind, ResourceParameters, ResourceSpec,
@@ -44,184 +55,144 @@ pub use messages::{
 pub use model::tree::{Dependencies, DependencyError};
 
 use crate::Context;
+use config::{Config, Reread};
 use deadlines::{Deadlines, Due, NodeTimer};
-use groups::group::{self, Group};
-use groups::servers::Server;
-use groups::subnet::Networks;
 use model::Model;
 pub use owners::balance::MEMORY_VALUE;
-use owners::balance::Planned;
 pub use owners::drain::DrainStatus;
-use owners::fence::SelfFence;
-use owners::lost::LostNodes;
-use owners::ownership::Ownership;
 use report::Report;
-use requests::additions::Additions;
-use requests::clients::Clients;
-use resources::faults::Faults;
-use resources::hosts::Hosts;
-use resources::resource::{Resource, Timer};
-use stop::Shutdown;
-use storage::volumes::Volumes;
-use storage::witness::WitnessResource;
+use requests::{Admin, evict, versions};
 pub use storage::witness::witness_in;
+use supervisor::Supervisor;
 use turn::Turn;
 
 /// The resource control manager of one node.
 #[derive(Clone, Debug)]
 pub struct Rcm {
-    defaults: Defaults,
-    trace_polls: bool,
-    /// Groups and resources as configured.
-    model: Arc<Model>,
-    /// What the model was read from.
-    model_source: Arc<middle::database::Hive>,
-    /// A hive that is probably like the first one to be read, with its model.
-    expected: Option<(Arc<middle::database::Hive>, Arc<Model>)>,
-    /// The view is open: decisions and proposals may be made.
-    open: bool,
-    /// When this node saw the cluster form.
-    formed_at: Option<Timestamp>,
-    /// Members of the last open view.
-    members: NodeSet,
-    ownership: Ownership,
-    planned: Planned,
-    lost: LostNodes,
-    self_fence: SelfFence,
-    /// Groups that this node owns, or has just lost.
-    groups: BTreeMap<GroupId, Group>,
-    /// Their resources.
-    resources: BTreeMap<ResourceId, Resource>,
-    /// The states of those resources, as they are published.
-    running: SharedMap<ResourceId, ResourceState>,
-    /// Groups that have been held by others or lacked room since they came; nearly always none.
-    contended: BTreeSet<GroupId>,
-    /// Groups to look at before the call ends.
-    unsettled: BTreeSet<GroupId>,
-    hosts: Hosts,
-    faults: Faults,
-    /// Entry points called so far.
-    calls: u64,
+    config: Config,
     deadlines: Deadlines,
     report: Report,
-    additions: Additions,
-    clients: Clients,
-    networks: Networks,
-    witness: WitnessResource,
-    /// Virtual servers that are online, by their name resource.
-    servers: BTreeMap<ResourceId, Server>,
-    /// Plug-ins and resource DLLs that this node may own.
-    plug_ins: BTreeSet<ResourceId>,
-    volumes: Volumes,
-    drain: DrainStatus,
-    shutdown: Shutdown,
-    /// What runs here changed in this call.
-    changed: bool,
+    supervisor: Supervisor,
+    admin: Admin,
 }
 
 impl Rcm {
-    /// A manager that owns nothing. `defaults` are the documented timings of the node's
-    /// generation, with what the lab overrides.
+    /// Creates a manager that owns nothing. `defaults` are the documented timings of the node's
+    /// release, with the lab's overrides.
     #[must_use]
     pub fn new(defaults: Defaults) -> Self {
         Self {
-            lost: LostNodes::new(defaults.share_arbitration_delay),
-            defaults,
-            trace_polls: false,
-            model: Arc::default(),
-            model_source: Arc::default(),
-            expected: None,
-            open: false,
-            formed_at: None,
-            members: NodeSet::EMPTY,
-            ownership: Ownership::default(),
-            planned: Planned::default(),
-            self_fence: SelfFence::default(),
-            groups: BTreeMap::new(),
-            resources: BTreeMap::new(),
-            running: SharedMap::default(),
-            contended: BTreeSet::new(),
-            unsettled: BTreeSet::new(),
-            hosts: Hosts::new(),
-            faults: Faults::default(),
-            calls: 0,
+            supervisor: Supervisor::new(&defaults),
+            config: Config::new(defaults),
             deadlines: Deadlines::default(),
             report: Report::default(),
-            additions: Additions::default(),
-            clients: Clients::default(),
-            networks: Networks::default(),
-            witness: WitnessResource::default(),
-            servers: BTreeMap::new(),
-            plug_ins: BTreeSet::new(),
-            volumes: Volumes::default(),
-            drain: DrainStatus::default(),
-            shutdown: Shutdown::default(),
-            changed: false,
+            admin: Admin::default(),
         }
     }
 
-    /// Whether each LooksAlive and IsAlive is told to the event log, for timing cases. Off by
-    /// default: an idle cluster would say little else.
+    /// Sets whether each LooksAlive and IsAlive is logged, which timing cases need. Off by default,
+    /// because these would fill the log of an idle cluster.
     pub fn set_trace_polls(&mut self, trace: bool) {
-        self.trace_polls = trace;
+        self.supervisor.resources.trace_polls = trace;
     }
 
-    /// What ends every call: groups settle, news is proposed, and what runs is published.
-    fn finish(&mut self, turn: &mut Turn<'_, '_>) {
-        self.end_drain_if_resumed(turn);
-        self.settle(turn);
-        self.end_drain_if_done(turn);
-        self.flush(turn);
-        self.end_tasks(turn);
-        self.stop_if_done(turn);
-        self.tell_roles(turn);
-        if std::mem::take(&mut self.changed) {
-            let running = self.running.clone();
-            turn.say(Output::Publish { running });
-        }
+    /// Provides a hive and the result of [`Model::read`] for it. The manager then reads only the
+    /// differences of the first hive that it gets.
+    pub fn expect_model(&mut self, hive: Arc<Hive>, model: Arc<Model>) {
+        self.config.expect(hive, model);
     }
 
-    fn node_timer_due(&mut self, turn: &mut Turn<'_, '_>, timer: NodeTimer) {
-        self.deadlines.set(timer, None);
-        match timer {
-            NodeTimer::Placement => self.place_orphans(turn),
-            NodeTimer::SelfFence => self.fence_self(),
-            NodeTimer::Additions => self.additions_due(turn),
-            NodeTimer::Stop => self.end_stop(turn),
-            NodeTimer::Watchdog => turn.say(Output::HostNotEnded),
-            // `finish` sends it.
-            NodeTimer::Proposal => {}
-        }
+    /// Returns whether this node has been asked to stop gracefully.
+    #[must_use]
+    pub fn is_stopping(&self) -> bool {
+        self.supervisor.groups.is_stopping()
     }
 
-    fn resource_due(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let now = turn.now();
-        while let Some(timer) = self.resources.get_mut(&id).and_then(|r| r.pop_due(now)) {
-            match timer {
-                Timer::LooksAlive | Timer::IsAlive => self.poll_due(turn, id, timer),
-                Timer::Pending => self.pending_too_long(turn, id),
-                Timer::Call | Timer::Terminate => self.hung(turn, id, timer),
-                Timer::Delay => self.resume_device(turn, id),
-                Timer::Restart => self.let_start(id, false),
-                Timer::Retry => self.let_start(id, true),
+    /// Borrows the parts, with the context that they share. The context has the current model, so
+    /// it has to be made again after [`Self::reload_model`].
+    fn parts<'t, 'c>(
+        &'t mut self,
+        cx: &'t mut Context<'c>,
+        out: &'t mut Outbox<Output>,
+    ) -> (Turn<'t, 'c>, &'t mut Supervisor, &'t mut Admin) {
+        let turn = Turn {
+            cx,
+            config: &self.config,
+            model: &self.config.model,
+            defaults: &self.config.defaults,
+            deadlines: &mut self.deadlines,
+            report: &mut self.report,
+            out,
+        };
+        (turn, &mut self.supervisor, &mut self.admin)
+    }
+
+    /// Handles a view that has quorum and is open. Each phase needs the results of those before.
+    fn opened(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>, formed: bool) {
+        // 1. Fencing, because a group that is taken below may have to wait for its lost owner.
+        let (mut turn, supervisor, _) = self.parts(cx, out);
+        supervisor.groups.view_opened(&mut turn, formed);
+        // 2. The model, because the regroup may have brought a newer database with new groups.
+        self.reload_model(cx, out);
+        let (ref mut turn, supervisor, admin) = self.parts(cx, out);
+        // 3. Ownership: all later phases work on the groups that this node owns now.
+        supervisor.sync_ownership(turn, formed);
+        // 4. The proposals of the old view end. This empties the queue, so new proposals follow it.
+        supervisor.restart_report(turn);
+        evict::resume_evictions(turn);
+        versions::tell_version(turn, &supervisor.groups);
+        // 5. Moves.
+        supervisor.review_placement(turn);
+        admin.answer_unreachable(turn);
+        // 6. The new members are recorded last, because phases 4 and 5 compare with the old ones.
+        supervisor.enter_view(turn);
+    }
+
+    /// Handles an update that has been applied; the facts already show it.
+    fn applied(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>, update: &Update) {
+        let lost = &mut self.supervisor.groups.lost;
+        lost.update_applied(&cx.middle.settings, cx.now.mono);
+        let is_reconfigured =
+            update.changes.iter().any(config::concerns_model) && self.reload_model(cx, out);
+        let (ref mut turn, supervisor, admin) = self.parts(cx, out);
+        versions::hear_level(turn, update);
+        admin.hear_eviction(turn, update);
+        supervisor.follow_update(turn, update, is_reconfigured);
+    }
+
+    /// Reads groups and resources from the database again. Returns false if only DefaultOwner
+    /// values have changed.
+    fn reload_model(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) -> bool {
+        match self.config.reread(&cx.middle.hive) {
+            Reread::DefaultOwners => return false,
+            Reread::Same => {}
+            Reread::Changed { model, old_witness } => {
+                // Deleted names clean up with their old settings.
+                let (ref mut turn, supervisor, _) = self.parts(cx, out);
+                let disk_uses = supervisor.resources.disk_uses(turn.model, old_witness);
+                supervisor.resources.delete_names(turn, &model);
+                self.config.model = model.into();
+                let (ref mut turn, supervisor, _) = self.parts(cx, out);
+                supervisor.adopt(turn, &disk_uses);
             }
+            Reread::Invalid(error) => out.push(Output::Notice(Notice::Refused {
+                what: format!("groups and resources of the cluster database: {error}"),
+            })),
         }
-        self.arm_resource(id);
+        true
     }
 
-    fn group_due(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let now = turn.now();
-        while let Some(timer) = self.groups.get_mut(&id).and_then(|g| g.pop_due(now)) {
-            match timer {
-                group::Timer::LostOwner => self.lost_owner_stopped(turn, id),
-                group::Timer::Failback => self.failback_due(turn, id),
-                group::Timer::Migration => self.migration_due(turn, id),
-                group::Timer::Dependencies => {
-                    self.unsettled.insert(id);
-                }
-            }
-        }
-        self.arm_group(id);
+    /// Ends every call: settles the changed groups, then proposes, answers and publishes the result.
+    fn finish(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
+        let (ref mut turn, supervisor, admin) = self.parts(cx, out);
+        supervisor.groups.end_drain_if_resumed(turn);
+        supervisor.settle(turn);
+        supervisor.groups.end_drain_if_done(turn);
+        supervisor.flush(turn);
+        admin.end_tasks(turn, supervisor);
+        supervisor.stop_if_done(turn);
+        supervisor.tell_roles(turn);
+        supervisor.resources.publish(turn);
     }
 }
 
@@ -231,30 +202,37 @@ impl Manager for Rcm {
     type Output = Output;
 
     fn handle(&mut self, cx: &mut Context<'_>, input: Input, out: &mut Outbox<Output>) {
-        let turn = &mut Turn::new(cx, out);
+        let (ref mut turn, supervisor, admin) = self.parts(cx, out);
+        let (groups, resources) = (&mut supervisor.groups, &mut supervisor.resources);
         match input {
-            Input::Opened { formed } => self.opened(turn, formed),
-            Input::Undecided => self.undecided(turn),
-            Input::Resumed { after } => self.resumed(turn, after),
-            Input::PeerLost { peer } => self.peer_lost(turn, peer),
-            Input::Closed => self.closed(turn),
-            Input::Ended { node } => self.ended(turn, node),
-            Input::Quorum { state } => self.quorum_changed(turn, state),
-            Input::Applied { update } => self.applied(turn, &update),
-            Input::Locked { ticket } => self.locked(turn, ticket),
-            Input::Done { ticket, result } => self.proposal_done(turn, ticket, result.err()),
-            Input::Host { host, report } => self.host_report(turn, host, report),
-            Input::Faults(scripts) => self.faults_changed(turn, scripts),
-            Input::Restored { resource } => self.restored(turn, resource),
-            Input::Disk { report } => self.disk_report(turn, &report),
-            Input::VolumeIo { ticket, result } => self.volume_io_done(turn, ticket, result),
-            Input::Witness(event) => self.witness_event(turn, event),
-            Input::Command { request, command } => self.command(turn, request, command),
-            Input::Message { from, message } => self.message(turn, from, message),
-            Input::Stop => self.stop(turn),
-            Input::Interface { network, up } => self.interface_changed(turn, network, up),
+            Input::Opened { formed } => self.opened(cx, out, formed),
+            Input::Applied { update } => self.applied(cx, out, &update),
+            Input::Undecided => groups.undecided(turn),
+            Input::Resumed { after } => groups.resumed(turn, after),
+            Input::PeerLost { peer } => groups.peer_lost(turn, peer),
+            Input::Ended { node } => groups.ended(turn, node),
+            Input::Quorum { state } => groups.quorum_changed(turn, state),
+            Input::VolumeIo { ticket, result } => {
+                groups.volumes.volume_io_done(turn, ticket, result);
+            }
+            Input::Host { host, report } => resources.host_report(turn, groups, host, report),
+            Input::Faults(scripts) => resources.faults_changed(turn, groups, scripts),
+            Input::Restored { resource } => resources.restored(turn, groups, resource),
+            Input::Disk { report } => resources.disk_report(turn, groups, &report),
+            Input::Witness(event) => resources.witness_event(turn, groups, event),
+            Input::Interface { network, up } => {
+                resources.interface_changed(turn, groups, network, up);
+            }
+            Input::Closed => supervisor.view_closed(turn),
+            Input::Done { ticket, result } => supervisor.proposal_done(turn, ticket, result.err()),
+            Input::Stop => supervisor.stop(turn),
+            Input::Locked { ticket } => admin.locked(turn, supervisor, ticket),
+            Input::Command { request, command } => {
+                admin.command(turn, supervisor, request, command)
+            }
+            Input::Message { from, message } => admin.message(turn, supervisor, from, message),
         }
-        self.finish(turn);
+        self.finish(cx, out);
     }
 
     #[inline]
@@ -263,21 +241,30 @@ impl Manager for Rcm {
     }
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
-        let turn = &mut Turn::new(cx, out);
-        let now = turn.now();
-        while let Some((at, due)) = self.deadlines.first()
-            && at <= now
+        let (ref mut turn, supervisor, admin) = self.parts(cx, out);
+        while let Some((at, due)) = turn.deadlines.first()
+            && at <= turn.now()
         {
+            if let Due::Node(timer) = due {
+                turn.deadlines.set(timer, None);
+            }
+            let (groups, resources) = (&mut supervisor.groups, &mut supervisor.resources);
             match due {
-                Due::Node(timer) => self.node_timer_due(turn, timer),
-                Due::Group(id) => self.group_due(turn, id),
-                Due::Resource(id) => self.resource_due(turn, id),
+                Due::Resource(id) => resources.resource_due(turn, groups, id),
+                Due::Group(id) => supervisor.group_due(turn, id),
+                Due::Node(NodeTimer::Placement) => groups.place_orphans(turn),
+                Due::Node(NodeTimer::SelfFence) => groups.fence_self(),
+                Due::Node(NodeTimer::Stop) => groups.end_stop(turn),
+                Due::Node(NodeTimer::Additions) => admin.additions_due(turn, supervisor),
+                Due::Node(NodeTimer::Watchdog) => turn.say(Output::HostNotEnded),
+                // `finish` sends the proposal.
+                Due::Node(NodeTimer::Proposal) => {}
             }
         }
-        self.finish(turn);
+        self.finish(cx, out);
     }
 
     fn check(&self, _cx: &Context<'_>) {
-        self.assert_invariants();
+        self.supervisor.assert_invariants(&self.deadlines);
     }
 }

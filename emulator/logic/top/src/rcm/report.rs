@@ -12,15 +12,24 @@ use middle::database::Change;
 use middle::gum::{Failure, Ticket};
 use middle::object::{ObjectTable, StateChange};
 
+use super::Output;
 use super::deadlines::NodeTimer;
 use super::turn::Turn;
-use super::{Output, Rcm};
 use crate::api::{AdminCommand, code};
 use crate::dll::Reply;
+use crate::rcm::requests::Admin;
 use crate::rcm::requests::commands::Origin;
+use crate::rcm::requests::commands::answer_done;
+use crate::rcm::requests::commands::answer_no_quorum;
+use crate::rcm::requests::commands::handler;
+use crate::rcm::requests::commands::refuse;
+use crate::rcm::requests::commands::validate;
 use crate::rcm::requests::dlls::Caller;
 use crate::rcm::requests::evict::is_being_evicted;
 use crate::rcm::requests::tasks;
+use crate::rcm::requests::tasks::accept;
+use crate::rcm::resources::Resources;
+use crate::rcm::supervisor::Supervisor;
 
 /// How soon a proposal that met a full queue is sent again.
 const BUSY_WAIT: Duration = Duration::from_millis(100);
@@ -137,52 +146,23 @@ impl Report {
             .map(|(id, row)| (*id, row.state))
             .collect();
     }
-}
-
-impl Rcm {
-    /// Sends what has come up, unless a proposal is under way or no view is open.
-    pub(crate) fn flush(&mut self, turn: &mut Turn<'_, '_>) {
-        let waits = self.report.outstanding.is_some() || turn.now() < self.report.not_before;
-        if !self.open || self.report.is_idle() || waits {
-            return;
-        }
-        if let Some(item) = self.report.queue.pop_front_if(|item| item.waits_for_lock()) {
-            let ticket = self.next_ticket();
-            self.report.outstanding = Some((ticket, vec![item]));
-            return turn.say(Output::Claim { ticket });
-        }
-        let (mut items, mut count) = (Vec::new(), 0);
-        while let Some(item) = self.report.queue.pop_front() {
-            let too_many = count + item.changes.len() > CHANGES_MAX && count > 0;
-            if too_many || item.waits_for_lock() {
-                self.report.queue.push_front(item);
-                break;
-            }
-            count += item.changes.len();
-            items.push(item);
-        }
-        let states = self.changed_states(turn, CHANGES_MAX.saturating_sub(count));
-        items.push(Item {
-            changes: states,
-            then: Then::Nothing,
-        });
-        let changes: Vec<Change> = items.iter().flat_map(|i| i.changes.clone()).collect();
-        if !changes.is_empty() {
-            let ticket = self.next_ticket();
-            self.report.outstanding = Some((ticket, items));
-            turn.say(Output::Propose { ticket, changes });
-        }
-    }
 
     fn next_ticket(&mut self) -> Ticket {
-        self.report.tickets += 1;
-        Ticket::Resources(self.report.tickets)
+        self.tickets += 1;
+        Ticket::Resources(self.tickets)
     }
+}
 
+impl Admin {
     /// The cluster's lock is here, and with it all that was agreed on before: the command that it
     /// was wanted for is validated now. The lock is given back with an answer in any case.
-    pub(crate) fn locked(&mut self, turn: &mut Turn<'_, '_>, ticket: Ticket) {
-        let known = self
+    pub(crate) fn locked(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        supervisor: &mut Supervisor,
+        ticket: Ticket,
+    ) {
+        let known = turn
             .report
             .outstanding
             .take_if(|(known, _)| *known == ticket);
@@ -192,20 +172,21 @@ impl Rcm {
             return turn.say(Output::Propose { ticket, changes });
         };
         let mut items = Vec::new();
-        let changes = match (self.validate(turn, &command), origin) {
+        let changes = match (validate(turn, supervisor, &command), origin) {
             _ if tasks::is_repeated(turn, origin, &command) => {
-                self.accept(turn, origin, &command);
+                accept(turn, supervisor, origin, &command);
                 Vec::new()
             }
             // What this node had not heard when it was asked: the owner is another one by now.
             (Err(_), Origin::Client { node, request })
-                if node == turn.me() && self.handler(turn, &command).is_ok_and(|it| it != node) =>
+                if node == turn.me()
+                    && handler(turn, &supervisor.groups, &command).is_ok_and(|it| it != node) =>
             {
-                self.command(turn, request, command);
+                self.command(turn, supervisor, request, command);
                 Vec::new()
             }
             (Err(refusal), _) => {
-                self.refuse(turn, origin, refusal);
+                refuse(turn, origin, refusal);
                 Vec::new()
             }
             (Ok(mut changes), _) => {
@@ -219,29 +200,69 @@ impl Rcm {
                 changes
             }
         };
-        self.report.outstanding = Some((ticket, items));
+        turn.report.outstanding = Some((ticket, items));
         turn.say(Output::Propose { ticket, changes });
+    }
+}
+
+impl Supervisor {
+    /// Sends what has come up, unless a proposal is under way or no view is open.
+    pub(crate) fn flush(&self, turn: &mut Turn<'_, '_>) {
+        let waits = turn.report.outstanding.is_some() || turn.now() < turn.report.not_before;
+        if !self.groups.open || turn.report.is_idle() || waits {
+            return;
+        }
+        if let Some(item) = turn.report.queue.pop_front_if(|item| item.waits_for_lock()) {
+            let ticket = turn.report.next_ticket();
+            turn.report.outstanding = Some((ticket, vec![item]));
+            return turn.say(Output::Claim { ticket });
+        }
+        let (mut items, mut count) = (Vec::new(), 0);
+        while let Some(item) = turn.report.queue.pop_front() {
+            let too_many = count + item.changes.len() > CHANGES_MAX && count > 0;
+            if too_many || item.waits_for_lock() {
+                turn.report.queue.push_front(item);
+                break;
+            }
+            count += item.changes.len();
+            items.push(item);
+        }
+        let states = self.changed_states(turn, CHANGES_MAX.saturating_sub(count));
+        items.push(Item {
+            changes: states,
+            then: Then::Nothing,
+        });
+        let changes: Vec<Change> = items.iter().flat_map(|i| i.changes.clone()).collect();
+        if !changes.is_empty() {
+            let ticket = turn.report.next_ticket();
+            turn.report.outstanding = Some((ticket, items));
+            turn.say(Output::Propose { ticket, changes });
+        }
     }
 
     /// Settled states of owned groups that the object table does not show yet.
-    fn changed_states(&mut self, turn: &Turn<'_, '_>, room: usize) -> Vec<Change> {
+    fn changed_states(&self, turn: &mut Turn<'_, '_>, room: usize) -> Vec<Change> {
         let mut changes = Vec::new();
-        for id in std::mem::take(&mut self.report.touched) {
-            let Some(record) = self.resources.get(&id) else {
+        for id in std::mem::take(&mut turn.report.touched) {
+            let Some(record) = self.resources.records.get(&id) else {
                 continue;
             };
             let (group, state) = (record.group, record.state);
-            let owned = self.ownership.owner(group) == Some(turn.me())
-                && self.groups.get(&group).is_some_and(|group| !group.foreign);
-            let known = self.report.reported.get(&id).copied().unwrap_or_default();
+            let owned = self.groups.ownership.owner(group) == Some(turn.me())
+                && self
+                    .groups
+                    .records
+                    .get(&group)
+                    .is_some_and(|group| !group.foreign);
+            let known = turn.report.reported.get(&id).copied().unwrap_or_default();
             if state.is_pending() || !owned || known == state {
                 continue;
             }
             if changes.len() >= room {
-                self.report.touched.insert(id);
+                turn.report.touched.insert(id);
                 continue;
             }
-            self.report.reported.insert(id, state);
+            turn.report.reported.insert(id, state);
             changes.push(Change::State(StateChange::Resource {
                 resource: id,
                 group,
@@ -251,20 +272,6 @@ impl Rcm {
         changes
     }
 
-    /// The object table has taken a state. If it is not from this node, which runs the resource,
-    /// it came with a change of group or from the owner before that, and may need correcting.
-    pub(crate) fn state_applied(&mut self, id: ResourceId, group: GroupId, state: ResourceState) {
-        if let Some(record) = self.resources.get(&id) {
-            // No report equals a pending state, so one follows that has the right group.
-            let shown = match record.group == group {
-                true => state,
-                false => ResourceState::OnlinePending,
-            };
-            self.report.reported.insert(id, shown);
-            self.report.touch(id);
-        }
-    }
-
     /// A proposal ended.
     pub(crate) fn proposal_done(
         &mut self,
@@ -272,7 +279,7 @@ impl Rcm {
         ticket: Ticket,
         failure: Option<Failure>,
     ) {
-        let known = self
+        let known = turn
             .report
             .outstanding
             .take_if(|(known, _)| *known == ticket);
@@ -283,10 +290,10 @@ impl Rcm {
             None => items
                 .into_iter()
                 .for_each(|item| self.carried_out(turn, item)),
-            Some(Failure::Busy) => self.send_again(turn, items),
+            Some(Failure::Busy) => self.resources.send_again(turn, items),
             Some(failure) => {
                 // Until the next view opens nothing can be proposed.
-                self.open = false;
+                self.groups.open = false;
                 self.end_items(turn, items, failure == Failure::NotReady);
             }
         }
@@ -298,8 +305,8 @@ impl Rcm {
             // One that is to be validated has become one that takes effect, or was refused.
             Then::Nothing | Then::Validate { .. } => {}
             Then::Reply { caller, reply } => caller.reply(turn, reply),
-            Then::Placed => self.place_orphans(turn),
-            Then::Confirm { origin } => self.answer_done(turn, origin),
+            Then::Placed => self.groups.place_orphans(turn),
+            Then::Confirm { origin } => answer_done(turn, origin),
             // A member that agrees to one more update has applied this one. Until then the others
             // have to assume that it goes by the timers before.
             Then::Act {
@@ -307,34 +314,22 @@ impl Rcm {
                 command: AdminCommand::SetProperty { .. },
             } if changes_settings => {
                 let barrier = Change::State(StateChange::Barrier);
-                self.report.push(vec![barrier], Then::Confirm { origin });
+                turn.report.push(vec![barrier], Then::Confirm { origin });
             }
             // The node's vote was handed over first; now the node itself goes.
             Then::Act { origin, command } if is_half_evicted(turn, &command) => {
-                self.report
+                turn.report
                     .push(Vec::new(), Then::Validate { origin, command });
             }
             Then::Act { origin, command } => {
                 if command.changes_objects() {
-                    self.unsettled.extend(self.groups.keys().copied());
+                    self.groups
+                        .unsettled
+                        .extend(self.groups.records.keys().copied());
                 }
                 self.carry_out_here(turn, origin, command);
             }
         }
-    }
-
-    fn send_again(&mut self, turn: &mut Turn<'_, '_>, items: Vec<Item>) {
-        for mut item in items.into_iter().rev() {
-            // States are looked up anew, everything else is sent as it was.
-            item.changes.retain(|change| !is_state(change));
-            if !item.changes.is_empty() || item.waits_for_lock() {
-                self.report.queue.push_front(item);
-            }
-        }
-        self.reread_states(turn);
-        self.report.not_before = turn.now() + BUSY_WAIT;
-        let at = Some(self.report.not_before);
-        self.deadlines.set(NodeTimer::Proposal, at);
     }
 
     /// Nothing of these items happens, or nobody knows; commands are answered accordingly.
@@ -344,47 +339,89 @@ impl Rcm {
                 caller.reply(turn, Reply::error(code::NO_QUORUM));
             }
             if let Then::Confirm { origin } = item.then {
-                self.answer_done(turn, origin);
+                answer_done(turn, origin);
             }
             if let (Then::Act { origin, command }, false) = (&item.then, definite) {
-                self.report.undecided.push((*origin, command.clone()));
+                turn.report.undecided.push((*origin, command.clone()));
             }
             if let Then::Act { origin, command } | Then::Validate { origin, command } = item.then {
                 let has_begun = is_half_evicted(turn, &command);
-                self.answer_no_quorum(turn, origin, definite && !has_begun);
+                answer_no_quorum(turn, origin, definite && !has_begun);
             }
         }
-        self.reread_states(turn);
-        self.retry_leaving();
+        self.resources.reread_states(turn);
+        self.groups.retry_leaving();
+    }
+
+    /// Stops decisions and proposals until the next view opens.
+    pub(crate) fn view_closed(&mut self, turn: &mut Turn<'_, '_>) {
+        self.groups.open = false;
+        self.drop_unsent(turn);
     }
 
     /// Drops what was not sent when the view closes.
-    pub(crate) fn drop_unsent(&mut self, turn: &mut Turn<'_, '_>) {
-        let items = std::mem::take(&mut self.report.queue).into();
+    fn drop_unsent(&mut self, turn: &mut Turn<'_, '_>) {
+        let items = std::mem::take(&mut turn.report.queue).into();
         self.end_items(turn, items, true);
     }
 
     /// A view opened: the object table is the truth, and whatever was under way has ended.
     pub(crate) fn restart_report(&mut self, turn: &mut Turn<'_, '_>) {
         self.drop_unsent(turn);
-        if let Some((_, items)) = self.report.outstanding.take() {
+        if let Some((_, items)) = turn.report.outstanding.take() {
             self.end_items(turn, items, false);
         }
         // The regroup may have completed an update. The database must not then say that a role is
         // online, or a node drained, while nothing makes it so.
-        for (origin, command) in std::mem::take(&mut self.report.undecided) {
-            let is_ours = self.handler(turn, &command).is_ok_and(|it| it == turn.me());
+        for (origin, command) in std::mem::take(&mut turn.report.undecided) {
+            let is_ours = handler(turn, &self.groups, &command).is_ok_and(|it| it == turn.me());
             if is_ours && tasks::is_committed(turn, origin) {
                 self.act(turn, &command);
             }
         }
-        self.report.not_before = Timestamp::ZERO;
-        self.deadlines.set(NodeTimer::Proposal, None);
+        turn.report.not_before = Timestamp::ZERO;
+        turn.deadlines.set(NodeTimer::Proposal, None);
+    }
+}
+
+impl Resources {
+    /// The object table has taken a state. If it is not from this node, which runs the resource,
+    /// it came with a change of group or from the owner before that, and may need correcting.
+    pub(crate) fn state_applied(
+        &self,
+        turn: &mut Turn<'_, '_>,
+        id: ResourceId,
+        group: GroupId,
+        state: ResourceState,
+    ) {
+        if let Some(record) = self.records.get(&id) {
+            // No report equals a pending state, so one follows that has the right group.
+            let shown = match record.group == group {
+                true => state,
+                false => ResourceState::OnlinePending,
+            };
+            turn.report.reported.insert(id, shown);
+            turn.report.touch(id);
+        }
     }
 
-    fn reread_states(&mut self, turn: &Turn<'_, '_>) {
-        self.report.read(&turn.middle().objects);
-        self.report.touched.extend(self.resources.keys().copied());
+    fn send_again(&self, turn: &mut Turn<'_, '_>, items: Vec<Item>) {
+        for mut item in items.into_iter().rev() {
+            // States are looked up anew, everything else is sent as it was.
+            item.changes.retain(|change| !is_state(change));
+            if !item.changes.is_empty() || item.waits_for_lock() {
+                turn.report.queue.push_front(item);
+            }
+        }
+        self.reread_states(turn);
+        turn.report.not_before = turn.now() + BUSY_WAIT;
+        let at = Some(turn.report.not_before);
+        turn.deadlines.set(NodeTimer::Proposal, at);
+    }
+
+    fn reread_states(&self, turn: &mut Turn<'_, '_>) {
+        turn.report.read(&turn.middle().objects);
+        turn.report.touched.extend(self.records.keys().copied());
     }
 }
 

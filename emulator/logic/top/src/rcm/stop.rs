@@ -5,9 +5,11 @@
 
 use base::{GroupId, NodeId, NodeSet};
 
+use super::Output;
 use super::deadlines::NodeTimer;
 use super::turn::Turn;
-use super::{Output, Rcm};
+use crate::rcm::groups::Groups;
+use crate::rcm::supervisor::Supervisor;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum State {
@@ -43,49 +45,51 @@ impl Shutdown {
     }
 }
 
-impl Rcm {
-    /// Whether this node was told to stop gracefully.
-    #[must_use]
-    pub fn is_stopping(&self) -> bool {
-        self.shutdown.state != State::Running
-    }
-
+impl Supervisor {
     /// The service is to stop.
     pub(crate) fn stop(&mut self, turn: &mut Turn<'_, '_>) {
-        if self.is_stopping() {
+        if self.groups.is_stopping() {
             return;
         }
-        self.shutdown.state = State::Stopping;
-        let limit = self.model.cluster.shutdown_timeout;
+        self.groups.shutdown.state = State::Stopping;
+        let limit = turn.model.cluster.shutdown_timeout;
         let at = limit.map(|limit| turn.now() + limit);
-        self.deadlines.set(NodeTimer::Stop, at);
-        let mut groups: Vec<GroupId> = self.groups.keys().copied().collect();
-        groups.sort_by_key(|id| self.model.start_order(*id));
+        turn.deadlines.set(NodeTimer::Stop, at);
+        let mut groups: Vec<GroupId> = self.groups.records.keys().copied().collect();
+        groups.sort_by_key(|id| turn.model.start_order(*id));
         for group in groups {
             self.send_away(turn, group);
         }
-        self.changed = true;
+        self.resources.changed = true;
     }
 
     /// Says once that nothing runs here any more: every group is gone, or is offline and cannot be
     /// given to anybody.
     pub(crate) fn stop_if_done(&mut self, turn: &mut Turn<'_, '_>) {
-        if self.shutdown.state != State::Stopping {
+        if self.groups.shutdown.state != State::Stopping {
             return;
         }
-        let done = self.groups.iter().all(|(id, group)| {
+        let done = self.groups.records.iter().all(|(id, group)| {
             let stays = group.leaving.is_none_or(|leaving| leaving.to.is_none());
-            self.is_group_down(*id) && (stays || !self.open)
+            self.is_group_down(*id) && (stays || !self.groups.open)
         });
         if done {
-            self.end_stop(turn);
+            self.groups.end_stop(turn);
         }
+    }
+}
+
+impl Groups {
+    /// Whether this node was told to stop gracefully.
+    #[must_use]
+    pub(crate) fn is_stopping(&self) -> bool {
+        self.shutdown.state != State::Running
     }
 
     /// Also when the stop has lasted for as long as it may: what still runs ends with the service.
     pub(crate) fn end_stop(&mut self, turn: &mut Turn<'_, '_>) {
         self.shutdown.state = State::Stopped;
-        self.deadlines.set(NodeTimer::Stop, None);
+        turn.deadlines.set(NodeTimer::Stop, None);
         turn.say(Output::Stopped);
     }
 }

@@ -1,22 +1,29 @@
-//! One call into the manager: what it sees and where its outputs go.
+//! The context of one call into the manager.
 
-use base::{NodeId, Notice, Outbox, Timestamp};
+use base::{Defaults, NodeId, Notice, Outbox, Timestamp};
 
 use super::Output;
+use super::config::Config;
+use super::deadlines::Deadlines;
+use super::model::Model;
+use super::report::Report;
 use crate::Context;
 
-/// The context and the outbox of one call, handed through every step of it.
+/// The facts and the configuration that every part of the manager reads during one call, and the
+/// outbox, timers and proposal queue that they all write to.
 pub(crate) struct Turn<'t, 'c> {
-    /// What is seen.
     pub cx: &'t mut Context<'c>,
-    out: &'t mut Outbox<Output>,
+    pub config: &'t Config,
+    /// The model of `config`.
+    pub model: &'t Model,
+    /// The defaults of `config`.
+    pub defaults: &'t Defaults,
+    pub deadlines: &'t mut Deadlines,
+    pub report: &'t mut Report,
+    pub out: &'t mut Outbox<Output>,
 }
 
-impl<'t, 'c> Turn<'t, 'c> {
-    pub(crate) fn new(cx: &'t mut Context<'c>, out: &'t mut Outbox<Output>) -> Self {
-        Self { cx, out }
-    }
-
+impl<'c> Turn<'_, 'c> {
     /// The monotonic time of the call.
     pub(crate) fn now(&self) -> Timestamp {
         self.cx.now.mono

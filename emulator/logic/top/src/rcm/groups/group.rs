@@ -17,14 +17,16 @@ use base::{
 
 use super::hold::Hold;
 use crate::api::MoveRules;
-use crate::rcm::Rcm;
 use crate::rcm::deadlines::Due;
+use crate::rcm::groups::Groups;
 use crate::rcm::model::Model;
 use crate::rcm::owners::arrival::Arrival;
 use crate::rcm::owners::migration::Migrating;
 use crate::rcm::owners::preempt::Lacking;
+use crate::rcm::resources::Resources;
 use crate::rcm::resources::resource::Resource;
 use crate::rcm::resources::state::Cause;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
 base::timers! {
@@ -147,32 +149,45 @@ impl Group {
     }
 }
 
-impl Rcm {
-    /// Brings the deadlines in step with a group's timers.
-    pub(crate) fn arm_group(&mut self, id: GroupId) {
-        if let Some(group) = self.groups.get_mut(&id) {
-            let at = group.timers.deadline();
-            self.deadlines.arm(Due::Group(id), &mut group.armed, at);
+impl Supervisor {
+    /// Handles the timers of a group that have expired.
+    pub(crate) fn group_due(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        let now = turn.now();
+        while let Some(timer) = self
+            .groups
+            .records
+            .get_mut(&id)
+            .and_then(|g| g.pop_due(now))
+        {
+            match timer {
+                Timer::LostOwner => self.groups.lost_owner_stopped(turn, id),
+                Timer::Failback => self.failback_due(turn, id),
+                Timer::Migration => self.migration_due(turn, id),
+                Timer::Dependencies => {
+                    self.groups.unsettled.insert(id);
+                }
+            }
         }
+        self.groups.arm_group(turn, id);
     }
 
     /// Looks at every group that changed until nothing more follows.
     pub(crate) fn settle(&mut self, turn: &mut Turn<'_, '_>) {
-        if !self.unsettled.is_empty() {
-            self.learn_networks(turn);
+        if !self.groups.unsettled.is_empty() {
+            self.resources.networks.learn_networks(turn);
         }
         let mut queue = BTreeSet::new();
         loop {
-            let news = std::mem::take(&mut self.unsettled).into_iter();
-            queue.extend(news.map(|id| self.model.start_order(id)));
+            let news = std::mem::take(&mut self.groups.unsettled).into_iter();
+            queue.extend(news.map(|id| turn.model.start_order(id)));
             let Some((.., id)) = queue.pop_first() else {
                 return;
             };
-            if self.groups.contains_key(&id) {
-                self.cancel_migration(turn, id);
+            if self.groups.records.contains_key(&id) {
+                self.groups.cancel_migration(turn, id);
                 self.look_for_room(turn, id);
                 self.settle_group(turn, id);
-                self.return_if_blocked(turn, id);
+                self.groups.return_if_blocked(turn, id);
                 self.tell_state(turn, id);
                 self.send_preempted(turn, id);
                 self.leave_when_down(turn, id);
@@ -181,7 +196,7 @@ impl Rcm {
     }
 
     fn settle_group(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let Some(group) = self.groups.get(&id) else {
+        let Some(group) = self.groups.records.get(&id) else {
             return;
         };
         let order = group.order.clone();
@@ -189,12 +204,12 @@ impl Rcm {
             self.terminate_all(turn, &order);
             return;
         }
-        if self.self_fence.is_active() {
+        if self.groups.self_fence.is_active() {
             self.terminate_hosted(turn, &order);
             return;
         }
         self.look_for_hold(turn, id);
-        let ready = self.ready(id, &order);
+        let ready = self.ready(turn.model, id, &order);
         for resource in &order {
             self.start_if_due(turn, id, *resource, &ready);
         }
@@ -204,41 +219,27 @@ impl Rcm {
     }
 
     /// Resources that are ready, see the module head.
-    pub(crate) fn ready(&self, id: GroupId, order: &[ResourceId]) -> BTreeSet<ResourceId> {
+    pub(crate) fn ready(
+        &self,
+        model: &Model,
+        id: GroupId,
+        order: &[ResourceId],
+    ) -> BTreeSet<ResourceId> {
         let mut ready = BTreeSet::new();
         let may_run = |group: &Group| group.runs() && group.hold.is_none();
-        if !self.groups.get(&id).is_some_and(may_run) {
+        if !self.groups.records.get(&id).is_some_and(may_run) {
             return ready;
         }
         for resource in order {
-            let Some(record) = self.resources.get(resource) else {
+            let Some(record) = self.resources.records.get(resource) else {
                 continue;
             };
-            let here = !record.held && !self.is_elsewhere(*resource);
-            if record.wanted && here && self.is_carried(*resource, None, &ready) {
+            let here = !record.held && !self.resources.networks.is_elsewhere(model, *resource);
+            if record.wanted && here && self.resources.is_carried(model, *resource, None, &ready) {
                 ready.insert(*resource);
             }
         }
         ready
-    }
-
-    /// Whether every item of a resource's dependencies has a ready provider online, other than
-    /// `without`.
-    fn is_carried(
-        &self,
-        id: ResourceId,
-        without: Option<ResourceId>,
-        ready: &BTreeSet<ResourceId>,
-    ) -> bool {
-        let carries = |provider: ResourceId| {
-            Some(provider) != without
-                && ready.contains(&provider)
-                && self.state_of(provider) == ResourceState::Online
-        };
-        self.model
-            .resources
-            .get(&id)
-            .is_none_or(|settings| settings.dependencies.satisfied(carries))
     }
 
     fn start_if_due(
@@ -250,23 +251,35 @@ impl Rcm {
     ) {
         let startable = self
             .resources
+            .records
             .get(&id)
             .is_some_and(|record| record.is_down() && record.call.is_none());
-        if !startable || !ready.contains(&id) || self.awaits_lost_owner(group, id) {
+        if !startable
+            || !ready.contains(&id)
+            || self.groups.awaits_lost_owner(turn.model, group, id)
+        {
             return;
         }
         // What leant on it before it failed goes down first.
-        let falling = self.dependents(group, id).any(|dependent| {
-            !ready.contains(&dependent)
-                && !self.resources.get(&dependent).is_none_or(Resource::is_down)
-        });
+        let falling = self
+            .groups
+            .dependents(turn.model, group, id)
+            .any(|dependent| {
+                !ready.contains(&dependent)
+                    && !self
+                        .resources
+                        .records
+                        .get(&dependent)
+                        .is_none_or(Resource::is_down)
+            });
         if !falling {
-            self.place_resource(turn, id);
-            if let Some(group) = self.groups.get_mut(&group) {
+            self.resources.place_resource(turn, id);
+            if let Some(group) = self.groups.records.get_mut(&group) {
                 group.started = true;
             }
-            self.transition(turn, id, Cause::OnlineBegun);
-            self.pump(turn, id);
+            self.resources
+                .transition(turn, &mut self.groups, id, Cause::OnlineBegun);
+            self.resources.pump(turn, &mut self.groups, id);
         }
     }
 
@@ -280,17 +293,20 @@ impl Rcm {
         if ready.contains(&id) {
             return;
         }
-        match self.state_of(id) {
-            ResourceState::Online if !self.is_leant_on(group, id, ready) => {
-                self.transition(turn, id, Cause::OfflineBegun);
-                self.pump(turn, id);
+        match self.resources.state_of(id) {
+            ResourceState::Online if !self.is_leant_on(turn.model, group, id, ready) => {
+                self.resources
+                    .transition(turn, &mut self.groups, id, Cause::OfflineBegun);
+                self.resources.pump(turn, &mut self.groups, id);
             }
             ResourceState::OnlinePending => {
-                self.transition(turn, id, Cause::OfflineBegun);
-                self.terminate(turn, id);
+                self.resources
+                    .transition(turn, &mut self.groups, id, Cause::OfflineBegun);
+                self.resources.terminate(turn, &mut self.groups, id);
             }
-            ResourceState::Failed if self.may_forget_failure(group, id) => {
-                self.transition(turn, id, Cause::WentOffline);
+            ResourceState::Failed if self.may_forget_failure(turn.model, group, id) => {
+                self.resources
+                    .transition(turn, &mut self.groups, id, Cause::WentOffline);
             }
             _ => {}
         }
@@ -298,54 +314,58 @@ impl Rcm {
 
     /// A failed resource counts as offline once nobody wants it here any more and all that leant on
     /// it is down.
-    fn may_forget_failure(&self, group: GroupId, id: ResourceId) -> bool {
-        let down = |id| self.resources.get(&id).is_none_or(Resource::is_down);
-        let runs = self.groups.get(&group).is_some_and(Group::runs);
-        let wanted = self.resources.get(&id).is_some_and(|record| record.wanted);
-        down(id) && !(runs && wanted) && self.dependents(group, id).all(down)
+    fn may_forget_failure(&self, model: &Model, group: GroupId, id: ResourceId) -> bool {
+        let down = |id| {
+            self.resources
+                .records
+                .get(&id)
+                .is_none_or(Resource::is_down)
+        };
+        let runs = self.groups.records.get(&group).is_some_and(Group::runs);
+        let wanted = self
+            .resources
+            .records
+            .get(&id)
+            .is_some_and(|record| record.wanted);
+        down(id) && !(runs && wanted) && self.groups.dependents(model, group, id).all(down)
     }
 
     /// Whether a dependent that is not down yet needs this resource to be online.
-    fn is_leant_on(&self, group: GroupId, id: ResourceId, ready: &BTreeSet<ResourceId>) -> bool {
-        self.dependents(group, id).any(|dependent| {
-            !self.resources.get(&dependent).is_none_or(Resource::is_down)
-                && !self.is_carried(dependent, Some(id), ready)
-        })
-    }
-
-    /// Resources that name this one among their dependencies.
-    pub(crate) fn dependents(
+    fn is_leant_on(
         &self,
+        model: &Model,
         group: GroupId,
         id: ResourceId,
-    ) -> impl Iterator<Item = ResourceId> + '_ {
-        let order = self.groups.get(&group).map(|group| group.order.as_slice());
-        order
-            .unwrap_or_default()
-            .iter()
-            .copied()
-            .filter(move |other| {
-                let settings = self.model.resources.get(other);
-                settings.is_some_and(|other| other.dependencies.providers().any(|p| p == id))
-            })
-    }
-
-    /// Providers of a resource that are online, nearest first.
-    pub(crate) fn online_providers(&self, id: ResourceId) -> Vec<ResourceId> {
-        let is_online = |it| self.state_of(it) == ResourceState::Online;
-        self.model.providers_of(id, is_online)
+        ready: &BTreeSet<ResourceId>,
+    ) -> bool {
+        self.groups.dependents(model, group, id).any(|dependent| {
+            !self
+                .resources
+                .records
+                .get(&dependent)
+                .is_none_or(Resource::is_down)
+                && !self.resources.is_carried(model, dependent, Some(id), ready)
+        })
     }
 
     /// Another node owns the group: whatever runs here ends at once, in no order.
     fn terminate_all(&mut self, turn: &mut Turn<'_, '_>, order: &[ResourceId]) {
         for id in order {
-            match self.state_of(*id) {
+            match self.resources.state_of(*id) {
                 ResourceState::Online | ResourceState::OnlinePending => {
-                    self.transition(turn, *id, Cause::OfflineBegun);
-                    self.terminate(turn, *id);
+                    self.resources
+                        .transition(turn, &mut self.groups, *id, Cause::OfflineBegun);
+                    self.resources.terminate(turn, &mut self.groups, *id);
                 }
-                ResourceState::Failed if self.resources.get(id).is_some_and(Resource::is_down) => {
-                    self.transition(turn, *id, Cause::WentOffline);
+                ResourceState::Failed
+                    if self
+                        .resources
+                        .records
+                        .get(id)
+                        .is_some_and(Resource::is_down) =>
+                {
+                    self.resources
+                        .transition(turn, &mut self.groups, *id, Cause::WentOffline);
                 }
                 _ => {}
             }
@@ -353,29 +373,88 @@ impl Rcm {
     }
 
     fn tell_state(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let Some(group) = self.groups.get(&id) else {
+        let Some(group) = self.groups.records.get(&id) else {
             return;
         };
-        let here = group.order.iter().filter(|id| !self.is_elsewhere(**id));
-        let state = GroupState::derive(here.map(|id| self.state_of(*id)));
+        let here = group
+            .order
+            .iter()
+            .filter(|id| !self.resources.networks.is_elsewhere(turn.model, **id));
+        let state = GroupState::derive(here.map(|id| self.resources.state_of(*id)));
         if state != group.state {
             turn.notice(Notice::GroupState { group: id, state });
-            if let Some(group) = self.groups.get_mut(&id) {
+            if let Some(group) = self.groups.records.get_mut(&id) {
                 group.state = state;
                 group.arrival.settle(state);
             }
-            self.wake_conflicts();
+            self.groups.wake_conflicts();
         }
     }
 
     /// Whether all of a group is offline here, calls in flight included.
     pub(crate) fn is_group_down(&self, id: GroupId) -> bool {
-        self.groups.get(&id).is_none_or(|group| {
+        self.groups.records.get(&id).is_none_or(|group| {
             group
                 .order
                 .iter()
-                .filter_map(|id| self.resources.get(id))
+                .filter_map(|id| self.resources.records.get(id))
                 .all(Resource::is_settled_offline)
         })
+    }
+}
+
+impl Resources {
+    /// Whether every item of a resource's dependencies has a ready provider online, other than
+    /// `without`.
+    fn is_carried(
+        &self,
+        model: &Model,
+        id: ResourceId,
+        without: Option<ResourceId>,
+        ready: &BTreeSet<ResourceId>,
+    ) -> bool {
+        let carries = |provider: ResourceId| {
+            Some(provider) != without
+                && ready.contains(&provider)
+                && self.state_of(provider) == ResourceState::Online
+        };
+        model
+            .resources
+            .get(&id)
+            .is_none_or(|settings| settings.dependencies.satisfied(carries))
+    }
+
+    /// Providers of a resource that are online, nearest first.
+    pub(crate) fn online_providers(&self, model: &Model, id: ResourceId) -> Vec<ResourceId> {
+        let is_online = |it| self.state_of(it) == ResourceState::Online;
+        model.providers_of(id, is_online)
+    }
+}
+
+impl Groups {
+    /// Brings the deadlines in step with a group's timers.
+    pub(crate) fn arm_group(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        if let Some(group) = self.records.get_mut(&id) {
+            let at = group.timers.deadline();
+            turn.deadlines.arm(Due::Group(id), &mut group.armed, at);
+        }
+    }
+
+    /// Resources that name this one among their dependencies.
+    pub(crate) fn dependents(
+        &self,
+        model: &Model,
+        group: GroupId,
+        id: ResourceId,
+    ) -> impl Iterator<Item = ResourceId> {
+        let order = self.records.get(&group).map(|group| group.order.as_slice());
+        order
+            .unwrap_or_default()
+            .iter()
+            .copied()
+            .filter(move |other| {
+                let settings = model.resources.get(other);
+                settings.is_some_and(|other| other.dependencies.providers().any(|p| p == id))
+            })
     }
 }

@@ -13,10 +13,14 @@ use base::{
 
 use super::group::{Group, Timer};
 use super::persist;
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
+use crate::rcm::groups::subnet::shown_state;
 use crate::rcm::model::ColdStart;
+use crate::rcm::model::Model;
 use crate::rcm::owners::queue;
 use crate::rcm::report::Then;
+use crate::rcm::resources::Resources;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
 /// Why nothing of a group starts.
@@ -40,11 +44,11 @@ fn is_by_others(hold: Option<Hold>) -> bool {
     )
 }
 
-impl Rcm {
+impl Supervisor {
     /// Finds out whether a group is held back, and says so once.
     pub(crate) fn look_for_hold(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let hold = self.hold(turn, id);
-        let Some(group) = self.groups.get_mut(&id) else {
+        let Some(group) = self.groups.records.get_mut(&id) else {
             return;
         };
         if group.hold == hold {
@@ -52,7 +56,7 @@ impl Rcm {
         }
         group.hold = hold;
         if is_by_others(hold) {
-            self.contended.insert(id);
+            self.groups.contended.insert(id);
         }
         match hold {
             Some(Hold::AntiAffinity { with }) => {
@@ -64,81 +68,140 @@ impl Rcm {
         }
     }
 
-    fn hold(&mut self, turn: &Turn<'_, '_>, id: GroupId) -> Option<Hold> {
+    fn hold(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> Option<Hold> {
         let preemptor = self.preemptor(id);
-        let group = self.groups.get(&id)?;
+        let group = self.groups.records.get(&id)?;
         if !group.runs() {
             return None;
         }
         if let Some(by) = preemptor {
             return Some(Hold::Preempted { by });
         }
-        if self.is_active(group) {
+        if self.resources.is_active(group) {
             return None;
         }
         if group.cold {
             return Some(Hold::ColdStart);
         }
-        self.conflict(id)
+        self.conflict(turn.model, id)
             .map(|with| Hold::AntiAffinity { with })
-            .or_else(|| self.waits_for_volume(turn, id))
-            .or_else(|| self.waits_for(turn, id))
+            .or_else(|| self.groups.waits_for_volume(turn, id))
+            .or_else(|| self.groups.waits_for(turn, id))
     }
 
-    /// A virtual machine cannot start before its shared volume is online.
-    fn waits_for_volume(&self, turn: &Turn<'_, '_>, id: GroupId) -> Option<Hold> {
-        let (volume, on) = self.volume_of(id)?;
-        let row = turn.middle().objects.resources.get(&volume);
-        let is_online = row.is_some_and(|it| it.state == ResourceState::Online);
-        (!is_online).then_some(Hold::Dependency { on })
+    /// A group on this node that this one avoids and that comes before it: because it runs
+    /// already, or because it is placed first.
+    fn conflict(&self, model: &Model, id: GroupId) -> Option<GroupId> {
+        let beside = self
+            .groups
+            .records
+            .get(&id)
+            .is_some_and(|it| it.arrival.beside);
+        if !model.cluster.enforced_anti_affinity || beside {
+            return None;
+        }
+        let first = |other: GroupId, group: &Group| {
+            let ahead = model.start_order(other) < model.start_order(id);
+            let wanted = group.order.iter().any(|it| {
+                let record = self.resources.records.get(it);
+                record.is_some_and(|record| record.wanted)
+            });
+            group.runs()
+                && (self.resources.is_active(group) || (ahead && wanted && group.hold.is_none()))
+        };
+        self.groups
+            .records
+            .iter()
+            .filter(|(other, _)| model.avoid_each_other(id, **other))
+            .find(|(other, group)| first(**other, group))
+            .map(|(other, _)| *other)
     }
 
+    /// Bits of a group's StatusInformation that this node knows as its owner (reference section 3):
+    /// 1 locked, 2 preempted, 4 queued for move, 8 lacking resources, 0x10 waiting to start, 0x40
+    /// anti-affinity conflict, 0x80 network failure (2012 R2 and later), 0x1000 waiting for groups
+    /// that start first.
+    pub(crate) fn group_status(&self, turn: &Turn<'_, '_>, id: GroupId) -> u32 {
+        let locked = turn.model.groups.get(&id).is_some_and(|it| it.locked);
+        let hold = self.groups.records.get(&id).and_then(|group| group.hold);
+        let held = match hold {
+            None => 0,
+            Some(Hold::Preempted { .. }) => 0x2,
+            Some(Hold::ColdStart) => 0x10,
+            Some(Hold::AntiAffinity { .. }) => 0x40,
+            Some(Hold::Dependency { .. }) => 0x1000,
+        };
+        let group = self.groups.records.get(&id);
+        let queued = queue::queued(turn, id).is_some();
+        let lacking = group.is_some_and(|group| group.lacking.is_some());
+        let reports = turn
+            .middle()
+            .settings
+            .generation
+            .has(Feature::NetworkHealth);
+        let mut resources = turn.model.of_group(id);
+        let unplugged = reports
+            && resources.any(|(it, _)| self.resources.networks.interface_is_down(turn.model, it));
+        u32::from(locked)
+            | u32::from(queued) << 2
+            | u32::from(lacking) << 3
+            | u32::from(unplugged) << 7
+            | held
+    }
+
+    /// Groups that are kept offline here by one that they avoid go to a node that is free.
+    pub(crate) fn spread_conflicts(&mut self, turn: &mut Turn<'_, '_>) {
+        let held = |(id, group): (&GroupId, &Group)| {
+            let conflict = is_by_others(group.hold);
+            let settled = !self.resources.is_active(group);
+            (conflict && settled && group.runs()).then_some(*id)
+        };
+        let groups: Vec<GroupId> = self.groups.records.iter().filter_map(held).collect();
+        for id in groups {
+            let owner: NodeId = turn.me();
+            let reason = crate::rcm::owners::placement::Reason::BestPossible { owner };
+            if let Some(to) = self.groups.choose(turn, id, reason) {
+                self.groups.leave(id, Some(to), StateChangeCause::Move);
+            }
+        }
+    }
+}
+
+impl Resources {
     /// Whether something of it runs or is on its way.
     pub(crate) fn is_active(&self, group: &Group) -> bool {
         let idle = |state| matches!(state, ResourceState::Offline | ResourceState::Failed);
         group.order.iter().any(|id| !idle(self.state_of(*id)))
     }
+}
 
-    /// A group on this node that this one avoids and that comes before it: because it runs
-    /// already, or because it is placed first.
-    fn conflict(&self, id: GroupId) -> Option<GroupId> {
-        let beside = self.groups.get(&id).is_some_and(|it| it.arrival.beside);
-        if !self.model.cluster.enforced_anti_affinity || beside {
-            return None;
-        }
-        let first = |other: GroupId, group: &Group| {
-            let ahead = self.model.start_order(other) < self.model.start_order(id);
-            let wanted = group.order.iter().any(|it| {
-                let record = self.resources.get(it);
-                record.is_some_and(|record| record.wanted)
-            });
-            group.runs() && (self.is_active(group) || (ahead && wanted && group.hold.is_none()))
-        };
-        self.groups
-            .iter()
-            .filter(|(other, _)| self.model.avoid_each_other(id, **other))
-            .find(|(other, group)| first(**other, group))
-            .map(|(other, _)| *other)
+impl Groups {
+    /// A virtual machine cannot start before its shared volume is online.
+    fn waits_for_volume(&self, turn: &Turn<'_, '_>, id: GroupId) -> Option<Hold> {
+        let (volume, on) = self.volumes.volume_of(turn.model, id)?;
+        let row = turn.middle().objects.resources.get(&volume);
+        let is_online = row.is_some_and(|it| it.state == ResourceState::Online);
+        (!is_online).then_some(Hold::Dependency { on })
     }
 
     /// The first group that this one still has to wait for.
-    fn waits_for(&mut self, turn: &Turn<'_, '_>, id: GroupId) -> Option<Hold> {
-        let settings = self.model.groups.get(&id)?;
-        let group = self.groups.get(&id)?;
+    fn waits_for(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> Option<Hold> {
+        let settings = turn.model.groups.get(&id)?;
+        let group = self.records.get(&id)?;
         let since = group.since;
-        let until = since + self.model.cluster.group_dependency_timeout;
+        let until = since + turn.model.cluster.group_dependency_timeout;
         if group.started || turn.now() >= until {
             return None;
         }
         let missing = settings
             .after
             .iter()
-            .find(|it| !self.is_group_online(turn, it.group))
+            .find(|it| !is_group_online(turn, it.group))
             .map(|it| it.group);
         let delayed = settings.after.iter().max_by_key(|it| it.delay).copied();
         match (missing, delayed) {
             (Some(on), _) => {
-                self.wake_at(id, until);
+                self.wake_at(turn, id, until);
                 self.all_online(id, None);
                 Some(Hold::Dependency { on })
             }
@@ -147,7 +210,7 @@ impl Rcm {
                 let start = began + last.delay;
                 let waits = turn.now() < start;
                 if waits {
-                    self.wake_at(id, start);
+                    self.wake_at(turn, id, start);
                 }
                 waits.then_some(Hold::Dependency { on: last.group })
             }
@@ -158,7 +221,7 @@ impl Rcm {
     /// Remembers since when all that a group waits for is online.
     fn all_online(&mut self, id: GroupId, since: Option<Timestamp>) -> Timestamp {
         let now = since.unwrap_or_default();
-        match (self.groups.get_mut(&id), since) {
+        match (self.records.get_mut(&id), since) {
             (Some(group), Some(_)) => *group.providers_since.get_or_insert(now),
             (Some(group), None) => {
                 group.providers_since = None;
@@ -168,42 +231,32 @@ impl Rcm {
         }
     }
 
-    pub(crate) fn wake_at(&mut self, id: GroupId, at: Timestamp) {
-        if let Some(group) = self.groups.get_mut(&id) {
+    pub(crate) fn wake_at(&mut self, turn: &mut Turn<'_, '_>, id: GroupId, at: Timestamp) {
+        if let Some(group) = self.records.get_mut(&id) {
             group.set(Timer::Dependencies, at);
-            self.arm_group(id);
+            self.arm_group(turn, id);
         }
     }
 
-    /// Whether the object table shows a group online.
-    fn is_group_online(&self, turn: &Turn<'_, '_>, id: GroupId) -> bool {
-        self.shown_state(turn, id) == GroupState::Online
-    }
-
     /// A group's states changed: those that wait for it look again.
-    pub(crate) fn wake_dependents(&mut self, providers: &BTreeSet<GroupId>) {
+    pub(crate) fn wake_dependents(&mut self, model: &Model, providers: &BTreeSet<GroupId>) {
         if providers.is_empty() {
             return;
         }
         let waits = |id: &GroupId| {
-            let after = self
-                .model
-                .groups
-                .get(id)
-                .into_iter()
-                .flat_map(|it| &it.after);
-            let hold = self.groups.get(id).and_then(|group| group.hold);
+            let after = model.groups.get(id).into_iter().flat_map(|it| &it.after);
+            let hold = self.records.get(id).and_then(|group| group.hold);
             matches!(hold, Some(Hold::Dependency { on }) if providers.contains(&on))
                 || after.map(|it| it.group).any(|it| providers.contains(&it))
         };
-        let waiting: Vec<GroupId> = self.groups.keys().copied().filter(waits).collect();
+        let waiting: Vec<GroupId> = self.records.keys().copied().filter(waits).collect();
         self.unsettled.extend(waiting);
     }
 
     /// The cluster has just formed and this node got the group: its cold-start setting counts.
-    pub(crate) fn note_cold_start(&mut self, turn: &Turn<'_, '_>, id: GroupId) {
-        let setting = self.model.groups.get(&id).map(|it| it.cold_start);
-        let Some(group) = self.groups.get_mut(&id) else {
+    pub(crate) fn note_cold_start(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        let setting = turn.model.groups.get(&id).map(|it| it.cold_start);
+        let Some(group) = self.records.get_mut(&id) else {
             return;
         };
         let cold = group.arrived == StateChangeCause::Unknown;
@@ -214,7 +267,7 @@ impl Rcm {
                 group.cold = cold;
                 if cold && self.ownership.owner(id) == Some(turn.me()) {
                     let change = persist::cold_start(id, ColdStart::DoNotStart);
-                    self.report.push(vec![change], Then::Nothing);
+                    turn.report.push(vec![change], Then::Nothing);
                 }
             }
         }
@@ -228,56 +281,13 @@ impl Rcm {
     /// Looks again at those groups that `wanted` picks of the ones that are held by others, lack
     /// room or were preempted.
     pub(crate) fn wake_contended(&mut self, wanted: impl Fn(&Group) -> bool) {
-        let is_wanted = |id: &&GroupId| self.groups.get(id).is_some_and(&wanted);
+        let is_wanted = |id: &&GroupId| self.records.get(id).is_some_and(&wanted);
         self.unsettled
             .extend(self.contended.iter().filter(is_wanted));
     }
+}
 
-    /// Bits of a group's StatusInformation that this node knows as its owner (reference section 3):
-    /// 1 locked, 2 preempted, 4 queued for move, 8 lacking resources, 0x10 waiting to start, 0x40
-    /// anti-affinity conflict, 0x80 network failure (2012 R2 and later), 0x1000 waiting for groups
-    /// that start first.
-    pub(crate) fn group_status(&self, turn: &Turn<'_, '_>, id: GroupId) -> u32 {
-        let locked = self.model.groups.get(&id).is_some_and(|it| it.locked);
-        let hold = self.groups.get(&id).and_then(|group| group.hold);
-        let held = match hold {
-            None => 0,
-            Some(Hold::Preempted { .. }) => 0x2,
-            Some(Hold::ColdStart) => 0x10,
-            Some(Hold::AntiAffinity { .. }) => 0x40,
-            Some(Hold::Dependency { .. }) => 0x1000,
-        };
-        let group = self.groups.get(&id);
-        let queued = queue::queued(turn, id).is_some();
-        let lacking = group.is_some_and(|group| group.lacking.is_some());
-        let reports = turn
-            .middle()
-            .settings
-            .generation
-            .has(Feature::NetworkHealth);
-        let mut resources = self.model.of_group(id);
-        let unplugged = reports && resources.any(|(it, _)| self.interface_is_down(it));
-        u32::from(locked)
-            | u32::from(queued) << 2
-            | u32::from(lacking) << 3
-            | u32::from(unplugged) << 7
-            | held
-    }
-
-    /// Groups that are kept offline here by one that they avoid go to a node that is free.
-    pub(crate) fn spread_conflicts(&mut self, turn: &mut Turn<'_, '_>) {
-        let held = |(id, group): (&GroupId, &Group)| {
-            let conflict = is_by_others(group.hold);
-            let settled = !self.is_active(group);
-            (conflict && settled && group.runs()).then_some(*id)
-        };
-        let groups: Vec<GroupId> = self.groups.iter().filter_map(held).collect();
-        for id in groups {
-            let owner: NodeId = turn.me();
-            let reason = crate::rcm::owners::placement::Reason::BestPossible { owner };
-            if let Some(to) = self.choose(turn, id, reason) {
-                self.leave(id, Some(to), StateChangeCause::Move);
-            }
-        }
-    }
+/// Whether the object table shows a group online.
+fn is_group_online(turn: &Turn<'_, '_>, id: GroupId) -> bool {
+    shown_state(turn, id) == GroupState::Online
 }

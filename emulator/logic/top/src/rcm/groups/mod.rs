@@ -5,3 +5,64 @@ pub(super) mod hold;
 pub(super) mod persist;
 pub(super) mod servers;
 pub(super) mod subnet;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use base::{Defaults, GroupId, NodeSet, Timestamp};
+
+use super::owners::balance::Planned;
+use super::owners::drain::DrainStatus;
+use super::owners::fence::SelfFence;
+use super::owners::lost::LostNodes;
+use super::owners::ownership::Ownership;
+use super::stop::Shutdown;
+use super::storage::volumes::Volumes;
+use super::storage::witness::WitnessResource;
+use group::Group;
+
+/// The groups that this node owns, and the state that decides where groups may run. Its methods
+/// choose owners and mark groups as leaving; they never call a resource.
+#[derive(Clone, Debug)]
+pub(crate) struct Groups {
+    /// The groups that this node owns, or has just lost.
+    pub records: BTreeMap<GroupId, Group>,
+    /// The groups that have changed, and are settled before the call ends.
+    pub unsettled: BTreeSet<GroupId>,
+    /// The groups that were held by others or lacked room since they came; nearly always none.
+    pub contended: BTreeSet<GroupId>,
+    /// Whether the view is open, so that decisions and proposals may be made.
+    pub open: bool,
+    /// When this node saw the cluster form.
+    pub formed_at: Option<Timestamp>,
+    /// The members of the last open view.
+    pub members: NodeSet,
+    pub ownership: Ownership,
+    pub planned: Planned,
+    pub lost: LostNodes,
+    pub self_fence: SelfFence,
+    pub volumes: Volumes,
+    pub witness: WitnessResource,
+    pub drain: DrainStatus,
+    pub shutdown: Shutdown,
+}
+
+impl Groups {
+    pub(super) fn new(defaults: &Defaults) -> Self {
+        Self {
+            records: BTreeMap::new(),
+            unsettled: BTreeSet::new(),
+            contended: BTreeSet::new(),
+            open: false,
+            formed_at: None,
+            members: NodeSet::EMPTY,
+            ownership: Ownership::default(),
+            planned: Planned::default(),
+            lost: LostNodes::new(defaults.share_arbitration_delay),
+            self_fence: SelfFence::default(),
+            volumes: Volumes::default(),
+            witness: WitnessResource::default(),
+            drain: DrainStatus::default(),
+            shutdown: Shutdown::default(),
+        }
+    }
+}

@@ -11,8 +11,9 @@ use base::{GroupId, NodeId, Notice, ResourceId, ResourceState, ServerChange};
 use middle::database::{Change, Update};
 use middle::object::StateChange;
 
+use crate::rcm::VirtualServer;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
-use crate::rcm::{Rcm, VirtualServer};
 use crate::restype::{ResourceKind, ResourceParameters};
 
 /// A virtual server that is online, as it was last told.
@@ -24,7 +25,7 @@ pub(crate) struct Server {
     parts: Vec<ResourceParameters>,
 }
 
-impl Rcm {
+impl Supervisor {
     /// An update may have changed virtual servers.
     pub(crate) fn servers_touched(&mut self, turn: &mut Turn<'_, '_>, update: &Update) {
         let group = |change: &Change| match change {
@@ -41,8 +42,8 @@ impl Rcm {
 
     /// Compares all virtual servers with what was last told.
     pub(crate) fn look_at_servers(&mut self, turn: &mut Turn<'_, '_>) {
-        self.review_plug_ins(turn);
-        let groups: Vec<GroupId> = self.model.groups.keys().copied().collect();
+        self.resources.review_plug_ins(turn);
+        let groups: Vec<GroupId> = turn.model.groups.keys().copied().collect();
         for group in groups {
             self.look_at_servers_of(turn, group);
         }
@@ -55,13 +56,13 @@ impl Rcm {
                 ResourceKind::NetworkName | ResourceKind::DistributedNetworkName
             )
         };
-        let of_group = self.model.of_group(group);
+        let of_group = turn.model.of_group(group);
         let names: Vec<ResourceId> = of_group
             .filter(|(_, settings)| named(settings.kind()))
             .map(|(id, _)| id)
             .collect();
         for id in names {
-            let now = self.server(turn, group, id);
+            let now = server(turn, group, id);
             let change = match (self.servers.get(&id), &now) {
                 (None, Some(_)) => ServerChange::Came,
                 (Some(_), None) => ServerChange::Went,
@@ -80,25 +81,25 @@ impl Rcm {
                     change,
                 };
                 turn.notice(Notice::VirtualServer { name, node, change });
-                self.notify_plug_ins(turn, &server);
+                self.resources.notify_plug_ins(turn, &server);
             }
         }
     }
+}
 
-    fn server(&self, turn: &Turn<'_, '_>, group: GroupId, id: ResourceId) -> Option<Server> {
-        let objects = &turn.middle().objects;
-        let node = objects.groups.get(&group)?.owner;
-        let row = objects.resources.get(&id)?;
-        let name = match &self.model.resources.get(&id)?.parameters {
-            ResourceParameters::NetworkName { name, .. }
-            | ResourceParameters::DistributedNetworkName { name } => name.clone(),
-            _ => return None,
-        };
-        let parts = self.model.of_group(group);
-        (row.state == ResourceState::Online).then(|| Server {
-            name,
-            node,
-            parts: parts.map(|(_, part)| part.parameters.clone()).collect(),
-        })
-    }
+fn server(turn: &Turn<'_, '_>, group: GroupId, id: ResourceId) -> Option<Server> {
+    let objects = &turn.middle().objects;
+    let node = objects.groups.get(&group)?.owner;
+    let row = objects.resources.get(&id)?;
+    let name = match &turn.model.resources.get(&id)?.parameters {
+        ResourceParameters::NetworkName { name, .. }
+        | ResourceParameters::DistributedNetworkName { name } => name.clone(),
+        _ => return None,
+    };
+    let parts = turn.model.of_group(group);
+    (row.state == ResourceState::Online).then(|| Server {
+        name,
+        node,
+        parts: parts.map(|(_, part)| part.parameters.clone()).collect(),
+    })
 }

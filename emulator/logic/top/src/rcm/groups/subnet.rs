@@ -10,9 +10,10 @@ use std::collections::BTreeSet;
 use base::{Feature, GroupId, GroupState, NetworkId, NodeId, ResourceId, ResourceState};
 use middle::settings::{NetworkRole, Settings};
 
+use crate::rcm::ResourceParameters;
 use crate::rcm::model::Model;
+use crate::rcm::resources::entry::network_of;
 use crate::rcm::turn::Turn;
-use crate::rcm::{Rcm, ResourceParameters};
 use crate::restype;
 
 /// The interfaces of this node.
@@ -31,70 +32,63 @@ impl Networks {
         }
         !up && self.down.insert(network)
     }
-}
 
-impl Rcm {
     /// Whether it is an address on a network whose interface is down here.
-    pub(crate) fn interface_is_down(&self, id: ResourceId) -> bool {
-        let down = &self.networks.down;
-        !down.is_empty()
-            && self
-                .network_of(id)
-                .is_some_and(|network| down.contains(&network))
+    pub(crate) fn interface_is_down(&self, model: &Model, id: ResourceId) -> bool {
+        let down = &self.down;
+        !down.is_empty() && network_of(model, id).is_some_and(|network| down.contains(&network))
     }
 
     /// Learns which networks this node is on.
     pub(crate) fn learn_networks(&mut self, turn: &Turn<'_, '_>) {
-        self.networks.attached = networks_of(&turn.middle().settings, turn.me());
-    }
-
-    /// Whether it is an address on a network that clients may not use (2008 and later; reference
-    /// section 13).
-    pub(crate) fn is_not_for_clients(&self, turn: &Turn<'_, '_>, id: ResourceId) -> bool {
-        let settings = &turn.middle().settings;
-        let network = self
-            .network_of(id)
-            .and_then(|it| settings.networks.get(&it));
-        settings.generation.has(Feature::ClientNetworksOnly)
-            && network.is_some_and(|it| it.role != NetworkRole::ClusterAndClient)
-    }
-
-    /// The addresses that may come and go while a name stays online and publishes those that run.
-    pub(crate) fn alternatives(&self, name: ResourceId) -> Vec<String> {
-        let resources = &self.model.resources;
-        let name = resources
-            .get(&name)
-            .filter(|it| !it.parameters.publishes_all());
-        let name = name.filter(|it| it.dependencies.0.iter().any(|item| item.len() > 1));
-        let providers = name.into_iter().flat_map(|it| it.dependencies.providers());
-        providers
-            .filter_map(|id| restype::address(&resources.get(&id)?.parameters))
-            .collect()
+        self.attached = networks_of(&turn.middle().settings, turn.me());
     }
 
     /// Whether a resource is one of several addresses and its network is not here.
-    pub(crate) fn is_elsewhere(&self, id: ResourceId) -> bool {
-        is_elsewhere(&self.model, id, |network| {
-            self.networks.attached.is_empty() || self.networks.attached.contains(&network)
+    pub(crate) fn is_elsewhere(&self, model: &Model, id: ResourceId) -> bool {
+        is_elsewhere(model, id, |network| {
+            self.attached.is_empty() || self.attached.contains(&network)
         })
     }
+}
 
-    /// The state of a group as the object table shows it, without addresses that are not for the
-    /// networks of its owner.
-    pub(crate) fn shown_state(&self, turn: &Turn<'_, '_>, group: GroupId) -> GroupState {
-        let facts = turn.middle();
-        let owner = facts.objects.groups.get(&group).map(|row| row.owner);
-        let networks = owner.map(|owner| networks_of(&facts.settings, owner));
-        let networks = networks.unwrap_or_default();
-        let is_on = |network| networks.is_empty() || networks.contains(&network);
-        let of_group = self.model.of_group(group).map(|(resource, _)| resource);
-        let here = of_group.filter(|it| !is_elsewhere(&self.model, *it, is_on));
-        let rows = &facts.objects.resources;
-        GroupState::derive(here.map(|it| {
-            let row = rows.get(&it);
-            row.map_or(ResourceState::Offline, |row| row.state)
-        }))
-    }
+/// Whether it is an address on a network that clients may not use (2008 and later; reference
+/// section 13).
+pub(crate) fn is_not_for_clients(turn: &Turn<'_, '_>, id: ResourceId) -> bool {
+    let settings = &turn.middle().settings;
+    let network = network_of(turn.model, id).and_then(|it| settings.networks.get(&it));
+    settings.generation.has(Feature::ClientNetworksOnly)
+        && network.is_some_and(|it| it.role != NetworkRole::ClusterAndClient)
+}
+
+/// The addresses that may come and go while a name stays online and publishes those that run.
+pub(crate) fn alternatives(model: &Model, name: ResourceId) -> Vec<String> {
+    let resources = &model.resources;
+    let name = resources
+        .get(&name)
+        .filter(|it| !it.parameters.publishes_all());
+    let name = name.filter(|it| it.dependencies.0.iter().any(|item| item.len() > 1));
+    let providers = name.into_iter().flat_map(|it| it.dependencies.providers());
+    providers
+        .filter_map(|id| restype::address(&resources.get(&id)?.parameters))
+        .collect()
+}
+
+/// The state of a group as the object table shows it, without addresses that are not for the
+/// networks of its owner.
+pub(crate) fn shown_state(turn: &Turn<'_, '_>, group: GroupId) -> GroupState {
+    let facts = turn.middle();
+    let owner = facts.objects.groups.get(&group).map(|row| row.owner);
+    let networks = owner.map(|owner| networks_of(&facts.settings, owner));
+    let networks = networks.unwrap_or_default();
+    let is_on = |network| networks.is_empty() || networks.contains(&network);
+    let of_group = turn.model.of_group(group).map(|(resource, _)| resource);
+    let here = of_group.filter(|it| !is_elsewhere(turn.model, *it, is_on));
+    let rows = &facts.objects.resources;
+    GroupState::derive(here.map(|it| {
+        let row = rows.get(&it);
+        row.map_or(ResourceState::Offline, |row| row.state)
+    }))
 }
 
 fn networks_of(settings: &Settings, node: NodeId) -> Vec<NetworkId> {

@@ -11,10 +11,14 @@ use middle::database::Change;
 use middle::object::StateChange;
 
 use crate::api::{MoveRules, code};
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Group;
 use crate::rcm::groups::hold::Hold;
+use crate::rcm::owners::orphans::can_host;
 use crate::rcm::requests::commands::Refusal;
+use crate::rcm::requests::outcomes::has_lost_volume;
+use crate::rcm::requests::validate::refuse_locked;
+use crate::rcm::requests::validate::validate_target;
 use crate::rcm::turn::Turn;
 
 /// By which rules a group came to its owner.
@@ -35,9 +39,9 @@ impl Arrival {
     }
 }
 
-impl Rcm {
+impl Groups {
     pub(crate) fn validate_ruled_move(
-        &mut self,
+        &self,
         turn: &mut Turn<'_, '_>,
         group: GroupId,
         to: Option<NodeId>,
@@ -49,14 +53,14 @@ impl Rcm {
             return Err(Refusal(code::INVALID_PARAMETER, reason));
         }
         if !rules.ignores_lock {
-            self.refuse_locked(group)?;
+            refuse_locked(turn.model, group)?;
         }
-        self.validate_target(turn, group, to)
+        validate_target(turn, self, group, to)
     }
 
     /// A group has just begun to leave: the rules of its move.
     pub(crate) fn move_by(&mut self, group: GroupId, rules: MoveRules) {
-        let record = self.groups.get_mut(&group);
+        let record = self.records.get_mut(&group);
         if let Some(leaving) = record.and_then(|record| record.leaving.as_mut()) {
             leaving.rules = rules;
         }
@@ -64,7 +68,7 @@ impl Rcm {
 
     /// What the next owner has to know of the rules of a move.
     pub(crate) fn ruled(&self, turn: &Turn<'_, '_>, group: GroupId) -> Vec<Change> {
-        let leaving = self.groups.get(&group).and_then(|it| it.leaving);
+        let leaving = self.records.get(&group).and_then(|it| it.leaving);
         let rules = leaving.map(|it| it.rules).unwrap_or_default();
         if !rules.returns && !rules.ignores_affinity {
             return Vec::new();
@@ -79,12 +83,12 @@ impl Rcm {
     /// A group that cannot start here goes back as if it had failed.
     pub(crate) fn return_if_blocked(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let may_return = |it: &&Group| it.arrival.back.is_some() && it.runs() && self.open;
-        let Some(group) = self.groups.get(&id).filter(may_return) else {
+        let Some(group) = self.records.get(&id).filter(may_return) else {
             return;
         };
         let is_held = match group.hold {
             Some(Hold::AntiAffinity { .. } | Hold::Preempted { .. }) => true,
-            Some(Hold::Dependency { .. }) => self.has_lost_volume(turn, id),
+            Some(Hold::Dependency { .. }) => has_lost_volume(turn, self, id),
             Some(Hold::ColdStart) | None => false,
         };
         if is_held || group.lacking.is_some_and(|it| it.from.is_none()) {
@@ -94,11 +98,11 @@ impl Rcm {
 
     /// A group did not come online. True if the group goes back where it was moved from.
     pub(crate) fn goes_back(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> bool {
-        let record = self.groups.get_mut(&id);
+        let record = self.records.get_mut(&id);
         let Some(back) = record.and_then(|record| record.arrival.back.take()) else {
             return false;
         };
-        let fits = self.open && self.can_host(turn, id, back);
+        let fits = self.open && can_host(turn, id, back);
         if fits {
             self.leave(id, Some(back), StateChangeCause::FailedMove);
         }

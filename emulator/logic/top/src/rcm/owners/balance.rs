@@ -13,9 +13,10 @@ use middle::settings::NodeSettings;
 use super::orphans::tell_choice;
 use super::owner::members;
 use super::placement::{Balance, Reason};
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Group;
 use crate::rcm::model::{GroupSettings, ResourceSettings};
+use crate::rcm::owners::isolated::is_of_machines;
 use crate::rcm::turn::Turn;
 
 /// The value that has the memory of a node or a resource, in bytes. Our name.
@@ -31,7 +32,7 @@ pub(crate) struct Planned {
     free_memory: Option<Scores>,
 }
 
-impl Rcm {
+impl Groups {
     /// A group without a living owner is to go to this node.
     pub(super) fn plan(&mut self, turn: &Turn<'_, '_>, group: GroupId, owner: NodeId) {
         self.planned.owners.insert(group, owner);
@@ -40,7 +41,7 @@ impl Rcm {
                 self.take_memory(turn, group, &mut free);
                 Some(free)
             }
-            None => self.is_of_machines(group).then(|| self.free_memory(turn)),
+            None => is_of_machines(turn.model, group).then(|| self.free_memory(turn)),
         };
     }
 
@@ -51,20 +52,20 @@ impl Rcm {
         group: GroupId,
         reason: Reason,
     ) -> (NodeSet, Option<Balance>) {
-        if self.is_balanced_volume(turn, group) {
+        if is_balanced_volume(turn, group) {
             let scores = self.volume_scores(turn);
             return (NodeSet::EMPTY, Some((scores, PlacementRule::FewestVolumes)));
         }
-        if !self.is_of_machines(group) {
+        if !is_of_machines(turn.model, group) {
             return (NodeSet::EMPTY, None);
         }
         // At a cold start a machine goes to its preferred or last owner, whatever runs there.
         let has_home =
             |it: &GroupSettings| it.default_owner.is_some() || !it.preferred_owners.is_empty();
-        if reason.owner().is_none() && self.model.groups.get(&group).is_some_and(has_home) {
+        if reason.owner().is_none() && turn.model.groups.get(&group).is_some_and(has_home) {
             return (NodeSet::EMPTY, None);
         }
-        let (free, needed) = (self.free_memory(turn), self.memory_of(turn, group));
+        let (free, needed) = (self.free_memory(turn), memory_of(turn, group));
         let full = free.iter().filter(|(_, free)| **free < needed);
         let full: NodeSet = full.map(|(node, _)| *node).collect();
         match reason {
@@ -77,7 +78,7 @@ impl Rcm {
     /// Where a group is, or is about to be as far as this node knows.
     pub(super) fn destination(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeId> {
         let target = |it: &Group| it.leaving.map_or(it.migration.map(|it| it.to), |it| it.to);
-        let leaving = self.groups.get(&group).and_then(target);
+        let leaving = self.records.get(&group).and_then(target);
         let owner = turn.middle().objects.groups.get(&group).map(|it| it.owner);
         self.planned
             .owners
@@ -85,12 +86,6 @@ impl Rcm {
             .copied()
             .or(leaving)
             .or(owner)
-    }
-
-    fn memory_of(&self, turn: &Turn<'_, '_>, group: GroupId) -> i64 {
-        let resources = self.model.of_group(group);
-        let sizes = resources.filter_map(|(id, _)| memory(turn, &ResourceSettings::key(id)));
-        sizes.fold(0, i64::saturating_add)
     }
 
     /// Of the nodes whose memory is known.
@@ -101,7 +96,7 @@ impl Rcm {
         let total = |node| Some((node, memory(turn, &NodeSettings::key(node))?));
         let mut free: Scores = members(turn).iter().filter_map(total).collect();
         if !free.is_empty() {
-            for group in self.model.groups.keys() {
+            for group in turn.model.groups.keys() {
                 self.take_memory(turn, *group, &mut free);
             }
         }
@@ -116,9 +111,9 @@ impl Rcm {
         else {
             return;
         };
-        for (id, _) in self.model.of_group(group) {
+        for (id, _) in turn.model.of_group(group) {
             let row = turn.middle().objects.resources.get(&id);
-            if self.model.is_kept_online(id)
+            if turn.model.is_kept_online(id)
                 && row.is_none_or(|row| row.state != ResourceState::Failed)
             {
                 *free = free.saturating_sub(memory(turn, &ResourceSettings::key(id)).unwrap_or(0));
@@ -126,32 +121,10 @@ impl Rcm {
         }
     }
 
-    fn is_balanced_volume(&self, turn: &Turn<'_, '_>, group: GroupId) -> bool {
-        let mut resources = self.model.of_group(group);
-        turn.middle()
-            .settings
-            .generation
-            .has(Feature::VolumeBalancing)
-            && resources.any(|(_, it)| it.parameters.shared_disk().is_some())
-    }
-
-    fn volumes(&self, turn: &Turn<'_, '_>) -> Vec<GroupId> {
-        let shared = self
-            .model
-            .resources
-            .values()
-            .filter(|it| it.parameters.shared_disk().is_some());
-        let groups = shared.map(|it| it.group);
-        groups
-            .filter(|it| self.is_balanced_volume(turn, *it))
-            .collect()
-    }
-
     /// For each member the number of volumes that it coordinates, negated.
     fn volume_scores(&self, turn: &Turn<'_, '_>) -> Scores {
         let mut scores: Scores = members(turn).iter().map(|node| (node, 0)).collect();
-        let owners = self
-            .volumes(turn)
+        let owners = volumes(turn)
             .into_iter()
             .filter_map(|it| self.destination(turn, it));
         for owner in owners {
@@ -167,13 +140,13 @@ impl Rcm {
             return;
         }
         let mut scores = self.volume_scores(turn);
-        for group in self.volumes(turn) {
+        for group in volumes(turn) {
             let Some((from, to)) = self.better_coordinator(turn, group, &scores) else {
                 continue;
             };
             scores.entry(from).and_modify(|score| *score += 1);
             scores.entry(to).and_modify(|score| *score -= 1);
-            if self.groups.get(&group).is_some_and(|it| it.runs()) {
+            if self.records.get(&group).is_some_and(|it| it.runs()) {
                 self.move_volume(turn, group, to);
             }
         }
@@ -186,7 +159,7 @@ impl Rcm {
         group: GroupId,
         scores: &Scores,
     ) -> Option<(NodeId, NodeId)> {
-        let settings = self.model.groups.get(&group)?;
+        let settings = turn.model.groups.get(&group)?;
         let from = self.destination(turn, group)?;
         let site = |node| turn.middle().settings.nodes.get(&node).map(|it| &it.site);
         let others = self
@@ -209,6 +182,31 @@ impl Rcm {
         tell_choice(turn, group, (to, placement));
         self.leave(group, Some(to), StateChangeCause::Move);
     }
+}
+
+fn memory_of(turn: &Turn<'_, '_>, group: GroupId) -> i64 {
+    let resources = turn.model.of_group(group);
+    let sizes = resources.filter_map(|(id, _)| memory(turn, &ResourceSettings::key(id)));
+    sizes.fold(0, i64::saturating_add)
+}
+
+fn is_balanced_volume(turn: &Turn<'_, '_>, group: GroupId) -> bool {
+    let mut resources = turn.model.of_group(group);
+    turn.middle()
+        .settings
+        .generation
+        .has(Feature::VolumeBalancing)
+        && resources.any(|(_, it)| it.parameters.shared_disk().is_some())
+}
+
+fn volumes(turn: &Turn<'_, '_>) -> Vec<GroupId> {
+    let shared = turn
+        .model
+        .resources
+        .values()
+        .filter(|it| it.parameters.shared_disk().is_some());
+    let groups = shared.map(|it| it.group);
+    groups.filter(|it| is_balanced_volume(turn, *it)).collect()
 }
 
 fn memory(turn: &Turn<'_, '_>, key: &str) -> Option<i64> {

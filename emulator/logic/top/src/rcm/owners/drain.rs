@@ -10,9 +10,13 @@ use middle::database::{Change, HiveChange, Value};
 use middle::object::StateChange;
 
 use crate::api::{DrainFailback, SPACE_DEGRADED, code};
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::model::{CORE_GROUP, GroupSettings};
+use crate::rcm::owners::failback::until_failback;
 use crate::rcm::requests::commands::Refusal;
+use crate::rcm::requests::validate::refuse_locked;
+use crate::rcm::requests::validate::validate_target;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
 /// NodeDrainStatus.
@@ -59,7 +63,41 @@ pub(crate) fn drained_from(node: NodeId) -> String {
     format!("DrainedFrom{node}")
 }
 
-impl Rcm {
+impl Supervisor {
+    /// Sends every group of this node away: to `target`, or to the best node for each. A group
+    /// that is already on its way keeps its destination.
+    pub(crate) fn drain(&mut self, turn: &mut Turn<'_, '_>, target: Option<NodeId>) {
+        self.groups.drain = DrainStatus::InProgress { failed: false };
+        let all = self.groups.records.iter();
+        let staying = all.filter(|(_, it)| it.leaving.is_none_or(|it| it.to.is_none()));
+        for group in staying.map(|(id, _)| *id).collect::<Vec<_>>() {
+            match target {
+                Some(_) if validate_target(turn, &self.groups, group, target).is_err() => {
+                    self.groups.drain_failed(turn, group);
+                }
+                Some(to) if to == turn.me() => {}
+                Some(to) => self.depart(turn, group, to, StateChangeCause::Move),
+                None => self.send_away(turn, group),
+            }
+        }
+    }
+
+    /// A group whose owner chose this node before it was paused moves on. The core group stays: it
+    /// may have followed the witness.
+    pub(crate) fn drain_late_arrival(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
+        if group == CORE_GROUP {
+            return;
+        }
+        if self.groups.drain == DrainStatus::Completed {
+            self.groups.drain = DrainStatus::InProgress { failed: false };
+        }
+        if let DrainStatus::InProgress { .. } = self.groups.drain {
+            self.send_away(turn, group);
+        }
+    }
+}
+
+impl Groups {
     /// The update that pauses this node, and for a drain marks the groups that it owns.
     pub(crate) fn pause_changes(
         &self,
@@ -70,13 +108,13 @@ impl Rcm {
         if !turn.middle().objects.paused.contains(node) {
             refuse_degraded(turn)?;
             // Marks outlast a restart of the whole cluster, which ends all pauses.
-            changes.extend(self.drained(turn).map(|it| unmark(it, node)));
+            changes.extend(drained(turn).map(|it| unmark(it, node)));
             changes.push(Change::State(StateChange::NodePaused {
                 node,
                 paused: true,
             }));
         }
-        let owned = self.groups.iter().filter(|(_, it)| drain && !it.foreign);
+        let owned = self.records.iter().filter(|(_, it)| drain && !it.foreign);
         changes.extend(owned.map(|(group, _)| mark(*group, node)));
         Ok(changes)
     }
@@ -97,7 +135,7 @@ impl Rcm {
         if turn.middle().objects.paused.contains(node) {
             changes.push(Change::State(StateChange::NodePaused { node, paused }));
         }
-        for group in self.drained(turn) {
+        for group in drained(turn) {
             changes.push(unmark(group, node));
             if failback.is_some_and(|it| self.returns(turn, group, it)) {
                 let to = Some(node);
@@ -107,52 +145,12 @@ impl Rcm {
         Ok(changes)
     }
 
-    fn drained<'a>(&'a self, turn: &'a Turn<'_, '_>) -> impl Iterator<Item = GroupId> + 'a {
-        let (hive, name) = (&turn.middle().hive, drained_from(turn.me()));
-        let groups = self.model.groups.keys().copied();
-        groups.filter(move |it| hive.dword(&GroupSettings::key(*it), &name).is_some())
-    }
-
     fn returns(&self, turn: &Turn<'_, '_>, group: GroupId, failback: DrainFailback) -> bool {
-        let possible = self.model.possible_owners(group, NodeSet::one(turn.me()));
+        let possible = turn.model.possible_owners(group, NodeSet::one(turn.me()));
         let is_away = self.ownership.owner(group) != Some(turn.me());
         let is_due = failback == DrainFailback::Immediate
-            || self
-                .until_failback(turn, group)
-                .is_some_and(|it| it.is_zero());
-        is_away && is_due && !possible.is_empty() && self.refuse_locked(group).is_ok()
-    }
-
-    /// Sends every group of this node away: to `target`, or to the best node for each. A group
-    /// that is already on its way keeps its destination.
-    pub(crate) fn drain(&mut self, turn: &mut Turn<'_, '_>, target: Option<NodeId>) {
-        self.drain = DrainStatus::InProgress { failed: false };
-        let all = self.groups.iter();
-        let staying = all.filter(|(_, it)| it.leaving.is_none_or(|it| it.to.is_none()));
-        for group in staying.map(|(id, _)| *id).collect::<Vec<_>>() {
-            match target {
-                Some(_) if self.validate_target(turn, group, target).is_err() => {
-                    self.drain_failed(turn, group);
-                }
-                Some(to) if to == turn.me() => {}
-                Some(to) => self.depart(turn, group, to, StateChangeCause::Move),
-                None => self.send_away(turn, group),
-            }
-        }
-    }
-
-    /// A group whose owner chose this node before it was paused moves on. The core group stays: it
-    /// may have followed the witness.
-    pub(crate) fn drain_late_arrival(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
-        if group == CORE_GROUP {
-            return;
-        }
-        if self.drain == DrainStatus::Completed {
-            self.drain = DrainStatus::InProgress { failed: false };
-        }
-        if let DrainStatus::InProgress { .. } = self.drain {
-            self.send_away(turn, group);
-        }
+            || until_failback(turn, group).is_some_and(|it| it.is_zero());
+        is_away && is_due && !possible.is_empty() && refuse_locked(turn.model, group).is_ok()
     }
 
     /// Returns the mark for a group that a drain moves on, if it arrived after the pause.
@@ -183,10 +181,10 @@ impl Rcm {
         let DrainStatus::InProgress { failed } = self.drain else {
             return;
         };
-        if self.groups.values().any(|group| !group.stays()) {
+        if self.records.values().any(|group| !group.stays()) {
             return;
         }
-        let completed = !failed && self.groups.is_empty();
+        let completed = !failed && self.records.is_empty();
         self.drain = if completed {
             DrainStatus::Completed
         } else {
@@ -194,6 +192,12 @@ impl Rcm {
         };
         turn.notice(Notice::DrainEnded { completed });
     }
+}
+
+fn drained<'a>(turn: &'a Turn<'_, '_>) -> impl Iterator<Item = GroupId> + 'a {
+    let (hive, name) = (&turn.middle().hive, drained_from(turn.me()));
+    let groups = turn.model.groups.keys().copied();
+    groups.filter(move |it| hive.dword(&GroupSettings::key(*it), &name).is_some())
 }
 
 /// The change by which all members learn whether a virtual disk lacks copies.

@@ -10,82 +10,62 @@ use base::{GroupId, NodeId, NodeSet, Placement, PlacementRule, StateChangeCause,
 use super::orphans::tell_choice;
 use super::owner::members;
 use super::placement;
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Timer;
 use crate::rcm::model::{CORE_GROUP, Failback};
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
 const HOUR_MILLIS: u64 = 3_600_000;
 /// How soon a failback that fell into a regroup is looked at again.
 const RECHECK: Duration = Duration::from_secs(1);
 
-impl Rcm {
+impl Supervisor {
     /// A view opened: groups whose better preferred owner has just joined go home.
     pub(crate) fn fail_back_on_join(&mut self, turn: &mut Turn<'_, '_>) {
-        let joined = members(turn).difference(self.members);
-        let groups: Vec<GroupId> = self.groups.keys().copied().collect();
+        let joined = members(turn).difference(self.groups.members);
+        let groups: Vec<GroupId> = self.groups.records.keys().copied().collect();
         for group in groups {
-            let home = self.home(turn, group);
+            let home = self.groups.home(turn, group);
             if home.is_some_and(|node| joined.contains(node)) {
                 self.fail_back(turn, group);
             }
         }
     }
 
-    /// The best preferred owner that is up, if it is better than this node.
-    fn home(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeId> {
-        let settings = self
-            .model
-            .groups
-            .get(&group)
-            .filter(|_| group != CORE_GROUP)?;
-        let available = self.available(turn, group);
-        placement::better(&settings.preferred_owners, turn.me(), available)
-    }
-
-    /// How long until a group's policy allows failback; nothing if it never does.
-    pub(crate) fn until_failback(&self, turn: &Turn<'_, '_>, id: GroupId) -> Option<Duration> {
-        match self.model.groups.get(&id)?.failback {
-            Failback::Never => None,
-            Failback::Immediate => Some(Duration::ZERO),
-            Failback::Window { from_hour, to_hour } => {
-                Some(until_window(turn.cx.now.wall, from_hour, to_hour))
-            }
-        }
-    }
-
     fn fail_back(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let Some(wait) = self.until_failback(turn, id) else {
+        let Some(wait) = until_failback(turn, id) else {
             return;
         };
         if wait.is_zero() {
             self.go_home(turn, id);
-        } else if let Some(group) = self.groups.get_mut(&id) {
+        } else if let Some(group) = self.groups.records.get_mut(&id) {
             group.set(Timer::Failback, turn.now() + wait);
-            self.arm_group(id);
+            self.groups.arm_group(turn, id);
         }
     }
 
     /// The failback window has opened.
     pub(crate) fn failback_due(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        if self.open {
+        if self.groups.open {
             self.fail_back(turn, id);
-        } else if let Some(group) = self.groups.get_mut(&id) {
+        } else if let Some(group) = self.groups.records.get_mut(&id) {
             group.set(Timer::Failback, turn.now() + RECHECK);
-            self.arm_group(id);
+            self.groups.arm_group(turn, id);
         }
     }
 
     fn go_home(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let runs = self
             .groups
+            .records
             .get(&id)
             .is_some_and(crate::rcm::groups::group::Group::stays);
-        let preferred = self.model.groups.get(&id).map(|it| &it.preferred_owners);
+        let preferred = turn.model.groups.get(&id).map(|it| &it.preferred_owners);
         let preferred = preferred.cloned().unwrap_or_default();
-        if let Some(home) = self.home(turn, id).filter(|_| runs) {
+        if let Some(home) = self.groups.home(turn, id).filter(|_| runs) {
             let placement = Placement {
-                possible: self.available(turn, id).without(turn.me()),
+                possible: self.groups.available(turn, id).without(turn.me()),
                 preferred,
                 avoided: NodeSet::EMPTY,
                 full: NodeSet::EMPTY,
@@ -93,6 +73,30 @@ impl Rcm {
             };
             let home = tell_choice(turn, id, (home, placement));
             self.depart(turn, id, home, StateChangeCause::Move);
+        }
+    }
+}
+
+impl Groups {
+    /// The best preferred owner that is up, if it is better than this node.
+    fn home(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeId> {
+        let settings = turn
+            .model
+            .groups
+            .get(&group)
+            .filter(|_| group != CORE_GROUP)?;
+        let available = self.available(turn, group);
+        placement::better(&settings.preferred_owners, turn.me(), available)
+    }
+}
+
+/// How long until a group's policy allows failback; nothing if it never does.
+pub(crate) fn until_failback(turn: &Turn<'_, '_>, id: GroupId) -> Option<Duration> {
+    match turn.model.groups.get(&id)?.failback {
+        Failback::Never => None,
+        Failback::Immediate => Some(Duration::ZERO),
+        Failback::Window { from_hour, to_hour } => {
+            Some(until_window(turn.cx.now.wall, from_hour, to_hour))
         }
     }
 }

@@ -7,46 +7,55 @@ use std::time::Duration;
 use base::{Feature, GroupId, Notice, ResourceId, ResourceState, StateChangeCause};
 
 use super::placement::Reason;
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Group;
+use crate::rcm::model::Model;
+use crate::rcm::resources::Resources;
+use crate::rcm::resources::events::tell_incomplete;
 use crate::rcm::resources::policy::{self, Verdict};
 use crate::rcm::resources::resource::Timer;
+use crate::rcm::storage::witness::witness_resource;
 use crate::rcm::turn::Turn;
 
 /// Even without a restart delay (before 2012) time passes between a failure and the restart, so
 /// that a resource that fails at once cannot hold the clock.
 const RESTART_DELAY_MIN: Duration = Duration::from_millis(1);
 
-impl Rcm {
+impl Resources {
     /// Applies the restart and failover policies to a failure that has just happened.
-    pub(crate) fn apply_policy(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+    pub(crate) fn apply_policy(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
         let now = turn.now();
-        let Some(record) = self.resources.get_mut(&id) else {
+        let Some(record) = self.records.get_mut(&id) else {
             return;
         };
         let group = record.group;
-        if !record.wanted || !self.groups.get(&group).is_some_and(Group::runs) {
+        if !record.wanted || !groups.records.get(&group).is_some_and(Group::runs) {
             return;
         }
         // The one retry after giving up failed as well: it stays failed. A witness is tried again
         // and again.
         if std::mem::take(&mut record.last_try) {
-            if self.witness_resource(turn) == Some(id) {
+            if witness_resource(turn) == Some(id) {
                 self.give_up(turn, id);
             }
-            Self::tell_incomplete(turn, group);
+            tell_incomplete(turn, group);
             return;
         }
-        if self.goes_back(turn, group) {
+        if groups.goes_back(turn, group) {
             return;
         }
         let (Some(record), Some(settings)) =
-            (self.resources.get_mut(&id), self.model.resources.get(&id))
+            (self.records.get_mut(&id), turn.model.resources.get(&id))
         else {
             return;
         };
         match policy::on_failure(settings, &mut record.failures, now) {
-            Verdict::Stay => Self::tell_incomplete(turn, group),
+            Verdict::Stay => tell_incomplete(turn, group),
             Verdict::Restart { attempt, delay } => {
                 record.set(Timer::Restart, now + delay.max(RESTART_DELAY_MIN));
                 turn.notice(Notice::RestartScheduled {
@@ -54,89 +63,76 @@ impl Rcm {
                     attempt,
                     delay,
                 });
-                self.arm_resource(id);
+                self.arm_resource(turn, id);
             }
             Verdict::GiveUp => {
                 turn.notice(Notice::RestartsExhausted { resource: id });
-                Self::tell_incomplete(turn, group);
+                tell_incomplete(turn, group);
                 self.give_up(turn, id);
             }
-            Verdict::FailOver if self.is_spared(id) => {
+            Verdict::FailOver if self.is_spared(turn.model, groups, id) => {
                 turn.notice(Notice::RestartsExhausted { resource: id });
-                Self::tell_incomplete(turn, group);
+                tell_incomplete(turn, group);
                 self.give_up(turn, id);
             }
             Verdict::FailOver => {
                 turn.notice(Notice::RestartsExhausted { resource: id });
-                if let Some(group) = self.groups.get_mut(&group) {
+                if let Some(group) = groups.records.get_mut(&group) {
                     group.failover_wanted = true;
                 }
-                self.fail_over(turn, group);
+                self.fail_over(turn, groups, group);
             }
         }
     }
 
     /// Whether everything that names a resource goes on with an alternative that is online: then
     /// the group does not move because of it (reference section 13).
-    fn is_spared(&self, id: ResourceId) -> bool {
-        let Some(group) = self.resources.get(&id).map(|record| record.group) else {
+    fn is_spared(&self, model: &Model, groups: &Groups, id: ResourceId) -> bool {
+        let Some(group) = self.records.get(&id).map(|record| record.group) else {
             return false;
         };
         let other = |it: ResourceId| it != id && self.state_of(it) == ResourceState::Online;
-        let dependents = self.dependents(group, id);
+        let dependents = groups.dependents(model, group, id);
         let mut settings = dependents
-            .filter_map(|it| self.model.resources.get(&it))
+            .filter_map(|it| model.resources.get(&it))
             .peekable();
         settings.peek().is_some() && settings.all(|it| it.dependencies.satisfied(other))
     }
 
     /// Sends a group elsewhere because a resource of it failed for good, if its limit allows. While
     /// no view is open this waits for the next one.
-    pub(crate) fn fail_over(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let wanted = self
-            .groups
+    pub(crate) fn fail_over(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: GroupId) {
+        let wanted = groups
+            .records
             .get(&id)
             .is_some_and(|group| group.failover_wanted && group.runs());
-        if !self.open || !wanted {
+        if !groups.open || !wanted {
             return;
         }
-        if self.failovers_used_up(turn, id) {
+        if groups.failovers_used_up(turn, id) {
             turn.notice(Notice::FailoversExhausted { group: id });
-            self.give_group_up(turn, id);
+            self.give_group_up(turn, groups, id);
             return;
         }
         let owner = turn.me();
-        match self.choose(turn, id, Reason::ResourceFailed { owner }) {
-            Some(to) => self.leave(id, Some(to), StateChangeCause::Failover),
+        match groups.choose(turn, id, Reason::ResourceFailed { owner }) {
+            Some(to) => groups.leave(id, Some(to), StateChangeCause::Failover),
             None => {
                 turn.notice(Notice::NoOwnerAvailable { group: id });
-                self.give_group_up(turn, id);
+                self.give_group_up(turn, groups, id);
             }
         }
     }
 
-    fn failovers_used_up(&self, turn: &Turn<'_, '_>, id: GroupId) -> bool {
-        let Some(settings) = self.model.groups.get(&id) else {
-            return true;
-        };
-        let nodes = turn.middle().settings.nodes.len();
-        let others = u32::try_from(nodes.saturating_sub(1)).unwrap_or(u32::MAX);
-        let limit = settings.failover_threshold.unwrap_or(others);
-        let used = self.ownership.failovers(id).map_or(0, |window| {
-            window.count(turn.now(), settings.failover_period)
-        });
-        used >= limit
-    }
-
     /// The group stays where it is; what failed in it for good is retried once, later.
-    fn give_group_up(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let Some(group) = self.groups.get_mut(&id) else {
+    fn give_group_up(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: GroupId) {
+        let Some(group) = groups.records.get_mut(&id) else {
             return;
         };
         group.failover_wanted = false;
-        Self::tell_incomplete(turn, id);
+        tell_incomplete(turn, id);
         for resource in group.order.clone() {
-            let given_up = self.resources.get(&resource).is_some_and(|record| {
+            let given_up = self.records.get(&resource).is_some_and(|record| {
                 record.state == ResourceState::Failed
                     && record.held
                     && !record.timers.is_set(Timer::Restart)
@@ -157,24 +153,39 @@ impl Rcm {
             .settings
             .generation
             .has(Feature::WitnessRestartInterval);
-        let period = if has_interval && self.witness_resource(turn) == Some(id) {
-            Some(self.defaults.witness_restart_interval)
+        let period = if has_interval && witness_resource(turn) == Some(id) {
+            Some(turn.defaults.witness_restart_interval)
         } else {
-            let settings = self.model.resources.get(&id);
+            let settings = turn.model.resources.get(&id);
             settings.and_then(|settings| settings.retry_period)
         };
-        if let (Some(record), Some(period)) = (self.resources.get_mut(&id), period) {
+        if let (Some(record), Some(period)) = (self.records.get_mut(&id), period) {
             record.set(Timer::Retry, turn.now() + period);
-            self.arm_resource(id);
+            self.arm_resource(turn, id);
         }
     }
 
     /// A restart delay or a retry period is over.
-    pub(crate) fn let_start(&mut self, id: ResourceId, last_try: bool) {
-        if let Some(record) = self.resources.get_mut(&id) {
+    pub(crate) fn let_start(&mut self, groups: &mut Groups, id: ResourceId, last_try: bool) {
+        if let Some(record) = self.records.get_mut(&id) {
             record.held = false;
             record.last_try = last_try;
-            self.unsettled.insert(record.group);
+            groups.unsettled.insert(record.group);
         }
+    }
+}
+
+impl Groups {
+    fn failovers_used_up(&self, turn: &Turn<'_, '_>, id: GroupId) -> bool {
+        let Some(settings) = turn.model.groups.get(&id) else {
+            return true;
+        };
+        let nodes = turn.middle().settings.nodes.len();
+        let others = u32::try_from(nodes.saturating_sub(1)).unwrap_or(u32::MAX);
+        let limit = settings.failover_threshold.unwrap_or(others);
+        let used = self.ownership.failovers(id).map_or(0, |window| {
+            window.count(turn.now(), settings.failover_period)
+        });
+        used >= limit
     }
 }

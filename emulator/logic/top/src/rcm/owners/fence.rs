@@ -15,11 +15,14 @@ use std::time::Duration;
 
 use base::{GroupId, NodeId, Notice, QuorumState, ResourceId, ResourceState, Timestamp};
 
-use crate::rcm::Rcm;
 use crate::rcm::deadlines::NodeTimer;
+use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::{Group, Timer};
+use crate::rcm::model::Model;
+use crate::rcm::resources::Resources;
 use crate::rcm::resources::resource::Place;
 use crate::rcm::resources::state::Cause;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
 /// How long the witness may be on its way from one member to another.
@@ -50,7 +53,64 @@ impl SelfFence {
     }
 }
 
-impl Rcm {
+impl Supervisor {
+    /// Ends at once whatever of a group runs in hosts. Disks and the witness stay: the target and
+    /// the share say whose they are. So do virtual machines where the others leave them to a lost
+    /// node for a while; whoever starts them then takes their files.
+    pub(crate) fn terminate_hosted(&mut self, turn: &mut Turn<'_, '_>, order: &[ResourceId]) {
+        let isolates = turn.middle().settings.resiliency.isolates();
+        for id in order.iter().rev() {
+            let known = turn.model.resources.get(id);
+            let is_machine = known.is_some_and(|it| it.kind().is_machine());
+            let Some(resource) = self.resources.records.get(id) else {
+                continue;
+            };
+            let hosted = matches!(resource.place, Place::Host(_)) && !(is_machine && isolates);
+            match resource.state {
+                ResourceState::Online | ResourceState::OnlinePending if hosted => {
+                    self.resources
+                        .transition(turn, &mut self.groups, *id, Cause::OfflineBegun);
+                    self.terminate_soon(turn, *id);
+                }
+                // A Terminate from before would otherwise have until the deadlock timeout.
+                _ if hosted && resource.terminating.is_some() => self.resources.hasten(turn, *id),
+                ResourceState::OfflinePending if hosted => self.terminate_soon(turn, *id),
+                _ => {}
+            }
+        }
+    }
+
+    fn terminate_soon(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        self.resources.terminate(turn, &mut self.groups, id);
+        self.resources.hasten(turn, id);
+    }
+}
+
+impl Resources {
+    /// Others count on the end of what runs here: a call that hangs must not outlast the time that
+    /// a service may take to end.
+    fn hasten(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        let by = turn.now() + turn.middle().settings.regroup.halt / 2;
+        if let Some(resource) = self.records.get_mut(&id) {
+            resource.hasten_calls(by);
+        }
+        self.arm_resource(turn, id);
+    }
+}
+
+impl Groups {
+    /// Allows decisions again, computes when each lost node has stopped, and lifts the self-fence.
+    pub(crate) fn view_opened(&mut self, turn: &mut Turn<'_, '_>, formed: bool) {
+        self.open = true;
+        self.shutdown.view_opened();
+        let (facts, now) = (turn.middle(), turn.now());
+        if self.lost.view_opened(facts, now, self.members, formed) {
+            self.rearm_waiting_groups(turn);
+        }
+        self.log_stop_deadlines(turn);
+        self.lift_self_fence(turn);
+    }
+
     /// A group has come here: it waits if a lost node may still run it.
     pub(crate) fn await_lost_owner(
         &self,
@@ -69,7 +129,7 @@ impl Rcm {
             && record
                 .order
                 .iter()
-                .any(|id| !self.model.is_fenced_by_disk(*id))
+                .any(|id| !turn.model.is_fenced_by_disk(*id))
         {
             turn.notice(Notice::LostOwnerAwaited { group, node, span });
         }
@@ -79,7 +139,7 @@ impl Rcm {
     pub(crate) fn ended(&mut self, turn: &mut Turn<'_, '_>, node: NodeId) {
         let by = turn.now() + turn.middle().settings.regroup.halt;
         self.lost.announces_end(node, by);
-        self.rearm_waiting_groups();
+        self.rearm_waiting_groups(turn);
         if self.open {
             self.log_stop_deadlines(turn);
         }
@@ -94,34 +154,34 @@ impl Rcm {
     }
 
     /// The wait for a lost owner may have become shorter.
-    pub(crate) fn rearm_waiting_groups(&mut self) {
+    pub(crate) fn rearm_waiting_groups(&mut self, turn: &mut Turn<'_, '_>) {
         let waiting = self
-            .groups
+            .records
             .iter()
             .filter(|(_, group)| group.awaits_lost_owner);
         for id in waiting.map(|(id, _)| *id).collect::<Vec<_>>() {
             if let Some((group, (_, until))) =
-                self.groups.get_mut(&id).zip(self.lost.awaited_by(id))
+                self.records.get_mut(&id).zip(self.lost.awaited_by(id))
             {
                 group.set(Timer::LostOwner, until);
-                self.arm_group(id);
+                self.arm_group(turn, id);
             }
         }
     }
 
     /// Whether a resource has to wait for the lost owner of its group.
-    pub(crate) fn awaits_lost_owner(&self, group: GroupId, id: ResourceId) -> bool {
+    pub(crate) fn awaits_lost_owner(&self, model: &Model, group: GroupId, id: ResourceId) -> bool {
         let waits = self
-            .groups
+            .records
             .get(&group)
             .is_some_and(|group| group.awaits_lost_owner);
-        waits && !self.model.is_fenced_by_disk(id)
+        waits && !model.is_fenced_by_disk(id)
     }
 
     /// The lost owner has certainly stopped. A node between two views may be the lost one itself,
     /// so it starts nothing.
     pub(crate) fn lost_owner_stopped(&mut self, turn: &Turn<'_, '_>, id: GroupId) {
-        let Some(group) = self.groups.get_mut(&id) else {
+        let Some(group) = self.records.get_mut(&id) else {
             return;
         };
         if self.open {
@@ -136,22 +196,22 @@ impl Rcm {
     }
 
     /// This node has left its view and looks for one with quorum.
-    pub(crate) fn undecided(&mut self, turn: &Turn<'_, '_>) {
+    pub(crate) fn undecided(&mut self, turn: &mut Turn<'_, '_>) {
         let (settings, now) = (&turn.middle().settings, turn.now());
         self.lost.regroup_began(settings);
         let timeout = settings.regroup.undecided_max() + self.lost.witness_time(settings);
         let left = timeout.saturating_sub(self.self_fence.recent_pause(now));
-        self.deadlines.set(NodeTimer::SelfFence, Some(now + left));
+        turn.deadlines.set(NodeTimer::SelfFence, Some(now + left));
     }
 
     /// This node was paused for this long, and detects lost peers that much later.
-    pub(crate) fn resumed(&mut self, turn: &Turn<'_, '_>, after: Duration) {
+    pub(crate) fn resumed(&mut self, turn: &mut Turn<'_, '_>, after: Duration) {
         let (fence, now) = (&mut self.self_fence, turn.now());
         fence.paused_for = fence.recent_pause(now) + after;
         fence.pause_counts_until = now + turn.middle().settings.detection_by(turn.me());
         // Messages that waited during the pause may have begun the search for quorum already.
-        let at = self.deadlines.get(NodeTimer::SelfFence);
-        self.deadlines
+        let at = turn.deadlines.get(NodeTimer::SelfFence);
+        turn.deadlines
             .set(NodeTimer::SelfFence, at.map(|at| (at - after).max(now)));
     }
 
@@ -168,13 +228,15 @@ impl Rcm {
 
     /// The open view may have lost its quorum with the witness, or has it back. During a regroup
     /// the quorum of the old view proves nothing: others may have gone on without this node.
-    pub(crate) fn quorum_changed(&mut self, turn: &Turn<'_, '_>, state: QuorumState) {
+    pub(crate) fn quorum_changed(&mut self, turn: &mut Turn<'_, '_>, state: QuorumState) {
         let is_due =
-            self.deadlines.get(NodeTimer::SelfFence).is_some() || self.self_fence.is_active;
+            turn.deadlines.get(NodeTimer::SelfFence).is_some() || self.self_fence.is_active;
         match state {
-            QuorumState::Held if self.open && !self.lost.is_regrouping() => self.lift_self_fence(),
+            QuorumState::Held if self.open && !self.lost.is_regrouping() => {
+                self.lift_self_fence(turn)
+            }
             QuorumState::Arbitrating if self.open && !is_due => {
-                self.deadlines
+                turn.deadlines
                     .set(NodeTimer::SelfFence, Some(turn.now() + HANDOVER));
             }
             _ => {}
@@ -183,54 +245,14 @@ impl Rcm {
 
     pub(crate) fn fence_self(&mut self) {
         self.self_fence.is_active = true;
-        self.unsettled.extend(self.groups.keys().copied());
+        self.unsettled.extend(self.records.keys().copied());
     }
 
     /// Quorum is certain.
-    pub(crate) fn lift_self_fence(&mut self) {
-        self.deadlines.set(NodeTimer::SelfFence, None);
+    pub(crate) fn lift_self_fence(&mut self, turn: &mut Turn<'_, '_>) {
+        turn.deadlines.set(NodeTimer::SelfFence, None);
         if std::mem::take(&mut self.self_fence.is_active) {
-            self.unsettled.extend(self.groups.keys().copied());
+            self.unsettled.extend(self.records.keys().copied());
         }
-    }
-
-    /// Ends at once whatever of a group runs in hosts. Disks and the witness stay: the target and
-    /// the share say whose they are. So do virtual machines where the others leave them to a lost
-    /// node for a while; whoever starts them then takes their files.
-    pub(crate) fn terminate_hosted(&mut self, turn: &mut Turn<'_, '_>, order: &[ResourceId]) {
-        let isolates = turn.middle().settings.resiliency.isolates();
-        for id in order.iter().rev() {
-            let known = self.model.resources.get(id);
-            let is_machine = known.is_some_and(|it| it.kind().is_machine());
-            let Some(resource) = self.resources.get(id) else {
-                continue;
-            };
-            let hosted = matches!(resource.place, Place::Host(_)) && !(is_machine && isolates);
-            match resource.state {
-                ResourceState::Online | ResourceState::OnlinePending if hosted => {
-                    self.transition(turn, *id, Cause::OfflineBegun);
-                    self.terminate_soon(turn, *id);
-                }
-                // A Terminate from before would otherwise have until the deadlock timeout.
-                _ if hosted && resource.terminating.is_some() => self.hasten(turn, *id),
-                ResourceState::OfflinePending if hosted => self.terminate_soon(turn, *id),
-                _ => {}
-            }
-        }
-    }
-
-    fn terminate_soon(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        self.terminate(turn, id);
-        self.hasten(turn, id);
-    }
-
-    /// Others count on the end of what runs here: a call that hangs must not outlast the time that
-    /// a service may take to end.
-    fn hasten(&mut self, turn: &Turn<'_, '_>, id: ResourceId) {
-        let by = turn.now() + turn.middle().settings.regroup.halt / 2;
-        if let Some(resource) = self.resources.get_mut(&id) {
-            resource.hasten_calls(by);
-        }
-        self.arm_resource(id);
     }
 }

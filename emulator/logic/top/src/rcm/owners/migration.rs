@@ -17,11 +17,19 @@ use middle::database::Change;
 
 use super::placement::Reason;
 use crate::api::{AdminReply, code, private};
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Timer;
+use crate::rcm::model::Model;
 use crate::rcm::model::{Priority, types};
+use crate::rcm::owners::isolated::is_of_machines;
+use crate::rcm::owners::orphans::can_host;
 use crate::rcm::requests::commands::{Origin, Refusal, answer};
 use crate::rcm::requests::tasks::{answer_accepted, departure};
+use crate::rcm::requests::validate::stays_put;
+use crate::rcm::requests::validate::validate_move;
+use crate::rcm::resources::Resources;
+use crate::rcm::resources::pending::pending_timeout;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
 /// A migration that is under way.
@@ -38,19 +46,19 @@ pub(crate) struct Migrating {
     is_asked: bool,
 }
 
-impl Rcm {
+impl Supervisor {
     pub(crate) fn validate_migration(
-        &mut self,
+        &self,
         turn: &mut Turn<'_, '_>,
         group: GroupId,
         to: Option<NodeId>,
         kind: Migration,
     ) -> Result<Vec<Change>, Refusal> {
         let (name, generation) = (
-            self.model.group_name(group),
+            turn.model.group_name(group),
             turn.middle().settings.generation,
         );
-        if !self.is_of_machines(group) {
+        if !is_of_machines(turn.model, group) {
             let reason = format!("group {name} has no virtual machine");
             return Err(Refusal(code::INVALID_REQUEST, reason));
         }
@@ -58,12 +66,17 @@ impl Rcm {
             let reason = format!("generation {generation} has no live migration");
             return Err(Refusal(code::INVALID_PARAMETER, reason));
         }
-        if kind == Migration::Live && self.running_machine(group).is_none() {
+        if kind == Migration::Live
+            && self
+                .resources
+                .running_machine(turn.model, &self.groups, group)
+                .is_none()
+        {
             let reason = format!("the virtual machine of group {name} does not run");
             return Err(Refusal(code::INVALID_STATE, reason));
         }
-        self.stays_put(group)?;
-        self.validate_move(turn, group, to)
+        stays_put(turn.model, &self.groups, group)?;
+        validate_move(turn, &self.groups, group, to)
     }
 
     /// An administrator's migration; the answer follows.
@@ -75,9 +88,16 @@ impl Rcm {
         to: Option<NodeId>,
         kind: Migration,
     ) {
-        let to = to.or_else(|| self.best_target(turn, group));
+        let to = to.or_else(|| self.groups.best_target(turn, group));
         match to.filter(|to| *to != turn.me()) {
-            Some(to) => self.migrate(turn, group, (to, kind), StateChangeCause::Move, origin),
+            Some(to) => self.resources.migrate(
+                turn,
+                &mut self.groups,
+                group,
+                (to, kind),
+                StateChangeCause::Move,
+                origin,
+            ),
             None => answer_moving(turn, origin, group, turn.me()),
         }
     }
@@ -92,26 +112,97 @@ impl Rcm {
     ) {
         if self
             .groups
+            .records
             .get(&group)
             .is_some_and(|it| it.migration.is_some())
         {
             return;
         }
         let kind = self.default_migration(turn, group);
-        self.migrate(turn, group, (to, kind), cause, Origin::Internal);
+        self.resources.migrate(
+            turn,
+            &mut self.groups,
+            group,
+            (to, kind),
+            cause,
+            Origin::Internal,
+        );
     }
 
+    /// From 2012 on, priorities from MoveTypeThreshold of the resource type migrate live.
+    fn default_migration(&self, turn: &Turn<'_, '_>, group: GroupId) -> Migration {
+        let facts = turn.middle();
+        let machine = self
+            .resources
+            .running_machine(turn.model, &self.groups, group)
+            .map(|it| it.1);
+        let threshold = machine.map(|it| {
+            let key = [&types::key(&it.type_name), private::SUBKEY, private::NAMED].join("\\");
+            let given = facts.hive.dword(&key, "MoveTypeThreshold");
+            given.unwrap_or(Priority::Medium.number())
+        });
+        let priority = turn.model.start_order(group).1.0.number();
+        let has_priorities = facts.settings.generation.has(Feature::Priorities);
+        match threshold {
+            Some(threshold) if has_priorities && priority >= threshold => Migration::Live,
+            _ => Migration::Quick,
+        }
+    }
+
+    /// Memory is copied, or the resource has not answered in time.
+    pub(crate) fn migration_due(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        let Some(mut it) = self
+            .groups
+            .records
+            .get(&id)
+            .and_then(|group| group.migration)
+        else {
+            return;
+        };
+        let runs = self
+            .resources
+            .running_machine(turn.model, &self.groups, id)
+            .is_some_and(|(id, _)| id == it.machine);
+        if it.is_asked || !runs || self.resources.validate_control(it.machine, &[]).is_err() {
+            return self
+                .groups
+                .end_migration(turn, id, Err(code::RESOURCE_FAILED));
+        }
+        if !self.groups.open || !can_host(turn, id, it.to) {
+            return self.groups.end_migration(turn, id, Err(code::NODE_DOWN));
+        }
+        it.is_asked = true;
+        self.groups
+            .await_migration(turn, id, it, pending_timeout(turn, it.machine));
+        let input = it.kind.input(it.to);
+        self.resources.control(
+            turn,
+            &mut self.groups,
+            Origin::Internal,
+            it.machine,
+            PREPARE_MOVE,
+            input,
+        );
+    }
+}
+
+impl Resources {
     /// A virtual machine whose host has no link on its protected network migrates live to a node
     /// that has one, and stays while there is none. That IsAlive finds this is unsourced.
-    pub(crate) fn check_protected_network(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+    pub(crate) fn check_protected_network(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
         let (facts, owner) = (turn.middle(), turn.me());
-        let network = self
+        let network = turn
             .model
             .resources
             .get(&id)
             .and_then(|it| it.parameters.hosted()?.network());
         let network = network.filter(|_| facts.settings.generation.has(Feature::ProtectedNetworks));
-        let Some((network, resource)) = network.zip(self.resources.get_mut(&id)) else {
+        let Some((network, resource)) = network.zip(self.records.get_mut(&id)) else {
             return;
         };
         let has_link = |node: &NodeId| facts.objects.interface(*node, network).linked;
@@ -133,53 +224,49 @@ impl Rcm {
             });
         }
         let group = resource.group;
-        let targets = self.available(turn, group).intersection(linked);
-        if self.open
-            && self.stays_put(group).is_ok()
+        let targets = groups.available(turn, group).intersection(linked);
+        if groups.open
+            && stays_put(turn.model, groups, group).is_ok()
             && let Some(to) =
-                self.choose_among(turn, group, Reason::BestPossible { owner }, targets)
+                groups.choose_among(turn, group, Reason::BestPossible { owner }, targets)
         {
             let cause = StateChangeCause::Move;
-            self.migrate(turn, group, (to, Migration::Live), cause, Origin::Internal);
+            self.migrate(
+                turn,
+                groups,
+                group,
+                (to, Migration::Live),
+                cause,
+                Origin::Internal,
+            );
         }
     }
 
-    /// From 2012 on, priorities from MoveTypeThreshold of the resource type migrate live.
-    fn default_migration(&self, turn: &Turn<'_, '_>, group: GroupId) -> Migration {
-        let facts = turn.middle();
-        let machine = self.running_machine(group).map(|it| it.1);
-        let threshold = machine.map(|it| {
-            let key = [&types::key(&it.type_name), private::SUBKEY, private::NAMED].join("\\");
-            let given = facts.hive.dword(&key, "MoveTypeThreshold");
-            given.unwrap_or(Priority::Medium.number())
-        });
-        let priority = self.model.start_order(group).1.0.number();
-        let has_priorities = facts.settings.generation.has(Feature::Priorities);
-        match threshold {
-            Some(threshold) if has_priorities && priority >= threshold => Migration::Live,
-            _ => Migration::Quick,
-        }
-    }
-
-    fn running_machine(&self, group: GroupId) -> Option<(ResourceId, &Hosted)> {
+    fn running_machine<'m>(
+        &self,
+        model: &'m Model,
+        groups: &Groups,
+        group: GroupId,
+    ) -> Option<(ResourceId, &'m Hosted)> {
         let runs = |id| self.state_of(id) == ResourceState::Online;
-        let mut resources = self.model.of_group(group);
+        let mut resources = model.of_group(group);
         let (id, it) = resources.find(|(id, it)| it.kind().is_machine() && runs(*id))?;
-        let stays = self.groups.get(&group)?.runs();
+        let stays = groups.records.get(&group)?.runs();
         Some((id, it.parameters.hosted()?)).filter(|_| stays)
     }
 
     fn migrate(
-        &mut self,
+        &self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         group: GroupId,
         (to, kind): (NodeId, Migration),
         cause: StateChangeCause,
         origin: Origin,
     ) {
-        let machine = self.running_machine(group);
+        let machine = self.running_machine(turn.model, groups, group);
         let Some((machine, hosted)) = machine.filter(|_| kind != Migration::Quick) else {
-            self.leave(group, Some(to), cause);
+            groups.leave(group, Some(to), cause);
             return answer_moving(turn, origin, group, to);
         };
         let mut copying = Duration::ZERO;
@@ -195,69 +282,58 @@ impl Rcm {
             origin,
             is_asked: false,
         };
-        self.await_migration(turn, group, migrating, copying);
-    }
-
-    fn await_migration(&mut self, turn: &Turn<'_, '_>, id: GroupId, it: Migrating, span: Duration) {
-        if let Some(group) = self.groups.get_mut(&id) {
-            group.migration = Some(it);
-            group.set(Timer::Migration, turn.now() + span);
-            self.arm_group(id);
-        }
-    }
-
-    /// Memory is copied, or the resource has not answered in time.
-    pub(crate) fn migration_due(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let Some(mut it) = self.groups.get(&id).and_then(|group| group.migration) else {
-            return;
-        };
-        let runs = self
-            .running_machine(id)
-            .is_some_and(|(id, _)| id == it.machine);
-        if it.is_asked || !runs || self.validate_control(it.machine, &[]).is_err() {
-            return self.end_migration(turn, id, Err(code::RESOURCE_FAILED));
-        }
-        if !self.open || !self.can_host(turn, id, it.to) {
-            return self.end_migration(turn, id, Err(code::NODE_DOWN));
-        }
-        it.is_asked = true;
-        self.await_migration(turn, id, it, self.pending_timeout(it.machine));
-        let input = it.kind.input(it.to);
-        self.control(turn, Origin::Internal, it.machine, PREPARE_MOVE, input);
+        groups.await_migration(turn, group, migrating, copying);
     }
 
     /// A virtual machine's resource has said whether it can move.
     pub(crate) fn migration_answered(
-        &mut self,
+        &self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         machine: ResourceId,
         result: Result<(), u32>,
     ) {
-        let Some(id) = self.resources.get(&machine).map(|it| it.group) else {
+        let Some(id) = self.records.get(&machine).map(|it| it.group) else {
             return;
         };
-        let group = self.groups.get(&id).filter(|it| it.runs());
+        let group = groups.records.get(&id).filter(|it| it.runs());
         if group.is_some_and(|group| group.migration.is_some_and(|it| it.is_asked)) {
-            self.end_migration(turn, id, result);
+            groups.end_migration(turn, id, result);
+        }
+    }
+}
+
+impl Groups {
+    fn await_migration(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        id: GroupId,
+        it: Migrating,
+        span: Duration,
+    ) {
+        if let Some(group) = self.records.get_mut(&id) {
+            group.migration = Some(it);
+            group.set(Timer::Migration, turn.now() + span);
+            self.arm_group(turn, id);
         }
     }
 
     /// A group that fails over, or is lost, does not migrate any more.
     pub(crate) fn cancel_migration(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let group = self.groups.get_mut(&id).filter(|it| !it.runs());
+        let group = self.records.get_mut(&id).filter(|it| !it.runs());
         if let Some(it) = group.and_then(|group| group.migration.take()) {
-            self.tell_failed(turn, id, it, code::GROUP_MOVING);
+            tell_failed(turn, id, it, code::GROUP_MOVING);
         }
     }
 
     fn end_migration(&mut self, turn: &mut Turn<'_, '_>, id: GroupId, result: Result<(), u32>) {
-        let group = self.groups.get_mut(&id).filter(|it| it.runs());
+        let group = self.records.get_mut(&id).filter(|it| it.runs());
         let Some(it) = group.and_then(|group| group.migration.take()) else {
             return;
         };
         match result {
             Ok(()) => answer_moving(turn, it.origin, id, it.to),
-            Err(code) => self.tell_failed(turn, id, it, code),
+            Err(code) => tell_failed(turn, id, it, code),
         }
         if result.is_ok() {
             self.leave(id, Some(it.to), it.cause);
@@ -273,20 +349,20 @@ impl Rcm {
             self.give_up_queued_move(turn, id);
         }
     }
+}
 
-    fn tell_failed(&self, turn: &mut Turn<'_, '_>, id: GroupId, it: Migrating, code: u32) {
-        tell(turn, it.machine, ProductEvent::MigrationFailed);
-        let (name, to) = (
-            self.model.group_name(id),
-            turn.middle().settings.node_name(it.to),
-        );
-        let reply = AdminReply::Refused {
-            code,
-            reason: format!("the migration of {name} to {to} has failed"),
-            definite: true,
-        };
-        answer(turn, it.origin, reply);
-    }
+fn tell_failed(turn: &mut Turn<'_, '_>, id: GroupId, it: Migrating, code: u32) {
+    tell(turn, it.machine, ProductEvent::MigrationFailed);
+    let (name, to) = (
+        turn.model.group_name(id),
+        turn.middle().settings.node_name(it.to),
+    );
+    let reply = AdminReply::Refused {
+        code,
+        reason: format!("the migration of {name} to {to} has failed"),
+        definite: true,
+    };
+    answer(turn, it.origin, reply);
 }
 
 /// What is left of a migration is the move of its group.

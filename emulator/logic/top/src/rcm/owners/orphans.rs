@@ -15,27 +15,33 @@ use super::balance::Planned;
 use super::owner::members;
 use super::placement::{self, Question, Reason};
 use super::preferences;
-use crate::rcm::Rcm;
 use crate::rcm::deadlines::NodeTimer;
+use crate::rcm::groups::Groups;
 use crate::rcm::model::{CORE_GROUP, GroupSettings};
+use crate::rcm::owners::isolated::isolated_until;
+use crate::rcm::owners::queue::arrives;
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
 /// Most changes that the placement of one group makes.
 const CHANGES_OF_GROUP: usize = 3;
 
-impl Rcm {
+impl Groups {
     /// As the leader: finds owners for groups that never had one and for those of lost nodes.
     pub(crate) fn place_orphans(&mut self, turn: &mut Turn<'_, '_>) {
         let view = turn.middle().view.as_ref();
         let leads = view.is_some_and(|view| view.leader() == turn.me());
-        if !self.open || !leads || self.report.is_placing() {
+        if !self.open || !leads || turn.report.is_placing() {
             return;
         }
-        let mut groups: Vec<GroupId> = self.model.groups.keys().copied().collect();
+        let mut groups: Vec<GroupId> = turn.model.groups.keys().copied().collect();
         // Virtual machines follow their volumes, which are therefore placed first.
-        groups
-            .sort_by_cached_key(|id| (self.volume_of(*id).is_some(), self.model.start_order(*id)));
+        groups.sort_by_cached_key(|id| {
+            (
+                self.volumes.volume_of(turn.model, *id).is_some(),
+                turn.model.start_order(*id),
+            )
+        });
         let mut changes = Vec::new();
         let mut wake = None;
         for group in groups {
@@ -43,38 +49,23 @@ impl Rcm {
             if changes.len() + CHANGES_OF_GROUP > CHANGES_MAX {
                 break;
             }
-            match self.orphan(turn, group) {
+            match orphan(turn, group) {
                 Some(_) if self.waits_for_preferred(turn, group, &mut wake) => {}
-                Some(_) if self.waits_for_isolated(turn, group, &mut wake) => {}
+                Some(_) if waits_for_isolated(turn, group, &mut wake) => {}
                 Some((reason, cause)) => {
                     let change = self.place(turn, group, reason, cause);
                     changes.extend(change);
                     let owner = self.planned.owners.get(&group).copied();
-                    changes.extend(owner.and_then(|it| self.default_owner(turn, group, it)));
-                    changes.extend(owner.and_then(|it| self.arrives(turn, group, it)));
+                    changes.extend(owner.and_then(|it| default_owner(turn, group, it)));
+                    changes.extend(owner.and_then(|it| arrives(turn, group, it)));
                 }
                 None => {}
             }
         }
         self.planned = Planned::default();
-        self.deadlines.set(NodeTimer::Placement, wake);
+        turn.deadlines.set(NodeTimer::Placement, wake);
         if !changes.is_empty() {
-            self.report.push(changes, Then::Placed);
-        }
-    }
-
-    /// Why a group needs an owner, if it does.
-    fn orphan(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<(Reason, StateChangeCause)> {
-        match turn.middle().objects.groups.get(&group) {
-            None => {
-                let leader = turn.me();
-                Some((Reason::Start { leader }, StateChangeCause::Unknown))
-            }
-            Some(row) if !members(turn).contains(row.owner) => {
-                let owner = row.owner;
-                Some((Reason::NodeFailed { owner }, StateChangeCause::Failover))
-            }
-            Some(_) => None,
+            turn.report.push(changes, Then::Placed);
         }
     }
 
@@ -104,27 +95,9 @@ impl Rcm {
         }))
     }
 
-    /// DefaultOwner follows every change of owner, where the generation keeps it.
-    pub(crate) fn default_owner(
-        &self,
-        turn: &Turn<'_, '_>,
-        group: GroupId,
-        owner: NodeId,
-    ) -> Option<Change> {
-        let known = self.model.groups.get(&group)?.default_owner;
-        let differs = keeps_default_owner(turn) && known != Some(owner);
-        differs.then(|| {
-            Change::Hive(HiveChange::Set {
-                key: GroupSettings::key(group),
-                name: "DefaultOwner".to_owned(),
-                value: Value::Dword(owner.number().into()),
-            })
-        })
-    }
-
     /// The core group follows the witness, else the leader, among its possible owners (reference
     /// section 3.1: it ignores the preferred list).
-    fn core_owner(&mut self, turn: &mut Turn<'_, '_>) -> Option<NodeId> {
+    fn core_owner(&self, turn: &mut Turn<'_, '_>) -> Option<NodeId> {
         let view = turn.middle().view.as_ref();
         let holder = view.and_then(|view| view.witness_holder());
         let possible = self.available(turn, CORE_GROUP);
@@ -148,7 +121,7 @@ impl Rcm {
 
     /// Chooses a node for a group (reference section 3.1), which then goes there.
     pub(crate) fn choose(
-        &mut self,
+        &self,
         turn: &mut Turn<'_, '_>,
         group: GroupId,
         reason: Reason,
@@ -159,7 +132,7 @@ impl Rcm {
 
     /// As [`Self::choose`], among these.
     pub(crate) fn choose_among(
-        &mut self,
+        &self,
         turn: &mut Turn<'_, '_>,
         group: GroupId,
         reason: Reason,
@@ -178,22 +151,22 @@ impl Rcm {
         available: NodeSet,
     ) -> Option<(NodeId, Placement)> {
         let avoided = self.avoided(turn, group);
-        let settings = self.model.groups.get(&group)?;
+        let settings = turn.model.groups.get(&group)?;
         let preferred = if group == CORE_GROUP {
             &[]
         } else {
             settings.preferred_owners.as_slice()
         };
         let (full, balance) = self.load(turn, group, reason);
-        let volume = self.volume_of(group);
+        let volume = self.volumes.volume_of(turn.model, group);
         let storage = volume.and_then(|(_, of)| self.destination(turn, of));
         let question = Question {
             reason,
             preferred,
             available,
             avoided,
-            enforced: self.model.cluster.enforced_anti_affinity,
-            in_node_order: self.model.cluster.in_node_order,
+            enforced: turn.model.cluster.enforced_anti_affinity,
+            in_node_order: turn.model.cluster.in_node_order,
             default_owner: settings.default_owner.filter(|_| keeps_default_owner(turn)),
             full,
             sites: preferences::sites(turn, group, reason, storage),
@@ -213,19 +186,12 @@ impl Rcm {
         if self.is_stopping() {
             up.remove(turn.me());
         }
-        self.model.possible_owners(group, up)
-    }
-
-    /// Whether a node is a member and a possible owner; an administrator may name a paused one.
-    pub(crate) fn can_host(&self, turn: &Turn<'_, '_>, group: GroupId, node: NodeId) -> bool {
-        self.model
-            .possible_owners(group, members(turn))
-            .contains(node)
+        turn.model.possible_owners(group, up)
     }
 
     /// Nodes that own a group which shares an anti-affinity class with this one.
     pub(crate) fn avoided(&self, turn: &Turn<'_, '_>, group: GroupId) -> NodeSet {
-        if self
+        if turn
             .model
             .groups
             .get(&group)
@@ -241,7 +207,7 @@ impl Rcm {
             .map(|(id, row)| (id, row.owner));
         let planned = self.planned.owners.iter().map(|(id, owner)| (id, *owner));
         rows.chain(planned)
-            .filter(|(id, _)| self.model.avoid_each_other(**id, group))
+            .filter(|(id, _)| turn.model.avoid_each_other(**id, group))
             .map(|(_, owner)| owner)
             .collect()
     }
@@ -259,11 +225,9 @@ impl Rcm {
         let (Some(formed), true, true) = (self.formed_at, never_owned, waits) else {
             return false;
         };
-        let wait = self.model.cluster.group_wait_delay;
-        let until = formed + wait.unwrap_or(self.defaults.group_wait_delay);
-        let home = self
-            .first_choice(turn, group)
-            .filter(|_| group != CORE_GROUP);
+        let wait = turn.model.cluster.group_wait_delay;
+        let until = formed + wait.unwrap_or(turn.defaults.group_wait_delay);
+        let home = first_choice(turn, group).filter(|_| group != CORE_GROUP);
         let missing = home.is_some_and(|it| it.intersection(members(turn)).is_empty());
         if !missing || turn.now() >= until {
             return false;
@@ -271,33 +235,63 @@ impl Rcm {
         *wake = Some(until);
         true
     }
+}
 
-    /// A lost node keeps its virtual machines for as long as it is isolated (reference section
-    /// 6.3); `wake` becomes the time when that is over, if it comes before.
-    fn waits_for_isolated(
-        &self,
-        turn: &Turn<'_, '_>,
-        group: GroupId,
-        wake: &mut Option<Timestamp>,
-    ) -> bool {
-        let until = self.isolated_until(turn, group);
-        let until = until.filter(|until| *until > turn.now());
-        *wake = wake.iter().copied().chain(until).min();
-        until.is_some()
+/// Why a group needs an owner, if it does.
+fn orphan(turn: &Turn<'_, '_>, group: GroupId) -> Option<(Reason, StateChangeCause)> {
+    match turn.middle().objects.groups.get(&group) {
+        None => {
+            let leader = turn.me();
+            Some((Reason::Start { leader }, StateChangeCause::Unknown))
+        }
+        Some(row) if !members(turn).contains(row.owner) => {
+            let owner = row.owner;
+            Some((Reason::NodeFailed { owner }, StateChangeCause::Failover))
+        }
+        Some(_) => None,
     }
+}
 
-    /// Of the possible owners, up or not: the first preferred owner, else those at the preferred
-    /// site.
-    fn first_choice(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeSet> {
-        let configured = turn.middle().settings.configured();
-        let possible = self.model.possible_owners(group, configured);
-        let preferred = self.model.groups.get(&group)?.preferred_owners.iter();
-        let choices = preferred.map(|it| NodeSet::one(*it));
-        let choices = choices.chain(preferences::preferred_sites(turn, group));
-        choices
-            .map(|it| it.intersection(possible))
-            .find(|it| !it.is_empty())
-    }
+/// DefaultOwner follows every change of owner, where the generation keeps it.
+pub(crate) fn default_owner(turn: &Turn<'_, '_>, group: GroupId, owner: NodeId) -> Option<Change> {
+    let known = turn.model.groups.get(&group)?.default_owner;
+    let differs = keeps_default_owner(turn) && known != Some(owner);
+    differs.then(|| {
+        Change::Hive(HiveChange::Set {
+            key: GroupSettings::key(group),
+            name: "DefaultOwner".to_owned(),
+            value: Value::Dword(owner.number().into()),
+        })
+    })
+}
+
+/// Whether a node is a member and a possible owner; an administrator may name a paused one.
+pub(crate) fn can_host(turn: &Turn<'_, '_>, group: GroupId, node: NodeId) -> bool {
+    turn.model
+        .possible_owners(group, members(turn))
+        .contains(node)
+}
+
+/// A lost node keeps its virtual machines for as long as it is isolated (reference section
+/// 6.3); `wake` becomes the time when that is over, if it comes before.
+fn waits_for_isolated(turn: &Turn<'_, '_>, group: GroupId, wake: &mut Option<Timestamp>) -> bool {
+    let until = isolated_until(turn, group);
+    let until = until.filter(|until| *until > turn.now());
+    *wake = wake.iter().copied().chain(until).min();
+    until.is_some()
+}
+
+/// Of the possible owners, up or not: the first preferred owner, else those at the preferred
+/// site.
+fn first_choice(turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeSet> {
+    let configured = turn.middle().settings.configured();
+    let possible = turn.model.possible_owners(group, configured);
+    let preferred = turn.model.groups.get(&group)?.preferred_owners.iter();
+    let choices = preferred.map(|it| NodeSet::one(*it));
+    let choices = choices.chain(preferences::preferred_sites(turn, group));
+    choices
+        .map(|it| it.intersection(possible))
+        .find(|it| !it.is_empty())
 }
 
 /// Tells the log why a group goes where it goes.

@@ -15,84 +15,79 @@ use super::arrival::Arrival;
 use super::drain::DrainStatus;
 use super::placement::Reason;
 use crate::api::MoveRules;
-use crate::rcm::Rcm;
 use crate::rcm::deadlines::Due;
+use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::{Group, Leaving};
 use crate::rcm::model::{CORE_GROUP, Priority, ResourceSettings};
-use crate::rcm::reload::is_ours;
+use crate::rcm::owners::orphans::can_host;
+use crate::rcm::owners::orphans::default_owner;
+use crate::rcm::owners::queue::unqueue;
 use crate::rcm::report::Then;
+use crate::rcm::resources::Resources;
 use crate::rcm::resources::policy::Window;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceKind;
 
-impl Rcm {
-    /// The view is quorate and open: everything is compared with the object table.
-    pub(crate) fn opened(&mut self, turn: &mut Turn<'_, '_>, formed: bool) {
-        self.open = true;
-        self.shutdown.view_opened();
-        if self
-            .lost
-            .view_opened(turn.middle(), turn.now(), self.members, formed)
-        {
-            self.rearm_waiting_groups();
-        }
-        self.log_stop_deadlines(turn);
-        self.lift_self_fence();
-        self.reload_model(turn);
+impl Supervisor {
+    /// Takes and gives up groups so that this node owns exactly those that the object table says.
+    pub(crate) fn sync_ownership(&mut self, turn: &mut Turn<'_, '_>, formed: bool) {
         if formed {
-            self.formed_at = Some(turn.now());
-            self.ownership.clear_failovers();
+            self.groups.formed_at = Some(turn.now());
+            self.groups.ownership.clear_failovers();
         }
-        self.learn_failovers(turn);
-        self.try_for_room_again();
+        self.groups.learn_failovers(turn);
+        self.groups.try_for_room_again();
         let rows = turn.middle().objects.groups.clone();
         for (group, row) in &rows {
             self.owner_is(turn, *group, *row);
         }
-        let known = |id: &GroupId| rows.contains_key(id);
-        let strays: Vec<GroupId> = self
+        let strays = self
             .groups
+            .records
             .keys()
-            .filter(|id| !known(id))
-            .copied()
-            .collect();
-        for group in strays {
-            self.lose(group);
+            .filter(|id| !rows.contains_key(id));
+        for group in Vec::from_iter(strays.copied()) {
+            self.groups.lose(group);
         }
-        self.restart_report(turn);
-        self.resume_evictions(turn);
-        self.tell_version(turn);
-        self.place_orphans(turn);
-        self.retry_leaving();
+    }
+
+    /// Starts the moves that a new view calls for, and those that had to wait for it.
+    ///
+    /// Orphans come first, because their roles are down. Failback, balancing, anti-affinity and
+    /// queued moves each skip a group that is leaving already, so the earlier rule wins. A pending
+    /// failover is last: it is not needed, and does not count, if the group leaves anyway.
+    pub(crate) fn review_placement(&mut self, turn: &mut Turn<'_, '_>) {
+        self.groups.place_orphans(turn);
+        self.groups.retry_leaving();
         self.fail_back_on_join(turn);
-        self.balance_volumes(turn);
+        self.groups.balance_volumes(turn);
         self.spread_conflicts(turn);
         self.try_queued_moves(turn);
-        for group in self.groups.keys().copied().collect::<Vec<_>>() {
-            self.fail_over(turn, group);
+        for group in self.groups.records.keys().copied().collect::<Vec<_>>() {
+            self.resources.fail_over(turn, &mut self.groups, group);
         }
-        self.answer_unreachable(turn);
+    }
+
+    /// Lets the core group follow the witness, and has every group settled in the new view.
+    pub(crate) fn enter_view(&mut self, turn: &mut Turn<'_, '_>) {
         self.look_at_servers(turn);
-        self.claim_core_group(turn);
-        self.yield_core_group(turn);
-        self.members = members(turn);
-        self.unsettled.extend(self.groups.keys().copied());
-        self.tell_witness(turn);
+        self.groups.claim_core_group(turn);
+        self.groups.yield_core_group(turn);
+        self.groups.members = members(turn);
+        self.groups
+            .unsettled
+            .extend(self.groups.records.keys().copied());
+        self.groups.witness.tell_witness(turn);
     }
 
-    /// A new view is being agreed on: nothing is decided or proposed until `opened`.
-    pub(crate) fn closed(&mut self, turn: &mut Turn<'_, '_>) {
-        self.open = false;
-        self.drop_unsent(turn);
-    }
-
-    /// An update was applied; the facts already show it.
-    pub(crate) fn applied(&mut self, turn: &mut Turn<'_, '_>, update: &Update) {
-        self.lost
-            .update_applied(&turn.middle().settings, turn.now());
-        let is_reconfigured = update.changes.iter().any(is_ours) && self.reload_model(turn);
-        self.hear_level(turn, update);
-        self.hear_eviction(turn, update);
+    /// Acts on the changes of an update. `is_reconfigured` says that it has changed the model.
+    pub(crate) fn follow_update(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        update: &Update,
+        is_reconfigured: bool,
+    ) {
         match is_reconfigured {
             true => self.look_at_servers(turn),
             false => self.servers_touched(turn, update),
@@ -101,15 +96,15 @@ impl Rcm {
         for change in update.changes.iter() {
             place |= self.changed(turn, change);
         }
-        self.wake_dependents(&reporting(update));
+        self.groups.wake_dependents(turn.model, &reporting(update));
         if place {
-            self.place_orphans(turn);
+            self.groups.place_orphans(turn);
             self.spread_conflicts(turn);
         }
-        self.yield_core_group(turn);
+        self.groups.yield_core_group(turn);
         self.try_queued_moves(turn);
-        self.wake_waiting_for_room();
-        self.tell_witness(turn);
+        self.groups.wake_waiting_for_room();
+        self.groups.witness.tell_witness(turn);
     }
 
     /// One change of an update; whether groups may have to be placed anew for it.
@@ -132,7 +127,7 @@ impl Rcm {
                     back: *back,
                     beside: *beside,
                 };
-                self.ownership.expect(*group, arrival);
+                self.groups.ownership.expect(*group, arrival);
             }
             Change::State(StateChange::GroupOwner {
                 group,
@@ -144,32 +139,34 @@ impl Rcm {
                     cause: *cause,
                 };
                 if *cause == StateChangeCause::Shutdown
-                    && let Some(previous) = self.ownership.owner(*group)
+                    && let Some(previous) = self.groups.ownership.owner(*group)
                 {
-                    self.shutdown.member_stops(previous);
+                    self.groups.shutdown.member_stops(previous);
                 }
                 self.owner_is(turn, *group, row);
-                self.count_offline(*group);
+                self.groups.count_offline(turn, *group);
             }
-            Change::State(StateChange::GroupDeleted { group }) => self.group_deleted(*group),
+            Change::State(StateChange::GroupDeleted { group }) => self.group_deleted(turn, *group),
             Change::State(StateChange::NodeStanding { .. }) => {
-                self.tell_unmonitored(turn);
+                self.groups.tell_unmonitored(turn);
                 return true;
             }
             Change::State(StateChange::NodePaused { .. }) => return true,
             Change::State(StateChange::GroupFailovers { group, count }) => {
                 let window = Window::resumed(turn.now(), count.count, count.age);
-                self.ownership.set_failovers(*group, window);
+                self.groups.ownership.set_failovers(*group, window);
             }
             Change::State(StateChange::Resource {
                 resource,
                 group,
                 state,
-            }) => self.state_applied(*resource, *group, *state),
+            }) => self
+                .resources
+                .state_applied(turn, *resource, *group, *state),
             Change::State(StateChange::NoRoom { group, node }) => {
-                self.no_room(turn, *group, *node);
+                self.groups.no_room(turn, *group, *node);
             }
-            Change::State(StateChange::MoveUnqueued { group }) => self.unqueued(*group),
+            Change::State(StateChange::MoveUnqueued { group }) => self.groups.unqueued(*group),
             // A group without an owner may have a possible one now.
             Change::Hive(HiveChange::Set { name, .. }) => return name == "PossibleOwners",
             Change::Hive(_) => {}
@@ -177,6 +174,153 @@ impl Rcm {
         false
     }
 
+    /// The object table names the owner of a group.
+    fn owner_is(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, row: GroupRow) {
+        let (previous, arrival) = self.groups.ownership.set_owner(group, row.owner);
+        if previous != Some(row.owner) {
+            self.groups.lost.owner_changed(turn.now(), group, previous);
+        }
+        if row.owner != turn.me() {
+            self.groups.lose(group);
+        } else if let Some(known) = self.groups.records.get_mut(&group) {
+            if known.foreign || previous != Some(row.owner) {
+                known.foreign = false;
+                known.leaving = None;
+                known.arrived = row.cause;
+                known.arrival = arrival;
+            }
+            self.groups.unsettled.insert(group);
+        } else {
+            self.take(turn, group, row.cause, previous, arrival);
+        }
+    }
+
+    fn take(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        group: GroupId,
+        cause: StateChangeCause,
+        previous: Option<NodeId>,
+        arrival: Arrival,
+    ) {
+        let to = turn.me();
+        if previous != Some(to) {
+            turn.notice(Notice::GroupMoved {
+                group,
+                from: previous,
+                to,
+                cause,
+            });
+        }
+        let mut record = Group::new(turn.model, group, cause);
+        record.since = turn.now();
+        record.arrival = arrival;
+        self.groups.await_lost_owner(turn, group, &mut record);
+        for resource in &record.order {
+            self.resources.adopt_resource(turn, group, *resource);
+            self.resources.suppress_auto_start(turn, *resource, cause);
+        }
+        self.groups.records.insert(group, record);
+        self.resources.tell_elsewhere(turn, &self.groups, group);
+        self.groups.note_cold_start(turn, group);
+        self.groups.arm_group(turn, group);
+        self.groups.unsettled.insert(group);
+        if self.groups.is_stopping() {
+            self.send_away(turn, group);
+        } else if cause == StateChangeCause::Move {
+            self.drain_late_arrival(turn, group);
+        }
+    }
+
+    /// Takes the next step of a group that goes away, once everything in it is offline.
+    pub(crate) fn leave_when_down(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        let Some(group) = self.groups.records.get(&id) else {
+            return;
+        };
+        if !self.is_group_down(id) {
+            return;
+        }
+        if group.foreign {
+            self.forget(turn, id);
+            return;
+        }
+        let Some(leaving) = group.leaving else {
+            return;
+        };
+        // An update that is under way may yet put a running resource into the group.
+        let may_grow = turn.report.is_changing_objects();
+        if !self.groups.open || leaving.proposed || leaving.to.is_none() || may_grow {
+            return;
+        }
+        // Nodes that are drained together must not end up with each other's groups.
+        let drains = matches!(self.groups.drain, DrainStatus::InProgress { .. });
+        let is_paused = |to| drains && turn.middle().objects.paused.contains(to);
+        match leaving
+            .to
+            .filter(|to| can_host(turn, id, *to) && !is_paused(*to))
+        {
+            Some(to) => self.groups.propose_owner(turn, id, to, leaving.cause),
+            None => self.groups.leave_elsewhere(turn, id, leaving.cause),
+        }
+    }
+
+    pub(crate) fn forget(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        if let Some(mut group) = self.groups.records.remove(&id) {
+            self.groups.contended.remove(&id);
+            self.groups.wake_preempted(id);
+            turn.deadlines.arm(Due::Group(id), &mut group.armed, None);
+            for resource in group.order {
+                self.resources.remove_resource(turn, resource);
+            }
+            self.groups.wake_conflicts();
+        }
+    }
+
+    /// Moves a group to the best possible node; if there is none, it stays, or goes offline when
+    /// the service stops.
+    pub(crate) fn send_away(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        if !self.groups.is_stopping() {
+            if let Some(to) = self.groups.best_target(turn, id) {
+                self.depart(turn, id, to, StateChangeCause::Move);
+            }
+            return;
+        }
+        let (owner, drains) = (turn.me(), turn.model.cluster.drain_on_shutdown);
+        let to = drains.then(|| self.groups.choose(turn, id, Reason::BestPossible { owner }));
+        match to.flatten().filter(|_| self.groups.open) {
+            Some(to) => self.depart(turn, id, to, StateChangeCause::Shutdown),
+            None => self.groups.leave(id, None, StateChangeCause::Shutdown),
+        }
+    }
+}
+
+impl Resources {
+    /// A group without automatic start comes online by a move, and else only by its administrator;
+    /// so does whatever a cluster finds that forms without its quorum disk.
+    fn suppress_auto_start(
+        &mut self,
+        turn: &Turn<'_, '_>,
+        id: ResourceId,
+        cause: StateChangeCause,
+    ) {
+        let moved = matches!(
+            cause,
+            StateChangeCause::Move | StateChangeCause::FailedMove | StateChangeCause::Shutdown
+        );
+        let Some(settings) = turn.model.resources.get(&id).filter(|_| !moved) else {
+            return;
+        };
+        let group = turn.model.groups.get(&settings.group);
+        let starts = group.is_none_or(|group| group.priority != Priority::NoAutoStart);
+        let forms = cause == StateChangeCause::Unknown;
+        let left = forms && lacks_quorum_disk(turn) && !is_of_cluster(settings);
+        if let Some(record) = self.records.get_mut(&id) {
+            record.wanted &= starts && !left;
+        }
+    }
+}
+
+impl Groups {
     /// A failover because of a resource counts against the group's limit; one because of a lost
     /// node does not (reference section 3: a group never fails by itself). The owner that gives the
     /// group away counts, and the count goes with the group.
@@ -186,7 +330,7 @@ impl Rcm {
         group: GroupId,
         cause: StateChangeCause,
     ) -> Option<Change> {
-        let settings = self.model.groups.get(&group)?;
+        let settings = turn.model.groups.get(&group)?;
         if cause != StateChangeCause::Failover {
             return None;
         }
@@ -211,134 +355,19 @@ impl Rcm {
     }
 
     /// A change of owner makes all resources of a group count as offline in the object table.
-    fn count_offline(&mut self, group: GroupId) {
-        let order = self.groups.get(&group).map(|group| group.order.clone());
+    fn count_offline(&self, turn: &mut Turn<'_, '_>, group: GroupId) {
+        let order = self.records.get(&group).map(|group| group.order.clone());
         for resource in order.unwrap_or_default() {
-            self.report.assume_offline(resource);
-        }
-    }
-
-    /// The object table names the owner of a group.
-    fn owner_is(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, row: GroupRow) {
-        let (previous, arrival) = self.ownership.set_owner(group, row.owner);
-        if previous != Some(row.owner) {
-            self.lost.owner_changed(turn.now(), group, previous);
-        }
-        if row.owner != turn.me() {
-            self.lose(group);
-        } else if let Some(known) = self.groups.get_mut(&group) {
-            if known.foreign || previous != Some(row.owner) {
-                known.foreign = false;
-                known.leaving = None;
-                known.arrived = row.cause;
-                known.arrival = arrival;
-            }
-            self.unsettled.insert(group);
-        } else {
-            self.take(turn, group, row.cause, previous, arrival);
-        }
-    }
-
-    fn take(
-        &mut self,
-        turn: &mut Turn<'_, '_>,
-        group: GroupId,
-        cause: StateChangeCause,
-        previous: Option<NodeId>,
-        arrival: Arrival,
-    ) {
-        let model = std::sync::Arc::clone(&self.model);
-        let to = turn.me();
-        if previous != Some(to) {
-            turn.notice(Notice::GroupMoved {
-                group,
-                from: previous,
-                to,
-                cause,
-            });
-        }
-        let mut record = Group::new(&model, group, cause);
-        record.since = turn.now();
-        record.arrival = arrival;
-        self.await_lost_owner(turn, group, &mut record);
-        for resource in &record.order {
-            self.adopt_resource(&model, group, *resource);
-            self.suppress_auto_start(turn, *resource, cause);
-        }
-        self.groups.insert(group, record);
-        self.tell_elsewhere(turn, group);
-        self.note_cold_start(turn, group);
-        self.arm_group(group);
-        self.unsettled.insert(group);
-        if self.is_stopping() {
-            self.send_away(turn, group);
-        } else if cause == StateChangeCause::Move {
-            self.drain_late_arrival(turn, group);
-        }
-    }
-
-    /// A group without automatic start comes online by a move, and else only by its administrator;
-    /// so does whatever a cluster finds that forms without its quorum disk.
-    fn suppress_auto_start(
-        &mut self,
-        turn: &Turn<'_, '_>,
-        id: ResourceId,
-        cause: StateChangeCause,
-    ) {
-        let moved = matches!(
-            cause,
-            StateChangeCause::Move | StateChangeCause::FailedMove | StateChangeCause::Shutdown
-        );
-        let Some(settings) = self.model.resources.get(&id).filter(|_| !moved) else {
-            return;
-        };
-        let group = self.model.groups.get(&settings.group);
-        let starts = group.is_none_or(|group| group.priority != Priority::NoAutoStart);
-        let forms = cause == StateChangeCause::Unknown;
-        let left = forms && lacks_quorum_disk(turn) && !is_of_cluster(settings);
-        if let Some(record) = self.resources.get_mut(&id) {
-            record.wanted &= starts && !left;
+            turn.report.assume_offline(resource);
         }
     }
 
     /// Another node owns the group now, or nobody: what still runs of it is terminated.
     fn lose(&mut self, group: GroupId) {
-        if let Some(known) = self.groups.get_mut(&group) {
+        if let Some(known) = self.records.get_mut(&group) {
             known.foreign = true;
             known.leaving = None;
             self.unsettled.insert(group);
-        }
-    }
-
-    /// Takes the next step of a group that goes away, once everything in it is offline.
-    pub(crate) fn leave_when_down(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let Some(group) = self.groups.get(&id) else {
-            return;
-        };
-        if !self.is_group_down(id) {
-            return;
-        }
-        if group.foreign {
-            self.forget(id);
-            return;
-        }
-        let Some(leaving) = group.leaving else {
-            return;
-        };
-        // An update that is under way may yet put a running resource into the group.
-        let may_grow = self.report.is_changing_objects();
-        if !self.open || leaving.proposed || leaving.to.is_none() || may_grow {
-            return;
-        }
-        // Nodes that are drained together must not end up with each other's groups.
-        let drains = matches!(self.drain, DrainStatus::InProgress { .. });
-        let is_paused = |to| drains && turn.middle().objects.paused.contains(to);
-        match leaving
-            .to
-            .filter(|to| self.can_host(turn, id, *to) && !is_paused(*to))
-        {
-            Some(to) => self.propose_owner(turn, id, to, leaving.cause),
-            None => self.leave_elsewhere(turn, id, leaving.cause),
         }
     }
 
@@ -355,7 +384,7 @@ impl Rcm {
             None => {
                 turn.notice(Notice::NoOwnerAvailable { group: id });
                 self.drain_failed(turn, id);
-                if let Some(group) = self.groups.get_mut(&id) {
+                if let Some(group) = self.records.get_mut(&id) {
                     group.leaving = None;
                     group.arrived = StateChangeCause::FailedMove;
                 }
@@ -371,7 +400,11 @@ impl Rcm {
         owner: NodeId,
         cause: StateChangeCause,
     ) {
-        if let Some(leaving) = self.groups.get_mut(&group).and_then(|g| g.leaving.as_mut()) {
+        if let Some(leaving) = self
+            .records
+            .get_mut(&group)
+            .and_then(|g| g.leaving.as_mut())
+        {
             leaving.proposed = true;
         }
         let change = StateChange::GroupOwner {
@@ -382,27 +415,15 @@ impl Rcm {
         let mut changes = self.ruled(turn, group);
         changes.push(Change::State(change));
         changes.extend(self.count_failover(turn, group, cause));
-        changes.extend(self.default_owner(turn, group, owner));
-        changes.extend(self.unqueue(turn, group, owner));
+        changes.extend(default_owner(turn, group, owner));
+        changes.extend(unqueue(turn, group, owner));
         changes.extend(self.mark_late_arrival(turn, group));
-        self.report.push(changes, Then::Nothing);
-    }
-
-    pub(crate) fn forget(&mut self, id: GroupId) {
-        if let Some(mut group) = self.groups.remove(&id) {
-            self.contended.remove(&id);
-            self.wake_preempted(id);
-            self.deadlines.arm(Due::Group(id), &mut group.armed, None);
-            for resource in group.order {
-                self.remove_resource(resource);
-            }
-            self.wake_conflicts();
-        }
+        turn.report.push(changes, Then::Nothing);
     }
 
     /// Starts taking a group away: dependents go offline first, then `to` becomes the owner.
     pub(crate) fn leave(&mut self, id: GroupId, to: Option<NodeId>, cause: StateChangeCause) {
-        if let Some(group) = self.groups.get_mut(&id) {
+        if let Some(group) = self.records.get_mut(&id) {
             group.failover_wanted = false;
             group.lacking = None;
             group.preempted_by = None;
@@ -413,23 +434,6 @@ impl Rcm {
                 proposed: false,
             });
             self.unsettled.insert(id);
-        }
-    }
-
-    /// Moves a group to the best possible node; if there is none, it stays, or goes offline when
-    /// the service stops.
-    pub(crate) fn send_away(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        if !self.is_stopping() {
-            if let Some(to) = self.best_target(turn, id) {
-                self.depart(turn, id, to, StateChangeCause::Move);
-            }
-            return;
-        }
-        let (owner, drains) = (turn.me(), self.model.cluster.drain_on_shutdown);
-        let to = drains.then(|| self.choose(turn, id, Reason::BestPossible { owner }));
-        match to.flatten().filter(|_| self.open) {
-            Some(to) => self.depart(turn, id, to, StateChangeCause::Shutdown),
-            None => self.leave(id, None, StateChangeCause::Shutdown),
         }
     }
 
@@ -447,7 +451,7 @@ impl Rcm {
     /// Proposals of the old view have ended one way or the other; what is still ours to give away
     /// is proposed again.
     pub(crate) fn retry_leaving(&mut self) {
-        for (id, group) in &mut self.groups {
+        for (id, group) in &mut self.records {
             group.is_unqueuing = false;
             if let Some(leaving) = &mut group.leaving {
                 leaving.proposed = false;

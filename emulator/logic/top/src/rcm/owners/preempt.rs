@@ -10,11 +10,15 @@
 use base::{Feature, GroupId, ResourceId, StateChangeCause, Timestamp, code};
 
 use super::placement::Reason;
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Group;
 use crate::rcm::groups::hold::Hold;
 use crate::rcm::model::CORE_GROUP;
+use crate::rcm::model::Model;
+use crate::rcm::owners::room::tell_no_room;
+use crate::rcm::resources::Resources;
 use crate::rcm::resources::state::Cause;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
 /// The node has no room for the resource.
@@ -43,22 +47,91 @@ pub(crate) struct Lacking {
     pub told: bool,
 }
 
-impl Rcm {
+impl Supervisor {
+    /// Whoever a group makes room for, as long as that one is here and wants it.
+    pub(crate) fn preemptor(&mut self, id: GroupId) -> Option<GroupId> {
+        let by = self.groups.records.get(&id)?.preempted_by?;
+        let stays = self.groups.records.get(&by).is_some_and(|other| {
+            other.runs() && (other.lacking.is_some() || self.resources.is_active(other))
+        });
+        if !stays && let Some(group) = self.groups.records.get_mut(&id) {
+            group.preempted_by = None;
+        }
+        stays.then_some(by)
+    }
+
+    /// Tries again what a group lacked resources for, once room was made.
+    pub(crate) fn look_for_room(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        let Some(lacking) = self.groups.records.get(&id).and_then(|it| it.lacking) else {
+            return;
+        };
+        let resource = lacking.resource;
+        let wanted = self
+            .resources
+            .records
+            .get(&resource)
+            .is_some_and(|it| it.wanted && it.held);
+        let made = match lacking.from {
+            Some(from) => self.is_group_down(from),
+            None => self.groups.finds_room(turn, id, lacking),
+        };
+        if wanted && !made {
+            return;
+        }
+        if let Some(group) = self.groups.records.get_mut(&id) {
+            group.lacking = None;
+        }
+        if let Some(record) = self.resources.records.get_mut(&resource) {
+            record.held = false;
+        }
+    }
+
+    /// A group that made room goes where there is some.
+    pub(crate) fn send_preempted(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        let Some(by) = self
+            .groups
+            .records
+            .get(&id)
+            .and_then(|group| match group.hold {
+                Some(Hold::Preempted { by }) if group.runs() => Some(by),
+                _ => None,
+            })
+        else {
+            return;
+        };
+        if !self.groups.open || !self.is_group_down(id) {
+            return;
+        }
+        self.groups.unsettled.insert(by);
+        let owner = turn.me();
+        if let Some(to) = self.groups.choose(turn, id, Reason::BestPossible { owner }) {
+            self.groups.leave(id, Some(to), StateChangeCause::Move);
+        }
+    }
+}
+
+impl Resources {
     /// Has a group of a lower priority make room for a resource whose Online failed for want of
     /// resources, or has its group wait for room; false when that was not the reason.
-    pub(crate) fn make_room(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) -> bool {
+    pub(crate) fn make_room(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        code: u32,
+    ) -> bool {
         let preempts = turn.middle().settings.generation.has(Feature::Priorities);
-        let group = self.resources.get(&id).map(|record| record.group);
+        let group = self.records.get(&id).map(|record| record.group);
         let Some(group) = group.filter(|_| preempts && says_no_room(code)) else {
             return false;
         };
-        let from = self.victim(group);
-        self.transition(turn, id, Cause::OfflineBegun);
-        self.terminate(turn, id);
-        if let Some(record) = self.resources.get_mut(&id) {
+        let from = self.victim(turn.model, groups, group);
+        self.transition(turn, groups, id, Cause::OfflineBegun);
+        self.terminate(turn, groups, id);
+        if let Some(record) = self.records.get_mut(&id) {
             record.held = true;
         }
-        if let Some(record) = self.groups.get_mut(&group) {
+        if let Some(record) = groups.records.get_mut(&group) {
             record.lacking = Some(Lacking {
                 resource: id,
                 from,
@@ -66,22 +139,22 @@ impl Rcm {
                 told: false,
             });
         }
-        match from.and_then(|victim| self.groups.get_mut(&victim)) {
+        match from.and_then(|victim| groups.records.get_mut(&victim)) {
             Some(record) => record.preempted_by = Some(group),
-            None => self.tell_no_room(turn, group),
+            None => tell_no_room(turn, group),
         }
-        self.contended.extend(from.into_iter().chain([group]));
-        self.unsettled.extend(from.into_iter().chain([group]));
+        groups.contended.extend(from.into_iter().chain([group]));
+        groups.unsettled.extend(from.into_iter().chain([group]));
         true
     }
 
     /// The group that makes room for another one, if any may.
-    fn victim(&self, group: GroupId) -> Option<GroupId> {
+    fn victim(&self, model: &Model, groups: &Groups, group: GroupId) -> Option<GroupId> {
         let priority = |id: &GroupId| {
-            let settings = self.model.groups.get(id);
+            let settings = model.groups.get(id);
             settings.map_or(u32::MAX, |settings| settings.priority.number())
         };
-        let cluster = &self.model.cluster;
+        let cluster = &model.cluster;
         let own = priority(&group);
         if own < cluster.minimum_preemptor_priority {
             return None;
@@ -94,68 +167,15 @@ impl Rcm {
                 && record.preempted_by.is_none()
                 && self.is_active(record)
         };
-        let candidates = self.groups.iter().filter(may);
+        let candidates = groups.records.iter().filter(may);
         let order = |(id, record): &(&GroupId, &Group)| {
             (priority(id), std::cmp::Reverse(record.since), **id)
         };
         candidates.min_by_key(order).map(|(id, _)| *id)
     }
+}
 
-    /// Whoever a group makes room for, as long as that one is here and wants it.
-    pub(crate) fn preemptor(&mut self, id: GroupId) -> Option<GroupId> {
-        let by = self.groups.get(&id)?.preempted_by?;
-        let stays = self.groups.get(&by).is_some_and(|other| {
-            other.runs() && (other.lacking.is_some() || self.is_active(other))
-        });
-        if !stays && let Some(group) = self.groups.get_mut(&id) {
-            group.preempted_by = None;
-        }
-        stays.then_some(by)
-    }
-
-    /// Tries again what a group lacked resources for, once room was made.
-    pub(crate) fn look_for_room(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let Some(lacking) = self.groups.get(&id).and_then(|it| it.lacking) else {
-            return;
-        };
-        let resource = lacking.resource;
-        let wanted = self
-            .resources
-            .get(&resource)
-            .is_some_and(|it| it.wanted && it.held);
-        let made = match lacking.from {
-            Some(from) => self.is_group_down(from),
-            None => self.finds_room(turn, id, lacking),
-        };
-        if wanted && !made {
-            return;
-        }
-        if let Some(group) = self.groups.get_mut(&id) {
-            group.lacking = None;
-        }
-        if let Some(record) = self.resources.get_mut(&resource) {
-            record.held = false;
-        }
-    }
-
-    /// A group that made room goes where there is some.
-    pub(crate) fn send_preempted(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let Some(by) = self.groups.get(&id).and_then(|group| match group.hold {
-            Some(Hold::Preempted { by }) if group.runs() => Some(by),
-            _ => None,
-        }) else {
-            return;
-        };
-        if !self.open || !self.is_group_down(id) {
-            return;
-        }
-        self.unsettled.insert(by);
-        let owner = turn.me();
-        if let Some(to) = self.choose(turn, id, Reason::BestPossible { owner }) {
-            self.leave(id, Some(to), StateChangeCause::Move);
-        }
-    }
-
+impl Groups {
     /// A group is gone: those that made room for it look again.
     pub(crate) fn wake_preempted(&mut self, by: GroupId) {
         self.wake_contended(|group| group.preempted_by == Some(by));

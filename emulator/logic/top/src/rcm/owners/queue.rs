@@ -13,16 +13,38 @@ use middle::object::StateChange;
 
 use super::placement::Reason;
 use crate::api::code;
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Group;
 use crate::rcm::report::Then;
 use crate::rcm::requests::commands::Refusal;
+use crate::rcm::requests::validate::validate_move;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
-impl Rcm {
+impl Supervisor {
+    /// Something has changed that queued moves may have waited for.
+    pub(crate) fn try_queued_moves(&mut self, turn: &mut Turn<'_, '_>) {
+        if !self.groups.open {
+            return;
+        }
+        let is_free = |group: &Group| group.stays() && !group.is_unqueuing;
+        let here = |group: &GroupId| self.groups.records.get(group).is_some_and(is_free);
+        let queued = turn.middle().objects.queued.iter();
+        let queued = queued.map(|(group, to)| (*group, *to));
+        let queued: Vec<_> = queued.filter(|(group, _)| here(group)).collect();
+        let me = Some(turn.me());
+        for (group, to) in queued.into_iter().filter(|(_, to)| *to != me) {
+            if let Some(to) = self.groups.target(turn, group, to) {
+                self.depart(turn, group, to, StateChangeCause::Move);
+            }
+        }
+    }
+}
+
+impl Groups {
     /// A move that may wait is refused only for what time does not repair.
     pub(crate) fn validate_queued_move(
-        &mut self,
+        &self,
         turn: &mut Turn<'_, '_>,
         group: GroupId,
         to: Option<NodeId>,
@@ -35,8 +57,8 @@ impl Rcm {
         }
         let configured = to.is_none_or(|to| settings.nodes.contains_key(&to));
         let all = settings.configured();
-        let possible = self.model.possible_owners(group, all);
-        let refused = match self.validate_move(turn, group, to) {
+        let possible = turn.model.possible_owners(group, all);
+        let refused = match validate_move(turn, self, group, to) {
             Ok(changes) => return Ok(changes),
             Err(refused) => refused,
         };
@@ -65,14 +87,14 @@ impl Rcm {
             turn.notice(Notice::MoveQueued { group, to });
             if queued(turn, group).is_none() {
                 let change = Change::State(StateChange::MoveQueued { group, to });
-                self.report.push(vec![change], Then::Nothing);
+                turn.report.push(vec![change], Then::Nothing);
             }
         }
     }
 
     /// The node that a move can go to now.
     fn target(
-        &mut self,
+        &self,
         turn: &mut Turn<'_, '_>,
         group: GroupId,
         to: Option<NodeId>,
@@ -82,73 +104,45 @@ impl Rcm {
             None => self.choose(turn, group, Reason::BestPossible { owner }),
             Some(to) => {
                 let fits = self.available(turn, group).contains(to);
-                let meets = self.model.cluster.enforced_anti_affinity
+                let meets = turn.model.cluster.enforced_anti_affinity
                     && self.avoided(turn, group).contains(to);
                 (fits && !meets).then_some(to)
             }
         }
     }
 
-    /// Something has changed that queued moves may have waited for.
-    pub(crate) fn try_queued_moves(&mut self, turn: &mut Turn<'_, '_>) {
-        if !self.open {
-            return;
-        }
-        let is_free = |group: &Group| group.stays() && !group.is_unqueuing;
-        let here = |group: &GroupId| self.groups.get(group).is_some_and(is_free);
-        let queued = turn.middle().objects.queued.iter();
-        let queued = queued.map(|(group, to)| (*group, *to));
-        let queued: Vec<_> = queued.filter(|(group, _)| here(group)).collect();
-        let me = Some(turn.me());
-        for (group, to) in queued.into_iter().filter(|(_, to)| *to != me) {
-            if let Some(to) = self.target(turn, group, to) {
-                self.depart(turn, group, to, StateChangeCause::Move);
-            }
-        }
-    }
-
     /// A migration has failed: a move that was queued is not tried again and again.
     pub(super) fn give_up_queued_move(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
-        let record = self.groups.get_mut(&group);
+        let record = self.records.get_mut(&group);
         if let Some(record) = record.filter(|_| queued(turn, group).is_some()) {
             record.is_unqueuing = true;
             turn.notice(Notice::QueuedMoveFailed { group });
             let change = Change::State(StateChange::MoveUnqueued { group });
-            self.report.push(vec![change], Then::Nothing);
+            turn.report.push(vec![change], Then::Nothing);
         }
     }
 
     /// All members know that a group has no queued move.
     pub(super) fn unqueued(&mut self, group: GroupId) {
-        if let Some(record) = self.groups.get_mut(&group) {
+        if let Some(record) = self.records.get_mut(&group) {
             record.is_unqueuing = false;
         }
     }
+}
 
-    /// The owner gives a group away: what becomes of its queued move.
-    pub(crate) fn unqueue(
-        &self,
-        turn: &mut Turn<'_, '_>,
-        group: GroupId,
-        owner: NodeId,
-    ) -> Option<Change> {
-        let wanted = queued(turn, group)?;
-        if wanted.is_some_and(|to| to != owner) {
-            turn.notice(Notice::QueuedMoveFailed { group });
-        }
-        Some(Change::State(StateChange::MoveUnqueued { group }))
+/// The owner gives a group away: what becomes of its queued move.
+pub(crate) fn unqueue(turn: &mut Turn<'_, '_>, group: GroupId, owner: NodeId) -> Option<Change> {
+    let wanted = queued(turn, group)?;
+    if wanted.is_some_and(|to| to != owner) {
+        turn.notice(Notice::QueuedMoveFailed { group });
     }
+    Some(Change::State(StateChange::MoveUnqueued { group }))
+}
 
-    /// The group of a lost node goes where it was to be moved to.
-    pub(crate) fn arrives(
-        &self,
-        turn: &Turn<'_, '_>,
-        group: GroupId,
-        owner: NodeId,
-    ) -> Option<Change> {
-        let reached = queued(turn, group)?.is_none_or(|to| to == owner);
-        reached.then_some(Change::State(StateChange::MoveUnqueued { group }))
-    }
+/// The group of a lost node goes where it was to be moved to.
+pub(crate) fn arrives(turn: &Turn<'_, '_>, group: GroupId, owner: NodeId) -> Option<Change> {
+    let reached = queued(turn, group)?.is_none_or(|to| to == owner);
+    reached.then_some(Change::State(StateChange::MoveUnqueued { group }))
 }
 
 /// Where a group is to be moved as soon as that can be done.

@@ -14,7 +14,7 @@ use middle::object::StateChange;
 
 use super::placement::Reason;
 use super::preempt::Lacking;
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
@@ -22,17 +22,10 @@ use crate::rcm::turn::Turn;
 /// would else chase each other. Unsourced: a setting of this emulator.
 const PAUSE: Duration = Duration::from_secs(10);
 
-impl Rcm {
-    /// Tells all members that this node has no room for a group.
-    pub(crate) fn tell_no_room(&mut self, turn: &Turn<'_, '_>, group: GroupId) {
-        let node = turn.me();
-        let change = Change::State(StateChange::NoRoom { group, node });
-        self.report.push(vec![change], Then::Nothing);
-    }
-
+impl Groups {
     /// All members know it.
     pub(crate) fn no_room(&mut self, turn: &Turn<'_, '_>, group: GroupId, node: NodeId) {
-        let record = self.groups.get_mut(&group).filter(|_| node == turn.me());
+        let record = self.records.get_mut(&group).filter(|_| node == turn.me());
         if let Some(lacking) = record.and_then(|record| record.lacking.as_mut()) {
             lacking.told = true;
         }
@@ -40,7 +33,7 @@ impl Rcm {
 
     /// A view opened: whether the old one still heard of it shows in the object table.
     pub(crate) fn try_for_room_again(&mut self) {
-        let records = self.groups.values_mut();
+        let records = self.records.values_mut();
         let lacking = records.filter_map(|record| record.lacking.as_mut());
         lacking.for_each(|lacking| lacking.told = true);
     }
@@ -63,14 +56,14 @@ impl Rcm {
         let full = full.copied().unwrap_or_default();
         let (here, owner) = (!full.contains(turn.me()), turn.me());
         let others = self.available(turn, id).difference(full).without(owner);
-        let came = self.groups.get(&id).map(|record| record.since);
+        let came = self.records.get(&id).map(|record| record.since);
         let began = if here { Some(lacking.since) } else { came };
         let Some(at) = began.filter(|_| self.open && lacking.told && (here || !others.is_empty()))
         else {
             return false;
         };
         if turn.now() < at + PAUSE {
-            self.wake_at(id, at + PAUSE);
+            self.wake_at(turn, id, at + PAUSE);
             return false;
         }
         if !here {
@@ -80,4 +73,11 @@ impl Rcm {
         }
         here
     }
+}
+
+/// Tells all members that this node has no room for a group.
+pub(crate) fn tell_no_room(turn: &mut Turn<'_, '_>, group: GroupId) {
+    let node = turn.me();
+    let change = Change::State(StateChange::NoRoom { group, node });
+    turn.report.push(vec![change], Then::Nothing);
 }

@@ -5,43 +5,47 @@
 use base::{GroupId, NodeId, ResourceId, ResourceState};
 
 use crate::api::AdminCommand;
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
+use crate::rcm::model::Model;
+use crate::rcm::requests::commands::group_of;
+use crate::rcm::storage::witness::witness_resource;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
-impl Rcm {
+impl Supervisor {
     /// A command takes effect.
     pub(crate) fn act(&mut self, turn: &mut Turn<'_, '_>, command: &AdminCommand) {
         match command {
-            AdminCommand::MoveGroup { group, to } => self.act_move(turn, *group, *to),
-            AdminCommand::QueueMove { group, to } => self.queue_move(turn, *group, *to),
+            AdminCommand::MoveGroup { group, to } => self.groups.act_move(turn, *group, *to),
+            AdminCommand::QueueMove { group, to } => self.groups.queue_move(turn, *group, *to),
             AdminCommand::MoveGroupBy { group, to, rules } => {
-                self.act_move(turn, *group, *to);
-                self.move_by(*group, *rules);
+                self.groups.act_move(turn, *group, *to);
+                self.groups.move_by(*group, *rules);
             }
             AdminCommand::FailOverReplica { resource, .. } => {
-                if let Ok(group) = self.group_of(*resource) {
+                if let Ok(group) = group_of(turn.model, *resource) {
                     self.want_group(group, true);
                 }
             }
             AdminCommand::OnlineGroup { group } => self.want_group(*group, true),
             AdminCommand::OfflineGroup { group } => self.want_group(*group, false),
             AdminCommand::OnlineResource { resource } => {
-                for id in self.with_providers(*resource) {
+                for id in with_providers(turn.model, *resource) {
                     self.warm(id);
                     self.want(id, true);
                 }
             }
             AdminCommand::OfflineResource { resource } => self.want(*resource, false),
             AdminCommand::FailResource { resource } => {
-                let state = self.state_of(*resource);
+                let state = self.resources.state_of(*resource);
                 if matches!(state, ResourceState::Online | ResourceState::OnlinePending) {
-                    self.fail(turn, *resource);
+                    self.resources.fail(turn, &mut self.groups, *resource);
                 }
             }
             AdminCommand::PauseNode { drain: true, .. } => self.drain(turn, None),
             AdminCommand::DrainTo { to, .. } => self.drain(turn, Some(*to)),
             AdminCommand::SetMaintenanceMode { resource, on, .. } => {
-                if let Some(record) = self.resources.get_mut(resource) {
+                if let Some(record) = self.resources.records.get_mut(resource) {
                     record.maintenance = *on && record.state == ResourceState::Online;
                 }
             }
@@ -83,13 +87,45 @@ impl Rcm {
             | AdminCommand::RemovePossibleOwner { .. } => {}
             // Naming the witness also tries one again that failed or was left offline.
             AdminCommand::SetQuorum { .. } => {
-                if let Some(witness) = self.witness_resource(turn) {
+                if let Some(witness) = witness_resource(turn) {
                     self.want(witness, true);
                 }
             }
         }
     }
 
+    fn want_group(&mut self, group: GroupId, wanted: bool) {
+        if let Some(record) = self.groups.records.get_mut(&group) {
+            record.cold &= !wanted;
+        }
+        let order = self
+            .groups
+            .records
+            .get(&group)
+            .map(|group| group.order.clone());
+        for resource in order.unwrap_or_default() {
+            self.want(resource, wanted);
+        }
+    }
+
+    fn warm(&mut self, id: ResourceId) {
+        let group = self.resources.records.get(&id).map(|record| record.group);
+        if let Some(record) = group.and_then(|group| self.groups.records.get_mut(&group)) {
+            record.cold = false;
+        }
+    }
+
+    pub(crate) fn want(&mut self, id: ResourceId, wanted: bool) {
+        if let Some(record) = self.resources.records.get_mut(&id) {
+            record.wanted = wanted;
+            record.last_try = false;
+            record.held &= !wanted;
+            self.groups.unsettled.insert(record.group);
+        }
+    }
+}
+
+impl Groups {
     pub(crate) fn act_move(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, to: Option<NodeId>) {
         match to {
             None => {
@@ -103,48 +139,22 @@ impl Rcm {
             Some(_) => {}
         }
     }
+}
 
-    fn want_group(&mut self, group: GroupId, wanted: bool) {
-        if let Some(record) = self.groups.get_mut(&group) {
-            record.cold &= !wanted;
-        }
-        let order = self.groups.get(&group).map(|group| group.order.clone());
-        for resource in order.unwrap_or_default() {
-            self.want(resource, wanted);
-        }
-    }
-
-    fn warm(&mut self, id: ResourceId) {
-        let group = self.resources.get(&id).map(|record| record.group);
-        if let Some(record) = group.and_then(|group| self.groups.get_mut(&group)) {
-            record.cold = false;
-        }
-    }
-
-    pub(crate) fn want(&mut self, id: ResourceId, wanted: bool) {
-        if let Some(record) = self.resources.get_mut(&id) {
-            record.wanted = wanted;
-            record.last_try = false;
-            record.held &= !wanted;
-            self.unsettled.insert(record.group);
-        }
-    }
-
-    /// A resource with everything that it depends on, itself first.
-    pub(crate) fn with_providers(&self, resource: ResourceId) -> Vec<ResourceId> {
-        let (mut found, mut at) = (vec![resource], 0);
-        while let Some(next) = found.get(at).copied() {
-            at += 1;
-            let settings = self.model.resources.get(&next);
-            for provider in settings
-                .into_iter()
-                .flat_map(|s| s.dependencies.providers())
-            {
-                if !found.contains(&provider) {
-                    found.push(provider);
-                }
+/// A resource with everything that it depends on, itself first.
+pub(crate) fn with_providers(model: &Model, resource: ResourceId) -> Vec<ResourceId> {
+    let (mut found, mut at) = (vec![resource], 0);
+    while let Some(next) = found.get(at).copied() {
+        at += 1;
+        let settings = model.resources.get(&next);
+        for provider in settings
+            .into_iter()
+            .flat_map(|s| s.dependencies.providers())
+        {
+            if !found.contains(&provider) {
+                found.push(provider);
             }
         }
-        found
     }
+    found
 }

@@ -12,8 +12,10 @@ use middle::database::{Change, HiveChange, Update};
 
 use super::commands::{Origin, Refusal};
 use crate::api::{AdminCommand, code};
-use crate::rcm::Rcm;
 use crate::rcm::deadlines::NodeTimer;
+use crate::rcm::requests::Admin;
+use crate::rcm::requests::commands::refuse;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
 /// Additions that wait, and since when.
@@ -24,7 +26,7 @@ pub(crate) struct Additions {
     waiting: Vec<(Origin, AdminCommand)>,
 }
 
-impl Rcm {
+impl Admin {
     /// An update was applied: it may have taken a node out of the configuration.
     pub(crate) fn hear_eviction(&mut self, turn: &Turn<'_, '_>, update: &Update) {
         let evicts = |change: &Change| match change {
@@ -46,7 +48,7 @@ impl Rcm {
         origin: Origin,
         command: AdminCommand,
     ) -> Option<AdminCommand> {
-        let delay = self.model.cluster.add_evict_delay;
+        let delay = turn.model.cluster.add_evict_delay;
         let until = self.additions.evicted.map(|at| at + delay);
         let soon = until.filter(|until| *until > turn.now() && delay > Duration::ZERO);
         let (AdminCommand::AddNode { .. }, Some(until)) = (&command, soon) else {
@@ -54,18 +56,18 @@ impl Rcm {
         };
         if self.additions.waiting.len() >= NODES_MAX {
             let reason = "too many nodes wait to be added".to_owned();
-            self.refuse(turn, origin, Refusal(code::BUSY, reason));
+            refuse(turn, origin, Refusal(code::BUSY, reason));
             return None;
         }
         self.additions.waiting.push((origin, command));
-        self.deadlines.set(NodeTimer::Additions, Some(until));
+        turn.deadlines.set(NodeTimer::Additions, Some(until));
         None
     }
 
     /// The wait after an eviction is over.
-    pub(crate) fn additions_due(&mut self, turn: &mut Turn<'_, '_>) {
+    pub(crate) fn additions_due(&mut self, turn: &mut Turn<'_, '_>, supervisor: &mut Supervisor) {
         for (origin, command) in std::mem::take(&mut self.additions.waiting) {
-            self.carry_out(turn, origin, command);
+            self.carry_out(turn, supervisor, origin, command);
         }
     }
 }

@@ -10,12 +10,28 @@ use middle::database::Change;
 
 use super::tasks::is_repeated;
 use crate::api::{AdminCommand, AdminReply, Object, code};
+use crate::rcm::groups::Groups;
 use crate::rcm::model::CORE_GROUP;
+use crate::rcm::model::Model;
 use crate::rcm::owners::isolated;
+use crate::rcm::owners::isolated::is_left_alone;
+use crate::rcm::owners::isolated::is_unmonitored;
+use crate::rcm::owners::isolated::unmonitored_refusal;
 use crate::rcm::owners::owner::members;
 use crate::rcm::report::Then;
+use crate::rcm::requests::Admin;
+use crate::rcm::requests::ask_cluster::ask_cluster;
+use crate::rcm::requests::describe::describe;
+use crate::rcm::requests::dlls::is_dll;
+use crate::rcm::requests::evict::evicting_member;
+use crate::rcm::requests::properties::objects;
+use crate::rcm::requests::properties::properties_of;
+use crate::rcm::requests::properties::property_value;
+use crate::rcm::requests::tasks::accept;
+use crate::rcm::requests::validate::changes_for;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
-use crate::rcm::{Message, Output, Rcm};
+use crate::rcm::{Message, Output};
 
 /// Who waits for the answer to a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,11 +56,12 @@ impl From<Refusal> for AdminReply {
     }
 }
 
-impl Rcm {
+impl Admin {
     /// A request came in at this node.
     pub(crate) fn command(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        supervisor: &mut Supervisor,
         request: RequestId,
         command: AdminCommand,
     ) {
@@ -56,11 +73,11 @@ impl Rcm {
             return self.await_task(turn, request, task);
         }
         if is_repeated(turn, origin, &command) {
-            return self.accept(turn, origin, &command);
+            return accept(turn, supervisor, origin, &command);
         }
-        match self.handler(turn, &command) {
-            Err(refusal) => self.refuse(turn, origin, refusal),
-            Ok(node) if node == turn.me() => self.carry_out(turn, origin, command),
+        match handler(turn, &supervisor.groups, &command) {
+            Err(refusal) => refuse(turn, origin, refusal),
+            Ok(node) if node == turn.me() => self.carry_out(turn, supervisor, origin, command),
             Ok(node) if self.clients.forward(request, node) => {
                 let to = NodeSet::one(node);
                 let message = Message::Command { request, command };
@@ -68,21 +85,27 @@ impl Rcm {
             }
             Ok(_) => {
                 let reason = "too many requests of this node are under way".to_owned();
-                self.refuse(turn, origin, Refusal(code::BUSY, reason));
+                refuse(turn, origin, Refusal(code::BUSY, reason));
             }
         }
     }
 
     /// A peer sent a command or answered one.
-    pub(crate) fn message(&mut self, turn: &mut Turn<'_, '_>, from: NodeId, message: Message) {
+    pub(crate) fn message(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        supervisor: &mut Supervisor,
+        from: NodeId,
+        message: Message,
+    ) {
         match message {
-            Message::ClaimCoreGroup => self.core_group_claimed(turn, from),
+            Message::ClaimCoreGroup => supervisor.groups.core_group_claimed(turn, from),
             Message::Command { request, command } => {
                 let origin = Origin::Client {
                     node: from,
                     request,
                 };
-                self.carry_out(turn, origin, command);
+                self.carry_out(turn, supervisor, origin, command);
             }
             Message::Reply { request, reply } => {
                 if self.clients.replied(request, from) {
@@ -92,262 +115,23 @@ impl Rcm {
         }
     }
 
-    /// The node that a command is for.
-    pub(crate) fn handler(
-        &self,
-        turn: &Turn<'_, '_>,
-        command: &AdminCommand,
-    ) -> Result<NodeId, Refusal> {
-        if !self.open {
-            return Err(no_quorum());
-        }
-        match command {
-            AdminCommand::MoveGroup { group, .. }
-            | AdminCommand::QueueMove { group, .. }
-            | AdminCommand::MoveGroupBy { group, .. }
-            | AdminCommand::MigrateMachine { group, .. }
-            | AdminCommand::OnlineGroup { group }
-            | AdminCommand::OfflineGroup { group }
-            | AdminCommand::DeleteGroup { group, .. } => self.owner_of(turn, *group),
-            AdminCommand::OnlineResource { resource }
-            | AdminCommand::OfflineResource { resource }
-            | AdminCommand::FailResource { resource }
-            | AdminCommand::SetMaintenanceMode { resource, .. }
-            | AdminCommand::ControlResource { resource, .. } => {
-                self.owner_of(turn, self.group_of(*resource)?)
-            }
-            AdminCommand::PauseNode { node, .. }
-            | AdminCommand::DrainTo { node, .. }
-            | AdminCommand::ResumeNode { node, .. }
-            | AdminCommand::FailOverReplica { to: node, .. }
-            | AdminCommand::VolumeIo { at: node, .. } => self.live_member(turn, *node),
-            // What only the owner, or the node itself, knows.
-            AdminCommand::GetProperty {
-                object: Object::Group { group },
-                name,
-            } if name.eq_ignore_ascii_case("StatusInformation")
-                && !self.is_unmonitored(turn, *group) =>
-            {
-                self.owner_of(turn, *group)
-            }
-            AdminCommand::GetProperty {
-                object: Object::Resource { resource },
-                name,
-            } if name.eq_ignore_ascii_case("StatusInformation")
-                && !self.is_left_alone(turn, *resource) =>
-            {
-                self.owner_of(turn, self.group_of(*resource)?)
-            }
-            AdminCommand::GetProperty {
-                object: Object::Node { node },
-                name,
-            } if (name.eq_ignore_ascii_case("StatusInformation")
-                || name.eq_ignore_ascii_case("NodeDrainStatus"))
-                && turn.middle().objects.standing(*node) == NodeStanding::Normal =>
-            {
-                self.live_member(turn, *node)
-            }
-            AdminCommand::SetPrivate {
-                object: Object::Resource { resource },
-                ..
-            } if self.is_dll(*resource) => self.owner_of(turn, self.group_of(*resource)?),
-            AdminCommand::EvictNode { node } => self.evicting_member(turn, *node),
-            AdminCommand::CreateResource { settings } => self.owner_of(turn, settings.group),
-            AdminCommand::DeleteResource { resource }
-            | AdminCommand::ChangeResourceGroup { resource, .. }
-            | AdminCommand::MoveToAvailableStorage { resource }
-            | AdminCommand::SetSharedVolume { resource, .. }
-            | AdminCommand::AddDependency { resource, .. }
-            | AdminCommand::RemoveDependency { resource, .. }
-            | AdminCommand::RemovePossibleOwner { resource, .. } => {
-                self.owner_of(turn, self.group_of(*resource)?)
-            }
-            // A group without an owner may need this to get one.
-            AdminCommand::AddPossibleOwner { resource, .. } => {
-                match self.owner_of(turn, self.group_of(*resource)?) {
-                    Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) => Ok(turn.me()),
-                    owner => owner,
-                }
-            }
-            // Who owns the core group knows whether the witness is online.
-            AdminCommand::SetQuorum { .. } => self.owner_of(turn, CORE_GROUP),
-            AdminCommand::AddNode { .. }
-            | AdminCommand::AddDisk { .. }
-            | AdminCommand::PlaceAvailableStorage { .. }
-            | AdminCommand::ChangeFaultDomains { .. }
-            | AdminCommand::CreateGroup { .. }
-            | AdminCommand::ControlType { .. }
-            | AdminCommand::ControlCluster { .. }
-            | AdminCommand::GetProperty { .. }
-            | AdminCommand::ListProperties { .. }
-            | AdminCommand::ListObjects
-            | AdminCommand::Describe { .. }
-            | AdminCommand::UpdateFunctionalLevel
-            | AdminCommand::CreateResourceType { .. }
-            | AdminCommand::DeleteResourceType { .. }
-            | AdminCommand::SetPrivate { .. }
-            | AdminCommand::ResumeReplica { .. }
-            | AdminCommand::ReportReplicas { .. }
-            | AdminCommand::ReportSpaces { .. }
-            | AdminCommand::AwaitTask { .. }
-            | AdminCommand::SetProperty { .. } => Ok(turn.me()),
-        }
-    }
-
-    pub(crate) fn group_of(&self, resource: ResourceId) -> Result<GroupId, Refusal> {
-        let settings = self.model.resources.get(&resource);
-        settings.map(|settings| settings.group).ok_or_else(|| {
-            Refusal(
-                code::RESOURCE_NOT_FOUND,
-                format!("there is no resource {resource}"),
-            )
-        })
-    }
-
-    pub(super) fn owner_of(&self, turn: &Turn<'_, '_>, group: GroupId) -> Result<NodeId, Refusal> {
-        if !self.model.groups.contains_key(&group) {
-            let reason = format!("there is no group {group}");
-            return Err(Refusal(code::GROUP_NOT_FOUND, reason));
-        }
-        if self.is_unmonitored(turn, group) {
-            return Err(self.unmonitored_refusal(group));
-        }
-        let row = turn.middle().objects.groups.get(&group);
-        row.map(|row| row.owner)
-            .filter(|owner| members(turn).contains(*owner))
-            .ok_or_else(|| {
-                let group = self.model.group_name(group);
-                let reason = format!("group {group} has no owner at the moment; try again");
-                Refusal(code::GROUP_NOT_AVAILABLE, reason)
-            })
-    }
-
-    pub(crate) fn live_member(&self, turn: &Turn<'_, '_>, node: NodeId) -> Result<NodeId, Refusal> {
-        let settings = &turn.middle().settings;
-        if !settings.nodes.contains_key(&node) {
-            let reason = format!("there is no node {node}");
-            return Err(Refusal(code::NODE_NOT_FOUND, reason));
-        }
-        if !members(turn).contains(node) {
-            return Err(isolated::absent(turn, node));
-        }
-        Ok(node)
-    }
-
     /// Validates a command and begins what it asks for.
     pub(crate) fn carry_out(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        supervisor: &mut Supervisor,
         origin: Origin,
         command: AdminCommand,
     ) {
         let Some(command) = self.hold_addition(turn, origin, command) else {
             return;
         };
-        if !self.offer_to_dll(turn, origin, &command) {
-            self.begin(turn, origin, command);
+        if !supervisor
+            .resources
+            .offer_to_dll(turn, &mut supervisor.groups, origin, &command)
+        {
+            supervisor.begin(turn, origin, command);
         }
-    }
-
-    /// As [`Self::carry_out`], for a command that waits for nobody else.
-    pub(super) fn begin(&mut self, turn: &mut Turn<'_, '_>, origin: Origin, command: AdminCommand) {
-        let (changes, then) = match command.writes() {
-            true => (Vec::new(), Then::Validate { origin, command }),
-            false => match self.validate(turn, &command) {
-                Err(refusal) => return self.refuse(turn, origin, refusal),
-                Ok(none) if none.is_empty() => return self.carry_out_here(turn, origin, command),
-                Ok(barrier) => (barrier, Then::Act { origin, command }),
-            },
-        };
-        if self.report.is_full() {
-            let reason = "too many changes wait for the cluster".to_owned();
-            return self.refuse(turn, origin, Refusal(code::BUSY, reason));
-        }
-        self.report.push(changes, then);
-    }
-
-    /// What a command changes, if this node is the one that it is for.
-    pub(crate) fn validate(
-        &mut self,
-        turn: &mut Turn<'_, '_>,
-        command: &AdminCommand,
-    ) -> Result<Vec<Change>, Refusal> {
-        let node = self.handler(turn, command)?;
-        if node != turn.me() {
-            return Err(self.moved_on(turn, node));
-        }
-        self.changes_for(turn, command)
-    }
-
-    /// Carries out a command whose changes are committed, if it has any, and answers.
-    pub(crate) fn carry_out_here(
-        &mut self,
-        turn: &mut Turn<'_, '_>,
-        origin: Origin,
-        command: AdminCommand,
-    ) {
-        match command {
-            AdminCommand::ControlResource {
-                resource,
-                code,
-                input,
-            } => self.control(turn, origin, resource, code, input),
-            AdminCommand::VolumeIo { resource, io, .. } => {
-                self.volume_io(turn, origin, resource, io);
-            }
-            AdminCommand::MigrateMachine {
-                group,
-                to,
-                migration,
-            } => self.migrate_for(turn, origin, group, to, migration),
-            AdminCommand::ControlType { label, code, input } => match self.of_type(turn, &label) {
-                Some(resource) => self.control(turn, origin, resource, code, input),
-                None => {
-                    let reason = format!("there is no resource of type `{label}`");
-                    let refusal = Refusal(code::RESOURCE_NOT_FOUND, reason);
-                    self.refuse(turn, origin, refusal);
-                }
-            },
-            AdminCommand::GetProperty { object, name } => {
-                match self.property(turn, &object, &name) {
-                    Ok(value) => answer(turn, origin, AdminReply::Value { value }),
-                    Err(refusal) => self.refuse(turn, origin, refusal),
-                }
-            }
-            AdminCommand::ControlCluster { code, input } => {
-                match self.ask_cluster(turn, code, &input) {
-                    Ok(bytes) => answer(turn, origin, AdminReply::Data { bytes }),
-                    Err(refusal) => self.refuse(turn, origin, refusal),
-                }
-            }
-            AdminCommand::ListObjects => {
-                let entries = self.objects(turn);
-                answer(turn, origin, AdminReply::Objects { entries });
-            }
-            AdminCommand::Describe { own } => {
-                let objects = self.describe(turn, own);
-                let fault_domains = super::fault_domains::list(turn);
-                let reply = AdminReply::Description {
-                    objects,
-                    fault_domains,
-                };
-                answer(turn, origin, reply);
-            }
-            AdminCommand::ListProperties { object } => {
-                let values = self.properties_of(turn, &object);
-                answer(turn, origin, AdminReply::Properties { values });
-            }
-            command => {
-                self.act(turn, &command);
-                self.accept(turn, origin, &command);
-            }
-        }
-    }
-
-    pub(super) fn moved_on(&self, turn: &Turn<'_, '_>, node: NodeId) -> Refusal {
-        let name = turn.middle().settings.node_name(node);
-        let reason = format!("the owner is {name} now; try again");
-        Refusal(code::NOT_GROUP_OWNER, reason)
     }
 
     /// Members that were asked something and are gone: nobody knows how it ended.
@@ -362,25 +146,277 @@ impl Rcm {
             turn.say(Output::Reply { request, reply });
         }
     }
+}
 
-    pub(crate) fn refuse(&self, turn: &mut Turn<'_, '_>, origin: Origin, refusal: Refusal) {
-        answer(turn, origin, refusal.into());
-    }
-
-    /// The cluster did not agree in time.
-    pub(crate) fn answer_no_quorum(&self, turn: &mut Turn<'_, '_>, origin: Origin, definite: bool) {
-        let Refusal(code, reason) = no_quorum();
-        let reply = AdminReply::Refused {
-            code,
-            reason,
-            definite,
+impl Supervisor {
+    /// As [`Self::carry_out`], for a command that waits for nobody else.
+    fn begin(&mut self, turn: &mut Turn<'_, '_>, origin: Origin, command: AdminCommand) {
+        let (changes, then) = match command.writes() {
+            true => (Vec::new(), Then::Validate { origin, command }),
+            false => match validate(turn, self, &command) {
+                Err(refusal) => return refuse(turn, origin, refusal),
+                Ok(none) if none.is_empty() => return self.carry_out_here(turn, origin, command),
+                Ok(barrier) => (barrier, Then::Act { origin, command }),
+            },
         };
-        answer(turn, origin, reply);
+        submit(turn, origin, changes, then);
     }
 
-    pub(crate) fn answer_done(&self, turn: &mut Turn<'_, '_>, origin: Origin) {
-        answer(turn, origin, AdminReply::Done);
+    /// Carries out a command whose changes are committed, if it has any, and answers.
+    pub(crate) fn carry_out_here(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        origin: Origin,
+        command: AdminCommand,
+    ) {
+        match command {
+            AdminCommand::ControlResource {
+                resource,
+                code,
+                input,
+            } => self
+                .resources
+                .control(turn, &mut self.groups, origin, resource, code, input),
+            AdminCommand::VolumeIo { resource, io, .. } => {
+                self.groups.volumes.volume_io(turn, origin, resource, io);
+            }
+            AdminCommand::MigrateMachine {
+                group,
+                to,
+                migration,
+            } => self.migrate_for(turn, origin, group, to, migration),
+            AdminCommand::ControlType { label, code, input } => match self
+                .groups
+                .of_type(turn, &label)
+            {
+                Some(resource) => {
+                    self.resources
+                        .control(turn, &mut self.groups, origin, resource, code, input)
+                }
+                None => {
+                    let reason = format!("there is no resource of type `{label}`");
+                    let refusal = Refusal(code::RESOURCE_NOT_FOUND, reason);
+                    refuse(turn, origin, refusal);
+                }
+            },
+            AdminCommand::GetProperty { object, name } => {
+                match property_value(turn, self, &object, &name) {
+                    Ok(value) => answer(turn, origin, AdminReply::Value { value }),
+                    Err(refusal) => refuse(turn, origin, refusal),
+                }
+            }
+            AdminCommand::ControlCluster { code, input } => match ask_cluster(turn, code, &input) {
+                Ok(bytes) => answer(turn, origin, AdminReply::Data { bytes }),
+                Err(refusal) => refuse(turn, origin, refusal),
+            },
+            AdminCommand::ListObjects => {
+                let entries = objects(turn);
+                answer(turn, origin, AdminReply::Objects { entries });
+            }
+            AdminCommand::Describe { own } => {
+                let objects = describe(turn, self, own);
+                let fault_domains = super::fault_domains::list(turn);
+                let reply = AdminReply::Description {
+                    objects,
+                    fault_domains,
+                };
+                answer(turn, origin, reply);
+            }
+            AdminCommand::ListProperties { object } => {
+                let values = properties_of(turn, self, &object);
+                answer(turn, origin, AdminReply::Properties { values });
+            }
+            command => {
+                self.act(turn, &command);
+                accept(turn, self, origin, &command);
+            }
+        }
     }
+}
+
+/// The node that a command is for.
+pub(crate) fn handler(
+    turn: &Turn<'_, '_>,
+    groups: &Groups,
+    command: &AdminCommand,
+) -> Result<NodeId, Refusal> {
+    if !groups.open {
+        return Err(no_quorum());
+    }
+    match command {
+        AdminCommand::MoveGroup { group, .. }
+        | AdminCommand::QueueMove { group, .. }
+        | AdminCommand::MoveGroupBy { group, .. }
+        | AdminCommand::MigrateMachine { group, .. }
+        | AdminCommand::OnlineGroup { group }
+        | AdminCommand::OfflineGroup { group }
+        | AdminCommand::DeleteGroup { group, .. } => owner_of(turn, *group),
+        AdminCommand::OnlineResource { resource }
+        | AdminCommand::OfflineResource { resource }
+        | AdminCommand::FailResource { resource }
+        | AdminCommand::SetMaintenanceMode { resource, .. }
+        | AdminCommand::ControlResource { resource, .. } => {
+            owner_of(turn, group_of(turn.model, *resource)?)
+        }
+        AdminCommand::PauseNode { node, .. }
+        | AdminCommand::DrainTo { node, .. }
+        | AdminCommand::ResumeNode { node, .. }
+        | AdminCommand::FailOverReplica { to: node, .. }
+        | AdminCommand::VolumeIo { at: node, .. } => live_member(turn, *node),
+        // What only the owner, or the node itself, knows.
+        AdminCommand::GetProperty {
+            object: Object::Group { group },
+            name,
+        } if name.eq_ignore_ascii_case("StatusInformation") && !is_unmonitored(turn, *group) => {
+            owner_of(turn, *group)
+        }
+        AdminCommand::GetProperty {
+            object: Object::Resource { resource },
+            name,
+        } if name.eq_ignore_ascii_case("StatusInformation") && !is_left_alone(turn, *resource) => {
+            owner_of(turn, group_of(turn.model, *resource)?)
+        }
+        AdminCommand::GetProperty {
+            object: Object::Node { node },
+            name,
+        } if (name.eq_ignore_ascii_case("StatusInformation")
+            || name.eq_ignore_ascii_case("NodeDrainStatus"))
+            && turn.middle().objects.standing(*node) == NodeStanding::Normal =>
+        {
+            live_member(turn, *node)
+        }
+        AdminCommand::SetPrivate {
+            object: Object::Resource { resource },
+            ..
+        } if is_dll(turn.model, *resource) => owner_of(turn, group_of(turn.model, *resource)?),
+        AdminCommand::EvictNode { node } => evicting_member(turn, *node),
+        AdminCommand::CreateResource { settings } => owner_of(turn, settings.group),
+        AdminCommand::DeleteResource { resource }
+        | AdminCommand::ChangeResourceGroup { resource, .. }
+        | AdminCommand::MoveToAvailableStorage { resource }
+        | AdminCommand::SetSharedVolume { resource, .. }
+        | AdminCommand::AddDependency { resource, .. }
+        | AdminCommand::RemoveDependency { resource, .. }
+        | AdminCommand::RemovePossibleOwner { resource, .. } => {
+            owner_of(turn, group_of(turn.model, *resource)?)
+        }
+        // A group without an owner may need this to get one.
+        AdminCommand::AddPossibleOwner { resource, .. } => {
+            match owner_of(turn, group_of(turn.model, *resource)?) {
+                Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) => Ok(turn.me()),
+                owner => owner,
+            }
+        }
+        // Who owns the core group knows whether the witness is online.
+        AdminCommand::SetQuorum { .. } => owner_of(turn, CORE_GROUP),
+        AdminCommand::AddNode { .. }
+        | AdminCommand::AddDisk { .. }
+        | AdminCommand::PlaceAvailableStorage { .. }
+        | AdminCommand::ChangeFaultDomains { .. }
+        | AdminCommand::CreateGroup { .. }
+        | AdminCommand::ControlType { .. }
+        | AdminCommand::ControlCluster { .. }
+        | AdminCommand::GetProperty { .. }
+        | AdminCommand::ListProperties { .. }
+        | AdminCommand::ListObjects
+        | AdminCommand::Describe { .. }
+        | AdminCommand::UpdateFunctionalLevel
+        | AdminCommand::CreateResourceType { .. }
+        | AdminCommand::DeleteResourceType { .. }
+        | AdminCommand::SetPrivate { .. }
+        | AdminCommand::ResumeReplica { .. }
+        | AdminCommand::ReportReplicas { .. }
+        | AdminCommand::ReportSpaces { .. }
+        | AdminCommand::AwaitTask { .. }
+        | AdminCommand::SetProperty { .. } => Ok(turn.me()),
+    }
+}
+
+pub(crate) fn group_of(model: &Model, resource: ResourceId) -> Result<GroupId, Refusal> {
+    let settings = model.resources.get(&resource);
+    settings.map(|settings| settings.group).ok_or_else(|| {
+        Refusal(
+            code::RESOURCE_NOT_FOUND,
+            format!("there is no resource {resource}"),
+        )
+    })
+}
+
+pub(super) fn owner_of(turn: &Turn<'_, '_>, group: GroupId) -> Result<NodeId, Refusal> {
+    if !turn.model.groups.contains_key(&group) {
+        let reason = format!("there is no group {group}");
+        return Err(Refusal(code::GROUP_NOT_FOUND, reason));
+    }
+    if is_unmonitored(turn, group) {
+        return Err(unmonitored_refusal(turn.model, group));
+    }
+    let row = turn.middle().objects.groups.get(&group);
+    row.map(|row| row.owner)
+        .filter(|owner| members(turn).contains(*owner))
+        .ok_or_else(|| {
+            let group = turn.model.group_name(group);
+            let reason = format!("group {group} has no owner at the moment; try again");
+            Refusal(code::GROUP_NOT_AVAILABLE, reason)
+        })
+}
+
+pub(crate) fn live_member(turn: &Turn<'_, '_>, node: NodeId) -> Result<NodeId, Refusal> {
+    let settings = &turn.middle().settings;
+    if !settings.nodes.contains_key(&node) {
+        let reason = format!("there is no node {node}");
+        return Err(Refusal(code::NODE_NOT_FOUND, reason));
+    }
+    if !members(turn).contains(node) {
+        return Err(isolated::absent(turn, node));
+    }
+    Ok(node)
+}
+
+/// Queues the changes of a command for the cluster, or refuses it if the queue is full.
+pub(super) fn submit(turn: &mut Turn<'_, '_>, origin: Origin, changes: Vec<Change>, then: Then) {
+    if turn.report.is_full() {
+        let reason = "too many changes wait for the cluster".to_owned();
+        return refuse(turn, origin, Refusal(code::BUSY, reason));
+    }
+    turn.report.push(changes, then);
+}
+
+/// What a command changes, if this node is the one that it is for.
+pub(crate) fn validate(
+    turn: &mut Turn<'_, '_>,
+    supervisor: &Supervisor,
+    command: &AdminCommand,
+) -> Result<Vec<Change>, Refusal> {
+    let node = handler(turn, &supervisor.groups, command)?;
+    if node != turn.me() {
+        return Err(moved_on(turn, node));
+    }
+    changes_for(turn, supervisor, command)
+}
+
+pub(super) fn moved_on(turn: &Turn<'_, '_>, node: NodeId) -> Refusal {
+    let name = turn.middle().settings.node_name(node);
+    let reason = format!("the owner is {name} now; try again");
+    Refusal(code::NOT_GROUP_OWNER, reason)
+}
+
+pub(crate) fn refuse(turn: &mut Turn<'_, '_>, origin: Origin, refusal: Refusal) {
+    answer(turn, origin, refusal.into());
+}
+
+/// The cluster did not agree in time.
+pub(crate) fn answer_no_quorum(turn: &mut Turn<'_, '_>, origin: Origin, definite: bool) {
+    let Refusal(code, reason) = no_quorum();
+    let reply = AdminReply::Refused {
+        code,
+        reason,
+        definite,
+    };
+    answer(turn, origin, reply);
+}
+
+pub(crate) fn answer_done(turn: &mut Turn<'_, '_>, origin: Origin) {
+    answer(turn, origin, AdminReply::Done);
 }
 
 fn no_quorum() -> Refusal {

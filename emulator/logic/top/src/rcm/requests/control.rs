@@ -11,9 +11,14 @@ use base::{CallId, NodeId, ResourceId};
 use super::commands::{Origin, Refusal};
 use crate::api::{AdminCommand, AdminReply, code};
 use crate::dll::{class, text};
+use crate::rcm::groups::Groups;
+use crate::rcm::model::Model;
+use crate::rcm::requests::commands::refuse;
+use crate::rcm::requests::dlls::dll_has_set;
+use crate::rcm::resources::Resources;
 use crate::rcm::resources::resource::{Place, Timer};
 use crate::rcm::turn::Turn;
-use crate::rcm::{EntryPoint, EntryResult, Rcm};
+use crate::rcm::{EntryPoint, EntryResult};
 use crate::restype::{ResourceKind, Runner};
 
 /// Longest input and output of a control code, in bytes.
@@ -54,14 +59,14 @@ impl Control {
     }
 }
 
-impl Rcm {
+impl Resources {
     /// Validates a control code before it is taken on.
     pub(crate) fn validate_control(&self, id: ResourceId, input: &[u8]) -> Result<(), Refusal> {
         if input.len() > CONTROL_BYTES_MAX {
             let reason = format!("a control code takes at most {CONTROL_BYTES_MAX} bytes");
             return Err(Refusal(code::INVALID_PARAMETER, reason));
         }
-        match self.resources.get(&id) {
+        match self.records.get(&id) {
             Some(record) if record.control.is_some() => {
                 let reason = format!("another control code of resource {id} is under way");
                 Err(Refusal(code::BUSY, reason))
@@ -74,6 +79,7 @@ impl Rcm {
     pub(crate) fn control(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         origin: Origin,
         id: ResourceId,
         code: u32,
@@ -87,18 +93,18 @@ impl Rcm {
             called: false,
             command: None,
         };
-        match self.resources.get_mut(&id) {
+        match self.records.get_mut(&id) {
             Some(record) if open => {
                 record.control = Some(control);
-                self.pump(turn, id);
+                self.pump(turn, groups, id);
             }
             // Nothing of it runs here: the cluster service answers what it can.
-            _ => self.answer_by_default(turn, id, &control),
+            _ => answer_by_default(turn, id, &control),
         }
     }
 
     pub(super) fn is_instance_open(&self, id: ResourceId) -> bool {
-        let place = self.resources.get(&id).map(|record| record.place);
+        let place = self.records.get(&id).map(|record| record.place);
         match place {
             Some(Place::Host(host)) => self
                 .hosts
@@ -111,7 +117,7 @@ impl Rcm {
     /// Calls the entry point for a control code that waits.
     pub(crate) fn call_control(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let Some(control) = self
-            .resources
+            .records
             .get_mut(&id)
             .and_then(|record| record.control.as_mut())
             .filter(|control| !control.called)
@@ -132,18 +138,19 @@ impl Rcm {
     pub(crate) fn control_returned(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         id: ResourceId,
         call: CallId,
         output: Vec<u8>,
     ) {
-        let Some(record) = self.resources.get_mut(&id) else {
+        let Some(record) = self.records.get_mut(&id) else {
             return;
         };
         if record.call.is_some_and(|known| known.id == call) {
             record.call = None;
             record.clear(Timer::Call);
-            self.controlled(turn, id, EntryResult::Success, output);
-            self.call_ended(turn, id);
+            self.controlled(turn, groups, id, EntryResult::Success, output);
+            self.call_ended(turn, groups, id);
         }
     }
 
@@ -151,28 +158,29 @@ impl Rcm {
     pub(crate) fn controlled(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         id: ResourceId,
         result: EntryResult,
         mut output: Vec<u8>,
     ) {
-        let record = self.resources.get_mut(&id);
+        let record = self.records.get_mut(&id);
         let Some(control) = record.and_then(|record| record.control.take()) else {
             return;
         };
         if let Some(command) = control.command {
-            return self.dll_has_set(turn, control.origin, *command, result);
+            return dll_has_set(turn, control.origin, *command, result);
         }
         match result {
             EntryResult::Failure { code } if control.is_of_migration() => {
-                self.migration_answered(turn, id, Err(code));
+                self.migration_answered(turn, groups, id, Err(code));
             }
-            _ if control.is_of_migration() => self.migration_answered(turn, id, Ok(())),
+            _ if control.is_of_migration() => self.migration_answered(turn, groups, id, Ok(())),
             EntryResult::Failure {
                 code: code::INVALID_FUNCTION,
-            } => self.answer_by_default(turn, id, &control),
+            } => answer_by_default(turn, id, &control),
             EntryResult::Failure { code } => {
                 let reason = format!("resource {id} refused control code {:#010x}", control.code);
-                self.refuse(turn, control.origin, Refusal(code, reason));
+                refuse(turn, control.origin, Refusal(code, reason));
             }
             EntryResult::Success | EntryResult::Watched | EntryResult::Pending => {
                 output.truncate(CONTROL_BYTES_MAX);
@@ -182,64 +190,71 @@ impl Rcm {
     }
 
     /// The host of a resource is gone, and with it a control code that it worked on.
-    pub(crate) fn control_lost(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let record = self.resources.get_mut(&id);
+    pub(crate) fn control_lost(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        let record = self.records.get_mut(&id);
         if let Some(control) = record.and_then(|record| record.control.take()) {
             let reason = format!("the call to resource {id} timed out or its host ended");
             let refusal = Refusal(code::RESOURCE_CALL_TIMED_OUT, reason);
-            self.refuse(turn, control.origin, refusal);
+            refuse(turn, control.origin, refusal);
             if control.is_of_migration() {
-                self.migration_answered(turn, id, Err(code::RESOURCE_CALL_TIMED_OUT));
+                self.migration_answered(turn, groups, id, Err(code::RESOURCE_CALL_TIMED_OUT));
             }
         }
     }
+}
 
-    fn answer_by_default(&self, turn: &mut Turn<'_, '_>, id: ResourceId, control: &Control) {
-        match self.default_answer(id, control.code) {
-            Some(bytes) => {
-                super::commands::answer(turn, control.origin, AdminReply::Data { bytes });
-            }
-            None => {
-                let reason = format!("nobody handles control code {:#010x}", control.code);
-                self.refuse(
-                    turn,
-                    control.origin,
-                    Refusal(code::INVALID_FUNCTION, reason),
-                );
-            }
-        }
-    }
-
-    fn default_answer(&self, id: ResourceId, code: u32) -> Option<Vec<u8>> {
-        let settings = self.model.resources.get(&id)?;
-        let kind = settings.kind();
-        let of_resource = if code >= OF_TYPES {
-            code - OF_TYPES + 0x0100_0000
-        } else {
-            code
-        };
-        match of_resource {
-            _ if code == GET_ARB_TIMEOUT => Some(dword(ARBITRATION_TIMEOUT_SECONDS)),
-            GET_CHARACTERISTICS => Some(dword(characteristics(kind))),
-            GET_CLASS_INFO => Some([dword(class(kind)), dword(0)].concat()),
-            GET_REQUIRED_DEPENDENCIES => Some(required(kind)),
-            GET_NAME if code < OF_TYPES => Some(text(&settings.name)),
-            GET_RESOURCE_TYPE if code < OF_TYPES => Some(text(settings.type_name())),
-            GET_ID if code < OF_TYPES => Some(text(&id.to_string())),
-            _ => None,
-        }
-    }
-
+impl Groups {
     /// A resource of the type that runs on this node; its host answers for the type.
     pub(crate) fn of_type(&self, turn: &Turn<'_, '_>, label: &str) -> Option<ResourceId> {
         let here: NodeId = turn.me();
-        self.model
+        turn.model
             .resources
             .iter()
             .filter(|(_, settings)| settings.type_name() == label)
             .map(|(id, settings)| (id, self.ownership.owner(settings.group) == Some(here)))
             .max_by_key(|(id, here)| (*here, std::cmp::Reverse(**id)))
             .map(|(id, _)| *id)
+    }
+}
+
+fn answer_by_default(turn: &mut Turn<'_, '_>, id: ResourceId, control: &Control) {
+    match default_answer(turn.model, id, control.code) {
+        Some(bytes) => {
+            super::commands::answer(turn, control.origin, AdminReply::Data { bytes });
+        }
+        None => {
+            let reason = format!("nobody handles control code {:#010x}", control.code);
+            refuse(
+                turn,
+                control.origin,
+                Refusal(code::INVALID_FUNCTION, reason),
+            );
+        }
+    }
+}
+
+fn default_answer(model: &Model, id: ResourceId, code: u32) -> Option<Vec<u8>> {
+    let settings = model.resources.get(&id)?;
+    let kind = settings.kind();
+    let of_resource = if code >= OF_TYPES {
+        code - OF_TYPES + 0x0100_0000
+    } else {
+        code
+    };
+    match of_resource {
+        _ if code == GET_ARB_TIMEOUT => Some(dword(ARBITRATION_TIMEOUT_SECONDS)),
+        GET_CHARACTERISTICS => Some(dword(characteristics(kind))),
+        GET_CLASS_INFO => Some([dword(class(kind)), dword(0)].concat()),
+        GET_REQUIRED_DEPENDENCIES => Some(required(kind)),
+        GET_NAME if code < OF_TYPES => Some(text(&settings.name)),
+        GET_RESOURCE_TYPE if code < OF_TYPES => Some(text(settings.type_name())),
+        GET_ID if code < OF_TYPES => Some(text(&id.to_string())),
+        _ => None,
     }
 }
 

@@ -13,139 +13,135 @@ use middle::database::{Change, Hive, Value};
 use super::commands::Refusal;
 use super::draft::Draft;
 use crate::api::{AVAILABLE_STORAGE, Object, code};
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::model::{GroupSettings, Model, ModelError, ResourceSettings};
 use crate::rcm::owners::owner::members;
+use crate::rcm::requests::commands::group_of;
+use crate::rcm::requests::disks::available_storage_id;
+use crate::rcm::requests::disks::claim_disk;
+use crate::rcm::requests::validate::stays_put;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceParameters, Runner};
 
 /// The value that keeps the last number that was given below a key.
 const LAST_NUMBER: &str = "LastNumber";
 
-impl Rcm {
-    /// A group that is offline, at this node if it may be there.
-    pub(crate) fn validate_new_group(
-        &self,
-        turn: &Turn<'_, '_>,
-        settings: &GroupSettings,
-        resources: &BTreeMap<ResourceId, ResourceSettings>,
-    ) -> Result<Vec<Change>, Refusal> {
-        let names = self.model.groups.values().map(|it| it.name.as_str());
-        refuse_name(&settings.name, "a group", names, NEW)?;
-        let mut draft = Draft::new(turn);
-        let mut created = GroupSettings {
-            resources: Vec::new(),
-            persistent_state: false,
-            ..settings.clone()
-        };
-        let mut numbers = BTreeMap::new();
-        for (asked, resource) in resources {
-            self.claim(turn, &mut draft, &resource.parameters)?;
-            let number = ResourceId(next_number(&mut draft.hive, "Resources")?);
-            numbers.insert(*asked, number);
-            created.resources.push(number);
+/// A group that is offline, at this node if it may be there.
+pub(crate) fn validate_new_group(
+    turn: &Turn<'_, '_>,
+    settings: &GroupSettings,
+    resources: &BTreeMap<ResourceId, ResourceSettings>,
+) -> Result<Vec<Change>, Refusal> {
+    let names = turn.model.groups.values().map(|it| it.name.as_str());
+    refuse_name(&settings.name, "a group", names, NEW)?;
+    let mut draft = Draft::new(turn);
+    let mut created = GroupSettings {
+        resources: Vec::new(),
+        persistent_state: false,
+        ..settings.clone()
+    };
+    let mut numbers = BTreeMap::new();
+    for (asked, resource) in resources {
+        claim(turn, &mut draft, &resource.parameters)?;
+        let number = ResourceId(next_number(&mut draft.hive, "Resources")?);
+        numbers.insert(*asked, number);
+        created.resources.push(number);
+    }
+    let group = draft.create_group(turn, created, first_owner(turn, resources)?)?;
+    for (asked, resource) in resources {
+        let mut resource = resource.clone();
+        (resource.group, resource.persistent_state) = (group, None);
+        for provider in resource.dependencies.0.iter_mut().flatten() {
+            let known = numbers.get(provider).copied();
+            *provider = known.ok_or_else(|| no_provider(&resource.name))?;
         }
-        let group = draft.create_group(turn, created, first_owner(turn, resources)?)?;
-        for (asked, resource) in resources {
-            let mut resource = resource.clone();
-            (resource.group, resource.persistent_state) = (group, None);
-            for provider in resource.dependencies.0.iter_mut().flatten() {
-                let known = numbers.get(provider).copied();
-                *provider = known.ok_or_else(|| no_provider(&resource.name))?;
-            }
-            let number = numbers.get(asked).copied().unwrap_or(*asked);
-            resource.write(&mut draft.hive, number);
+        let number = numbers.get(asked).copied().unwrap_or(*asked);
+        resource.write(&mut draft.hive, number);
+    }
+    draft.finish(turn)
+}
+
+/// A resource that is offline, in a group of this node.
+pub(crate) fn validate_new_resource(
+    turn: &Turn<'_, '_>,
+    groups: &Groups,
+    settings: &ResourceSettings,
+) -> Result<Vec<Change>, Refusal> {
+    stays_put(turn.model, groups, settings.group)?;
+    refuse_taken_name(turn.model, settings.group, &settings.name)?;
+    let mut draft = Draft::new(turn);
+    claim(turn, &mut draft, &settings.parameters)?;
+    draft.create_resource(&ResourceSettings {
+        persistent_state: Some(false),
+        ..settings.clone()
+    })?;
+    draft.finish(turn)
+}
+
+/// The resources of a group have different names.
+pub(super) fn refuse_taken_name(model: &Model, group: GroupId, name: &str) -> Result<(), Refusal> {
+    let names = model.of_group(group).map(|(_, it)| it.name.as_str());
+    refuse_name(name, "a resource of that group", names, NEW)
+}
+
+/// A group or resource gets another name; the case of its own may change.
+pub(crate) fn refuse_rename(model: &Model, object: &Object, name: &str) -> Result<(), Refusal> {
+    match object {
+        Object::Group { group } if Some(*group) == available_storage_id(model) => {
+            let reason = format!("{AVAILABLE_STORAGE} cannot be renamed");
+            Err(Refusal(code::CORE_RESOURCE, reason))
         }
-        draft.finish(self, turn)
-    }
-
-    /// A resource that is offline, in a group of this node.
-    pub(crate) fn validate_new_resource(
-        &self,
-        turn: &Turn<'_, '_>,
-        settings: &ResourceSettings,
-    ) -> Result<Vec<Change>, Refusal> {
-        self.stays_put(settings.group)?;
-        self.refuse_taken_name(settings.group, &settings.name)?;
-        let mut draft = Draft::new(turn);
-        self.claim(turn, &mut draft, &settings.parameters)?;
-        draft.create_resource(&ResourceSettings {
-            persistent_state: Some(false),
-            ..settings.clone()
-        })?;
-        draft.finish(self, turn)
-    }
-
-    /// The resources of a group have different names.
-    pub(super) fn refuse_taken_name(&self, group: GroupId, name: &str) -> Result<(), Refusal> {
-        let names = self.model.of_group(group).map(|(_, it)| it.name.as_str());
-        refuse_name(name, "a resource of that group", names, NEW)
-    }
-
-    /// A group or resource gets another name; the case of its own may change.
-    pub(crate) fn refuse_rename(&self, object: &Object, name: &str) -> Result<(), Refusal> {
-        match object {
-            Object::Group { group } if Some(*group) == self.available_storage_id() => {
-                let reason = format!("{AVAILABLE_STORAGE} cannot be renamed");
-                Err(Refusal(code::CORE_RESOURCE, reason))
-            }
-            Object::Group { group } => {
-                let others = self.model.groups.iter().filter(|(id, _)| *id != group);
-                let names = others.map(|(_, it)| it.name.as_str());
-                refuse_name(name, "a group", names.chain([AVAILABLE_STORAGE]), RENAMED)
-            }
-            Object::Resource { resource } => {
-                let of_group = self.model.of_group(self.group_of(*resource)?);
-                let others = of_group.filter(|(id, _)| id != resource);
-                let names = others.map(|(_, it)| it.name.as_str());
-                refuse_name(name, "a resource of that group", names, RENAMED)
-            }
-            _ => Ok(()),
+        Object::Group { group } => {
+            let others = model.groups.iter().filter(|(id, _)| *id != group);
+            let names = others.map(|(_, it)| it.name.as_str());
+            refuse_name(name, "a group", names.chain([AVAILABLE_STORAGE]), RENAMED)
         }
-    }
-
-    /// What a resource stands for has one user, and a witness is made by a change of the quorum.
-    fn claim(
-        &self,
-        turn: &Turn<'_, '_>,
-        draft: &mut Draft,
-        parameters: &ResourceParameters,
-    ) -> Result<(), Refusal> {
-        if parameters.runner() == Runner::Witness {
-            let reason = "a witness is made by a change of the quorum model".to_owned();
-            return Err(Refusal(code::INVALID_REQUEST, reason));
+        Object::Resource { resource } => {
+            let of_group = model.of_group(group_of(model, *resource)?);
+            let others = of_group.filter(|(id, _)| id != resource);
+            let names = others.map(|(_, it)| it.name.as_str());
+            refuse_name(name, "a resource of that group", names, RENAMED)
         }
-        parameters
-            .disk()
-            .map_or(Ok(()), |disk| self.claim_disk(turn, draft, disk))
+        _ => Ok(()),
     }
+}
 
-    /// The changes that lead to this cluster database, if its groups and resources make sense.
-    pub(crate) fn changes_to(
-        &self,
-        turn: &Turn<'_, '_>,
-        hive: &Hive,
-    ) -> Result<Vec<Change>, Refusal> {
-        let model = Model::read(hive).map_err(|error| {
-            let reason = error.to_string();
-            Refusal(code_of(&error), reason)
-        })?;
-        let changes: Vec<Change> = turn
-            .middle()
-            .hive
-            .changes_to(hive)
-            .map(Change::Hive)
-            .collect();
-        let fits = model.groups.len() <= GROUPS_MAX && model.resources.len() <= RESOURCES_MAX;
-        if !fits || changes.len() >= CHANGES_MAX {
-            let reason = format!(
-                "a cluster has at most {GROUPS_MAX} groups and {RESOURCES_MAX} resources, and one \
+/// What a resource stands for has one user, and a witness is made by a change of the quorum.
+fn claim(
+    turn: &Turn<'_, '_>,
+    draft: &mut Draft,
+    parameters: &ResourceParameters,
+) -> Result<(), Refusal> {
+    if parameters.runner() == Runner::Witness {
+        let reason = "a witness is made by a change of the quorum model".to_owned();
+        return Err(Refusal(code::INVALID_REQUEST, reason));
+    }
+    parameters
+        .disk()
+        .map_or(Ok(()), |disk| claim_disk(turn, draft, disk))
+}
+
+/// The changes that lead to this cluster database, if its groups and resources make sense.
+pub(crate) fn changes_to(turn: &Turn<'_, '_>, hive: &Hive) -> Result<Vec<Change>, Refusal> {
+    let model = Model::read(hive).map_err(|error| {
+        let reason = error.to_string();
+        Refusal(code_of(&error), reason)
+    })?;
+    let changes: Vec<Change> = turn
+        .middle()
+        .hive
+        .changes_to(hive)
+        .map(Change::Hive)
+        .collect();
+    let fits = model.groups.len() <= GROUPS_MAX && model.resources.len() <= RESOURCES_MAX;
+    if !fits || changes.len() >= CHANGES_MAX {
+        let reason = format!(
+            "a cluster has at most {GROUPS_MAX} groups and {RESOURCES_MAX} resources, and one \
                  request makes fewer than {CHANGES_MAX} changes"
-            );
-            return Err(Refusal(code::INVALID_PARAMETER, reason));
-        }
-        Ok(changes)
+        );
+        return Err(Refusal(code::INVALID_PARAMETER, reason));
     }
+    Ok(changes)
 }
 
 /// The next number below `Groups` or `Resources`. None is given twice: what had it before may still

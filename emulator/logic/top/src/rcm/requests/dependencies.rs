@@ -11,98 +11,104 @@ use middle::database::{Change, Value};
 
 use super::commands::Refusal;
 use crate::api::code;
+use crate::rcm::Dependencies;
+use crate::rcm::model::Model;
 use crate::rcm::model::ResourceSettings;
+use crate::rcm::requests::commands::group_of;
+use crate::rcm::requests::create::changes_to;
+use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
-use crate::rcm::{Dependencies, Rcm};
 
 /// The property under which the expression is set and read; our name, as Windows Server has calls
 /// of its own for it.
 pub(crate) const EXPRESSION: &str = "DependencyExpression";
 
-impl Rcm {
-    /// An expression with names as the database keeps it.
-    pub(crate) fn expression_by_ids(&self, of: ResourceId, text: &str) -> Result<Value, Refusal> {
-        let group = self.group_of(of)?;
-        let (mut ids, mut rest) = (String::new(), text);
-        while let Some((before, after)) = rest.split_once('[') {
-            let Some((name, after)) = after.split_once(']') else {
-                let reason = format!("`{text}` has no `]` for each `[`");
-                return Err(Refusal(code::INVALID_PARAMETER, reason));
-            };
-            let mut members = self.model.of_group(group);
-            let named = |(id, it): &(ResourceId, &ResourceSettings)| {
-                it.name.eq_ignore_ascii_case(name.trim()) || id.to_string() == name.trim()
-            };
-            let Some((id, _)) = members.find(named) else {
-                let group = self.model.group_name(group);
-                let reason = format!("group {group} has no resource `{name}`");
-                return Err(Refusal(code::RESOURCE_NOT_FOUND, reason));
-            };
-            ids += &format!("{before}[{id}]");
-            rest = after;
-        }
-        Ok(Value::Text(ids + rest))
-    }
-
-    /// One dependency more, or one less. A provider that stands among alternatives leaves them.
-    pub(crate) fn validate_dependency(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-        provider: ResourceId,
-        adds: bool,
-    ) -> Result<Vec<Change>, Refusal> {
-        let settings = self.model.resources.get(&resource);
-        let mut items = settings.map_or_else(Vec::new, |it| it.dependencies.0.clone());
-        let (name, on) = (
-            self.model.resource_name(resource),
-            self.model.resource_name(provider),
-        );
-        let known = items.iter().flatten().any(|id| *id == provider);
-        match (adds, known) {
-            (true, true) => {
-                let reason = format!("resource {name} depends on {on} already");
-                return Err(Refusal(code::DEPENDENCY_ALREADY_EXISTS, reason));
-            }
-            (false, false) => {
-                let reason = format!("resource {name} does not depend on {on}");
-                return Err(Refusal(code::DEPENDENCY_NOT_FOUND, reason));
-            }
-            (true, false) => items.push(vec![provider]),
-            (false, true) => {
-                for item in &mut items {
-                    item.retain(|id| *id != provider);
-                }
-                items.retain(|item| !item.is_empty());
-            }
-        }
-        let online = |id| self.state_of(id) == ResourceState::Online;
-        if adds && online(resource) && !online(provider) {
-            let reason = format!("resource {name} is online and {on} is not");
-            return Err(Refusal(code::RESOURCE_ONLINE, reason));
-        }
-        let mut hive = (*turn.middle().hive).clone();
-        let expression = Value::Text(Dependencies(items).to_string());
-        hive.set(&ResourceSettings::key(resource), EXPRESSION, expression);
-        self.changes_to(turn, &hive)
-    }
-
-    /// What a resource depends on, by names.
-    pub(crate) fn expression_by_names(&self, of: ResourceId) -> Value {
-        let settings = self.model.resources.get(&of);
-        let items = settings.map_or(&[][..], |it| it.dependencies.0.as_slice());
-        let name = |id: &ResourceId| {
-            let known = self.model.resources.get(id);
-            known.map_or_else(|| format!("[{id}]"), |it| format!("[{}]", it.name))
+/// An expression with names as the database keeps it.
+pub(crate) fn expression_by_ids(
+    model: &Model,
+    of: ResourceId,
+    text: &str,
+) -> Result<Value, Refusal> {
+    let group = group_of(model, of)?;
+    let (mut ids, mut rest) = (String::new(), text);
+    while let Some((before, after)) = rest.split_once('[') {
+        let Some((name, after)) = after.split_once(']') else {
+            let reason = format!("`{text}` has no `]` for each `[`");
+            return Err(Refusal(code::INVALID_PARAMETER, reason));
         };
-        let item = |item: &Vec<ResourceId>| {
-            let names: Vec<String> = item.iter().map(name).collect();
-            match names.as_slice() {
-                [one] => one.clone(),
-                several => format!("({})", several.join(" or ")),
-            }
+        let mut members = model.of_group(group);
+        let named = |(id, it): &(ResourceId, &ResourceSettings)| {
+            it.name.eq_ignore_ascii_case(name.trim()) || id.to_string() == name.trim()
         };
-        let items: Vec<String> = items.iter().map(item).collect();
-        Value::Text(items.join(" and "))
+        let Some((id, _)) = members.find(named) else {
+            let group = model.group_name(group);
+            let reason = format!("group {group} has no resource `{name}`");
+            return Err(Refusal(code::RESOURCE_NOT_FOUND, reason));
+        };
+        ids += &format!("{before}[{id}]");
+        rest = after;
     }
+    Ok(Value::Text(ids + rest))
+}
+
+/// One dependency more, or one less. A provider that stands among alternatives leaves them.
+pub(crate) fn validate_dependency(
+    turn: &Turn<'_, '_>,
+    resources: &Resources,
+    resource: ResourceId,
+    provider: ResourceId,
+    adds: bool,
+) -> Result<Vec<Change>, Refusal> {
+    let settings = turn.model.resources.get(&resource);
+    let mut items = settings.map_or_else(Vec::new, |it| it.dependencies.0.clone());
+    let (name, on) = (
+        turn.model.resource_name(resource),
+        turn.model.resource_name(provider),
+    );
+    let known = items.iter().flatten().any(|id| *id == provider);
+    match (adds, known) {
+        (true, true) => {
+            let reason = format!("resource {name} depends on {on} already");
+            return Err(Refusal(code::DEPENDENCY_ALREADY_EXISTS, reason));
+        }
+        (false, false) => {
+            let reason = format!("resource {name} does not depend on {on}");
+            return Err(Refusal(code::DEPENDENCY_NOT_FOUND, reason));
+        }
+        (true, false) => items.push(vec![provider]),
+        (false, true) => {
+            for item in &mut items {
+                item.retain(|id| *id != provider);
+            }
+            items.retain(|item| !item.is_empty());
+        }
+    }
+    let online = |id| resources.state_of(id) == ResourceState::Online;
+    if adds && online(resource) && !online(provider) {
+        let reason = format!("resource {name} is online and {on} is not");
+        return Err(Refusal(code::RESOURCE_ONLINE, reason));
+    }
+    let mut hive = (*turn.middle().hive).clone();
+    let expression = Value::Text(Dependencies(items).to_string());
+    hive.set(&ResourceSettings::key(resource), EXPRESSION, expression);
+    changes_to(turn, &hive)
+}
+
+/// What a resource depends on, by names.
+pub(crate) fn expression_by_names(model: &Model, of: ResourceId) -> Value {
+    let settings = model.resources.get(&of);
+    let items = settings.map_or(&[][..], |it| it.dependencies.0.as_slice());
+    let name = |id: &ResourceId| {
+        let known = model.resources.get(id);
+        known.map_or_else(|| format!("[{id}]"), |it| format!("[{}]", it.name))
+    };
+    let item = |item: &Vec<ResourceId>| {
+        let names: Vec<String> = item.iter().map(name).collect();
+        match names.as_slice() {
+            [one] => one.clone(),
+            several => format!("({})", several.join(" or ")),
+        }
+    };
+    let items: Vec<String> = items.iter().map(item).collect();
+    Value::Text(items.join(" and "))
 }

@@ -10,9 +10,12 @@ use middle::settings::{Settings, Witness};
 use super::private::private_key;
 use super::versions;
 use crate::api::Object;
-use crate::rcm::Rcm;
 use crate::rcm::model::CORE_GROUP;
+use crate::rcm::model::Model;
 use crate::rcm::model::types::DISPLAY_NAME;
+use crate::rcm::requests::describe::of_network;
+use crate::rcm::resources::Resources;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceKind, ResourceParameters};
 
@@ -26,77 +29,83 @@ const AVAILABLE_STORAGE: u32 = 2;
 const SHARED_VOLUME: u32 = 4;
 const UNKNOWN: u32 = 9_999;
 
-impl Rcm {
-    /// The value of a property that every member works out alike, if it is one.
-    pub(crate) fn derived(
-        &self,
-        turn: &Turn<'_, '_>,
-        object: &Object,
-        name: &str,
-    ) -> Option<Value> {
-        let settings = &turn.middle().settings;
-        Some(match (name, object) {
-            ("QuorumType", Object::Cluster) => Value::Text(quorum_type(settings).to_owned()),
-            ("QuorumTypeValue", Object::Cluster) => Value::Dword(quorum_type_value(settings)),
-            ("GroupType", Object::Group { group }) => Value::Dword(self.group_type(*group)),
-            (DISPLAY_NAME, Object::Type { label }) => {
-                let stored = turn.middle().hive.text(&object.key(), name);
-                let built_in = || ResourceKind::from_label(label)?.descriptor().display_name;
-                Value::Text(stored.or_else(built_in).unwrap_or(label).to_owned())
-            }
-            ("DynamicWeight", Object::Node { node }) => {
-                let known = settings.nodes.get(node)?;
-                Value::Dword(known.dynamic_weight.min(known.weight))
-            }
-            ("MaintenanceMode", Object::Resource { resource }) => {
-                let known = self.resources.get(resource);
-                Value::Dword(known.is_some_and(|it| it.maintenance).into())
-            }
-            ("Network", Object::Resource { resource }) => {
-                return self.of_network(turn, *resource, name);
-            }
-            ("SubnetMask", Object::Resource { resource }) => {
-                let stored = turn.middle().hive.value(&private_key(object), name);
-                let stored = stored.cloned();
-                return stored.or_else(|| self.of_network(turn, *resource, name));
-            }
-            _ => return versions::property(turn, object, name),
-        })
-    }
-
-    fn group_type(&self, group: GroupId) -> u32 {
-        if group == CORE_GROUP {
-            return CORE;
+/// The value of a property that every member works out alike, if it is one.
+pub(crate) fn derived(
+    turn: &Turn<'_, '_>,
+    resources: &Resources,
+    object: &Object,
+    name: &str,
+) -> Option<Value> {
+    let settings = &turn.middle().settings;
+    Some(match (name, object) {
+        ("QuorumType", Object::Cluster) => Value::Text(quorum_type(settings).to_owned()),
+        ("QuorumTypeValue", Object::Cluster) => Value::Dword(quorum_type_value(settings)),
+        ("GroupType", Object::Group { group }) => Value::Dword(group_type(turn.model, *group)),
+        (DISPLAY_NAME, Object::Type { label }) => {
+            let stored = turn.middle().hive.text(&object.key(), name);
+            let built_in = || ResourceKind::from_label(label)?.descriptor().display_name;
+            Value::Text(stored.or_else(built_in).unwrap_or(label).to_owned())
         }
-        let parameters = || self.model.of_group(group).map(|(_, it)| &it.parameters);
-        let name = self.model.groups.get(&group).map(|it| it.name.as_str());
-        let is_spare = name == Some(crate::api::AVAILABLE_STORAGE);
-        let claims = parameters().filter_map(|it| it.kind().descriptor().group_type);
-        let known = claims.min_by_key(|(_, rank)| *rank);
-        let is_shared = |it| matches!(it, &ResourceParameters::PhysicalDisk { shared: true, .. });
-        let disks = parameters().all(|it| it.kind() == ResourceKind::PhysicalDisk);
-        match known {
-            Some((number, _)) => number,
-            None if disks && parameters().any(is_shared) => SHARED_VOLUME,
-            None if is_spare => AVAILABLE_STORAGE,
-            None => UNKNOWN,
+        ("DynamicWeight", Object::Node { node }) => {
+            let known = settings.nodes.get(node)?;
+            Value::Dword(known.dynamic_weight.min(known.weight))
         }
-    }
+        ("MaintenanceMode", Object::Resource { resource }) => {
+            let known = resources.records.get(resource);
+            Value::Dword(known.is_some_and(|it| it.maintenance).into())
+        }
+        ("Network", Object::Resource { resource }) => {
+            return of_network(turn, *resource, name);
+        }
+        ("SubnetMask", Object::Resource { resource }) => {
+            let stored = turn.middle().hive.value(&private_key(object), name);
+            let stored = stored.cloned();
+            return stored.or_else(|| of_network(turn, *resource, name));
+        }
+        _ => return versions::property(turn, object, name),
+    })
+}
 
-    /// StatusInformation of a resource of a group that this node owns.
-    pub(crate) fn resource_status(&self, turn: &Turn<'_, '_>, id: ResourceId) -> u32 {
-        let group = self.resources.get(&id).map(|record| record.group);
-        let group = group.and_then(|group| self.groups.get(&group));
-        let lacking = group.and_then(|group| group.lacking);
-        let lacks = lacking.is_some_and(|it| it.resource == id);
-        let reports = turn
-            .middle()
-            .settings
-            .generation
-            .has(Feature::NetworkHealth);
-        let unplugged = reports && self.interface_is_down(id);
-        (u32::from(lacks) * LACKS_MEMORY) | (u32::from(unplugged) * NETWORK_FAILURE)
+fn group_type(model: &Model, group: GroupId) -> u32 {
+    if group == CORE_GROUP {
+        return CORE;
     }
+    let parameters = || model.of_group(group).map(|(_, it)| &it.parameters);
+    let name = model.groups.get(&group).map(|it| it.name.as_str());
+    let is_spare = name == Some(crate::api::AVAILABLE_STORAGE);
+    let claims = parameters().filter_map(|it| it.kind().descriptor().group_type);
+    let known = claims.min_by_key(|(_, rank)| *rank);
+    let is_shared = |it| matches!(it, &ResourceParameters::PhysicalDisk { shared: true, .. });
+    let disks = parameters().all(|it| it.kind() == ResourceKind::PhysicalDisk);
+    match known {
+        Some((number, _)) => number,
+        None if disks && parameters().any(is_shared) => SHARED_VOLUME,
+        None if is_spare => AVAILABLE_STORAGE,
+        None => UNKNOWN,
+    }
+}
+
+/// StatusInformation of a resource of a group that this node owns.
+pub(crate) fn resource_status(turn: &Turn<'_, '_>, supervisor: &Supervisor, id: ResourceId) -> u32 {
+    let group = supervisor
+        .resources
+        .records
+        .get(&id)
+        .map(|record| record.group);
+    let group = group.and_then(|group| supervisor.groups.records.get(&group));
+    let lacking = group.and_then(|group| group.lacking);
+    let lacks = lacking.is_some_and(|it| it.resource == id);
+    let reports = turn
+        .middle()
+        .settings
+        .generation
+        .has(Feature::NetworkHealth);
+    let unplugged = reports
+        && supervisor
+            .resources
+            .networks
+            .interface_is_down(turn.model, id);
+    (u32::from(lacks) * LACKS_MEMORY) | (u32::from(unplugged) * NETWORK_FAILURE)
 }
 
 fn quorum_type(settings: &Settings) -> &'static str {

@@ -8,98 +8,94 @@ use middle::database::Value;
 
 use crate::api::property::Property;
 use crate::api::{Described, Entry, Object};
-use crate::rcm::Rcm;
+use crate::rcm::requests::private::private_values;
+use crate::rcm::requests::properties::objects;
+use crate::rcm::requests::properties::property_value;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceParameters;
 
 /// The disk's own number, which Windows Server has among the private properties.
 const SIGNATURES: [&str; 2] = ["DiskSignature", "Signature"];
 
-impl Rcm {
-    /// All objects, the cluster first; with `own`, those alone that this node acts for.
-    pub(crate) fn describe(&self, turn: &Turn<'_, '_>, own: bool) -> Vec<Described> {
-        let me = turn.me();
-        let is_own = |entry: &Entry| match entry.object {
-            Object::Node { node } => node == me,
-            Object::Group { .. } | Object::Resource { .. } => entry.owner == Some(me),
-            _ => false,
-        };
-        let mut entries = vec![self.cluster_entry(turn)];
-        entries.extend(self.objects(turn));
-        entries
-            .into_iter()
-            .filter(|entry| !own || is_own(entry))
-            .map(|entry| self.described(turn, entry))
-            .collect()
-    }
+/// All objects, the cluster first; with `own`, those alone that this node acts for.
+pub(crate) fn describe(turn: &Turn<'_, '_>, supervisor: &Supervisor, own: bool) -> Vec<Described> {
+    let me = turn.me();
+    let is_own = |entry: &Entry| match entry.object {
+        Object::Node { node } => node == me,
+        Object::Group { .. } | Object::Resource { .. } => entry.owner == Some(me),
+        _ => false,
+    };
+    let mut entries = vec![cluster_entry(turn)];
+    entries.extend(objects(turn));
+    entries
+        .into_iter()
+        .filter(|entry| !own || is_own(entry))
+        .map(|entry| described(turn, supervisor, entry))
+        .collect()
+}
 
-    fn cluster_entry(&self, turn: &Turn<'_, '_>) -> Entry {
-        let facts = turn.middle();
-        let owner = facts.objects.core_owner();
-        let name = facts.hive.text("", "ClusterName").unwrap_or_default();
-        Entry {
-            object: Object::Cluster,
-            name: name.to_owned(),
-            owner,
-            state: String::new(),
+fn cluster_entry(turn: &Turn<'_, '_>) -> Entry {
+    let facts = turn.middle();
+    let owner = facts.objects.core_owner();
+    let name = facts.hive.text("", "ClusterName").unwrap_or_default();
+    Entry {
+        object: Object::Cluster,
+        name: name.to_owned(),
+        owner,
+        state: String::new(),
+    }
+}
+
+fn described(turn: &Turn<'_, '_>, supervisor: &Supervisor, entry: Entry) -> Described {
+    let object = &entry.object;
+    let generation = turn.middle().settings.generation;
+    let known = |property: &Property| {
+        let value = property_value(turn, supervisor, object, property.name).ok()?;
+        Some((property.name.to_owned(), value))
+    };
+    let all = object.properties(generation).filter_map(known);
+    let is_private = |(name, _): &(String, Value)| SIGNATURES.contains(&name.as_str());
+    let (signature, common): (Vec<_>, Vec<_>) = all.partition(is_private);
+    let mut private = private_values(turn, &supervisor.resources, object);
+    private.extend(signature);
+    Described {
+        owners: owners(turn, object),
+        entry,
+        common,
+        private,
+    }
+}
+
+fn owners(turn: &Turn<'_, '_>, object: &Object) -> Vec<NodeId> {
+    let all = || turn.middle().settings.nodes.keys().copied();
+    match object {
+        Object::Group { group } => {
+            let group = turn.model.groups.get(group);
+            group.map_or(Vec::new(), |it| it.preferred_owners.clone())
         }
-    }
-
-    fn described(&self, turn: &Turn<'_, '_>, entry: Entry) -> Described {
-        let object = &entry.object;
-        let generation = turn.middle().settings.generation;
-        let known = |property: &Property| {
-            let value = self.property(turn, object, property.name).ok()?;
-            Some((property.name.to_owned(), value))
-        };
-        let all = object.properties(generation).filter_map(known);
-        let is_private = |(name, _): &(String, Value)| SIGNATURES.contains(&name.as_str());
-        let (signature, common): (Vec<_>, Vec<_>) = all.partition(is_private);
-        let mut private = self.private_values(turn, object);
-        private.extend(signature);
-        Described {
-            owners: self.owners(turn, object),
-            entry,
-            common,
-            private,
+        Object::Resource { resource } => {
+            let resource = turn.model.resources.get(resource);
+            let possible = resource.and_then(|it| it.possible_owners);
+            possible.map_or_else(|| all().collect(), |it| it.iter().collect())
         }
+        _ => Vec::new(),
     }
+}
 
-    fn owners(&self, turn: &Turn<'_, '_>, object: &Object) -> Vec<NodeId> {
-        let all = || turn.middle().settings.nodes.keys().copied();
-        match object {
-            Object::Group { group } => {
-                let group = self.model.groups.get(group);
-                group.map_or(Vec::new(), |it| it.preferred_owners.clone())
-            }
-            Object::Resource { resource } => {
-                let resource = self.model.resources.get(resource);
-                let possible = resource.and_then(|it| it.possible_owners);
-                possible.map_or_else(|| all().collect(), |it| it.iter().collect())
-            }
-            _ => Vec::new(),
-        }
-    }
-
-    /// What of an address resource is worked out from the network that it is on.
-    pub(crate) fn of_network(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-        name: &str,
-    ) -> Option<Value> {
-        let settings = self.model.resources.get(&resource)?;
-        let (ResourceParameters::IpAddress { network, .. }
-        | ResourceParameters::Ipv6Address { network, .. }) = &settings.parameters
-        else {
-            return None;
-        };
-        let network = turn.middle().settings.networks.get(network)?;
-        Some(Value::Text(match name {
-            "Network" => network.name.clone(),
-            _ => mask(&network.subnet)?,
-        }))
-    }
+/// What of an address resource is worked out from the network that it is on.
+pub(crate) fn of_network(turn: &Turn<'_, '_>, resource: ResourceId, name: &str) -> Option<Value> {
+    let settings = turn.model.resources.get(&resource)?;
+    let (ResourceParameters::IpAddress { network, .. }
+    | ResourceParameters::Ipv6Address { network, .. }) = &settings.parameters
+    else {
+        return None;
+    };
+    let network = turn.middle().settings.networks.get(network)?;
+    Some(Value::Text(match name {
+        "Network" => network.name.clone(),
+        _ => mask(&network.subnet)?,
+    }))
 }
 
 /// The mask of a subnet in prefix notation.

@@ -13,239 +13,243 @@ use super::draft::{Draft, free_name};
 use super::private::private_key;
 use super::require;
 use crate::api::{AVAILABLE_STORAGE, Object, code};
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
+use crate::rcm::model::Model;
 use crate::rcm::model::{CORE_GROUP, GroupSettings, ResourceSettings};
 use crate::rcm::owners::owner::members;
+use crate::rcm::requests::commands::group_of;
+use crate::rcm::requests::commands::owner_of;
+use crate::rcm::requests::delete::change_group;
+use crate::rcm::requests::delete::connected;
+use crate::rcm::requests::delete::validate_other_group;
+use crate::rcm::requests::validate::refuse_absent;
+use crate::rcm::requests::validate::stays_put;
 use crate::rcm::storage::volumes::{MAINTENANCE, REDIRECTED};
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceParameters;
 
 const SHARED: &str = "IsClusterSharedVolume";
 
-impl Rcm {
-    /// A new disk resource in Available Storage, which comes online.
-    pub(crate) fn add_disk(
-        &self,
-        turn: &Turn<'_, '_>,
-        disk: DiskId,
-    ) -> Result<Vec<Change>, Refusal> {
-        if let Some(user) = self.user_of(disk) {
-            return Err(self.in_use(user));
+/// A new disk resource in Available Storage, which comes online.
+pub(crate) fn add_disk(turn: &Turn<'_, '_>, disk: DiskId) -> Result<Vec<Change>, Refusal> {
+    if let Some(user) = user_of(turn.model, disk) {
+        return Err(in_use(turn.model, user));
+    }
+    let mut draft = Draft::new(turn);
+    let group = available_storage(turn, &mut draft, core_group_owner(turn))?;
+    let mut settings = new_disk(turn, disk, group);
+    settings.name = draft.free_resource_name(group, &settings.name);
+    settings.persistent_state = Some(true);
+    draft.create_resource(&settings)?;
+    draft.finish(turn)
+}
+
+/// Available Storage is created on a node. Until then it is shown with the core group.
+pub(crate) fn place_available_storage(
+    turn: &Turn<'_, '_>,
+    to: Option<NodeId>,
+) -> Result<Vec<Change>, Refusal> {
+    if available_storage_id(turn.model).is_some() {
+        let reason = format!("{AVAILABLE_STORAGE} has just been created; try again");
+        return Err(Refusal(code::GROUP_NOT_AVAILABLE, reason));
+    }
+    let up = members(turn).difference(turn.middle().objects.paused);
+    let others = up.without(core_group_owner(turn));
+    let nobody = || Refusal(code::NODE_CANNOT_HOST, "no other node is up".to_owned());
+    let owner = to.or(others.first()).ok_or_else(nobody)?;
+    refuse_absent(turn, owner)?;
+    let mut draft = Draft::new(turn);
+    available_storage(turn, &mut draft, owner)?;
+    draft.finish(turn)
+}
+
+/// A resource goes to Available Storage, which is created on this node if need be.
+pub(crate) fn move_to_available_storage(
+    turn: &Turn<'_, '_>,
+    supervisor: &Supervisor,
+    resource: ResourceId,
+) -> Result<Vec<Change>, Refusal> {
+    if let Some(group) = available_storage_id(turn.model) {
+        return validate_other_group(turn, supervisor, resource, group);
+    }
+    let mut draft = Draft::new(turn);
+    let group = available_storage(turn, &mut draft, turn.me())?;
+    change_group(turn, supervisor, &mut draft, resource, group)?;
+    draft.finish(turn)
+}
+
+/// A disk of Available Storage becomes a shared volume in a group of its own, on this node.
+pub(crate) fn add_shared_volume(
+    turn: &Turn<'_, '_>,
+    groups: &Groups,
+    resource: ResourceId,
+) -> Result<Vec<Change>, Refusal> {
+    require(turn, Feature::SharedVolumes, "Cluster Shared Volumes")?;
+    let disk = lone_disk(turn.model, groups, resource)?;
+    if Some(disk.group) != available_storage_id(turn.model) {
+        let name = turn.model.resource_name(resource);
+        let reason = format!("{name} is not in {AVAILABLE_STORAGE}; move it there first");
+        return Err(Refusal(code::INVALID_REQUEST, reason));
+    }
+    let names = turn.model.groups.values().map(|it| it.name.as_str());
+    let settings = GroupSettings::new(free_name(&disk.name, names), turn.defaults);
+    let mut draft = Draft::new(turn);
+    let group = draft.create_group(turn, settings, turn.me())?;
+    draft.reassign_disk(resource, group, true);
+    let key = private_key(&Object::Resource { resource });
+    draft.hive.set(&key, SHARED, Value::Dword(1));
+    draft.finish(turn)
+}
+
+/// A shared volume returns to Available Storage; its group goes if nothing else is in it.
+pub(crate) fn remove_shared_volume(
+    turn: &Turn<'_, '_>,
+    groups: &Groups,
+    resource: ResourceId,
+) -> Result<Vec<Change>, Refusal> {
+    let disk = lone_disk(turn.model, groups, resource)?;
+    if disk.parameters.shared_disk().is_none() {
+        let name = turn.model.resource_name(resource);
+        let reason = format!("{name} is not a Cluster Shared Volume");
+        return Err(Refusal(code::INVALID_REQUEST, reason));
+    }
+    let mut draft = Draft::new(turn);
+    let storage = available_storage(turn, &mut draft, turn.me())?;
+    return_disk(turn.model, &mut draft, resource, storage, true);
+    let stays = [CORE_GROUP, storage].contains(&disk.group);
+    if !stays && turn.model.of_group(disk.group).count() == 1 {
+        draft.delete_group(turn, disk.group);
+    }
+    draft.finish(turn)
+}
+
+/// Resources lose their use: disks return to Available Storage where the release has that, and
+/// everything else is deleted.
+pub(super) fn retire(
+    turn: &Turn<'_, '_>,
+    draft: &mut Draft,
+    resources: &[ResourceId],
+) -> Result<(), Refusal> {
+    let release = turn.middle().settings.generation;
+    let returns = |id: &ResourceId| {
+        release.has(Feature::AvailableStorage) && disk_of(turn.model, *id).is_some()
+    };
+    let (disks, others): (Vec<_>, Vec<_>) = resources.iter().copied().partition(returns);
+    others.into_iter().for_each(|id| draft.delete_resource(id));
+    if !disks.is_empty() {
+        let storage = available_storage(turn, draft, turn.me())?;
+        for disk in disks {
+            return_disk(turn.model, draft, disk, storage, false);
         }
-        let mut draft = Draft::new(turn);
-        let group = self.available_storage(turn, &mut draft, self.core_group_owner(turn))?;
-        let mut settings = self.new_disk(disk, group);
-        settings.name = draft.free_resource_name(group, &settings.name);
-        settings.persistent_state = Some(true);
-        draft.create_resource(&settings)?;
-        draft.finish(self, turn)
     }
+    Ok(())
+}
 
-    /// Available Storage is created on a node. Until then it is shown with the core group.
-    pub(crate) fn place_available_storage(
-        &self,
-        turn: &Turn<'_, '_>,
-        to: Option<NodeId>,
-    ) -> Result<Vec<Change>, Refusal> {
-        if self.available_storage_id().is_some() {
-            let reason = format!("{AVAILABLE_STORAGE} has just been created; try again");
-            return Err(Refusal(code::GROUP_NOT_AVAILABLE, reason));
-        }
-        let up = members(turn).difference(turn.middle().objects.paused);
-        let others = up.without(self.core_group_owner(turn));
-        let nobody = || Refusal(code::NODE_CANNOT_HOST, "no other node is up".to_owned());
-        let owner = to.or(others.first()).ok_or_else(nobody)?;
-        self.refuse_absent(turn, owner)?;
-        let mut draft = Draft::new(turn);
-        self.available_storage(turn, &mut draft, owner)?;
-        draft.finish(self, turn)
+fn return_disk(model: &Model, draft: &mut Draft, resource: ResourceId, to: GroupId, online: bool) {
+    if group_of(model, resource).ok() != Some(to) {
+        draft.reassign_disk(resource, to, online);
     }
+    draft
+        .hive
+        .unset(&private_key(&Object::Resource { resource }), SHARED);
+    draft
+        .hive
+        .unset(&ResourceSettings::key(resource), REDIRECTED);
+    draft
+        .hive
+        .unset(&ResourceSettings::key(resource), MAINTENANCE);
+}
 
-    /// A resource goes to Available Storage, which is created on this node if need be.
-    pub(crate) fn move_to_available_storage(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-    ) -> Result<Vec<Change>, Refusal> {
-        if let Some(group) = self.available_storage_id() {
-            return self.validate_other_group(turn, resource, group);
-        }
-        let mut draft = Draft::new(turn);
-        let group = self.available_storage(turn, &mut draft, turn.me())?;
-        self.change_group(turn, &mut draft, resource, group)?;
-        draft.finish(self, turn)
+/// A new resource takes its disk over from one that is offline in Available Storage.
+pub(super) fn claim_disk(
+    turn: &Turn<'_, '_>,
+    draft: &mut Draft,
+    disk: DiskId,
+) -> Result<(), Refusal> {
+    let Some(user) = user_of(turn.model, disk) else {
+        return Ok(());
+    };
+    let row = turn.middle().objects.resources.get(&user);
+    let runs = row.is_some_and(|it| it.state == ResourceState::Online);
+    if runs || turn.model.is_kept_online(user) || !is_available(turn.model, user) {
+        return Err(in_use(turn.model, user));
     }
+    draft.delete_resource(user);
+    Ok(())
+}
 
-    /// A disk of Available Storage becomes a shared volume in a group of its own, on this node.
-    pub(crate) fn add_shared_volume(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-    ) -> Result<Vec<Change>, Refusal> {
-        require(turn, Feature::SharedVolumes, "Cluster Shared Volumes")?;
-        let disk = self.lone_disk(resource)?;
-        if Some(disk.group) != self.available_storage_id() {
-            let name = self.model.resource_name(resource);
-            let reason = format!("{name} is not in {AVAILABLE_STORAGE}; move it there first");
-            return Err(Refusal(code::INVALID_REQUEST, reason));
-        }
-        let names = self.model.groups.values().map(|it| it.name.as_str());
-        let settings = GroupSettings::new(free_name(&disk.name, names), &self.defaults);
-        let mut draft = Draft::new(turn);
-        let group = draft.create_group(turn, settings, turn.me())?;
-        draft.reassign_disk(resource, group, true);
-        let key = private_key(&Object::Resource { resource });
-        draft.hive.set(&key, SHARED, Value::Dword(1));
-        draft.finish(self, turn)
-    }
+/// The resource of a disk that nobody has named.
+pub(super) fn new_disk(turn: &Turn<'_, '_>, disk: DiskId, group: GroupId) -> ResourceSettings {
+    let name = format!("Cluster Disk {}", u32::from(disk.0) + 1);
+    let shared = false;
+    let parameters = ResourceParameters::PhysicalDisk { disk, shared };
+    ResourceSettings::new(name, group, parameters, turn.defaults)
+}
 
-    /// A shared volume returns to Available Storage; its group goes if nothing else is in it.
-    pub(crate) fn remove_shared_volume(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-    ) -> Result<Vec<Change>, Refusal> {
-        let disk = self.lone_disk(resource)?;
-        if disk.parameters.shared_disk().is_none() {
-            let name = self.model.resource_name(resource);
-            let reason = format!("{name} is not a Cluster Shared Volume");
-            return Err(Refusal(code::INVALID_REQUEST, reason));
-        }
-        let mut draft = Draft::new(turn);
-        let storage = self.available_storage(turn, &mut draft, turn.me())?;
-        self.return_disk(&mut draft, resource, storage, true);
-        let stays = [CORE_GROUP, storage].contains(&disk.group);
-        if !stays && self.model.of_group(disk.group).count() == 1 {
-            draft.delete_group(self, disk.group);
-        }
-        draft.finish(self, turn)
-    }
+/// The resource that stands for a disk.
+pub(super) fn user_of(model: &Model, disk: DiskId) -> Option<ResourceId> {
+    let mut resources = model.resources.keys().copied();
+    resources.find(|id| disk_of(model, *id) == Some(disk))
+}
 
-    /// Resources lose their use: disks return to Available Storage where the release has that, and
-    /// everything else is deleted.
-    pub(super) fn retire(
-        &self,
-        turn: &Turn<'_, '_>,
-        draft: &mut Draft,
-        resources: &[ResourceId],
-    ) -> Result<(), Refusal> {
-        let release = turn.middle().settings.generation;
-        let returns =
-            |id: &ResourceId| release.has(Feature::AvailableStorage) && self.disk_of(*id).is_some();
-        let (disks, others): (Vec<_>, Vec<_>) = resources.iter().copied().partition(returns);
-        others.into_iter().for_each(|id| draft.delete_resource(id));
-        if !disks.is_empty() {
-            let storage = self.available_storage(turn, draft, turn.me())?;
-            for disk in disks {
-                self.return_disk(draft, disk, storage, false);
-            }
-        }
-        Ok(())
-    }
+/// Whether a resource is a plain disk in Available Storage that nothing depends on.
+pub(super) fn is_available(model: &Model, id: ResourceId) -> bool {
+    model.resources.get(&id).is_some_and(|it| {
+        let is_plain = it.parameters.shared_disk().is_none();
+        let is_alone = connected(model, it.group, id).len() == 1;
+        Some(it.group) == available_storage_id(model) && is_plain && is_alone
+    })
+}
 
-    fn return_disk(&self, draft: &mut Draft, resource: ResourceId, to: GroupId, online: bool) {
-        if self.group_of(resource).ok() != Some(to) {
-            draft.reassign_disk(resource, to, online);
-        }
-        draft
-            .hive
-            .unset(&private_key(&Object::Resource { resource }), SHARED);
-        draft
-            .hive
-            .unset(&ResourceSettings::key(resource), REDIRECTED);
-        draft
-            .hive
-            .unset(&ResourceSettings::key(resource), MAINTENANCE);
-    }
+pub(super) fn in_use(model: &Model, user: ResourceId) -> Refusal {
+    let name = model.resource_name(user);
+    let reason = format!("resource {name} uses that disk");
+    Refusal(code::INVALID_REQUEST, reason)
+}
 
-    /// A new resource takes its disk over from one that is offline in Available Storage.
-    pub(super) fn claim_disk(
-        &self,
-        turn: &Turn<'_, '_>,
-        draft: &mut Draft,
-        disk: DiskId,
-    ) -> Result<(), Refusal> {
-        let Some(user) = self.user_of(disk) else {
-            return Ok(());
-        };
-        let row = turn.middle().objects.resources.get(&user);
-        let runs = row.is_some_and(|it| it.state == ResourceState::Online);
-        if runs || self.model.is_kept_online(user) || !self.is_available(user) {
-            return Err(self.in_use(user));
-        }
-        draft.delete_resource(user);
-        Ok(())
-    }
+pub(super) fn available_storage_id(model: &Model) -> Option<GroupId> {
+    let mut groups = model.groups.iter();
+    let found = groups.find(|(_, it)| it.name.eq_ignore_ascii_case(AVAILABLE_STORAGE));
+    found.map(|(id, _)| *id)
+}
 
-    /// The resource of a disk that nobody has named.
-    pub(super) fn new_disk(&self, disk: DiskId, group: GroupId) -> ResourceSettings {
-        let name = format!("Cluster Disk {}", u32::from(disk.0) + 1);
-        let shared = false;
-        let parameters = ResourceParameters::PhysicalDisk { disk, shared };
-        ResourceSettings::new(name, group, parameters, &self.defaults)
-    }
+/// Available Storage, created on `owner` if it does not exist.
+fn available_storage(
+    turn: &Turn<'_, '_>,
+    draft: &mut Draft,
+    owner: NodeId,
+) -> Result<GroupId, Refusal> {
+    require(turn, Feature::AvailableStorage, AVAILABLE_STORAGE)?;
+    let settings = GroupSettings::new(AVAILABLE_STORAGE, turn.defaults);
+    let known = available_storage_id(turn.model);
+    known.map_or_else(|| draft.create_group(turn, settings, owner), Ok)
+}
 
-    /// The resource that stands for a disk.
-    pub(super) fn user_of(&self, disk: DiskId) -> Option<ResourceId> {
-        let mut resources = self.model.resources.keys().copied();
-        resources.find(|id| self.disk_of(*id) == Some(disk))
-    }
+fn core_group_owner(turn: &Turn<'_, '_>) -> NodeId {
+    owner_of(turn, CORE_GROUP).unwrap_or(turn.me())
+}
 
-    /// Whether a resource is a plain disk in Available Storage that nothing depends on.
-    pub(super) fn is_available(&self, id: ResourceId) -> bool {
-        self.model.resources.get(&id).is_some_and(|it| {
-            let is_plain = it.parameters.shared_disk().is_none();
-            let is_alone = self.connected(it.group, id).len() == 1;
-            Some(it.group) == self.available_storage_id() && is_plain && is_alone
-        })
-    }
+fn disk_of(model: &Model, id: ResourceId) -> Option<DiskId> {
+    model.resources.get(&id)?.parameters.disk()
+}
 
-    pub(super) fn in_use(&self, user: ResourceId) -> Refusal {
-        let name = self.model.resource_name(user);
-        let reason = format!("resource {name} uses that disk");
-        Refusal(code::INVALID_REQUEST, reason)
+/// A disk without dependents or providers, in a group that is not moving.
+fn lone_disk<'m>(
+    model: &'m Model,
+    groups: &Groups,
+    id: ResourceId,
+) -> Result<&'m ResourceSettings, Refusal> {
+    let (group, name) = (group_of(model, id)?, model.resource_name(id));
+    stays_put(model, groups, group)?;
+    let settings = model.resources.get(&id);
+    let Some(settings) = settings.filter(|_| disk_of(model, id).is_some()) else {
+        let reason = format!("{name} is not a disk");
+        return Err(Refusal(code::INVALID_REQUEST, reason));
+    };
+    if connected(model, group, id).len() > 1 {
+        let reason = format!("{name} is part of a dependency; remove that first");
+        return Err(Refusal(code::DEPENDENT_RESOURCE_EXISTS, reason));
     }
-
-    pub(super) fn available_storage_id(&self) -> Option<GroupId> {
-        let mut groups = self.model.groups.iter();
-        let found = groups.find(|(_, it)| it.name.eq_ignore_ascii_case(AVAILABLE_STORAGE));
-        found.map(|(id, _)| *id)
-    }
-
-    /// Available Storage, created on `owner` if it does not exist.
-    fn available_storage(
-        &self,
-        turn: &Turn<'_, '_>,
-        draft: &mut Draft,
-        owner: NodeId,
-    ) -> Result<GroupId, Refusal> {
-        require(turn, Feature::AvailableStorage, AVAILABLE_STORAGE)?;
-        let settings = GroupSettings::new(AVAILABLE_STORAGE, &self.defaults);
-        let known = self.available_storage_id();
-        known.map_or_else(|| draft.create_group(turn, settings, owner), Ok)
-    }
-
-    fn core_group_owner(&self, turn: &Turn<'_, '_>) -> NodeId {
-        self.owner_of(turn, CORE_GROUP).unwrap_or(turn.me())
-    }
-
-    fn disk_of(&self, id: ResourceId) -> Option<DiskId> {
-        self.model.resources.get(&id)?.parameters.disk()
-    }
-
-    /// A disk without dependents or providers, in a group that is not moving.
-    fn lone_disk(&self, id: ResourceId) -> Result<&ResourceSettings, Refusal> {
-        let (group, name) = (self.group_of(id)?, self.model.resource_name(id));
-        self.stays_put(group)?;
-        let settings = self.model.resources.get(&id);
-        let Some(settings) = settings.filter(|_| self.disk_of(id).is_some()) else {
-            let reason = format!("{name} is not a disk");
-            return Err(Refusal(code::INVALID_REQUEST, reason));
-        };
-        if self.connected(group, id).len() > 1 {
-            let reason = format!("{name} is part of a dependency; remove that first");
-            return Err(Refusal(code::DEPENDENT_RESOURCE_EXISTS, reason));
-        }
-        Ok(settings)
-    }
+    Ok(settings)
 }

@@ -9,9 +9,15 @@ use super::commands::{Origin, Refusal};
 use super::control::Control;
 use crate::api::{AdminCommand, Object, code};
 use crate::dll::{self, Cluster, Reply, Request};
+use crate::rcm::groups::Groups;
+use crate::rcm::model::Model;
 use crate::rcm::report::Then;
+use crate::rcm::requests::commands::answer_done;
+use crate::rcm::requests::commands::refuse;
+use crate::rcm::requests::commands::submit;
+use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
-use crate::rcm::{EntryResult, HostCommand, Output, Rcm};
+use crate::rcm::{EntryResult, HostCommand, Output};
 
 /// CLUSCTL_RESOURCE_SET_PRIVATE_PROPERTIES
 const SET_PRIVATE_PROPERTIES: u32 = 0x0140_0086;
@@ -33,40 +39,12 @@ impl Caller {
     }
 }
 
-impl Rcm {
-    pub(crate) fn dll_request(
-        &mut self,
-        turn: &mut Turn<'_, '_>,
-        caller: Caller,
-        resource: ResourceId,
-        request: &Request,
-    ) {
-        let cluster = Cluster {
-            name: &turn.middle().settings.cluster_name,
-            hive: &turn.middle().hive,
-            model: &self.model,
-            resource,
-        };
-        match cluster.serve(request) {
-            (reply, changes) if changes.is_empty() => caller.reply(turn, reply),
-            _ if !self.open => caller.reply(turn, Reply::error(code::NO_QUORUM)),
-            _ if self.report.is_full() => caller.reply(turn, Reply::error(code::BUSY)),
-            (reply, changes) => {
-                let changes = changes.into_iter().map(Change::Hive).collect();
-                self.report.push(changes, Then::Reply { caller, reply });
-            }
-        }
-    }
-
-    pub(super) fn is_dll(&self, id: ResourceId) -> bool {
-        let settings = self.model.resources.get(&id);
-        settings.is_some_and(|it| it.parameters.dll().is_some())
-    }
-
+impl Resources {
     /// Hands a private property to the DLL of its resource, if that is open here; whether it did.
     pub(super) fn offer_to_dll(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         origin: Origin,
         command: &AdminCommand,
     ) -> bool {
@@ -79,13 +57,13 @@ impl Rcm {
         else {
             return false;
         };
-        if !self.is_dll(*resource) || !self.is_instance_open(*resource) {
+        if !is_dll(turn.model, *resource) || !self.is_instance_open(*resource) {
             return false;
         }
         let input = dll::property_list(name, value);
         if let Err(refusal) = self.validate_control(*resource, &input) {
-            self.refuse(turn, origin, refusal);
-        } else if let Some(record) = self.resources.get_mut(resource) {
+            refuse(turn, origin, refusal);
+        } else if let Some(record) = self.records.get_mut(resource) {
             record.control = Some(Control {
                 origin,
                 code: SET_PRIVATE_PROPERTIES,
@@ -93,28 +71,56 @@ impl Rcm {
                 called: false,
                 command: Some(Box::new(command.clone())),
             });
-            self.pump(turn, *resource);
+            self.pump(turn, groups, *resource);
         }
         true
     }
+}
 
-    /// The DLL has stored the property, refused it, or left it to the cluster service.
-    pub(super) fn dll_has_set(
-        &mut self,
-        turn: &mut Turn<'_, '_>,
-        origin: Origin,
-        command: AdminCommand,
-        result: EntryResult,
-    ) {
-        match result {
-            EntryResult::Failure {
-                code: code::INVALID_FUNCTION,
-            } => self.begin(turn, origin, command),
-            EntryResult::Failure { code } if code != PROPERTIES_STORED => {
-                let reason = "the resource DLL refused the value; see the cluster log".to_owned();
-                self.refuse(turn, origin, Refusal(code, reason));
-            }
-            _ => self.accept(turn, origin, &command),
+pub(crate) fn dll_request(
+    turn: &mut Turn<'_, '_>,
+    groups: &Groups,
+    caller: Caller,
+    resource: ResourceId,
+    request: &Request,
+) {
+    let cluster = Cluster {
+        name: &turn.middle().settings.cluster_name,
+        hive: &turn.middle().hive,
+        model: turn.model,
+        resource,
+    };
+    match cluster.serve(request) {
+        (reply, changes) if changes.is_empty() => caller.reply(turn, reply),
+        _ if !groups.open => caller.reply(turn, Reply::error(code::NO_QUORUM)),
+        _ if turn.report.is_full() => caller.reply(turn, Reply::error(code::BUSY)),
+        (reply, changes) => {
+            let changes = changes.into_iter().map(Change::Hive).collect();
+            turn.report.push(changes, Then::Reply { caller, reply });
         }
+    }
+}
+
+pub(super) fn is_dll(model: &Model, id: ResourceId) -> bool {
+    let settings = model.resources.get(&id);
+    settings.is_some_and(|it| it.parameters.dll().is_some())
+}
+
+/// The DLL has stored the property, refused it, or left it to the cluster service.
+pub(super) fn dll_has_set(
+    turn: &mut Turn<'_, '_>,
+    origin: Origin,
+    command: AdminCommand,
+    result: EntryResult,
+) {
+    match result {
+        EntryResult::Failure {
+            code: code::INVALID_FUNCTION,
+        } => submit(turn, origin, Vec::new(), Then::Validate { origin, command }),
+        EntryResult::Failure { code } if code != PROPERTIES_STORED => {
+            let reason = "the resource DLL refused the value; see the cluster log".to_owned();
+            refuse(turn, origin, Refusal(code, reason));
+        }
+        _ => answer_done(turn, origin),
     }
 }

@@ -7,7 +7,6 @@ use middle::object::StateChange;
 
 use super::commands::Refusal;
 use super::create::next_number;
-use crate::rcm::Rcm;
 use crate::rcm::model::{GroupSettings, ResourceSettings};
 use crate::rcm::turn::Turn;
 
@@ -28,8 +27,8 @@ impl Draft {
     }
 
     /// The update, if the groups and resources that result are valid.
-    pub(super) fn finish(self, rcm: &Rcm, turn: &Turn<'_, '_>) -> Result<Vec<Change>, Refusal> {
-        let mut changes = rcm.changes_to(turn, &self.hive)?;
+    pub(super) fn finish(self, turn: &Turn<'_, '_>) -> Result<Vec<Change>, Refusal> {
+        let mut changes = super::create::changes_to(turn, &self.hive)?;
         changes.extend(self.states.into_iter().map(Change::State));
         Ok(changes)
     }
@@ -53,11 +52,11 @@ impl Draft {
     }
 
     /// Deletes a group that is empty by now, and its place in the start order of others.
-    pub(super) fn delete_group(&mut self, rcm: &Rcm, group: GroupId) {
+    pub(super) fn delete_group(&mut self, turn: &Turn<'_, '_>, group: GroupId) {
         let key = GroupSettings::key(group);
         self.hive.apply(&HiveChange::DeleteKey { key });
-        for id in rcm.model.groups.keys() {
-            let mut other = GroupSettings::read(&self.hive, *id, &rcm.defaults);
+        for id in turn.model.groups.keys() {
+            let mut other = GroupSettings::read(&self.hive, *id, turn.defaults);
             if other.after.iter().any(|it| it.group == group) {
                 other.after.retain(|it| it.group != group);
                 self.hive.unset(&GroupSettings::key(*id), "StartAfter");

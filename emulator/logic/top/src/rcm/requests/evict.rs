@@ -16,7 +16,7 @@ use middle::settings::{NodeSettings, Settings};
 use super::commands::{Origin, Refusal};
 use crate::api::fault_domains::FaultDomains;
 use crate::api::{AdminCommand, code};
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::owners::drain::drained_from;
 use crate::rcm::owners::owner::members;
 use crate::rcm::report::Then;
@@ -25,92 +25,86 @@ use crate::rcm::turn::Turn;
 /// The value of a node between the two updates of its eviction.
 const EVICTING: &str = "Evicting";
 
-impl Rcm {
-    /// A view has opened: evictions that are half done are completed or rolled back.
-    pub(crate) fn resume_evictions(&mut self, turn: &Turn<'_, '_>) {
-        let nodes = turn.middle().settings.nodes.keys().copied();
-        for node in nodes.filter(|it| is_being_evicted(turn, *it)) {
-            let (me, heir) = (turn.me(), heirs(turn, node).first());
-            if heir == Some(me) {
-                let origin = Origin::Internal;
-                let command = AdminCommand::EvictNode { node };
-                self.report
-                    .push(Vec::new(), Then::Validate { origin, command });
-            } else if heir.is_none() && members(turn).first() == Some(me) {
-                // Quorum gives the vote back, as it does to any node that joins.
-                let (key, name) = (NodeSettings::key(node), EVICTING.to_owned());
-                let unmark = Change::Hive(HiveChange::Unset { key, name });
-                self.report.push(vec![unmark], Then::Nothing);
-            }
+/// A view has opened: evictions that are half done are completed or rolled back.
+pub(crate) fn resume_evictions(turn: &mut Turn<'_, '_>) {
+    let nodes = turn.middle().settings.nodes.keys().copied();
+    for node in Vec::from_iter(nodes.filter(|it| is_being_evicted(turn, *it))) {
+        let (me, heir) = (turn.me(), heirs(turn, node).first());
+        if heir == Some(me) {
+            let origin = Origin::Internal;
+            let command = AdminCommand::EvictNode { node };
+            turn.report
+                .push(Vec::new(), Then::Validate { origin, command });
+        } else if heir.is_none() && members(turn).first() == Some(me) {
+            // Quorum gives the vote back, as it does to any node that joins.
+            let (key, name) = (NodeSettings::key(node), EVICTING.to_owned());
+            let unmark = Change::Hive(HiveChange::Unset { key, name });
+            turn.report.push(vec![unmark], Then::Nothing);
         }
     }
+}
 
-    /// The member that a node is evicted at: any but the node itself, which ends.
-    pub(crate) fn evicting_member(
-        &self,
-        turn: &Turn<'_, '_>,
-        node: NodeId,
-    ) -> Result<NodeId, Refusal> {
-        let others = members(turn).without(node);
-        if others.contains(turn.me()) {
-            return Ok(turn.me());
-        }
-        others.first().ok_or_else(|| {
-            let reason = "the only member cannot be evicted: stop the cluster instead".to_owned();
-            Refusal(code::INVALID_STATE, reason)
-        })
+/// The member that a node is evicted at: any but the node itself, which ends.
+pub(crate) fn evicting_member(turn: &Turn<'_, '_>, node: NodeId) -> Result<NodeId, Refusal> {
+    let others = members(turn).without(node);
+    if others.contains(turn.me()) {
+        return Ok(turn.me());
     }
+    others.first().ok_or_else(|| {
+        let reason = "the only member cannot be evicted: stop the cluster instead".to_owned();
+        Refusal(code::INVALID_STATE, reason)
+    })
+}
 
-    /// Everything that names the node goes: its key, its place among owners, its pause. Its vote is
-    /// with the members that stay, and is so before where the node could go on without them.
-    pub(crate) fn validate_evict(
-        &self,
-        turn: &Turn<'_, '_>,
-        node: NodeId,
-    ) -> Result<Vec<Change>, Refusal> {
-        let facts = turn.middle();
-        if !facts.settings.nodes.contains_key(&node) {
-            let reason = format!("there is no node {node}");
-            return Err(Refusal(code::NODE_NOT_FOUND, reason));
-        }
-        if heirs(turn, node).is_empty() {
-            let reason = "no other member can take its vote while they are being added or \
+/// Everything that names the node goes: its key, its place among owners, its pause. Its vote is
+/// with the members that stay, and is so before where the node could go on without them.
+pub(crate) fn validate_evict(
+    turn: &Turn<'_, '_>,
+    groups: &Groups,
+    node: NodeId,
+) -> Result<Vec<Change>, Refusal> {
+    let facts = turn.middle();
+    if !facts.settings.nodes.contains_key(&node) {
+        let reason = format!("there is no node {node}");
+        return Err(Refusal(code::NODE_NOT_FOUND, reason));
+    }
+    if heirs(turn, node).is_empty() {
+        let reason = "no other member can take its vote while they are being added or \
                           evicted; try again";
-            return Err(Refusal(code::INVALID_STATE, reason.to_owned()));
-        }
-        if let Some(first) = votes_before_eviction(turn, node, self.witness.serves()) {
-            return Ok(first);
-        }
-        let mut hive = (*facts.hive).clone();
-        let key = NodeSettings::key(node);
-        hive.apply(&HiveChange::DeleteKey { key });
-        if hive.dword("", "LowerQuorumPriorityNodeID") == Some(node.number().into()) {
-            hive.set("", "LowerQuorumPriorityNodeID", Value::Dword(0));
-        }
-        forget_owner(&mut hive, node);
-        FaultDomains::forget_node(&mut hive, node);
-        let staying = members(turn).without(node);
-        hand_votes_over(turn, &mut hive, staying, self.witness.serves());
-        let rows = facts.objects.interfaces.keys();
-        let rows =
-            rows.filter(|(of, _)| *of == node)
-                .map(|(node, network)| StateChange::Interface {
-                    node: *node,
-                    network: *network,
-                    row: InterfaceRow::SOUND,
-                });
-        let paused = StateChange::NodePaused {
-            node,
-            paused: false,
-        };
-        let states = rows.chain([paused]).map(Change::State);
-        Ok(facts
-            .hive
-            .changes_to(&hive)
-            .map(Change::Hive)
-            .chain(states)
-            .collect())
+        return Err(Refusal(code::INVALID_STATE, reason.to_owned()));
     }
+    if let Some(first) = votes_before_eviction(turn, node, groups.witness.serves()) {
+        return Ok(first);
+    }
+    let mut hive = (*facts.hive).clone();
+    let key = NodeSettings::key(node);
+    hive.apply(&HiveChange::DeleteKey { key });
+    if hive.dword("", "LowerQuorumPriorityNodeID") == Some(node.number().into()) {
+        hive.set("", "LowerQuorumPriorityNodeID", Value::Dword(0));
+    }
+    forget_owner(&mut hive, node);
+    FaultDomains::forget_node(&mut hive, node);
+    let staying = members(turn).without(node);
+    hand_votes_over(turn, &mut hive, staying, groups.witness.serves());
+    let rows = facts.objects.interfaces.keys();
+    let rows = rows
+        .filter(|(of, _)| *of == node)
+        .map(|(node, network)| StateChange::Interface {
+            node: *node,
+            network: *network,
+            row: InterfaceRow::SOUND,
+        });
+    let paused = StateChange::NodePaused {
+        node,
+        paused: false,
+    };
+    let states = rows.chain([paused]).map(Change::State);
+    Ok(facts
+        .hive
+        .changes_to(&hive)
+        .map(Change::Hive)
+        .chain(states)
+        .collect())
 }
 
 /// Removes an evicted node, whose key is gone, from the owners of all groups and resources.

@@ -33,6 +33,13 @@ use crate::api::code;
 use crate::rcm::turn::Turn;
 use commands::Refusal;
 
+/// The administrators' requests that this node has received and not answered yet.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Admin {
+    pub clients: clients::Clients,
+    pub additions: additions::Additions,
+}
+
 /// Refuses a request for something that the cluster's release does not have.
 fn require(turn: &Turn<'_, '_>, feature: Feature, what: &str) -> Result<(), Refusal> {
     let release = turn.middle().settings.generation;

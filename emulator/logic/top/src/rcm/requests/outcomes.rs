@@ -11,6 +11,7 @@ use base::{GroupId, NodeId, RequestId, ResourceId, ResourceState, StateChangeCau
 
 use super::commands::Refusal;
 use crate::api::{AdminReply, Task, Work, code};
+use crate::rcm::Output;
 use crate::rcm::groups::group::Group;
 use crate::rcm::groups::hold::Hold;
 use crate::rcm::model::CORE_GROUP;
@@ -19,7 +20,6 @@ use crate::rcm::owners::owner::members;
 use crate::rcm::owners::queue::queued;
 use crate::rcm::requests::evict::is_being_evicted;
 use crate::rcm::turn::Turn;
-use crate::rcm::{Output, Rcm};
 
 /// Most groups that the reason of a failed drain names.
 const NAMED_MAX: usize = 5;
@@ -31,11 +31,21 @@ enum Progress {
     Succeeded,
 }
 
+use crate::rcm::groups::Groups;
+use crate::rcm::model::Model;
+use crate::rcm::requests::Admin;
+use crate::rcm::requests::act::with_providers;
+use crate::rcm::requests::commands::group_of;
+use crate::rcm::requests::commands::live_member;
+use crate::rcm::requests::commands::moved_on;
+use crate::rcm::requests::commands::owner_of;
+use crate::rcm::resources::Resources;
+use crate::rcm::supervisor::Supervisor;
 use Progress::{Succeeded, UnderWay};
 
 type Outcome = Result<Progress, Refusal>;
 
-impl Rcm {
+impl Admin {
     /// A client waits for a task at this node.
     pub(crate) fn await_task(&mut self, turn: &mut Turn<'_, '_>, request: RequestId, task: Task) {
         if !self.clients.wait(request, task) {
@@ -46,12 +56,12 @@ impl Rcm {
     }
 
     /// Answers the clients whose tasks have ended. Between two views nothing ends.
-    pub(crate) fn end_tasks(&mut self, turn: &mut Turn<'_, '_>) {
-        if !self.open {
+    pub(crate) fn end_tasks(&mut self, turn: &mut Turn<'_, '_>, supervisor: &Supervisor) {
+        if !supervisor.groups.open {
             return;
         }
         for (request, task) in self.clients.take_awaited() {
-            let reply = match self.outcome(turn, task) {
+            let reply = match outcome(turn, supervisor, task) {
                 Ok(UnderWay) => {
                     self.clients.wait(request, task);
                     continue;
@@ -62,274 +72,303 @@ impl Rcm {
             turn.say(Output::Reply { request, reply });
         }
     }
+}
 
-    fn outcome(&self, turn: &Turn<'_, '_>, task: Task) -> Outcome {
-        let facts = turn.middle();
-        let is_same_view = facts.view.as_ref().is_some_and(|it| it.id == task.view);
-        if is_same_view && facts.applied < task.applied {
-            return Ok(UnderWay);
+fn outcome(turn: &Turn<'_, '_>, supervisor: &Supervisor, task: Task) -> Outcome {
+    let facts = turn.middle();
+    let is_same_view = facts.view.as_ref().is_some_and(|it| it.id == task.view);
+    if is_same_view && facts.applied < task.applied {
+        return Ok(UnderWay);
+    }
+    match task.work {
+        Work::MoveGroup { group, from, to } => move_outcome(turn, supervisor, group, from, to),
+        Work::SwitchGroup { group, online } => {
+            let resources: Vec<ResourceId> = turn.model.of_group(group).map(|it| it.0).collect();
+            switch_outcome(turn, supervisor, group, &resources, online)
         }
-        match task.work {
-            Work::MoveGroup { group, from, to } => self.move_outcome(turn, group, from, to),
-            Work::SwitchGroup { group, online } => {
-                let resources: Vec<ResourceId> =
-                    self.model.of_group(group).map(|it| it.0).collect();
-                self.switch_outcome(turn, group, &resources, online)
-            }
-            Work::SwitchResource { resource, online } => {
-                self.switch_outcome(turn, self.group_of(resource)?, &[resource], online)
-            }
-            Work::Drain { node } => self.drain_outcome(turn, node),
-            Work::Evict { node } => eviction_outcome(turn, node),
+        Work::SwitchResource { resource, online } => switch_outcome(
+            turn,
+            supervisor,
+            group_of(turn.model, resource)?,
+            &[resource],
+            online,
+        ),
+        Work::Drain { node } => drain_outcome(turn, &supervisor.groups, node),
+        Work::Evict { node } => eviction_outcome(turn, node),
+    }
+}
+
+/// The record of a group that this node owns; none while the group is getting an owner.
+fn owned<'g>(
+    turn: &Turn<'_, '_>,
+    groups: &'g Groups,
+    id: GroupId,
+) -> Result<Option<&'g Group>, Refusal> {
+    match owner_of(turn, id) {
+        Ok(owner) if owner == turn.me() => Ok(groups.records.get(&id)),
+        Ok(owner) => Err(moved_on(turn, owner)),
+        Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) if groups.available(turn, id).is_empty() => {
+            let reason = format!("no node can own group {}", turn.model.group_name(id));
+            Err(Refusal(code::NODE_CANNOT_HOST, reason))
+        }
+        Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) => Ok(None),
+        Err(other) => Err(other),
+    }
+}
+
+fn move_outcome(
+    turn: &Turn<'_, '_>,
+    supervisor: &Supervisor,
+    id: GroupId,
+    from: Option<NodeId>,
+    to: Option<NodeId>,
+) -> Outcome {
+    let Some(group) = owned(turn, &supervisor.groups, id)? else {
+        return Ok(UnderWay);
+    };
+    if !group.stays() {
+        return departure_outcome(turn, &supervisor.resources, id, group);
+    }
+    let started = start_outcome(
+        turn,
+        supervisor,
+        id,
+        group,
+        &meant_to_run(turn.model, &supervisor.resources, group),
+    );
+    let me = turn.me();
+    let is_paused = turn.middle().objects.paused.contains(me);
+    let has_arrived = match to {
+        Some(to) => to == me,
+        None if is_paused => false,
+        None => from != Some(me) && group.arrived != StateChangeCause::Failover,
+    };
+    if has_arrived || matches!(started, Ok(UnderWay)) {
+        return started;
+    }
+    let node = |id| turn.middle().settings.node_name(id);
+    let (name, here) = (turn.model.group_name(id), node(me));
+    let target = to.map_or("its target".to_owned(), node);
+    Err(match group.arrived {
+        _ if queued(turn, id).is_some() => {
+            let reason = format!("{target} cannot take group {name}, which stays on {here}");
+            Refusal(code::NODE_CANNOT_HOST, reason)
+        }
+        StateChangeCause::FailedMove | StateChangeCause::Failover => {
+            let reason = format!("group {name} did not come online on {target}; it is on {here}");
+            Refusal(code::RESOURCE_FAILED, reason)
+        }
+        _ if is_paused => {
+            let reason = format!("group {name} is on {here}, which is paused");
+            Refusal(code::NODE_CANNOT_HOST, reason)
+        }
+        _ => {
+            let reason = format!("group {name} is on {here}, not on {target}");
+            Refusal(code::INVALID_STATE, reason)
+        }
+    })
+}
+
+/// A group that is leaving this node is followed to its next owner, unless it fails over.
+fn departure_outcome(
+    turn: &Turn<'_, '_>,
+    resources: &Resources,
+    id: GroupId,
+    group: &Group,
+) -> Outcome {
+    if group.leaving.map(|it| it.cause) != Some(StateChangeCause::Failover) {
+        return Ok(UnderWay);
+    }
+    Err(failure(turn, resources, &group.order).unwrap_or_else(|| {
+        let (name, here) = (turn.model.group_name(id), own_name(turn));
+        Refusal(
+            code::RESOURCE_FAILED,
+            format!("group {name} failed on {here}"),
+        )
+    }))
+}
+
+fn switch_outcome(
+    turn: &Turn<'_, '_>,
+    supervisor: &Supervisor,
+    id: GroupId,
+    resources: &[ResourceId],
+    online: bool,
+) -> Outcome {
+    match owned(turn, &supervisor.groups, id)? {
+        None => Ok(UnderWay),
+        Some(_) if !online => stop_outcome(turn, &supervisor.resources, resources),
+        Some(group) if !group.runs() => departure_outcome(turn, &supervisor.resources, id, group),
+        Some(group) => start_outcome(turn, supervisor, id, group, resources),
+    }
+}
+
+fn stop_outcome(turn: &Turn<'_, '_>, resources: &Resources, ids: &[ResourceId]) -> Outcome {
+    let records = ids.iter();
+    let mut records = records.filter_map(|id| Some((*id, resources.records.get(id)?)));
+    let is_offline = |id| is_reported(turn, resources, id, ResourceState::Offline);
+    match records.find(|(id, it)| !(is_offline(*id) && it.is_down())) {
+        None => Ok(Succeeded),
+        Some((id, record)) if record.wanted => {
+            let name = turn.model.resource_name(id);
+            let reason = format!("resource {name} was brought online again");
+            Err(Refusal(code::INVALID_STATE, reason))
+        }
+        Some(_) => Ok(UnderWay),
+    }
+}
+
+/// The resources of a group that no administrator keeps offline, directly or by a provider.
+fn meant_to_run(model: &Model, resources: &Resources, group: &Group) -> Vec<ResourceId> {
+    let mut meant = BTreeSet::new();
+    for id in group.order.iter().filter(|_| !group.cold) {
+        let is_wanted = resources.records.get(id).is_some_and(|it| it.wanted);
+        let settings = model.resources.get(id).filter(|_| is_wanted);
+        if settings.is_some_and(|it| it.dependencies.satisfied(|it| meant.contains(&it))) {
+            meant.insert(*id);
         }
     }
+    meant.into_iter().collect()
+}
 
-    /// The record of a group that this node owns; none while the group is getting an owner.
-    fn owned(&self, turn: &Turn<'_, '_>, id: GroupId) -> Result<Option<&Group>, Refusal> {
-        match self.owner_of(turn, id) {
-            Ok(owner) if owner == turn.me() => Ok(self.groups.get(&id)),
-            Ok(owner) => Err(self.moved_on(turn, owner)),
-            Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) if self.available(turn, id).is_empty() => {
-                let reason = format!("no node can own group {}", self.model.group_name(id));
-                Err(Refusal(code::NODE_CANNOT_HOST, reason))
-            }
-            Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) => Ok(None),
-            Err(other) => Err(other),
-        }
+/// Whether these resources of a group that runs here have come online.
+fn start_outcome(
+    turn: &Turn<'_, '_>,
+    supervisor: &Supervisor,
+    id: GroupId,
+    group: &Group,
+    resources: &[ResourceId],
+) -> Outcome {
+    // Addresses of other subnets stay offline, which is a failure only if nothing else is left.
+    let is_local = |it: &ResourceId| !supervisor.resources.networks.is_elsewhere(turn.model, *it);
+    let has_local = resources.iter().any(is_local);
+    let needed = resources.iter().copied();
+    let needed = needed.filter(|it| is_local(it) || !has_local);
+    let is_online = |it| is_reported(turn, &supervisor.resources, it, ResourceState::Online);
+    let missing: Vec<ResourceId> = needed.filter(|it| !is_online(*it)).collect();
+    let Some(first) = missing.first() else {
+        return Ok(Succeeded);
+    };
+    if let Some(failure) = failure(turn, &supervisor.resources, &missing) {
+        return Err(failure);
     }
-
-    fn move_outcome(
-        &self,
-        turn: &Turn<'_, '_>,
-        id: GroupId,
-        from: Option<NodeId>,
-        to: Option<NodeId>,
-    ) -> Outcome {
-        let Some(group) = self.owned(turn, id)? else {
-            return Ok(UnderWay);
-        };
-        if !group.stays() {
-            return self.departure_outcome(turn, id, group);
-        }
-        let started = self.start_outcome(turn, id, group, &self.meant_to_run(group));
-        let me = turn.me();
-        let is_paused = turn.middle().objects.paused.contains(me);
-        let has_arrived = match to {
-            Some(to) => to == me,
-            None if is_paused => false,
-            None => from != Some(me) && group.arrived != StateChangeCause::Failover,
-        };
-        if has_arrived || matches!(started, Ok(UnderWay)) {
-            return started;
-        }
-        let node = |id| turn.middle().settings.node_name(id);
-        let (name, here) = (self.model.group_name(id), node(me));
-        let target = to.map_or("its target".to_owned(), node);
-        Err(match group.arrived {
-            _ if queued(turn, id).is_some() => {
-                let reason = format!("{target} cannot take group {name}, which stays on {here}");
-                Refusal(code::NODE_CANNOT_HOST, reason)
-            }
-            StateChangeCause::FailedMove | StateChangeCause::Failover => {
-                let reason =
-                    format!("group {name} did not come online on {target}; it is on {here}");
-                Refusal(code::RESOURCE_FAILED, reason)
-            }
-            _ if is_paused => {
-                let reason = format!("group {name} is on {here}, which is paused");
-                Refusal(code::NODE_CANNOT_HOST, reason)
-            }
-            _ => {
-                let reason = format!("group {name} is on {here}, not on {target}");
-                Refusal(code::INVALID_STATE, reason)
-            }
-        })
+    let involved = missing
+        .iter()
+        .flat_map(|it| with_providers(turn.model, *it));
+    let involved: Vec<ResourceId> = involved.collect();
+    let ready = supervisor.ready(turn.model, id, &group.order);
+    let is_starting = |it: &ResourceId| ready.contains(it) && !is_online(*it);
+    if involved.iter().any(is_starting) {
+        return Ok(UnderWay);
     }
-
-    /// A group that is leaving this node is followed to its next owner, unless it fails over.
-    fn departure_outcome(&self, turn: &Turn<'_, '_>, id: GroupId, group: &Group) -> Outcome {
-        if group.leaving.map(|it| it.cause) != Some(StateChangeCause::Failover) {
-            return Ok(UnderWay);
-        }
-        Err(self.failure(turn, &group.order).unwrap_or_else(|| {
-            let (name, here) = (self.model.group_name(id), own_name(turn));
-            Refusal(
-                code::RESOURCE_FAILED,
-                format!("group {name} failed on {here}"),
-            )
-        }))
+    if let Some(outcome) = hold_outcome(turn, &supervisor.groups, id, group) {
+        return outcome;
     }
-
-    fn switch_outcome(
-        &self,
-        turn: &Turn<'_, '_>,
-        id: GroupId,
-        resources: &[ResourceId],
-        online: bool,
-    ) -> Outcome {
-        match self.owned(turn, id)? {
-            None => Ok(UnderWay),
-            Some(_) if !online => self.stop_outcome(turn, resources),
-            Some(group) if !group.runs() => self.departure_outcome(turn, id, group),
-            Some(group) => self.start_outcome(turn, id, group, resources),
-        }
-    }
-
-    fn stop_outcome(&self, turn: &Turn<'_, '_>, resources: &[ResourceId]) -> Outcome {
-        let records = resources.iter();
-        let mut records = records.filter_map(|id| Some((*id, self.resources.get(id)?)));
-        let is_offline = |id| self.is_reported(turn, id, ResourceState::Offline);
-        match records.find(|(id, it)| !(is_offline(*id) && it.is_down())) {
-            None => Ok(Succeeded),
-            Some((id, record)) if record.wanted => {
-                let name = self.model.resource_name(id);
-                let reason = format!("resource {name} was brought online again");
-                Err(Refusal(code::INVALID_STATE, reason))
-            }
-            Some(_) => Ok(UnderWay),
-        }
-    }
-
-    /// The resources of a group that no administrator keeps offline, directly or by a provider.
-    fn meant_to_run(&self, group: &Group) -> Vec<ResourceId> {
-        let mut meant = BTreeSet::new();
-        for id in group.order.iter().filter(|_| !group.cold) {
-            let is_wanted = self.resources.get(id).is_some_and(|it| it.wanted);
-            let settings = self.model.resources.get(id).filter(|_| is_wanted);
-            if settings.is_some_and(|it| it.dependencies.satisfied(|it| meant.contains(&it))) {
-                meant.insert(*id);
-            }
-        }
-        meant.into_iter().collect()
-    }
-
-    /// Whether these resources of a group that runs here have come online.
-    fn start_outcome(
-        &self,
-        turn: &Turn<'_, '_>,
-        id: GroupId,
-        group: &Group,
-        resources: &[ResourceId],
-    ) -> Outcome {
-        // Addresses of other subnets stay offline, which is a failure only if nothing else is left.
-        let is_local = |it: &ResourceId| !self.is_elsewhere(*it);
-        let has_local = resources.iter().any(is_local);
-        let needed = resources.iter().copied();
-        let needed = needed.filter(|it| is_local(it) || !has_local);
-        let is_online = |it| self.is_reported(turn, it, ResourceState::Online);
-        let missing: Vec<ResourceId> = needed.filter(|it| !is_online(*it)).collect();
-        let Some(first) = missing.first() else {
-            return Ok(Succeeded);
-        };
-        if let Some(failure) = self.failure(turn, &missing) {
-            return Err(failure);
-        }
-        let involved = missing.iter().flat_map(|it| self.with_providers(*it));
-        let involved: Vec<ResourceId> = involved.collect();
-        let ready = self.ready(id, &group.order);
-        let is_starting = |it: &ResourceId| ready.contains(it) && !is_online(*it);
-        if involved.iter().any(is_starting) {
-            return Ok(UnderWay);
-        }
-        if let Some(outcome) = self.hold_outcome(turn, id, group) {
-            return outcome;
-        }
-        Err(self.failure(turn, &involved).unwrap_or_else(|| {
-            let (name, here) = (self.model.resource_name(*first), own_name(turn));
+    Err(
+        failure(turn, &supervisor.resources, &involved).unwrap_or_else(|| {
+            let (name, here) = (turn.model.resource_name(*first), own_name(turn));
             let reason = format!("resource {name} stays offline on {here}");
             Refusal(code::INVALID_STATE, reason)
-        }))
-    }
+        }),
+    )
+}
 
-    /// What it means for a task that a whole group cannot start, if that is so.
-    fn hold_outcome(&self, turn: &Turn<'_, '_>, id: GroupId, group: &Group) -> Option<Outcome> {
-        let name = |id| self.model.group_name(id);
-        let (code, why) = match (group.lacking, group.hold) {
-            (None, None) => return None,
-            (Some(lacking), _) if lacking.from.is_some() => return Some(Ok(UnderWay)),
-            (Some(_), _) => (code::NO_SYSTEM_RESOURCES, "it lacks resources".to_owned()),
-            (_, Some(Hold::Dependency { on })) if self.has_lost_volume(turn, id) => {
-                let why = format!("its volume in group {} is not online", name(on));
-                (code::NOT_READY, why)
-            }
-            (_, Some(Hold::Dependency { .. })) => return Some(Ok(UnderWay)),
-            (_, Some(Hold::AntiAffinity { with })) => {
-                let why = format!("it must not run beside group {}", name(with));
-                (code::NODE_CANNOT_HOST, why)
-            }
-            (_, Some(Hold::Preempted { by })) => {
-                let why = format!("group {} has preempted it", name(by));
-                (code::NO_SYSTEM_RESOURCES, why)
-            }
-            (_, Some(Hold::ColdStart)) => {
-                let why = "its cold-start setting keeps it offline".to_owned();
-                (code::INVALID_STATE, why)
-            }
-        };
-        let reason = format!(
-            "group {} cannot start on {}: {why}",
-            name(id),
-            own_name(turn)
-        );
-        Some(Err(Refusal(code, reason)))
-    }
+/// What it means for a task that a whole group cannot start, if that is so.
+fn hold_outcome(
+    turn: &Turn<'_, '_>,
+    groups: &Groups,
+    id: GroupId,
+    group: &Group,
+) -> Option<Outcome> {
+    let name = |id| turn.model.group_name(id);
+    let (code, why) = match (group.lacking, group.hold) {
+        (None, None) => return None,
+        (Some(lacking), _) if lacking.from.is_some() => return Some(Ok(UnderWay)),
+        (Some(_), _) => (code::NO_SYSTEM_RESOURCES, "it lacks resources".to_owned()),
+        (_, Some(Hold::Dependency { on })) if has_lost_volume(turn, groups, id) => {
+            let why = format!("its volume in group {} is not online", name(on));
+            (code::NOT_READY, why)
+        }
+        (_, Some(Hold::Dependency { .. })) => return Some(Ok(UnderWay)),
+        (_, Some(Hold::AntiAffinity { with })) => {
+            let why = format!("it must not run beside group {}", name(with));
+            (code::NODE_CANNOT_HOST, why)
+        }
+        (_, Some(Hold::Preempted { by })) => {
+            let why = format!("group {} has preempted it", name(by));
+            (code::NO_SYSTEM_RESOURCES, why)
+        }
+        (_, Some(Hold::ColdStart)) => {
+            let why = "its cold-start setting keeps it offline".to_owned();
+            (code::INVALID_STATE, why)
+        }
+    };
+    let reason = format!(
+        "group {} cannot start on {}: {why}",
+        name(id),
+        own_name(turn)
+    );
+    Some(Err(Refusal(code, reason)))
+}
 
-    /// Whether the shared volume of a group's virtual machine is down, and not just on its way.
-    pub(crate) fn has_lost_volume(&self, turn: &Turn<'_, '_>, group: GroupId) -> bool {
-        self.volume_of(group).is_some_and(|(volume, of)| {
+/// Whether the shared volume of a group's virtual machine is down, and not just on its way.
+pub(crate) fn has_lost_volume(turn: &Turn<'_, '_>, groups: &Groups, group: GroupId) -> bool {
+    groups
+        .volumes
+        .volume_of(turn.model, group)
+        .is_some_and(|(volume, of)| {
             let row = turn.middle().objects.resources.get(&volume);
             row.is_some_and(|it| it.state == ResourceState::Failed)
-                || !self.model.is_kept_online(volume)
-                || self
-                    .owned(turn, of)
-                    .is_err_and(|it| it.0 != code::NOT_GROUP_OWNER)
+                || !turn.model.is_kept_online(volume)
+                || owned(turn, groups, of).is_err_and(|it| it.0 != code::NOT_GROUP_OWNER)
         })
-    }
+}
 
-    /// The first of these resources that has failed and is not being started again.
-    fn failure(&self, turn: &Turn<'_, '_>, resources: &[ResourceId]) -> Option<Refusal> {
-        let has_failed = |id: &&ResourceId| {
-            let record = self.resources.get(id);
-            record.is_some_and(|it| it.state == ResourceState::Failed && it.held)
-        };
-        let name = self
-            .model
-            .resource_name(*resources.iter().find(has_failed)?);
-        let reason = format!("resource {name} failed on {}", own_name(turn));
-        Some(Refusal(code::RESOURCE_FAILED, reason))
-    }
+/// The first of these resources that has failed and is not being started again.
+fn failure(turn: &Turn<'_, '_>, resources: &Resources, ids: &[ResourceId]) -> Option<Refusal> {
+    let has_failed = |id: &&ResourceId| {
+        let record = resources.records.get(id);
+        record.is_some_and(|it| it.state == ResourceState::Failed && it.held)
+    };
+    let name = turn.model.resource_name(*ids.iter().find(has_failed)?);
+    let reason = format!("resource {name} failed on {}", own_name(turn));
+    Some(Refusal(code::RESOURCE_FAILED, reason))
+}
 
-    /// Whether a resource has this state and the other members know it.
-    fn is_reported(&self, turn: &Turn<'_, '_>, id: ResourceId, state: ResourceState) -> bool {
-        let row = turn.middle().objects.resources.get(&id);
-        self.state_of(id) == state && row.map(|it| it.state).unwrap_or_default() == state
-    }
+/// Whether a resource has this state and the other members know it.
+fn is_reported(
+    turn: &Turn<'_, '_>,
+    resources: &Resources,
+    id: ResourceId,
+    state: ResourceState,
+) -> bool {
+    let row = turn.middle().objects.resources.get(&id);
+    resources.state_of(id) == state && row.map(|it| it.state).unwrap_or_default() == state
+}
 
-    fn drain_outcome(&self, turn: &Turn<'_, '_>, node: NodeId) -> Outcome {
-        if self.live_member(turn, node)? != turn.me() {
-            return Err(self.moved_on(turn, node));
+fn drain_outcome(turn: &Turn<'_, '_>, groups: &Groups, node: NodeId) -> Outcome {
+    if live_member(turn, node)? != turn.me() {
+        return Err(moved_on(turn, node));
+    }
+    let here = own_name(turn);
+    match groups.drain {
+        DrainStatus::InProgress { .. } => Ok(UnderWay),
+        // A group that was on its way may have arrived since.
+        DrainStatus::Completed if groups.records.is_empty() => Ok(Succeeded),
+        DrainStatus::NotInitiated => {
+            let reason = format!("{here} was resumed or restarted during its drain");
+            Err(Refusal(code::INVALID_STATE, reason))
         }
-        let here = own_name(turn);
-        match self.drain {
-            DrainStatus::InProgress { .. } => Ok(UnderWay),
-            // A group that was on its way may have arrived since.
-            DrainStatus::Completed if self.groups.is_empty() => Ok(Succeeded),
-            DrainStatus::NotInitiated => {
-                let reason = format!("{here} was resumed or restarted during its drain");
-                Err(Refusal(code::INVALID_STATE, reason))
-            }
-            DrainStatus::Completed | DrainStatus::Failed => {
-                // The core group comes last: it is not what an administrator looks for.
-                let mut groups: Vec<GroupId> = self.groups.keys().copied().collect();
-                groups.sort_by_key(|it| *it == CORE_GROUP);
-                let named = groups.iter().take(NAMED_MAX);
-                let mut names: Vec<String> = named.map(|it| self.model.group_name(*it)).collect();
-                names.extend((groups.len() > NAMED_MAX).then(|| "…".to_owned()));
-                let names = names.join(", ");
-                let reason =
-                    format!("{here} is paused, but not every group could leave it: {names}");
-                Err(Refusal(code::NODE_CANNOT_HOST, reason))
-            }
+        DrainStatus::Completed | DrainStatus::Failed => {
+            // The core group comes last: it is not what an administrator looks for.
+            let mut group_ids: Vec<GroupId> = groups.records.keys().copied().collect();
+            group_ids.sort_by_key(|it| *it == CORE_GROUP);
+            let named = group_ids.iter().take(NAMED_MAX);
+            let mut names: Vec<String> = named.map(|it| turn.model.group_name(*it)).collect();
+            names.extend((group_ids.len() > NAMED_MAX).then(|| "…".to_owned()));
+            let names = names.join(", ");
+            let reason = format!("{here} is paused, but not every group could leave it: {names}");
+            Err(Refusal(code::NODE_CANNOT_HOST, reason))
         }
     }
 }

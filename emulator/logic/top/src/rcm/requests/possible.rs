@@ -10,53 +10,52 @@ use middle::database::{Change, Value};
 
 use super::commands::Refusal;
 use crate::api::code;
-use crate::rcm::Rcm;
 use crate::rcm::model::ResourceSettings;
+use crate::rcm::requests::create::changes_to;
+use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 
-impl Rcm {
-    /// One possible owner more, or one less. Without a list of its own every node may own it.
-    pub(crate) fn validate_possible_owner(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-        node: NodeId,
-        adds: bool,
-    ) -> Result<Vec<Change>, Refusal> {
-        let settings = &turn.middle().settings;
-        let all = settings.configured();
-        let known = self.model.resources.get(&resource);
-        let mut owners = known.and_then(|it| it.possible_owners).unwrap_or(all);
-        let (name, label) = (self.model.resource_name(resource), settings.node_name(node));
-        if !all.contains(node) {
-            let reason = format!("there is no node {node}");
+/// One possible owner more, or one less. Without a list of its own every node may own it.
+pub(crate) fn validate_possible_owner(
+    turn: &Turn<'_, '_>,
+    resources: &Resources,
+    resource: ResourceId,
+    node: NodeId,
+    adds: bool,
+) -> Result<Vec<Change>, Refusal> {
+    let settings = &turn.middle().settings;
+    let all = settings.configured();
+    let known = turn.model.resources.get(&resource);
+    let mut owners = known.and_then(|it| it.possible_owners).unwrap_or(all);
+    let (name, label) = (turn.model.resource_name(resource), settings.node_name(node));
+    if !all.contains(node) {
+        let reason = format!("there is no node {node}");
+        return Err(Refusal(code::NODE_NOT_FOUND, reason));
+    }
+    match (adds, owners.contains(node)) {
+        (true, true) => {
+            let reason = format!("{label} may own resource {name} already");
+            return Err(Refusal(code::OBJECT_ALREADY_EXISTS, reason));
+        }
+        (false, false) => {
+            let reason = format!("{label} is not a possible owner of resource {name}");
             return Err(Refusal(code::NODE_NOT_FOUND, reason));
         }
-        match (adds, owners.contains(node)) {
-            (true, true) => {
-                let reason = format!("{label} may own resource {name} already");
-                return Err(Refusal(code::OBJECT_ALREADY_EXISTS, reason));
-            }
-            (false, false) => {
-                let reason = format!("{label} is not a possible owner of resource {name}");
-                return Err(Refusal(code::NODE_NOT_FOUND, reason));
-            }
-            (false, true) if node == turn.me() && self.runs(resource) => {
-                let reason = format!("resource {name} runs on {label}; move its group first");
-                return Err(Refusal(code::INVALID_STATE, reason));
-            }
-            (true, false) => owners.insert(node),
-            (false, true) => owners.remove(node),
-        };
-        let mut hive = (*turn.middle().hive).clone();
-        let owners = owners.iter().map(|node| node.to_string()).collect();
-        let key = ResourceSettings::key(resource);
-        hive.set(&key, "PossibleOwners", Value::Texts(owners));
-        self.changes_to(turn, &hive)
-    }
+        (false, true) if node == turn.me() && runs(resources, resource) => {
+            let reason = format!("resource {name} runs on {label}; move its group first");
+            return Err(Refusal(code::INVALID_STATE, reason));
+        }
+        (true, false) => owners.insert(node),
+        (false, true) => owners.remove(node),
+    };
+    let mut hive = (*turn.middle().hive).clone();
+    let owners = owners.iter().map(|node| node.to_string()).collect();
+    let key = ResourceSettings::key(resource);
+    hive.set(&key, "PossibleOwners", Value::Texts(owners));
+    changes_to(turn, &hive)
+}
 
-    fn runs(&self, resource: ResourceId) -> bool {
-        let state = self.state_of(resource);
-        !matches!(state, ResourceState::Offline | ResourceState::Failed)
-    }
+fn runs(resources: &Resources, resource: ResourceId) -> bool {
+    let state = resources.state_of(resource);
+    !matches!(state, ResourceState::Offline | ResourceState::Failed)
 }

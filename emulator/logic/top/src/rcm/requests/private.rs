@@ -9,61 +9,64 @@ use super::commands::Refusal;
 use crate::api::private::{NAME_MAX, NAMED_MAX, VALUE_MAX};
 use crate::api::property::Stored;
 use crate::api::{Object, code, private};
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
+use crate::rcm::requests::derived::derived;
+use crate::rcm::requests::properties::object_exists;
+use crate::rcm::requests::properties::private_properties;
+use crate::rcm::requests::properties::validate_known;
+use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 
-impl Rcm {
-    /// All private properties of an object with their values.
-    pub(crate) fn private_values(
-        &self,
-        turn: &Turn<'_, '_>,
-        object: &Object,
-    ) -> Vec<(String, Value)> {
-        let facts = turn.middle();
-        let generation = facts.settings.generation;
-        let key = private_key(object);
-        let documented = self.private_properties(object, generation).map(|property| {
-            let worked_out = self.derived(turn, object, property.name);
-            let stored = || property.value(&facts.hive, &key, generation);
-            (property.name.to_owned(), worked_out.unwrap_or_else(stored))
-        });
-        let mut values: Vec<(String, Value)> = documented.collect();
-        let named = named_key(object);
-        let named = facts.hive.values(&named);
-        values.extend(named.map(|(name, value)| (name.to_owned(), value.clone())));
-        values
-    }
+/// All private properties of an object with their values.
+pub(crate) fn private_values(
+    turn: &Turn<'_, '_>,
+    resources: &Resources,
+    object: &Object,
+) -> Vec<(String, Value)> {
+    let facts = turn.middle();
+    let generation = facts.settings.generation;
+    let key = private_key(object);
+    let documented = private_properties(turn.model, object, generation).map(|property| {
+        let worked_out = derived(turn, resources, object, property.name);
+        let stored = || property.value(&facts.hive, &key, generation);
+        (property.name.to_owned(), worked_out.unwrap_or_else(stored))
+    });
+    let mut values: Vec<(String, Value)> = documented.collect();
+    let named = named_key(object);
+    let named = facts.hive.values(&named);
+    values.extend(named.map(|(name, value)| (name.to_owned(), value.clone())));
+    values
+}
 
-    /// A private property is set, forgotten or made.
-    pub(crate) fn validate_private(
-        &self,
-        turn: &Turn<'_, '_>,
-        object: &Object,
-        (name, value): (&str, Option<&Value>),
-        create: bool,
-    ) -> Result<Vec<Change>, Refusal> {
-        self.object_exists(turn, object)?;
-        let generation = turn.middle().settings.generation;
-        let mut documented = self.private_properties(object, generation);
-        let documented = documented.find(|it| it.name.eq_ignore_ascii_case(name));
-        match (documented, value) {
-            (Some(property), Some(value)) => {
-                self.validate_known(turn, object, (property, private_key(object)), value)
-            }
-            (Some(property), None) if !property.writable => {
-                let reason = format!("{} can only be read", property.name);
-                Err(Refusal(code::INVALID_PARAMETER, reason))
-            }
-            (Some(property), None) if property.starts => {
-                let reason = format!("a resource has to have its {}", property.name);
-                Err(Refusal(code::INVALID_PARAMETER, reason))
-            }
-            (Some(property), None) => {
-                let (key, name) = (private_key(object), property.name.to_owned());
-                Ok(vec![Change::Hive(HiveChange::Unset { key, name })])
-            }
-            (None, value) => validate_named(turn, object, (name, value), create),
+/// A private property is set, forgotten or made.
+pub(crate) fn validate_private(
+    turn: &Turn<'_, '_>,
+    groups: &Groups,
+    object: &Object,
+    (name, value): (&str, Option<&Value>),
+    create: bool,
+) -> Result<Vec<Change>, Refusal> {
+    object_exists(turn, object)?;
+    let generation = turn.middle().settings.generation;
+    let mut documented = private_properties(turn.model, object, generation);
+    let documented = documented.find(|it| it.name.eq_ignore_ascii_case(name));
+    match (documented, value) {
+        (Some(property), Some(value)) => {
+            validate_known(turn, groups, object, (property, private_key(object)), value)
         }
+        (Some(property), None) if !property.writable => {
+            let reason = format!("{} can only be read", property.name);
+            Err(Refusal(code::INVALID_PARAMETER, reason))
+        }
+        (Some(property), None) if property.starts => {
+            let reason = format!("a resource has to have its {}", property.name);
+            Err(Refusal(code::INVALID_PARAMETER, reason))
+        }
+        (Some(property), None) => {
+            let (key, name) = (private_key(object), property.name.to_owned());
+            Ok(vec![Change::Hive(HiveChange::Unset { key, name })])
+        }
+        (None, value) => validate_named(turn, object, (name, value), create),
     }
 }
 

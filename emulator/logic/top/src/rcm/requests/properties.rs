@@ -18,348 +18,353 @@ use super::dependencies::EXPRESSION;
 use super::private::private_key;
 use crate::api::property::{Property, Stored, VOTING};
 use crate::api::{Entry, Object, code, private};
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
+use crate::rcm::groups::subnet::shown_state;
+use crate::rcm::model::Model;
 use crate::rcm::model::ResourceSettings;
 use crate::rcm::owners::isolated;
+use crate::rcm::owners::isolated::is_left_alone;
+use crate::rcm::owners::isolated::is_unmonitored;
 use crate::rcm::owners::owner::members;
+use crate::rcm::requests::commands::group_of;
+use crate::rcm::requests::configure::votes_after;
+use crate::rcm::requests::create::refuse_rename;
+use crate::rcm::requests::dependencies::expression_by_ids;
+use crate::rcm::requests::dependencies::expression_by_names;
+use crate::rcm::requests::derived::derived;
+use crate::rcm::requests::derived::resource_status;
+use crate::rcm::requests::private::private_values;
+use crate::rcm::requests::versions::table_of;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceParameters;
 
-impl Rcm {
-    /// The value of a property, or why there is none.
-    pub(crate) fn property(
-        &self,
-        turn: &Turn<'_, '_>,
-        object: &Object,
-        name: &str,
-    ) -> Result<Value, Refusal> {
-        let generation = turn.middle().settings.generation;
-        let (property, key) = self.known_property(turn, object, name)?;
-        if let Some(value) = self.derived(turn, object, property.name) {
-            return Ok(value);
+/// The value of a property, or why there is none.
+pub(crate) fn property_value(
+    turn: &Turn<'_, '_>,
+    supervisor: &Supervisor,
+    object: &Object,
+    name: &str,
+) -> Result<Value, Refusal> {
+    let generation = turn.middle().settings.generation;
+    let (property, key) = known_property(turn, object, name)?;
+    if let Some(value) = derived(turn, &supervisor.resources, object, property.name) {
+        return Ok(value);
+    }
+    match (property.name, object) {
+        ("StatusInformation", Object::Group { group }) if is_unmonitored(turn, *group) => {
+            return Ok(Value::Dword(isolated::UNMONITORED));
         }
-        match (property.name, object) {
-            ("StatusInformation", Object::Group { group }) if self.is_unmonitored(turn, *group) => {
-                return Ok(Value::Dword(isolated::UNMONITORED));
-            }
-            ("StatusInformation", Object::Resource { resource })
-                if self.is_left_alone(turn, *resource) =>
-            {
-                return Ok(Value::Dword(isolated::RESOURCE_UNMONITORED));
-            }
-            ("StatusInformation", Object::Node { node }) if *node != turn.me() => {
-                let standing = turn.middle().objects.standing(*node);
-                return Ok(Value::Dword(standing.status_bits()));
-            }
-            ("StatusInformation", Object::Group { group }) => {
-                return Ok(Value::Dword(self.group_status(turn, *group)));
-            }
-            (EXPRESSION, Object::Resource { resource }) => {
-                return Ok(self.expression_by_names(*resource));
-            }
-            ("StatusInformation", Object::Resource { resource }) => {
-                return Ok(Value::Dword(self.resource_status(turn, *resource)));
-            }
-            ("StatusInformation", _) => return Ok(Value::Dword(self.drain.status_bits())),
-            ("NodeDrainStatus", _) => return Ok(Value::Dword(self.drain.number())),
-            ("DiskSignature" | "Signature", Object::Resource { resource }) => {
-                return self.signature(turn, *resource, property.name);
-            }
-            ("State", Object::Network { network }) => {
-                let state = network_state(turn, *network);
-                return Ok(Value::Text(state.label().to_owned()));
-            }
-            (name, Object::Interface { node, network }) => {
-                return Ok(Value::Text(of_interface(turn, *node, *network, name)));
-            }
-            _ => {}
+        ("StatusInformation", Object::Resource { resource }) if is_left_alone(turn, *resource) => {
+            return Ok(Value::Dword(isolated::RESOURCE_UNMONITORED));
         }
-        Ok(property.value(&turn.middle().hive, &key, generation))
+        ("StatusInformation", Object::Node { node }) if *node != turn.me() => {
+            let standing = turn.middle().objects.standing(*node);
+            return Ok(Value::Dword(standing.status_bits()));
+        }
+        ("StatusInformation", Object::Group { group }) => {
+            return Ok(Value::Dword(supervisor.group_status(turn, *group)));
+        }
+        (EXPRESSION, Object::Resource { resource }) => {
+            return Ok(expression_by_names(turn.model, *resource));
+        }
+        ("StatusInformation", Object::Resource { resource }) => {
+            return Ok(Value::Dword(resource_status(turn, supervisor, *resource)));
+        }
+        ("StatusInformation", _) => return Ok(Value::Dword(supervisor.groups.drain.status_bits())),
+        ("NodeDrainStatus", _) => return Ok(Value::Dword(supervisor.groups.drain.number())),
+        ("DiskSignature" | "Signature", Object::Resource { resource }) => {
+            return signature(turn, *resource, property.name);
+        }
+        ("State", Object::Network { network }) => {
+            let state = network_state(turn, *network);
+            return Ok(Value::Text(state.label().to_owned()));
+        }
+        (name, Object::Interface { node, network }) => {
+            return Ok(Value::Text(of_interface(turn, *node, *network, name)));
+        }
+        _ => {}
     }
+    Ok(property.value(&turn.middle().hive, &key, generation))
+}
 
-    /// The signature that the partition manager has read.
-    fn signature(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-        name: &str,
-    ) -> Result<Value, Refusal> {
-        let settings = self.model.resources.get(&resource);
-        let looks = &turn.cx.bottom.looks;
-        let look = settings.and_then(|settings| match settings.parameters {
-            ResourceParameters::PhysicalDisk { disk, .. } => looks.get(&disk),
-            _ => None,
-        });
-        let table = look.and_then(|look| look.table.as_ref());
-        let reason = || format!("no {name} is known of resource {resource}");
-        let unknown = || Refusal(code::NOT_FOUND, reason());
-        let table = table.ok_or_else(unknown)?;
-        Ok(Value::Dword(table.signature))
-    }
+/// The signature that the partition manager has read.
+fn signature(turn: &Turn<'_, '_>, resource: ResourceId, name: &str) -> Result<Value, Refusal> {
+    let settings = turn.model.resources.get(&resource);
+    let looks = &turn.cx.bottom.looks;
+    let look = settings.and_then(|settings| match settings.parameters {
+        ResourceParameters::PhysicalDisk { disk, .. } => looks.get(&disk),
+        _ => None,
+    });
+    let table = look.and_then(|look| look.table.as_ref());
+    let reason = || format!("no {name} is known of resource {resource}");
+    let unknown = || Refusal(code::NOT_FOUND, reason());
+    let table = table.ok_or_else(unknown)?;
+    Ok(Value::Dword(table.signature))
+}
 
-    /// The property of this name, and the key that it stands under.
-    fn known_property(
-        &self,
-        turn: &Turn<'_, '_>,
-        object: &Object,
-        name: &str,
-    ) -> Result<(&'static Property, String), Refusal> {
-        self.object_exists(turn, object)?;
-        let generation = self.table_of(turn, object, name);
-        let common = object.property(name, generation);
-        let common = common.map(|property| (property, object.key()));
-        let own = || {
-            let mut private = self.private_properties(object, generation);
-            let found = private.find(|it| it.name.eq_ignore_ascii_case(name))?;
-            Some((found, private_key(object)))
-        };
-        common.or_else(own).ok_or_else(|| {
-            let reason = format!("there is no property `{name}` in generation {generation}");
-            Refusal(code::NOT_FOUND, reason)
-        })
-    }
+/// The property of this name, and the key that it stands under.
+fn known_property(
+    turn: &Turn<'_, '_>,
+    object: &Object,
+    name: &str,
+) -> Result<(&'static Property, String), Refusal> {
+    object_exists(turn, object)?;
+    let generation = table_of(turn, object, name);
+    let common = object.property(name, generation);
+    let common = common.map(|property| (property, object.key()));
+    let own = || {
+        let mut private = private_properties(turn.model, object, generation);
+        let found = private.find(|it| it.name.eq_ignore_ascii_case(name))?;
+        Some((found, private_key(object)))
+    };
+    common.or_else(own).ok_or_else(|| {
+        let reason = format!("there is no property `{name}` in generation {generation}");
+        Refusal(code::NOT_FOUND, reason)
+    })
+}
 
-    pub(crate) fn private_properties(
-        &self,
-        object: &Object,
-        generation: Generation,
-    ) -> impl Iterator<Item = &'static Property> {
-        let kind = match object {
-            Object::Resource { resource } => self.model.resources.get(resource),
-            _ => None,
-        };
-        let kind = kind.map(ResourceSettings::kind);
-        kind.into_iter()
-            .flat_map(move |kind| private::properties(kind, generation))
-    }
+pub(crate) fn private_properties(
+    model: &Model,
+    object: &Object,
+    generation: Generation,
+) -> impl Iterator<Item = &'static Property> {
+    let kind = match object {
+        Object::Resource { resource } => model.resources.get(resource),
+        _ => None,
+    };
+    let kind = kind.map(ResourceSettings::kind);
+    kind.into_iter()
+        .flat_map(move |kind| private::properties(kind, generation))
+}
 
-    pub(crate) fn object_exists(
-        &self,
-        turn: &Turn<'_, '_>,
-        object: &Object,
-    ) -> Result<(), Refusal> {
-        match object {
-            Object::Cluster => Ok(()),
-            Object::Group { group } if self.model.groups.contains_key(group) => Ok(()),
-            Object::Group { group } => {
-                let reason = format!("there is no group {group}");
-                Err(Refusal(code::GROUP_NOT_FOUND, reason))
-            }
-            Object::Resource { resource } => self.group_of(*resource).map(|_| ()),
-            Object::Type { label } if self.model.type_names().any(|it| it == label) => Ok(()),
-            Object::Type { label } => {
-                let reason = format!("there is no resource type `{label}`");
-                Err(Refusal(code::NOT_FOUND, reason))
-            }
-            Object::Node { node } if turn.middle().settings.nodes.contains_key(node) => Ok(()),
-            Object::Node { node } => {
-                let reason = format!("there is no node {node}");
-                Err(Refusal(code::NODE_NOT_FOUND, reason))
-            }
-            Object::Network { network } => {
-                let known = turn.middle().settings.networks.contains_key(network);
-                let reason = || format!("there is no network {network}");
-                let refusal = || Refusal(code::NETWORK_NOT_FOUND, reason());
-                known.then_some(()).ok_or_else(refusal)
-            }
-            Object::Interface { node, network } => {
-                let known = turn.middle().settings.nodes.get(node);
-                let attached = known.is_some_and(|it| it.interfaces.contains_key(network));
-                let reason = || format!("node {node} has no interface on network {network}");
-                let refusal = || Refusal(code::NETINTERFACE_NOT_FOUND, reason());
-                attached.then_some(()).ok_or_else(refusal)
-            }
+pub(crate) fn object_exists(turn: &Turn<'_, '_>, object: &Object) -> Result<(), Refusal> {
+    match object {
+        Object::Cluster => Ok(()),
+        Object::Group { group } if turn.model.groups.contains_key(group) => Ok(()),
+        Object::Group { group } => {
+            let reason = format!("there is no group {group}");
+            Err(Refusal(code::GROUP_NOT_FOUND, reason))
+        }
+        Object::Resource { resource } => group_of(turn.model, *resource).map(|_| ()),
+        Object::Type { label } if turn.model.type_names().any(|it| it == label) => Ok(()),
+        Object::Type { label } => {
+            let reason = format!("there is no resource type `{label}`");
+            Err(Refusal(code::NOT_FOUND, reason))
+        }
+        Object::Node { node } if turn.middle().settings.nodes.contains_key(node) => Ok(()),
+        Object::Node { node } => {
+            let reason = format!("there is no node {node}");
+            Err(Refusal(code::NODE_NOT_FOUND, reason))
+        }
+        Object::Network { network } => {
+            let known = turn.middle().settings.networks.contains_key(network);
+            let reason = || format!("there is no network {network}");
+            let refusal = || Refusal(code::NETWORK_NOT_FOUND, reason());
+            known.then_some(()).ok_or_else(refusal)
+        }
+        Object::Interface { node, network } => {
+            let known = turn.middle().settings.nodes.get(node);
+            let attached = known.is_some_and(|it| it.interfaces.contains_key(network));
+            let reason = || format!("node {node} has no interface on network {network}");
+            let refusal = || Refusal(code::NETINTERFACE_NOT_FOUND, reason());
+            attached.then_some(()).ok_or_else(refusal)
         }
     }
+}
 
-    pub(crate) fn validate_property(
-        &self,
-        turn: &Turn<'_, '_>,
-        object: &Object,
-        name: &str,
-        value: &Value,
-    ) -> Result<Vec<Change>, Refusal> {
-        let known = self.known_property(turn, object, name)?;
-        self.validate_known(turn, object, known, value)
+pub(crate) fn validate_property(
+    turn: &Turn<'_, '_>,
+    groups: &Groups,
+    object: &Object,
+    name: &str,
+    value: &Value,
+) -> Result<Vec<Change>, Refusal> {
+    let known = known_property(turn, object, name)?;
+    validate_known(turn, groups, object, known, value)
+}
+
+/// Why the cluster database would make no sense with a change, if so.
+fn contradiction(
+    turn: &Turn<'_, '_>,
+    hive: &Hive,
+    change: &HiveChange,
+    object: &Object,
+) -> Option<String> {
+    let mut hive = hive.clone();
+    hive.apply(change);
+    let model = match turn.config.model_of(&hive) {
+        Ok(model) => model,
+        Err(error) => return Some(error.to_string()),
+    };
+    let Object::Resource { resource } = object else {
+        return None;
+    };
+    let settings = model.resources.get(resource)?;
+    let retry = settings.retry_period?;
+    (retry < settings.restart_period)
+        .then(|| "RetryPeriodOnFailure is at least RestartPeriod".to_owned())
+}
+
+/// A value for a property that is known, with the key that it stands under.
+pub(crate) fn validate_known(
+    turn: &Turn<'_, '_>,
+    groups: &Groups,
+    object: &Object,
+    (property, key): (&'static Property, String),
+    value: &Value,
+) -> Result<Vec<Change>, Refusal> {
+    let refuse = |reason| Err(Refusal(code::INVALID_PARAMETER, reason));
+    if let Some(objection) = property.objection(value) {
+        return refuse(objection);
     }
-
-    /// Why the cluster database would make no sense with a change, if so.
-    fn contradiction(&self, hive: &Hive, change: &HiveChange, object: &Object) -> Option<String> {
-        let mut hive = hive.clone();
-        hive.apply(change);
-        let model = match self.model.reread(&self.model_source, &hive) {
-            Ok(model) => model,
-            Err(error) => return Some(error.to_string()),
-        };
-        let Object::Resource { resource } = object else {
-            return None;
-        };
-        let settings = model.resources.get(resource)?;
-        let retry = settings.retry_period?;
-        (retry < settings.restart_period)
-            .then(|| "RetryPeriodOnFailure is at least RestartPeriod".to_owned())
+    let hive = &turn.middle().hive;
+    let name = property.name.to_owned();
+    let value = match (name.as_str(), object, value) {
+        (EXPRESSION, Object::Resource { resource }, Value::Text(text)) => {
+            expression_by_ids(turn.model, *resource, text)?
+        }
+        ("Network", Object::Resource { .. }, Value::Text(text)) => network(turn, text)?,
+        ("Address", Object::Resource { .. }, Value::Text(text))
+            if text.parse::<Ipv4Addr>().is_err() =>
+        {
+            return refuse(format!("`{text}` is not a valid IPv4 address"));
+        }
+        _ => value.clone(),
+    };
+    if hive.value(&key, &name) == Some(&value) {
+        return Ok(Vec::new());
     }
-
-    /// A value for a property that is known, with the key that it stands under.
-    pub(crate) fn validate_known(
-        &self,
-        turn: &Turn<'_, '_>,
-        object: &Object,
-        (property, key): (&'static Property, String),
-        value: &Value,
-    ) -> Result<Vec<Change>, Refusal> {
-        let refuse = |reason| Err(Refusal(code::INVALID_PARAMETER, reason));
-        if let Some(objection) = property.objection(value) {
-            return refuse(objection);
-        }
-        let hive = &turn.middle().hive;
-        let name = property.name.to_owned();
-        let value = match (name.as_str(), object, value) {
-            (EXPRESSION, Object::Resource { resource }, Value::Text(text)) => {
-                self.expression_by_ids(*resource, text)?
-            }
-            ("Network", Object::Resource { .. }, Value::Text(text)) => network(turn, text)?,
-            ("Address", Object::Resource { .. }, Value::Text(text))
-                if text.parse::<Ipv4Addr>().is_err() =>
-            {
-                return refuse(format!("`{text}` is not a valid IPv4 address"));
-            }
-            _ => value.clone(),
-        };
-        if hive.value(&key, &name) == Some(&value) {
-            return Ok(Vec::new());
-        }
-        if let ("Name", Value::Text(text)) = (name.as_str(), &value) {
-            self.refuse_rename(object, text)?;
-        }
-        let change = HiveChange::Set { key, name, value };
-        if let Some(reason) = self.contradiction(hive, &change, object) {
-            return refuse(reason);
-        }
-        let mut changes = match object {
-            Object::Network { network } => entailed(turn, *network, &change)?,
-            _ if VOTING.contains(&property.name) => self.votes_after(turn, &change)?,
-            _ => Vec::new(),
-        };
-        changes.insert(0, change);
-        Ok(changes.into_iter().map(Change::Hive).collect())
+    if let ("Name", Value::Text(text)) = (name.as_str(), &value) {
+        refuse_rename(turn.model, object, text)?;
     }
+    let change = HiveChange::Set { key, name, value };
+    if let Some(reason) = contradiction(turn, hive, &change, object) {
+        return refuse(reason);
+    }
+    let mut changes = match object {
+        Object::Network { network } => entailed(turn, *network, &change)?,
+        _ if VOTING.contains(&property.name) => votes_after(turn, groups, &change)?,
+        _ => Vec::new(),
+    };
+    changes.insert(0, change);
+    Ok(changes.into_iter().map(Change::Hive).collect())
+}
 
-    /// All properties of an object with their values; what only another node knows as it was set.
-    pub(crate) fn properties_of(
-        &self,
-        turn: &Turn<'_, '_>,
-        object: &Object,
-    ) -> Vec<(String, Value)> {
-        let facts = turn.middle();
-        let generation = facts.settings.generation;
-        let mut values = object.values(&facts.hive, generation);
-        // A name that both have means the common one.
-        let is_new = |(name, _): &(String, Value)| object.property(name, generation).is_none();
-        let private = self.private_values(turn, object).into_iter();
-        values.extend(private.filter(is_new));
-        if let Object::Network { .. } | Object::Interface { .. } = object {
-            for (name, value) in &mut values {
-                if let Ok(known) = self.property(turn, object, name) {
-                    *value = known;
-                }
-            }
-        }
+/// All properties of an object with their values; what only another node knows as it was set.
+pub(crate) fn properties_of(
+    turn: &Turn<'_, '_>,
+    supervisor: &Supervisor,
+    object: &Object,
+) -> Vec<(String, Value)> {
+    let facts = turn.middle();
+    let generation = facts.settings.generation;
+    let mut values = object.values(&facts.hive, generation);
+    // A name that both have means the common one.
+    let is_new = |(name, _): &(String, Value)| object.property(name, generation).is_none();
+    let private = private_values(turn, &supervisor.resources, object).into_iter();
+    values.extend(private.filter(is_new));
+    if let Object::Network { .. } | Object::Interface { .. } = object {
         for (name, value) in &mut values {
-            if let Some(known) = self.derived(turn, object, name) {
+            if let Ok(known) = property_value(turn, supervisor, object, name) {
                 *value = known;
             }
         }
-        values
     }
+    for (name, value) in &mut values {
+        if let Some(known) = derived(turn, &supervisor.resources, object, name) {
+            *value = known;
+        }
+    }
+    values
+}
 
-    /// Everything that the object manager knows, kind by kind.
-    pub(crate) fn objects(&self, turn: &Turn<'_, '_>) -> Vec<Entry> {
-        let facts = turn.middle();
-        let settings = &facts.settings;
-        let topology = topology::states(facts);
-        let mut entries = Vec::new();
-        for (node, known) in &settings.nodes {
-            let state = match members(turn).contains(*node) {
-                true if facts.objects.paused.contains(*node) => "Paused",
-                true => "Up",
-                false => match facts.objects.standing(*node) {
-                    NodeStanding::Normal => "Down",
-                    other => other.label(),
-                },
-            };
-            entries.push(Entry {
-                object: Object::Node { node: *node },
-                name: known.name.clone(),
-                owner: None,
-                state: state.to_owned(),
-            });
-        }
-        for (network, known) in &settings.networks {
-            let state = network_state(turn, *network);
-            entries.push(Entry {
-                object: Object::Network { network: *network },
-                name: known.name.clone(),
-                owner: None,
-                state: state.label().to_owned(),
-            });
-        }
-        for (node, known) in &settings.nodes {
-            for network in known.interfaces.keys() {
-                let (node, network) = (*node, *network);
-                let state = topology.interfaces.get(&(node, network)).copied();
-                let of = settings.networks.get(&network);
-                let of = of.map_or_else(|| network.to_string(), |it| it.name.clone());
-                entries.push(Entry {
-                    object: Object::Interface { node, network },
-                    name: format!("{}/{of}", known.name),
-                    owner: Some(node),
-                    state: state.unwrap_or(InterfaceState::Up).label().to_owned(),
-                });
-            }
-        }
-        entries.extend(self.groups_and_resources(turn));
-        let types = self.model.listed_types(turn.middle().settings.generation);
-        let types = types.map(|name| Entry {
-            object: Object::Type {
-                label: name.to_owned(),
+/// Everything that the object manager knows, kind by kind.
+pub(crate) fn objects(turn: &Turn<'_, '_>) -> Vec<Entry> {
+    let facts = turn.middle();
+    let settings = &facts.settings;
+    let topology = topology::states(facts);
+    let mut entries = Vec::new();
+    for (node, known) in &settings.nodes {
+        let state = match members(turn).contains(*node) {
+            true if facts.objects.paused.contains(*node) => "Paused",
+            true => "Up",
+            false => match facts.objects.standing(*node) {
+                NodeStanding::Normal => "Down",
+                other => other.label(),
             },
-            name: name.to_owned(),
-            owner: None,
-            state: String::new(),
-        });
-        entries.extend(types);
-        entries
-    }
-
-    fn groups_and_resources(&self, turn: &Turn<'_, '_>) -> Vec<Entry> {
-        let objects = &turn.middle().objects;
-        let state = |id| {
-            let row = objects.resources.get(&id);
-            row.map_or(ResourceState::Offline, |row| row.state)
         };
-        let mut entries = Vec::new();
-        for (group, settings) in &self.model.groups {
-            entries.push(Entry {
-                object: Object::Group { group: *group },
-                name: settings.name.clone(),
-                owner: objects.groups.get(group).map(|row| row.owner),
-                state: self.shown_state(turn, *group).label().to_owned(),
-            });
-        }
-        for (resource, settings) in &self.model.resources {
-            let group = self.model.group_name(settings.group);
-            entries.push(Entry {
-                object: Object::Resource {
-                    resource: *resource,
-                },
-                name: format!("{group}/{}", settings.name),
-                owner: objects.groups.get(&settings.group).map(|row| row.owner),
-                state: state(*resource).label().to_owned(),
-            });
-        }
-        entries
+        entries.push(Entry {
+            object: Object::Node { node: *node },
+            name: known.name.clone(),
+            owner: None,
+            state: state.to_owned(),
+        });
     }
+    for (network, known) in &settings.networks {
+        let state = network_state(turn, *network);
+        entries.push(Entry {
+            object: Object::Network { network: *network },
+            name: known.name.clone(),
+            owner: None,
+            state: state.label().to_owned(),
+        });
+    }
+    for (node, known) in &settings.nodes {
+        for network in known.interfaces.keys() {
+            let (node, network) = (*node, *network);
+            let state = topology.interfaces.get(&(node, network)).copied();
+            let of = settings.networks.get(&network);
+            let of = of.map_or_else(|| network.to_string(), |it| it.name.clone());
+            entries.push(Entry {
+                object: Object::Interface { node, network },
+                name: format!("{}/{of}", known.name),
+                owner: Some(node),
+                state: state.unwrap_or(InterfaceState::Up).label().to_owned(),
+            });
+        }
+    }
+    entries.extend(groups_and_resources(turn));
+    let types = turn.model.listed_types(turn.middle().settings.generation);
+    let types = types.map(|name| Entry {
+        object: Object::Type {
+            label: name.to_owned(),
+        },
+        name: name.to_owned(),
+        owner: None,
+        state: String::new(),
+    });
+    entries.extend(types);
+    entries
+}
+
+fn groups_and_resources(turn: &Turn<'_, '_>) -> Vec<Entry> {
+    let objects = &turn.middle().objects;
+    let state = |id| {
+        let row = objects.resources.get(&id);
+        row.map_or(ResourceState::Offline, |row| row.state)
+    };
+    let mut entries = Vec::new();
+    for (group, settings) in &turn.model.groups {
+        entries.push(Entry {
+            object: Object::Group { group: *group },
+            name: settings.name.clone(),
+            owner: objects.groups.get(group).map(|row| row.owner),
+            state: shown_state(turn, *group).label().to_owned(),
+        });
+    }
+    for (resource, settings) in &turn.model.resources {
+        let group = turn.model.group_name(settings.group);
+        entries.push(Entry {
+            object: Object::Resource {
+                resource: *resource,
+            },
+            name: format!("{group}/{}", settings.name),
+            owner: objects.groups.get(&settings.group).map(|row| row.owner),
+            state: state(*resource).label().to_owned(),
+        });
+    }
+    entries
 }
 
 /// The number of a network that an administrator names.

@@ -10,133 +10,139 @@ use middle::object::StateChange;
 use super::commands::Refusal;
 use crate::api::code;
 use crate::api::replicas::{ReplicaRecord, ReplicaReport};
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::groups::persist;
 use crate::rcm::model::{GroupSettings, ResourceSettings};
 use crate::rcm::owners::queue::queued;
+use crate::rcm::requests::commands::group_of;
+use crate::rcm::requests::commands::owner_of;
+use crate::rcm::requests::validate::refuse_absent;
+use crate::rcm::requests::validate::refuse_locked;
+use crate::rcm::resources::Resources;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
-impl Rcm {
-    /// The replica on this node is to become the primary.
-    pub(super) fn validate_replica_failover(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-        allow_data_loss: bool,
-    ) -> Result<Vec<Change>, Refusal> {
-        let (group, mut record) = self.replica_record(turn, resource, turn.me())?;
-        self.refuse_absent(turn, turn.me())?;
-        self.refuse_locked(group)?;
-        record.is_forced = match self.refuse_planned(turn, resource, &record) {
-            Err(refusal) if !allow_data_loss || self.is_primary(resource) => return Err(refusal),
-            planned => planned.is_err(),
-        };
-        record.target = Some(turn.me());
-        let mut changes = persist::group(&turn.middle().hive, &self.model, group, true);
-        changes.push(record.stored(resource));
-        changes.extend(self.bring_here(turn, group, resource));
-        Ok(changes)
-    }
-
-    fn is_primary(&self, resource: ResourceId) -> bool {
-        self.state_of(resource) == ResourceState::Online
-    }
-
-    /// A planned failover needs a primary that is online, and a synchronized target.
-    fn refuse_planned(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-        record: &ReplicaRecord,
-    ) -> Result<(), Refusal> {
-        let row = turn.middle().objects.resources.get(&resource);
-        let has_primary = row.is_some_and(|it| it.state == ResourceState::Online)
-            && self.owner_of(turn, self.group_of(resource)?).is_ok();
-        let is_forcing = record.target.is_some() && record.is_forced;
-        let why = if self.is_primary(resource) {
-            "is the primary already"
-        } else if !has_primary {
-            "has no primary to take over from; only a failover that allows data loss is possible"
-        } else if !record.is_failover_ready(turn.me()) || is_forcing {
-            "is not synchronized; wait for that, or allow data loss"
-        } else {
-            return Ok(());
-        };
-        let node = turn.middle().settings.node_name(turn.me());
-        let reason = format!("the replica on {node} {why}");
-        Err(Refusal(code::INVALID_STATE, reason))
-    }
-
-    /// This node becomes a possible owner, and the group's owner is to hand it over.
-    fn bring_here(&self, turn: &Turn<'_, '_>, group: GroupId, id: ResourceId) -> Vec<Change> {
-        let to = Some(turn.me());
-        let possible = self.model.resources.get(&id);
-        let possible = possible.and_then(|it| it.possible_owners);
-        let owners = possible.map(|it| possible_owners(id, it.with(turn.me())));
-        let moves = self.ownership.owner(group) != to;
-        let queue = moves.then_some(Change::State(StateChange::MoveQueued { group, to }));
-        owners.into_iter().chain(queue).collect()
-    }
-
-    /// A replica is no longer suspended.
-    pub(super) fn validate_resumed_replica(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-        node: NodeId,
-    ) -> Result<Vec<Change>, Refusal> {
-        let (_, mut record) = self.replica_record(turn, resource, node)?;
-        record.suspended.remove(node);
-        Ok(vec![record.stored(resource)])
-    }
-
-    /// Only the owner may write the record: a primary that was replaced must not go on alone.
-    pub(super) fn validate_replica_report(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-        report: &ReplicaReport,
-    ) -> Result<Vec<Change>, Refusal> {
-        let (me, group) = (turn.me(), self.group_of(resource)?);
-        if self.owner_of(turn, group)? != me {
-            let reason = "another node owns the availability group".to_owned();
-            return Err(Refusal(code::NOT_RESOURCE_OWNER, reason));
+/// The replica on this node is to become the primary.
+pub(super) fn validate_replica_failover(
+    turn: &Turn<'_, '_>,
+    supervisor: &Supervisor,
+    resource: ResourceId,
+    allow_data_loss: bool,
+) -> Result<Vec<Change>, Refusal> {
+    let (group, mut record) = replica_record(turn, resource, turn.me())?;
+    refuse_absent(turn, turn.me())?;
+    refuse_locked(turn.model, group)?;
+    record.is_forced = match refuse_planned(turn, &supervisor.resources, resource, &record) {
+        Err(refusal) if !allow_data_loss || is_primary(&supervisor.resources, resource) => {
+            return Err(refusal);
         }
-        let mut record = ReplicaRecord::read(&turn.middle().hive, resource);
-        let mut changes = Vec::new();
-        if !report.owners.is_empty() {
-            take_over(&mut record, me, report.replicas);
-            record.target = record.target.filter(|_| queued(turn, group).is_some());
-            changes.extend(owners(turn, (group, resource), report, record.target));
-        }
-        (record.primary, record.replicas) = (Some(me), report.replicas);
-        record.synchronized = report.synchronized;
-        record.authority = report.authority;
-        changes.push(record.stored(resource));
-        Ok(changes)
-    }
+        planned => planned.is_err(),
+    };
+    record.target = Some(turn.me());
+    let mut changes = persist::group(&turn.middle().hive, turn.model, group, true);
+    changes.push(record.stored(resource));
+    changes.extend(bring_here(turn, &supervisor.groups, group, resource));
+    Ok(changes)
+}
 
-    /// The group and the record of an availability group that has a replica on `node`.
-    fn replica_record(
-        &self,
-        turn: &Turn<'_, '_>,
-        resource: ResourceId,
-        node: NodeId,
-    ) -> Result<(GroupId, ReplicaRecord), Refusal> {
-        let (group, name) = (self.group_of(resource)?, self.model.resource_name(resource));
-        let kind = self.model.resources.get(&resource).map(|it| it.kind());
-        if !kind.is_some_and(|it| it.is_replicated()) {
-            let reason = format!("resource {name} is not an availability group");
-            return Err(Refusal(code::INVALID_REQUEST, reason));
-        }
-        let record = ReplicaRecord::read(&turn.middle().hive, resource);
-        if record.primary.is_some() && !record.replicas.contains(node) {
-            let node = turn.middle().settings.node_name(node);
-            let reason = format!("{name} has no replica on {node}");
-            return Err(Refusal(code::NODE_CANNOT_HOST, reason));
-        }
-        Ok((group, record))
+fn is_primary(resources: &Resources, resource: ResourceId) -> bool {
+    resources.state_of(resource) == ResourceState::Online
+}
+
+/// A planned failover needs a primary that is online, and a synchronized target.
+fn refuse_planned(
+    turn: &Turn<'_, '_>,
+    resources: &Resources,
+    resource: ResourceId,
+    record: &ReplicaRecord,
+) -> Result<(), Refusal> {
+    let row = turn.middle().objects.resources.get(&resource);
+    let has_primary = row.is_some_and(|it| it.state == ResourceState::Online)
+        && owner_of(turn, group_of(turn.model, resource)?).is_ok();
+    let is_forcing = record.target.is_some() && record.is_forced;
+    let why = if is_primary(resources, resource) {
+        "is the primary already"
+    } else if !has_primary {
+        "has no primary to take over from; only a failover that allows data loss is possible"
+    } else if !record.is_failover_ready(turn.me()) || is_forcing {
+        "is not synchronized; wait for that, or allow data loss"
+    } else {
+        return Ok(());
+    };
+    let node = turn.middle().settings.node_name(turn.me());
+    let reason = format!("the replica on {node} {why}");
+    Err(Refusal(code::INVALID_STATE, reason))
+}
+
+/// This node becomes a possible owner, and the group's owner is to hand it over.
+fn bring_here(turn: &Turn<'_, '_>, groups: &Groups, group: GroupId, id: ResourceId) -> Vec<Change> {
+    let to = Some(turn.me());
+    let possible = turn.model.resources.get(&id);
+    let possible = possible.and_then(|it| it.possible_owners);
+    let owners = possible.map(|it| possible_owners(id, it.with(turn.me())));
+    let moves = groups.ownership.owner(group) != to;
+    let queue = moves.then_some(Change::State(StateChange::MoveQueued { group, to }));
+    owners.into_iter().chain(queue).collect()
+}
+
+/// A replica is no longer suspended.
+pub(super) fn validate_resumed_replica(
+    turn: &Turn<'_, '_>,
+    resource: ResourceId,
+    node: NodeId,
+) -> Result<Vec<Change>, Refusal> {
+    let (_, mut record) = replica_record(turn, resource, node)?;
+    record.suspended.remove(node);
+    Ok(vec![record.stored(resource)])
+}
+
+/// Only the owner may write the record: a primary that was replaced must not go on alone.
+pub(super) fn validate_replica_report(
+    turn: &Turn<'_, '_>,
+    resource: ResourceId,
+    report: &ReplicaReport,
+) -> Result<Vec<Change>, Refusal> {
+    let (me, group) = (turn.me(), group_of(turn.model, resource)?);
+    if owner_of(turn, group)? != me {
+        let reason = "another node owns the availability group".to_owned();
+        return Err(Refusal(code::NOT_RESOURCE_OWNER, reason));
     }
+    let mut record = ReplicaRecord::read(&turn.middle().hive, resource);
+    let mut changes = Vec::new();
+    if !report.owners.is_empty() {
+        take_over(&mut record, me, report.replicas);
+        record.target = record.target.filter(|_| queued(turn, group).is_some());
+        changes.extend(owners(turn, (group, resource), report, record.target));
+    }
+    (record.primary, record.replicas) = (Some(me), report.replicas);
+    record.synchronized = report.synchronized;
+    record.authority = report.authority;
+    changes.push(record.stored(resource));
+    Ok(changes)
+}
+
+/// The group and the record of an availability group that has a replica on `node`.
+fn replica_record(
+    turn: &Turn<'_, '_>,
+    resource: ResourceId,
+    node: NodeId,
+) -> Result<(GroupId, ReplicaRecord), Refusal> {
+    let (group, name) = (
+        group_of(turn.model, resource)?,
+        turn.model.resource_name(resource),
+    );
+    let kind = turn.model.resources.get(&resource).map(|it| it.kind());
+    if !kind.is_some_and(|it| it.is_replicated()) {
+        let reason = format!("resource {name} is not an availability group");
+        return Err(Refusal(code::INVALID_REQUEST, reason));
+    }
+    let record = ReplicaRecord::read(&turn.middle().hive, resource);
+    if record.primary.is_some() && !record.replicas.contains(node) {
+        let node = turn.middle().settings.node_name(node);
+        let reason = format!("{name} has no replica on {node}");
+        return Err(Refusal(code::NODE_CANNOT_HOST, reason));
+    }
+    Ok((group, record))
 }
 
 /// A failover to `me` has ended; a forced one suspends all other replicas.

@@ -6,76 +6,85 @@ use middle::object::StateChange;
 
 use super::commands::{Origin, answer};
 use crate::api::{AdminCommand, AdminReply, Task, Work};
-use crate::rcm::Rcm;
 use crate::rcm::owners::queue::queued;
+use crate::rcm::requests::commands::group_of;
+use crate::rcm::requests::disks::user_of;
+use crate::rcm::storage::witness::witness_resource;
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
-impl Rcm {
-    /// Answers a command that has just taken effect on this node.
-    pub(crate) fn accept(&self, turn: &mut Turn<'_, '_>, origin: Origin, command: &AdminCommand) {
-        let work = self.work_of(turn, command);
-        answer_accepted(turn, origin, work);
-    }
+/// Answers a command that has just taken effect on this node.
+pub(crate) fn accept(
+    turn: &mut Turn<'_, '_>,
+    supervisor: &Supervisor,
+    origin: Origin,
+    command: &AdminCommand,
+) {
+    let work = work_of(turn, supervisor, command);
+    answer_accepted(turn, origin, work);
+}
 
-    fn work_of(&self, turn: &Turn<'_, '_>, command: &AdminCommand) -> Vec<Work> {
-        let switch = |resource, online| Work::SwitchResource { resource, online };
-        let start =
-            |resource: Option<ResourceId>| Vec::from_iter(resource.map(|it| switch(it, true)));
-        match *command {
-            AdminCommand::MoveGroup { group, to }
-            | AdminCommand::QueueMove { group, to }
-            | AdminCommand::MoveGroupBy { group, to, .. }
-                if to == Some(turn.me()) =>
-            {
-                vec![arrival(group, turn.me())]
-            }
-            // A move that has to wait for its target has succeeded when it is queued.
-            AdminCommand::MoveGroup { group, to }
-            | AdminCommand::QueueMove { group, to }
-            | AdminCommand::MoveGroupBy { group, to, .. } => {
-                let has_begun = self.groups.get(&group).is_some_and(|it| !it.stays());
-                Vec::from_iter(has_begun.then(|| departure(turn, group, to)))
-            }
-            AdminCommand::FailOverReplica { resource, to, .. } => {
-                let group = self.group_of(resource).ok();
-                Vec::from_iter(group.map(|it| arrival(it, to)))
-            }
-            AdminCommand::OnlineGroup { group } | AdminCommand::OfflineGroup { group } => {
-                let online = matches!(command, AdminCommand::OnlineGroup { .. });
-                vec![Work::SwitchGroup { group, online }]
-            }
-            AdminCommand::OnlineResource { resource } => vec![switch(resource, true)],
-            AdminCommand::OfflineResource { resource } => vec![switch(resource, false)],
-            AdminCommand::PauseNode { drain: true, .. } => self.drain_work(turn, None),
-            AdminCommand::DrainTo { to, .. } => self.drain_work(turn, Some(to)),
-            AdminCommand::ResumeNode {
-                node,
-                failback: Some(_),
-            } => {
-                let groups = turn.middle().objects.queued.keys().copied();
-                let returning = groups.filter(|it| queued(turn, *it) == Some(Some(node)));
-                returning.map(|it| arrival(it, node)).collect()
-            }
-            AdminCommand::AddDisk { disk } => start(self.user_of(disk)),
-            AdminCommand::SetSharedVolume { resource, .. } => {
-                start(Some(resource).filter(|it| self.model.is_kept_online(*it)))
-            }
-            AdminCommand::SetQuorum { .. } => start(self.witness_resource(turn)),
-            AdminCommand::EvictNode { node } => vec![Work::Evict { node }],
-            _ => Vec::new(),
+fn work_of(turn: &Turn<'_, '_>, supervisor: &Supervisor, command: &AdminCommand) -> Vec<Work> {
+    let switch = |resource, online| Work::SwitchResource { resource, online };
+    let start = |resource: Option<ResourceId>| Vec::from_iter(resource.map(|it| switch(it, true)));
+    match *command {
+        AdminCommand::MoveGroup { group, to }
+        | AdminCommand::QueueMove { group, to }
+        | AdminCommand::MoveGroupBy { group, to, .. }
+            if to == Some(turn.me()) =>
+        {
+            vec![arrival(group, turn.me())]
         }
+        // A move that has to wait for its target has succeeded when it is queued.
+        AdminCommand::MoveGroup { group, to }
+        | AdminCommand::QueueMove { group, to }
+        | AdminCommand::MoveGroupBy { group, to, .. } => {
+            let has_begun = supervisor
+                .groups
+                .records
+                .get(&group)
+                .is_some_and(|it| !it.stays());
+            Vec::from_iter(has_begun.then(|| departure(turn, group, to)))
+        }
+        AdminCommand::FailOverReplica { resource, to, .. } => {
+            let group = group_of(turn.model, resource).ok();
+            Vec::from_iter(group.map(|it| arrival(it, to)))
+        }
+        AdminCommand::OnlineGroup { group } | AdminCommand::OfflineGroup { group } => {
+            let online = matches!(command, AdminCommand::OnlineGroup { .. });
+            vec![Work::SwitchGroup { group, online }]
+        }
+        AdminCommand::OnlineResource { resource } => vec![switch(resource, true)],
+        AdminCommand::OfflineResource { resource } => vec![switch(resource, false)],
+        AdminCommand::PauseNode { drain: true, .. } => drain_work(turn, supervisor, None),
+        AdminCommand::DrainTo { to, .. } => drain_work(turn, supervisor, Some(to)),
+        AdminCommand::ResumeNode {
+            node,
+            failback: Some(_),
+        } => {
+            let groups = turn.middle().objects.queued.keys().copied();
+            let returning = groups.filter(|it| queued(turn, *it) == Some(Some(node)));
+            returning.map(|it| arrival(it, node)).collect()
+        }
+        AdminCommand::AddDisk { disk } => start(user_of(turn.model, disk)),
+        AdminCommand::SetSharedVolume { resource, .. } => {
+            start(Some(resource).filter(|it| turn.model.is_kept_online(*it)))
+        }
+        AdminCommand::SetQuorum { .. } => start(witness_resource(turn)),
+        AdminCommand::EvictNode { node } => vec![Work::Evict { node }],
+        _ => Vec::new(),
     }
+}
 
-    /// A drain includes the start of each group on its next owner. A group that had failed before
-    /// only has to leave.
-    fn drain_work(&self, turn: &Turn<'_, '_>, to: Option<NodeId>) -> Vec<Work> {
-        let has_failed = |id: &ResourceId| self.state_of(*id) == ResourceState::Failed;
-        let groups = self.groups.iter();
-        let leaving = groups.filter(|(_, it)| !it.stays() && !it.order.iter().any(has_failed));
-        let moves = leaving.map(|(group, _)| departure(turn, *group, to));
-        let node = turn.me();
-        [Work::Drain { node }].into_iter().chain(moves).collect()
-    }
+/// A drain includes the start of each group on its next owner. A group that had failed before
+/// only has to leave.
+fn drain_work(turn: &Turn<'_, '_>, supervisor: &Supervisor, to: Option<NodeId>) -> Vec<Work> {
+    let has_failed = |id: &ResourceId| supervisor.resources.state_of(*id) == ResourceState::Failed;
+    let groups = supervisor.groups.records.iter();
+    let leaving = groups.filter(|(_, it)| !it.stays() && !it.order.iter().any(has_failed));
+    let moves = leaving.map(|(group, _)| departure(turn, *group, to));
+    let node = turn.me();
+    [Work::Drain { node }].into_iter().chain(moves).collect()
 }
 
 /// The move of a group away from this node.

@@ -13,7 +13,7 @@ use middle::settings::NodeSettings;
 
 use super::commands::Refusal;
 use crate::api::{Object, code};
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
@@ -22,76 +22,74 @@ const LEVEL: &str = "Generation";
 /// Properties of the cluster that its newer nodes know before the level is theirs.
 const OF_CLUSTER: [&str; 2] = ["ClusterFunctionalLevel", "ClusterUpgradeVersion"];
 
-impl Rcm {
-    /// This node is a member: the cluster learns which release it runs, if that is news. Where
-    /// others run another one, it says so once in its incarnation.
-    pub(crate) fn tell_version(&mut self, turn: &mut Turn<'_, '_>) {
-        let (me, facts) = (turn.me(), turn.middle());
-        let nodes = &facts.settings.nodes;
-        let differs = |(id, it): (&NodeId, &NodeSettings)| *id != me && it.version != facts.version;
-        if self.members.is_empty() && nodes.iter().any(differs) {
-            let event = ServiceEvent::VersionsMixed;
-            turn.notice(Notice::OfService { event });
-        }
-        if nodes.get(&me).is_some_and(|it| it.version != facts.version) {
-            let change = HiveChange::Set {
-                key: NodeSettings::key(me),
-                name: NodeSettings::VERSION.to_owned(),
-                value: Value::Dword(facts.version.highest_version()),
-            };
-            self.report.push(vec![Change::Hive(change)], Then::Nothing);
-        }
+/// This node is a member: the cluster learns which release it runs, if that is news. Where
+/// others run another one, it says so once in its incarnation.
+pub(crate) fn tell_version(turn: &mut Turn<'_, '_>, groups: &Groups) {
+    let (me, facts) = (turn.me(), turn.middle());
+    let nodes = &facts.settings.nodes;
+    let differs = |(id, it): (&NodeId, &NodeSettings)| *id != me && it.version != facts.version;
+    if groups.members.is_empty() && nodes.iter().any(differs) {
+        let event = ServiceEvent::VersionsMixed;
+        turn.notice(Notice::OfService { event });
     }
-
-    /// The functional level rises to the release that all nodes run, be they up or down.
-    pub(crate) fn validate_level(&self, turn: &Turn<'_, '_>) -> Result<Vec<Change>, Refusal> {
-        let settings = &turn.middle().settings;
-        let level = settings.generation;
-        let behind = settings.nodes.values().filter(|it| it.version <= level);
-        let behind: Vec<&str> = behind.map(|it| it.name.as_str()).collect();
-        if behind.len() == settings.nodes.len() {
-            // Every node runs what the level names: there is nothing to raise.
-            return Ok(Vec::new());
-        }
-        if !behind.is_empty() {
-            let reason = format!("{} still runs {level}", behind.join(", "));
-            return Err(Refusal(code::UPGRADE_INCOMPATIBLE_VERSIONS, reason));
-        }
-        if settings.fix_quorum {
-            let reason = "the cluster has only forced quorum".to_owned();
-            return Err(Refusal(code::UPGRADE_FIX_QUORUM, reason));
-        }
-        let next = settings.nodes.values().map(|it| it.version).min();
-        let change = |next: Generation| {
-            Change::Hive(HiveChange::Set {
-                key: String::new(),
-                name: LEVEL.to_owned(),
-                value: Value::Text(next.label().to_owned()),
-            })
+    if nodes.get(&me).is_some_and(|it| it.version != facts.version) {
+        let change = HiveChange::Set {
+            key: NodeSettings::key(me),
+            name: NodeSettings::VERSION.to_owned(),
+            value: Value::Dword(facts.version.highest_version()),
         };
-        Ok(next.map(change).into_iter().collect())
+        turn.report.push(vec![Change::Hive(change)], Then::Nothing);
     }
+}
 
-    /// Every member says that the functional level was raised.
-    pub(crate) fn hear_level(&self, turn: &mut Turn<'_, '_>, update: &Update) {
-        let raises = |change: &Change| match change {
-            Change::Hive(HiveChange::Set { key, name, .. }) => key.is_empty() && name == LEVEL,
-            Change::Hive(_) | Change::State(_) => false,
-        };
-        if update.changes.iter().any(raises) {
-            let event = ServiceEvent::FunctionalLevelRaised;
-            turn.notice(Notice::OfService { event });
-        }
+/// The functional level rises to the release that all nodes run, be they up or down.
+pub(crate) fn validate_level(turn: &Turn<'_, '_>) -> Result<Vec<Change>, Refusal> {
+    let settings = &turn.middle().settings;
+    let level = settings.generation;
+    let behind = settings.nodes.values().filter(|it| it.version <= level);
+    let behind: Vec<&str> = behind.map(|it| it.name.as_str()).collect();
+    if behind.len() == settings.nodes.len() {
+        // Every node runs what the level names: there is nothing to raise.
+        return Ok(Vec::new());
     }
+    if !behind.is_empty() {
+        let reason = format!("{} still runs {level}", behind.join(", "));
+        return Err(Refusal(code::UPGRADE_INCOMPATIBLE_VERSIONS, reason));
+    }
+    if settings.fix_quorum {
+        let reason = "the cluster has only forced quorum".to_owned();
+        return Err(Refusal(code::UPGRADE_FIX_QUORUM, reason));
+    }
+    let next = settings.nodes.values().map(|it| it.version).min();
+    let change = |next: Generation| {
+        Change::Hive(HiveChange::Set {
+            key: String::new(),
+            name: LEVEL.to_owned(),
+            value: Value::Text(next.label().to_owned()),
+        })
+    };
+    Ok(next.map(change).into_iter().collect())
+}
 
-    /// The generation whose table has a property of an object.
-    pub(crate) fn table_of(&self, turn: &Turn<'_, '_>, object: &Object, name: &str) -> Generation {
-        let facts = turn.middle();
-        let own = |it: &&str| it.eq_ignore_ascii_case(name);
-        match object {
-            Object::Cluster if OF_CLUSTER.iter().any(own) => facts.version,
-            _ => facts.settings.generation,
-        }
+/// Every member says that the functional level was raised.
+pub(crate) fn hear_level(turn: &mut Turn<'_, '_>, update: &Update) {
+    let raises = |change: &Change| match change {
+        Change::Hive(HiveChange::Set { key, name, .. }) => key.is_empty() && name == LEVEL,
+        Change::Hive(_) | Change::State(_) => false,
+    };
+    if update.changes.iter().any(raises) {
+        let event = ServiceEvent::FunctionalLevelRaised;
+        turn.notice(Notice::OfService { event });
+    }
+}
+
+/// The generation whose table has a property of an object.
+pub(crate) fn table_of(turn: &Turn<'_, '_>, object: &Object, name: &str) -> Generation {
+    let facts = turn.middle();
+    let own = |it: &&str| it.eq_ignore_ascii_case(name);
+    match object {
+        Object::Cluster if OF_CLUSTER.iter().any(own) => facts.version,
+        _ => facts.settings.generation,
     }
 }
 

@@ -13,16 +13,42 @@ use super::names::with_node_addresses;
 use super::resource::{Call, Phase, Place, Resource, Restoring, Timer};
 use super::state::Cause;
 use crate::api::private;
+use crate::rcm::groups::Groups;
+use crate::rcm::groups::subnet::alternatives;
+use crate::rcm::groups::subnet::is_not_for_clients;
+use crate::rcm::model::Model;
 use crate::rcm::model::ResourceSettings;
+use crate::rcm::resources::Resources;
 use crate::rcm::storage::devices;
 use crate::rcm::turn::Turn;
-use crate::rcm::{EntryPoint, EntryResult, HostCommand, Output, Rcm};
+use crate::rcm::{EntryPoint, EntryResult, HostCommand, Output};
 use crate::restype::{self, Checks, ResourceKind, ResourceParameters, ResourceSpec};
 
-impl Rcm {
+impl Resources {
+    /// Handles the timers of a resource that have expired.
+    pub(crate) fn resource_due(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        let now = turn.now();
+        while let Some(timer) = self.records.get_mut(&id).and_then(|r| r.pop_due(now)) {
+            match timer {
+                Timer::LooksAlive | Timer::IsAlive => self.poll_due(turn, groups, id, timer),
+                Timer::Pending => self.pending_too_long(turn, groups, id),
+                Timer::Call | Timer::Terminate => self.hung(turn, groups, id, timer),
+                Timer::Delay => self.resume_device(turn, groups, id),
+                Timer::Restart => self.let_start(groups, id, false),
+                Timer::Retry => self.let_start(groups, id, true),
+            }
+        }
+        self.arm_resource(turn, id);
+    }
+
     /// Calls the next entry point of a resource, if one is wanted and none is in the way.
-    pub(crate) fn pump(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let Some(resource) = self.resources.get(&id) else {
+    pub(crate) fn pump(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+        let Some(resource) = self.records.get(&id) else {
             return;
         };
         let opening = matches!(
@@ -33,41 +59,41 @@ impl Rcm {
             })
         );
         if resource.terminate && resource.terminating.is_none() && !opening {
-            self.call_terminate(turn, id);
+            self.call_terminate(turn, groups, id);
             return;
         }
         if resource.call.is_some() || resource.terminating.is_some() || resource.terminate {
             return;
         }
         match (resource.state, resource.phase) {
-            (ResourceState::OnlinePending, Phase::Begin) => self.begin_online(turn, id),
-            (ResourceState::OfflinePending, Phase::Begin) => self.begin_offline(turn, id),
+            (ResourceState::OnlinePending, Phase::Begin) => self.begin_online(turn, groups, id),
+            (ResourceState::OfflinePending, Phase::Begin) => self.begin_offline(turn, groups, id),
             _ if resource.control.is_some() => self.call_control(turn, id),
-            (ResourceState::Online, _) => self.poll_next(turn, id),
+            (ResourceState::Online, _) => self.poll_next(turn, groups, id),
             _ => {}
         }
     }
 
-    fn begin_online(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        if self.refuses_script(turn, id) {
+    fn begin_online(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+        if self.refuses_script(turn, groups, id) {
             return;
         }
-        let interface_is_down = self.interface_is_down(id);
-        let clients_are_out = self.is_not_for_clients(turn, id);
-        let Some(resource) = self.resources.get_mut(&id) else {
+        let interface_is_down = self.networks.interface_is_down(turn.model, id);
+        let clients_are_out = is_not_for_clients(turn, id);
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         match resource.place {
-            Place::Disk(_) | Place::Share => self.call_device(turn, id, EntryName::Online),
+            Place::Disk(_) | Place::Share => self.call_device(turn, groups, id, EntryName::Online),
             Place::Host(_) if clients_are_out => {
                 let event = ResourceEvent::NetworkNotForClients;
                 turn.notice(Notice::OfResource {
                     resource: id,
                     event,
                 });
-                self.fail(turn, id);
+                self.fail(turn, groups, id);
             }
-            Place::Host(_) if interface_is_down => self.fail(turn, id),
+            Place::Host(_) if interface_is_down => self.fail(turn, groups, id),
             Place::Host(host) => {
                 if self.host_runs(turn, host) {
                     self.begin_in_host(turn, id, host);
@@ -95,13 +121,13 @@ impl Rcm {
     /// Has the resource's checkpoints brought to this node before it comes online; whether that is
     /// still to be waited for.
     fn restore(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, host: base::HostId) -> bool {
-        let keys = self
+        let keys = turn
             .model
             .resources
             .get(&id)
             .map(|it| it.checkpoints.clone());
         let keys = keys.unwrap_or_default();
-        let Some(record) = self.resources.get_mut(&id).filter(|_| !keys.is_empty()) else {
+        let Some(record) = self.records.get_mut(&id).filter(|_| !keys.is_empty()) else {
             return false;
         };
         if record.checkpoints == Restoring::Wanted {
@@ -117,37 +143,41 @@ impl Rcm {
     }
 
     /// The checkpoints of a resource are in place.
-    pub(crate) fn restored(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        if let Some(record) = self.resources.get_mut(&id)
+    pub(crate) fn restored(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        if let Some(record) = self.records.get_mut(&id)
             && record.checkpoints == Restoring::Asked
         {
             record.checkpoints = Restoring::Done;
-            self.pump(turn, id);
+            self.pump(turn, groups, id);
         }
     }
 
     /// What Online hands to the host: the settings completed by the providers that are online, or,
     /// for a name with RegisterAllProvidersIP, by all that it depends on.
     pub(crate) fn spec(&self, turn: &Turn<'_, '_>, id: ResourceId) -> Option<ResourceSpec> {
-        let settings = self.model.resources.get(&id)?;
+        let settings = turn.model.resources.get(&id)?;
         let shown = match settings.parameters.publishes_all() {
             true => settings.dependencies.providers().collect(),
-            false => self.online_providers(id),
+            false => self.online_providers(turn.model, id),
         };
         let providers: Vec<&ResourceParameters> = shown
             .iter()
-            .filter_map(|provider| self.model.resources.get(provider))
+            .filter_map(|provider| turn.model.resources.get(provider))
             .map(|provider| &provider.parameters)
             .collect();
         let mut parameters = restype::at_online(&settings.parameters, &providers);
-        let netbios =
-            self.has_netbios(turn, id) || shown.iter().any(|it| self.has_netbios(turn, *it));
+        let netbios = has_netbios(turn, id) || shown.iter().any(|it| has_netbios(turn, *it));
         if let ResourceParameters::NetworkName { settings, .. } = &mut parameters {
             settings.netbios = netbios;
-            settings.alternatives = self.alternatives(id);
+            settings.alternatives = alternatives(turn.model, id);
         }
         let generation = turn.middle().settings.generation;
-        let swapped = self.model.cluster.swapped_checks;
+        let swapped = turn.model.cluster.swapped_checks;
         Some(ResourceSpec {
             name: settings.name.clone(),
             checks: Checks::of(&parameters, generation, netbios, swapped),
@@ -155,20 +185,12 @@ impl Rcm {
         })
     }
 
-    /// Whether a resource is an address with a NetBT device.
-    fn has_netbios(&self, turn: &Turn<'_, '_>, id: ResourceId) -> bool {
-        let kind = self.model.resources.get(&id).map(ResourceSettings::kind);
-        let facts = turn.middle();
-        let key = format!("{}\\{}", ResourceSettings::key(id), private::SUBKEY);
-        let enabled = facts.hive.dword(&key, "EnableNetBIOS");
-        let binds = restype::binds_netbios(enabled, facts.settings.generation);
-        kind == Some(ResourceKind::IpAddress) && binds
-    }
-
-    fn begin_offline(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        match self.resources.get(&id).map(|it| it.place) {
+    fn begin_offline(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+        match self.records.get(&id).map(|it| it.place) {
             Some(Place::Host(_)) => self.call(turn, id, EntryPoint::Offline),
-            Some(Place::Disk(_) | Place::Share) => self.call_device(turn, id, EntryName::Offline),
+            Some(Place::Disk(_) | Place::Share) => {
+                self.call_device(turn, groups, id, EntryName::Offline)
+            }
             None => {}
         }
     }
@@ -181,7 +203,7 @@ impl Rcm {
         point: EntryPoint,
     ) {
         let call = self.begin_call(turn, resource, point.name());
-        if let Some(Place::Host(host)) = self.resources.get(&resource).map(|it| it.place) {
+        if let Some(Place::Host(host)) = self.records.get(&resource).map(|it| it.place) {
             tell_call(turn, resource, host, point.name());
             let command = HostCommand::Call {
                 call,
@@ -195,12 +217,12 @@ impl Rcm {
     /// Records a call as in flight and starts its deadlock timer.
     pub(crate) fn begin_call(
         &mut self,
-        turn: &Turn<'_, '_>,
+        turn: &mut Turn<'_, '_>,
         resource: ResourceId,
         entry: EntryName,
     ) -> CallId {
         let (call, now) = (self.next_call(), turn.now());
-        let Some(record) = self.resources.get_mut(&resource) else {
+        let Some(record) = self.records.get_mut(&resource) else {
             return call;
         };
         record.call = Some(Call {
@@ -218,7 +240,7 @@ impl Rcm {
         if changes_state {
             record.phase = Phase::Called;
         }
-        self.arm_resource(resource);
+        self.arm_resource(turn, resource);
         call
     }
 
@@ -228,18 +250,23 @@ impl Rcm {
     }
 
     /// Ends a resource at once, as soon as its host lets us.
-    pub(crate) fn terminate(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        if let Some(resource) = self.resources.get_mut(&id) {
+    pub(crate) fn terminate(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        if let Some(resource) = self.records.get_mut(&id) {
             resource.terminate = true;
-            self.pump(turn, id);
+            self.pump(turn, groups, id);
         }
     }
 
-    fn call_terminate(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+    fn call_terminate(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
         let call = self.next_call();
         let now = turn.now();
         let entry = EntryName::Terminate;
-        let Some(resource) = self.resources.get_mut(&id) else {
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         resource.terminate = false;
@@ -249,7 +276,7 @@ impl Rcm {
         }
         match resource.place {
             Place::Host(host) if !is_open(&self.hosts, host, id) => {
-                self.terminated(turn, id);
+                self.terminated(turn, groups, id);
                 return;
             }
             Place::Host(host) => {
@@ -265,7 +292,7 @@ impl Rcm {
             place @ Place::Disk(_) => devices::release(turn, place),
             Place::Share => {
                 devices::release(turn, Place::Share);
-                self.terminated(turn, id);
+                self.terminated(turn, groups, id);
                 return;
             }
         }
@@ -277,21 +304,26 @@ impl Rcm {
         if let Some(timeout) = resource.deadlock_timeout {
             resource.set(Timer::Terminate, now + timeout);
         }
-        self.arm_resource(id);
+        self.arm_resource(turn, id);
     }
 
     /// Terminate is over: the resource is down.
-    pub(crate) fn terminated(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let Some(resource) = self.resources.get_mut(&id) else {
+    pub(crate) fn terminated(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         resource.terminating = None;
         resource.clear(Timer::Terminate);
-        self.unsettled.insert(resource.group);
+        groups.unsettled.insert(resource.group);
         if resource.state == ResourceState::OfflinePending {
-            self.transition(turn, id, Cause::WentOffline);
+            self.transition(turn, groups, id, Cause::WentOffline);
         } else {
-            self.arm_resource(id);
+            self.arm_resource(turn, id);
         }
     }
 
@@ -299,18 +331,19 @@ impl Rcm {
     pub(crate) fn returned(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         id: ResourceId,
         call: CallId,
         result: EntryResult,
     ) {
-        let Some(resource) = self.resources.get_mut(&id) else {
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         let place = resource.place;
         if resource.terminating.is_some_and(|known| known.id == call) {
             tell_return(turn, id, place, EntryName::Terminate, result);
-            self.terminated(turn, id);
-            self.pump(turn, id);
+            self.terminated(turn, groups, id);
+            self.pump(turn, groups, id);
             return;
         }
         let Some(done) = resource.call.filter(|known| known.id == call) else {
@@ -318,74 +351,95 @@ impl Rcm {
         };
         resource.forget_call();
         tell_return(turn, id, place, done.entry, result);
-        self.await_status(turn.now(), id);
+        self.await_status(turn, turn.now(), id);
         match done.entry {
-            EntryName::Open => self.opened_instance(turn, id, result),
-            EntryName::Online | EntryName::Offline => self.progressed(turn, id, result),
+            EntryName::Open => self.opened_instance(turn, groups, id, result),
+            EntryName::Online | EntryName::Offline => self.progressed(turn, groups, id, result),
             EntryName::LooksAlive | EntryName::IsAlive => {
-                self.answered(turn, id, done.entry, result);
+                self.answered(turn, groups, id, done.entry, result);
             }
             EntryName::ResourceControl | EntryName::ResourceTypeControl => {
-                self.controlled(turn, id, result, Vec::new());
+                self.controlled(turn, groups, id, result, Vec::new());
             }
             // Nobody waits for these here.
             EntryName::Close | EntryName::Terminate | EntryName::Arbitrate | EntryName::Release => {
             }
         }
-        self.call_ended(turn, id);
+        self.call_ended(turn, groups, id);
     }
 
     /// A call that came back late may be all that a move or a restart waited for.
-    pub(crate) fn call_ended(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        if let Some(resource) = self.resources.get(&id)
+    pub(crate) fn call_ended(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        if let Some(resource) = self.records.get(&id)
             && resource.is_down()
         {
-            self.unsettled.insert(resource.group);
+            groups.unsettled.insert(resource.group);
         }
-        self.arm_resource(id);
-        self.pump(turn, id);
+        self.arm_resource(turn, id);
+        self.pump(turn, groups, id);
     }
 
-    fn opened_instance(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, result: EntryResult) {
+    fn opened_instance(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        result: EntryResult,
+    ) {
         if let EntryResult::Failure { .. } = result {
             if let Some(Resource {
                 place: Place::Host(host),
                 ..
-            }) = self.resources.get(&id)
+            }) = self.records.get(&id)
             {
                 self.hosts.entry(*host).or_default().opened.remove(&id);
             }
             if self.state_of(id) == ResourceState::OnlinePending {
-                self.fail(turn, id);
+                self.fail(turn, groups, id);
             }
         }
     }
 
     /// A resource fails and is terminated (reference section 1.2).
-    pub(crate) fn fail(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        self.broke(turn, id);
-        self.terminate(turn, id);
+    pub(crate) fn fail(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+        self.broke(turn, groups, id);
+        self.terminate(turn, groups, id);
     }
 
     /// A resource fails although nothing of it runs any more; its policy decides what follows.
-    pub(crate) fn broke(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        self.transition(turn, id, Cause::Broke);
-        self.apply_policy(turn, id);
-    }
-
-    /// The network of an address resource.
-    pub(crate) fn network_of(&self, id: ResourceId) -> Option<NetworkId> {
-        match self.model.resources.get(&id)?.parameters {
-            ResourceParameters::IpAddress { network, .. }
-            | ResourceParameters::Ipv6Address { network, .. } => Some(network),
-            _ => None,
-        }
+    pub(crate) fn broke(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+        self.transition(turn, groups, id, Cause::Broke);
+        self.apply_policy(turn, groups, id);
     }
 
     pub(crate) fn state_of(&self, id: ResourceId) -> ResourceState {
-        self.resources
+        self.records
             .get(&id)
             .map_or(ResourceState::Offline, |resource| resource.state)
+    }
+}
+
+/// Whether a resource is an address with a NetBT device.
+fn has_netbios(turn: &Turn<'_, '_>, id: ResourceId) -> bool {
+    let kind = turn.model.resources.get(&id).map(ResourceSettings::kind);
+    let facts = turn.middle();
+    let key = format!("{}\\{}", ResourceSettings::key(id), private::SUBKEY);
+    let enabled = facts.hive.dword(&key, "EnableNetBIOS");
+    let binds = restype::binds_netbios(enabled, facts.settings.generation);
+    kind == Some(ResourceKind::IpAddress) && binds
+}
+
+/// The network of an address resource.
+pub(crate) fn network_of(model: &Model, id: ResourceId) -> Option<NetworkId> {
+    match model.resources.get(&id)?.parameters {
+        ResourceParameters::IpAddress { network, .. }
+        | ResourceParameters::Ipv6Address { network, .. } => Some(network),
+        _ => None,
     }
 }
 

@@ -6,87 +6,28 @@
 use base::{Feature, GroupId, Notice, ResourceEvent, ResourceId, ServiceEvent, code};
 use middle::settings::Witness;
 
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
+use crate::rcm::model::Model;
 use crate::rcm::requests::control::OF_TYPES;
+use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceKind, Runner};
 
-impl Rcm {
-    fn event(turn: &mut Turn<'_, '_>, resource: ResourceId, event: ResourceEvent) {
-        turn.notice(Notice::OfResource { resource, event });
-    }
-
-    fn kind_of(&self, id: ResourceId) -> Option<ResourceKind> {
-        self.model.resources.get(&id).map(|it| it.kind())
-    }
-
-    /// Online failed with this error.
-    pub(crate) fn tell_not_online(&self, turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) {
-        match self.kind_of(id) {
-            _ if code == code::ADDRESS_IN_USE => turn.notice(Notice::AddressInUse { resource: id }),
-            Some(kind) if matches!(kind.runner(), Runner::Program { .. }) => {
-                Self::event(turn, id, ResourceEvent::ProgramNotStarted);
-            }
-            Some(kind) if is_service(kind) && code == code::SERVICE_DOES_NOT_EXIST => {
-                Self::event(turn, id, ResourceEvent::ServiceNotOpened);
-            }
-            Some(kind) if is_service(kind) => {
-                Self::event(turn, id, ResourceEvent::ServiceNotStarted);
-            }
-            Some(ResourceKind::FileShare) => {
-                turn.notice(Notice::ShareNotCreated { resource: id, code });
-            }
-            Some(ResourceKind::FileShareWitness)
-                if turn.middle().settings.witness == Witness::Share =>
-            {
-                // Online arbitrates for the share, also while no vote is missing.
-                let event = ServiceEvent::WitnessNotArbitrated;
-                turn.notice(Notice::OfService { event });
-                Self::event(turn, id, ResourceEvent::WitnessNotOnline);
-            }
-            _ => {}
-        }
-    }
-
-    /// The health of a resource that was online is gone; `code` is what its host says.
-    pub(crate) fn tell_unhealthy(&self, turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) {
-        match self.kind_of(id) {
-            Some(ResourceKind::FileShare) if code == code::SHARE_NOT_FOUND => {
-                turn.notice(Notice::ShareNotFound { resource: id });
-            }
-            Some(ResourceKind::FileShare) => Self::event(turn, id, ResourceEvent::ShareUnhealthy),
-            Some(ResourceKind::FileServer) => {
-                let event = match code {
-                    code::SERVER_NOT_STARTED => ResourceEvent::ServerServiceStopped,
-                    code::SHARE_NOT_FOUND => ResourceEvent::ServerNameMissing,
-                    _ => ResourceEvent::ServerUnhealthy,
-                };
-                Self::event(turn, id, event);
-            }
-            Some(ResourceKind::IpAddress | ResourceKind::Ipv6Address) => {
-                Self::event(turn, id, ResourceEvent::AddressUnhealthy);
-            }
-            Some(kind) if is_service(kind) => {
-                Self::event(turn, id, ResourceEvent::ServiceFailed);
-            }
-            _ => {}
-        }
-    }
-
+impl Resources {
     /// A group came to this node: which of its addresses cannot run here.
-    pub(crate) fn tell_elsewhere(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        self.learn_networks(turn);
-        let order = self.groups.get(&id).map(|group| group.order.as_slice());
+    pub(crate) fn tell_elsewhere(&mut self, turn: &mut Turn<'_, '_>, groups: &Groups, id: GroupId) {
+        self.networks.learn_networks(turn);
+        let order = groups.records.get(&id).map(|group| group.order.as_slice());
         for resource in order.unwrap_or_default() {
-            if self.is_elsewhere(*resource) {
-                Self::event(turn, *resource, ResourceEvent::NoInterface);
+            if self.networks.is_elsewhere(turn.model, *resource) {
+                log_event(turn, *resource, ResourceEvent::NoInterface);
             }
         }
     }
 
     /// A call did not return in time: whether it was a control code of the type.
     pub(crate) fn tell_type_control(&self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let Some(record) = self.resources.get(&id) else {
+        let Some(record) = self.records.get(&id) else {
             return;
         };
         let controls = record.call.is_some_and(|call| call.entry.is_control());
@@ -99,14 +40,75 @@ impl Rcm {
                 .generation
                 .has(Feature::TypeControlTimeout)
         {
-            Self::event(turn, id, ResourceEvent::TypeControlTimedOut);
+            log_event(turn, id, ResourceEvent::TypeControlTimedOut);
         }
     }
+}
 
-    /// A resource stays failed, and so its group is not wholly online.
-    pub(crate) fn tell_incomplete(turn: &mut Turn<'_, '_>, group: GroupId) {
-        turn.notice(Notice::GroupIncomplete { group });
+fn log_event(turn: &mut Turn<'_, '_>, resource: ResourceId, event: ResourceEvent) {
+    turn.notice(Notice::OfResource { resource, event });
+}
+
+fn kind_of(model: &Model, id: ResourceId) -> Option<ResourceKind> {
+    model.resources.get(&id).map(|it| it.kind())
+}
+
+/// Online failed with this error.
+pub(crate) fn tell_not_online(turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) {
+    match kind_of(turn.model, id) {
+        _ if code == code::ADDRESS_IN_USE => turn.notice(Notice::AddressInUse { resource: id }),
+        Some(kind) if matches!(kind.runner(), Runner::Program { .. }) => {
+            log_event(turn, id, ResourceEvent::ProgramNotStarted);
+        }
+        Some(kind) if is_service(kind) && code == code::SERVICE_DOES_NOT_EXIST => {
+            log_event(turn, id, ResourceEvent::ServiceNotOpened);
+        }
+        Some(kind) if is_service(kind) => {
+            log_event(turn, id, ResourceEvent::ServiceNotStarted);
+        }
+        Some(ResourceKind::FileShare) => {
+            turn.notice(Notice::ShareNotCreated { resource: id, code });
+        }
+        Some(ResourceKind::FileShareWitness)
+            if turn.middle().settings.witness == Witness::Share =>
+        {
+            // Online arbitrates for the share, also while no vote is missing.
+            let event = ServiceEvent::WitnessNotArbitrated;
+            turn.notice(Notice::OfService { event });
+            log_event(turn, id, ResourceEvent::WitnessNotOnline);
+        }
+        _ => {}
     }
+}
+
+/// The health of a resource that was online is gone; `code` is what its host says.
+pub(crate) fn tell_unhealthy(turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) {
+    match kind_of(turn.model, id) {
+        Some(ResourceKind::FileShare) if code == code::SHARE_NOT_FOUND => {
+            turn.notice(Notice::ShareNotFound { resource: id });
+        }
+        Some(ResourceKind::FileShare) => log_event(turn, id, ResourceEvent::ShareUnhealthy),
+        Some(ResourceKind::FileServer) => {
+            let event = match code {
+                code::SERVER_NOT_STARTED => ResourceEvent::ServerServiceStopped,
+                code::SHARE_NOT_FOUND => ResourceEvent::ServerNameMissing,
+                _ => ResourceEvent::ServerUnhealthy,
+            };
+            log_event(turn, id, event);
+        }
+        Some(ResourceKind::IpAddress | ResourceKind::Ipv6Address) => {
+            log_event(turn, id, ResourceEvent::AddressUnhealthy);
+        }
+        Some(kind) if is_service(kind) => {
+            log_event(turn, id, ResourceEvent::ServiceFailed);
+        }
+        _ => {}
+    }
+}
+
+/// A resource stays failed, and so its group is not wholly online.
+pub(crate) fn tell_incomplete(turn: &mut Turn<'_, '_>, group: GroupId) {
+    turn.notice(Notice::GroupIncomplete { group });
 }
 
 fn is_service(kind: ResourceKind) -> bool {

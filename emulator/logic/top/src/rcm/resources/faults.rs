@@ -9,8 +9,9 @@ use std::collections::BTreeMap;
 use base::{EntryName, EntryScript, EntryScripts, Feature, ResourceId, ResourceState, Timestamp};
 
 use super::resource::{Phase, Place, Timer};
-use crate::rcm::Rcm;
 use crate::rcm::deadlines::NodeTimer;
+use crate::rcm::groups::Groups;
+use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 
 /// How many deadlock timeouts a host may take to end.
@@ -40,24 +41,29 @@ impl Faults {
     }
 }
 
-impl Rcm {
+impl Resources {
     /// Whatever only a healed fault held goes on.
-    pub(crate) fn faults_changed(&mut self, turn: &mut Turn<'_, '_>, scripts: EntryScripts) {
+    pub(crate) fn faults_changed(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        scripts: EntryScripts,
+    ) {
         let before = std::mem::replace(&mut self.faults.scripts, scripts);
         for ((id, entry), script) in before {
             if entry == EntryName::Terminate && script.stuck && !self.faults.is_stuck(id) {
-                self.io_completed(turn, id);
+                self.io_completed(turn, groups, id);
             }
         }
-        let delayed = self.resources.iter().filter(|(_, it)| it.is_delayed);
+        let delayed = self.records.iter().filter(|(_, it)| it.is_delayed);
         for id in delayed.map(|(id, _)| *id).collect::<Vec<_>>() {
-            self.resume_device(turn, id);
+            self.resume_device(turn, groups, id);
         }
     }
 
     /// Whether a stuck call of a resource keeps its host from ending. That starts the watchdog.
-    pub(crate) fn blocks_host(&mut self, turn: &Turn<'_, '_>, id: ResourceId) -> bool {
-        let stuck = self.resources.get(&id).filter(|_| self.faults.is_stuck(id));
+    pub(crate) fn blocks_host(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) -> bool {
+        let stuck = self.records.get(&id).filter(|_| self.faults.is_stuck(id));
         let Some(resource) = stuck.filter(|it| it.call.or(it.terminating).is_some()) else {
             return false;
         };
@@ -68,29 +74,29 @@ impl Rcm {
             .blocking
             .entry(id)
             .or_insert((resource.place, expiry));
-        self.arm_watchdog();
+        self.arm_watchdog(turn);
         true
     }
 
-    fn arm_watchdog(&mut self) {
+    fn arm_watchdog(&self, turn: &mut Turn<'_, '_>) {
         let first = self.faults.blocking.values().filter_map(|it| it.1).min();
-        self.deadlines.set(NodeTimer::Watchdog, first);
+        turn.deadlines.set(NodeTimer::Watchdog, first);
     }
 
-    fn io_completed(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+    fn io_completed(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
         let blocked = self.faults.blocking.remove(&id).map(|it| it.0);
-        self.arm_watchdog();
-        let resource = self.resources.get_mut(&id);
+        self.arm_watchdog(turn);
+        let resource = self.records.get_mut(&id);
         match (
             blocked,
             resource.filter(|it| !matches!(it.place, Place::Host(_))),
         ) {
-            (Some(Place::Host(host)), _) => self.host_exited(turn, host),
+            (Some(Place::Host(host)), _) => self.host_exited(turn, groups, host),
             (_, Some(device)) if device.terminating.is_some() => {
                 device.terminating = None;
-                self.terminate(turn, id);
+                self.terminate(turn, groups, id);
             }
-            (Some(_), Some(_)) => self.abandon_device_call(turn, id),
+            (Some(_), Some(_)) => self.abandon_device_call(turn, groups, id),
             _ => {}
         }
     }
@@ -99,14 +105,15 @@ impl Rcm {
     pub(crate) fn call_device(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         id: ResourceId,
         entry: EntryName,
     ) {
         let script = self.faults.of(id, entry);
         if !script.hung && script.slow.is_zero() {
-            return self.run_device(turn, id, entry);
+            return self.run_device(turn, groups, id, entry);
         }
-        if let Some(resource) = self.resources.get_mut(&id) {
+        if let Some(resource) = self.records.get_mut(&id) {
             resource.is_delayed = true;
             resource.set(Timer::Delay, turn.now() + script.slow);
         }
@@ -114,8 +121,13 @@ impl Rcm {
     }
 
     /// Carries out a delayed call, once its delay is over and it does not hang.
-    pub(crate) fn resume_device(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let resource = self.resources.get_mut(&id);
+    pub(crate) fn resume_device(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        let resource = self.records.get_mut(&id);
         let Some(resource) = resource.filter(|it| !it.timers.is_set(Timer::Delay)) else {
             return;
         };
@@ -128,11 +140,11 @@ impl Rcm {
         resource.forget_call();
         // The resource may have been told to go offline during a health check.
         let is_wanted = resource.state == ResourceState::Online || resource.phase == Phase::Called;
-        self.await_status(turn.now(), id);
+        self.await_status(turn, turn.now(), id);
         if is_wanted {
-            self.run_device(turn, id, call.entry);
+            self.run_device(turn, groups, id, call.entry);
         }
-        self.arm_resource(id);
-        self.pump(turn, id);
+        self.arm_resource(turn, id);
+        self.pump(turn, groups, id);
     }
 }

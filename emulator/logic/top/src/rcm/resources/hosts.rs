@@ -13,9 +13,13 @@ use super::names::name_cleaned_up;
 use super::resource::{Phase, Place, Timer};
 use super::standby::Standby;
 use super::state::Cause;
+use crate::rcm::groups::Groups;
+use crate::rcm::model::Model;
 use crate::rcm::requests::dlls::Caller;
+use crate::rcm::requests::dlls::dll_request;
+use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
-use crate::rcm::{EntryPoint, HostCommand, HostReport, Output, Rcm};
+use crate::rcm::{EntryPoint, HostCommand, HostReport, Output};
 use crate::restype::ResourceSpec;
 
 /// What a host process does.
@@ -50,7 +54,7 @@ pub(crate) struct Host {
 /// All host processes by number.
 pub(crate) type Hosts = BTreeMap<HostId, Host>;
 
-impl Rcm {
+impl Resources {
     /// Whether a host takes calls; starts it if it does not run.
     pub(crate) fn host_runs(&mut self, turn: &mut Turn<'_, '_>, host: HostId) -> bool {
         let record = self.hosts.entry(host).or_default();
@@ -66,12 +70,13 @@ impl Rcm {
     pub(crate) fn host_report(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         host: HostId,
         report: HostReport,
     ) {
         let cleaned = self.ends_cleaning(host, &report);
         match report {
-            HostReport::Started => self.host_started(turn, host),
+            HostReport::Started => self.host_started(turn, groups, host),
             HostReport::Controlled {
                 resource, output, ..
             } if cleaned => name_cleaned_up(turn, resource, &output),
@@ -80,12 +85,14 @@ impl Rcm {
                 call,
                 resource,
                 result,
-            } if self.is_standby_open(host, call) => self.standby_opened(turn, resource, result),
+            } if self.is_standby_open(host, call) => {
+                self.standby_opened(turn, groups, resource, result)
+            }
             HostReport::DllRequest {
                 resource,
                 ticket,
                 request,
-            } => self.dll_request(turn, Caller { host, ticket }, resource, &request),
+            } => dll_request(turn, groups, Caller { host, ticket }, resource, &request),
             HostReport::DllLogged {
                 resource,
                 level,
@@ -99,22 +106,22 @@ impl Rcm {
                 call,
                 resource,
                 result,
-            } => self.returned(turn, resource, call, result),
-            HostReport::Status { resource, result } => self.status(turn, resource, result),
+            } => self.returned(turn, groups, resource, call, result),
+            HostReport::Status { resource, result } => self.status(turn, groups, resource, result),
             HostReport::Controlled {
                 call,
                 resource,
                 output,
-            } => self.control_returned(turn, resource, call, output),
+            } => self.control_returned(turn, groups, resource, call, output),
             // For the checkpoint manager.
             HostReport::Restored { .. } | HostReport::Saved { .. } => {}
-            HostReport::Signalled { resource } => self.signalled(turn, resource),
+            HostReport::Signalled { resource } => self.signalled(turn, groups, resource),
             HostReport::Name { resource, report } => self.name_reported(turn, resource, &report),
-            HostReport::Exited => self.host_exited(turn, host),
+            HostReport::Exited => self.host_exited(turn, groups, host),
         }
     }
 
-    fn host_started(&mut self, turn: &mut Turn<'_, '_>, host: HostId) {
+    fn host_started(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, host: HostId) {
         let Some(record) = self.hosts.get_mut(&host) else {
             return;
         };
@@ -123,7 +130,7 @@ impl Rcm {
             turn.notice(Notice::HostStarted { host });
             self.clean_up_names(turn, host);
             for id in self.resources_in(host) {
-                self.pump(turn, id);
+                self.pump(turn, groups, id);
             }
             self.stand_by_in(turn, host);
         }
@@ -131,7 +138,12 @@ impl Rcm {
 
     /// A process ended: whatever it ran ended with it, and the restart policy applies to each.
     /// One with stuck I/O is gone only when that completes.
-    pub(crate) fn host_exited(&mut self, turn: &mut Turn<'_, '_>, host: HostId) {
+    pub(crate) fn host_exited(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        host: HostId,
+    ) {
         let mut resources = self.resources_in(host).into_iter();
         let is_blocked = resources.any(|id| self.blocks_host(turn, id));
         let Some(record) = self.hosts.get_mut(&host) else {
@@ -145,47 +157,64 @@ impl Rcm {
         *record = Host::default();
         turn.notice(Notice::HostExited { host });
         for id in self.resources_in(host) {
-            self.exited_under(turn, id, killed);
+            self.exited_under(turn, groups, id, killed);
         }
     }
 
     /// A resource that only waited for a killed host to go starts the next one.
-    fn exited_under(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, killed: bool) {
-        let waited = self.resources.get(&id).is_some_and(|resource| {
+    fn exited_under(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        killed: bool,
+    ) {
+        let waited = self.records.get(&id).is_some_and(|resource| {
             resource.state == ResourceState::OnlinePending
                 && resource.phase == Phase::Begin
                 && resource.call.is_none()
         });
         if waited && killed {
-            self.pump(turn, id);
+            self.pump(turn, groups, id);
         } else {
-            self.lose_host(turn, id);
+            self.lose_host(turn, groups, id);
         }
     }
 
-    pub(crate) fn lose_host(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let Some(resource) = self.resources.get_mut(&id) else {
+    pub(crate) fn lose_host(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         resource.forget_calls();
         let (group, state) = (resource.group, resource.state);
-        self.unsettled.insert(group);
-        self.control_lost(turn, id);
+        groups.unsettled.insert(group);
+        self.control_lost(turn, groups, id);
         match state {
-            ResourceState::Online | ResourceState::OnlinePending => self.broke(turn, id),
-            ResourceState::OfflinePending => self.transition(turn, id, Cause::WentOffline),
-            ResourceState::Offline | ResourceState::Failed => self.arm_resource(id),
+            ResourceState::Online | ResourceState::OnlinePending => self.broke(turn, groups, id),
+            ResourceState::OfflinePending => self.transition(turn, groups, id, Cause::WentOffline),
+            ResourceState::Offline | ResourceState::Failed => self.arm_resource(turn, id),
         }
     }
 
     /// An entry point did not return in time (event 1230).
-    pub(crate) fn hung(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, timer: Timer) {
-        if self.give_up_script(turn, id) {
+    pub(crate) fn hung(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        timer: Timer,
+    ) {
+        if self.give_up_script(turn, groups, id) {
             return;
         }
         self.tell_type_control(turn, id);
-        let isolates = self.may_isolate(id);
-        let Some(resource) = self.resources.get_mut(&id) else {
+        let isolates = self.may_isolate(turn.model, id);
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         let overdue = match timer {
@@ -210,21 +239,21 @@ impl Rcm {
             }
             Place::Disk(_) | Place::Share => {
                 if !self.blocks_host(turn, id) {
-                    self.abandon_device_call(turn, id);
+                    self.abandon_device_call(turn, groups, id);
                 }
             }
         }
-        self.await_status(turn.now(), id);
+        self.await_status(turn, turn.now(), id);
     }
 
     /// Whether a resource that hung may get a host of its own: MaximumMonitors of its type is how
     /// many may.
-    fn may_isolate(&self, id: ResourceId) -> bool {
-        let kind = |id: &ResourceId| self.model.resources.get(id).map(|it| it.type_name());
-        let has_own = self.resources.iter().filter(|(_, it)| it.isolated);
+    fn may_isolate(&self, model: &Model, id: ResourceId) -> bool {
+        let kind = |id: &ResourceId| model.resources.get(id).map(|it| it.type_name());
+        let has_own = self.records.iter().filter(|(_, it)| it.isolated);
         let count = has_own.filter(|(it, _)| kind(it) == kind(&id)).count();
         let most = self
-            .resources
+            .records
             .get(&id)
             .map(|it| it.intervals.maximum_monitors);
         most.is_some_and(|most| u32::try_from(count).is_ok_and(|count| count < most))
@@ -265,7 +294,7 @@ impl Rcm {
     }
 
     fn resources_in(&self, host: HostId) -> Vec<ResourceId> {
-        self.resources
+        self.records
             .iter()
             .filter(|(_, resource)| resource.place == Place::Host(host))
             .map(|(id, _)| *id)

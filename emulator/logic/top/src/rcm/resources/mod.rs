@@ -13,3 +13,45 @@ pub(super) mod scripts;
 pub(super) mod shares;
 pub(super) mod standby;
 pub(super) mod state;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use base::{ResourceId, ResourceState, SharedMap};
+
+use super::Output;
+use super::groups::subnet::Networks;
+use super::turn::Turn;
+use faults::Faults;
+use hosts::Hosts;
+use resource::Resource;
+
+/// The resources of this node's groups, and the hosts that run them. Its methods call entry points
+/// and apply the restart policy; they pass a failure that moves a group on to
+/// [`Groups`](super::groups::Groups).
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Resources {
+    pub records: BTreeMap<ResourceId, Resource>,
+    /// The states of the resources, as they are published.
+    pub running: SharedMap<ResourceId, ResourceState>,
+    /// Whether `running` has to be published at the end of the call.
+    pub changed: bool,
+    pub hosts: Hosts,
+    pub faults: Faults,
+    /// The number of entry points called so far.
+    pub calls: u64,
+    pub networks: Networks,
+    /// The plug-ins and resource DLLs that this node may own.
+    pub plug_ins: BTreeSet<ResourceId>,
+    /// Whether each health check is logged.
+    pub trace_polls: bool,
+}
+
+impl Resources {
+    /// Publishes the states of the resources, if any has changed.
+    pub(super) fn publish(&mut self, turn: &mut Turn<'_, '_>) {
+        if std::mem::take(&mut self.changed) {
+            let running = self.running.clone();
+            turn.say(Output::Publish { running });
+        }
+    }
+}

@@ -11,26 +11,27 @@ use middle::settings::NetworkRole;
 use super::resource::Place;
 use crate::rcm::model::{Model, ResourceSettings, network_name};
 use crate::rcm::report::Then;
+use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
-use crate::rcm::{EntryPoint, HostCommand, HostReport, Output, Rcm};
+use crate::rcm::{EntryPoint, HostCommand, HostReport, Output};
 use crate::restype::{NameReport, RESOURCE_DELETE, ResourceKind, ResourceParameters};
 
-impl Rcm {
+impl Resources {
     /// A network name's host tells what became of it.
     pub(crate) fn name_reported(
-        &mut self,
+        &self,
         turn: &mut Turn<'_, '_>,
         resource: ResourceId,
         report: &NameReport,
     ) {
-        if !self.resources.contains_key(&resource) {
+        if !self.records.contains_key(&resource) {
             return;
         }
         tell_events(turn, resource, report);
         let hive = &turn.middle().hive;
         let changes = network_name::reported(hive, &ResourceSettings::key(resource), report);
-        if !changes.is_empty() && !self.report.is_full() {
-            self.report.push(changes, Then::Nothing);
+        if !changes.is_empty() && !turn.report.is_full() {
+            turn.report.push(changes, Then::Nothing);
         }
     }
 
@@ -38,14 +39,14 @@ impl Rcm {
     /// the host that it is for. A host that ends before that leaves everything as it is.
     pub(crate) fn delete_names(&mut self, turn: &mut Turn<'_, '_>, next: &Model) {
         let is_name = |id: &ResourceId| {
-            let known = self.model.resources.get(id);
+            let known = turn.model.resources.get(id);
             let names = [
                 ResourceKind::NetworkName,
                 ResourceKind::DistributedNetworkName,
             ];
             known.is_some_and(|it| names.contains(&it.kind()))
         };
-        let gone = self.resources.iter().filter_map(|(id, record)| {
+        let gone = self.records.iter().filter_map(|(id, record)| {
             let is_gone = is_name(id) && !next.resources.contains_key(id);
             match record.place {
                 Place::Host(host) if is_gone => Some((*id, host)),

@@ -11,20 +11,24 @@ use base::{EntryName, Notice, ResourceId, ResourceState, Timestamp};
 use super::entry::tell_return;
 use super::resource::{Phase, Place, Timer};
 use super::state::Cause;
+use crate::rcm::EntryResult;
+use crate::rcm::groups::Groups;
+use crate::rcm::resources::Resources;
+use crate::rcm::resources::events::tell_not_online;
 use crate::rcm::turn::Turn;
-use crate::rcm::{EntryResult, Rcm};
 
-impl Rcm {
+impl Resources {
     /// SetResourceStatus: a pending resource still works, or has finished.
     pub(crate) fn status(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         id: ResourceId,
         result: Option<EntryResult>,
     ) {
-        let timeout = self.pending_timeout(id);
+        let timeout = pending_timeout(turn, id);
         let now = turn.now();
-        let Some(resource) = self.resources.get_mut(&id) else {
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         if !resource.state.is_pending() || resource.phase == Phase::Begin {
@@ -33,7 +37,7 @@ impl Rcm {
         match result {
             None | Some(EntryResult::Pending) => {
                 resource.set(Timer::Pending, now + timeout);
-                self.arm_resource(id);
+                self.arm_resource(turn, id);
             }
             Some(ended) => {
                 tell_return(
@@ -43,7 +47,7 @@ impl Rcm {
                     pending_entry(resource.state),
                     ended,
                 );
-                self.progressed(turn, id, ended);
+                self.progressed(turn, groups, id, ended);
             }
         }
     }
@@ -52,10 +56,11 @@ impl Rcm {
     pub(crate) fn progressed(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         id: ResourceId,
         result: EntryResult,
     ) {
-        let Some(resource) = self.resources.get_mut(&id) else {
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         // What was begun and then overtaken by Terminate ends silently.
@@ -66,35 +71,40 @@ impl Rcm {
         match (resource.state, result) {
             (_, EntryResult::Pending) => resource.phase = Phase::Working,
             (ResourceState::OnlinePending, EntryResult::Success) => {
-                self.transition(turn, id, Cause::CameOnline);
+                self.transition(turn, groups, id, Cause::CameOnline);
             }
             (ResourceState::OnlinePending, EntryResult::Watched) => {
-                self.transition(turn, id, Cause::CameOnline);
-                self.watch(id);
+                self.transition(turn, groups, id, Cause::CameOnline);
+                self.watch(turn, id);
             }
             (ResourceState::OnlinePending, EntryResult::Failure { code })
-                if self.make_room(turn, id, code) => {}
+                if self.make_room(turn, groups, id, code) => {}
             (ResourceState::OnlinePending, EntryResult::Failure { code }) => {
-                self.tell_not_online(turn, id, code);
-                self.fail(turn, id);
+                tell_not_online(turn, id, code);
+                self.fail(turn, groups, id);
             }
             (ResourceState::OfflinePending, EntryResult::Success | EntryResult::Watched) => {
-                self.transition(turn, id, Cause::WentOffline);
+                self.transition(turn, groups, id, Cause::WentOffline);
             }
             (ResourceState::OfflinePending, EntryResult::Failure { .. }) => {
-                self.terminate(turn, id);
+                self.terminate(turn, groups, id);
             }
             _ => {}
         }
     }
 
     /// A pending resource said nothing for too long.
-    pub(crate) fn pending_too_long(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        if self.give_up_script(turn, id) {
+    pub(crate) fn pending_too_long(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        if self.give_up_script(turn, groups, id) {
             return;
         }
-        let timeout = self.pending_timeout(id);
-        let Some(resource) = self.resources.get_mut(&id) else {
+        let timeout = pending_timeout(turn, id);
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         if resource.phase != Phase::Begin {
@@ -108,13 +118,13 @@ impl Rcm {
             self.kill_if_starting(turn, host);
         }
         match self.state_of(id) {
-            ResourceState::OnlinePending => self.fail(turn, id),
+            ResourceState::OnlinePending => self.fail(turn, groups, id),
             ResourceState::OfflinePending => {
                 // Terminate ends it; if that hangs as well, its own deadlock timer does.
-                if let Some(resource) = self.resources.get_mut(&id) {
+                if let Some(resource) = self.records.get_mut(&id) {
                     resource.set(Timer::Pending, turn.now() + timeout);
                     if resource.terminating.is_none() {
-                        self.terminate(turn, id);
+                        self.terminate(turn, groups, id);
                     }
                 }
             }
@@ -123,28 +133,28 @@ impl Rcm {
     }
 
     /// Whatever is pending may be silent for so long from here on.
-    pub(crate) fn await_status(&mut self, now: Timestamp, id: ResourceId) {
-        let timeout = self.pending_timeout(id);
-        if let Some(resource) = self.resources.get_mut(&id)
+    pub(crate) fn await_status(&mut self, turn: &Turn<'_, '_>, now: Timestamp, id: ResourceId) {
+        let timeout = pending_timeout(turn, id);
+        if let Some(resource) = self.records.get_mut(&id)
             && resource.state.is_pending()
             && !resource.timers.is_set(Timer::Pending)
         {
             resource.set(Timer::Pending, now + timeout);
         }
     }
+}
 
-    /// The pending timeout, bounded by the deadlock timeout (reference section 1.1).
-    pub(crate) fn pending_timeout(&self, id: ResourceId) -> Duration {
-        self.model
-            .resources
-            .get(&id)
-            .map_or(self.defaults.pending_timeout, |settings| {
-                let bound = self.model.deadlock_timeout(settings);
-                bound.map_or(settings.pending_timeout, |bound| {
-                    settings.pending_timeout.min(bound)
-                })
+/// The pending timeout, bounded by the deadlock timeout (reference section 1.1).
+pub(crate) fn pending_timeout(turn: &Turn<'_, '_>, id: ResourceId) -> Duration {
+    turn.model
+        .resources
+        .get(&id)
+        .map_or(turn.defaults.pending_timeout, |settings| {
+            let bound = turn.model.deadlock_timeout(settings);
+            bound.map_or(settings.pending_timeout, |bound| {
+                settings.pending_timeout.min(bound)
             })
-    }
+        })
 }
 
 /// What a pending resource was last called for.

@@ -9,56 +9,84 @@
 use base::{EntryName, Feature, NetworkId, Notice, ResourceId, ResourceState};
 
 use super::resource::{Place, Timer};
+use crate::rcm::groups::Groups;
+use crate::rcm::model::Model;
 use crate::rcm::model::TypeSettings;
+use crate::rcm::resources::Resources;
+use crate::rcm::resources::entry::network_of;
+use crate::rcm::resources::events::tell_unhealthy;
 use crate::rcm::turn::Turn;
-use crate::rcm::{EntryPoint, EntryResult, Rcm};
+use crate::rcm::{EntryPoint, EntryResult};
 use crate::restype::ResourceKind;
 
-impl Rcm {
+impl Resources {
     /// A poll timer ended. The question waits while another call is in flight.
-    pub(crate) fn poll_due(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, timer: Timer) {
-        if let Some(resource) = self.resources.get_mut(&id) {
+    pub(crate) fn poll_due(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        timer: Timer,
+    ) {
+        if let Some(resource) = self.records.get_mut(&id) {
             match timer {
                 Timer::IsAlive => resource.polls.is_alive = true,
                 _ => resource.polls.looks_alive = true,
             }
-            self.pump(turn, id);
+            self.pump(turn, groups, id);
         }
     }
 
     /// Asks the poll that is due, the quick one first; but only once, or one that takes longer than
     /// its interval would never let IsAlive be asked.
-    pub(crate) fn poll_next(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let Some(resource) = self.resources.get_mut(&id) else {
+    pub(crate) fn poll_next(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         let polls = &mut resource.polls;
         let is_overdue = std::mem::take(&mut polls.has_waited) && polls.is_alive;
         if !is_overdue && std::mem::take(&mut polls.looks_alive) {
             polls.has_waited = polls.is_alive;
-            self.ask(turn, id, EntryName::LooksAlive);
+            self.ask(turn, groups, id, EntryName::LooksAlive);
         } else if std::mem::take(&mut polls.is_alive) {
-            self.ask_is_alive(turn, id, false);
+            self.ask_is_alive(turn, groups, id, false);
         }
     }
 
-    fn ask_is_alive(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, after_looks_alive: bool) {
+    fn ask_is_alive(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        after_looks_alive: bool,
+    ) {
         if self.trace_polls {
             turn.notice(Notice::IsAliveAsked {
                 resource: id,
                 after_looks_alive,
             });
         }
-        self.ask(turn, id, EntryName::IsAlive);
+        self.ask(turn, groups, id, EntryName::IsAlive);
     }
 
-    fn ask(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, entry: EntryName) {
+    fn ask(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        entry: EntryName,
+    ) {
         if self.trace_polls && entry == EntryName::LooksAlive {
             turn.notice(Notice::LooksAliveAsked { resource: id });
         }
-        let down = self.is_cut_off(id);
+        let down = self.is_cut_off(turn.model, id);
         let now = turn.now();
-        let Some(resource) = self.resources.get_mut(&id) else {
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         let TypeSettings {
@@ -72,8 +100,8 @@ impl Rcm {
             _ => resource.set(Timer::LooksAlive, now + looks_alive_interval),
         }
         match (resource.place, entry) {
-            (Place::Disk(_) | Place::Share, _) => self.call_device(turn, id, entry),
-            (Place::Host(_), _) if down => self.answer_at_once(turn, id, entry, false),
+            (Place::Disk(_) | Place::Share, _) => self.call_device(turn, groups, id, entry),
+            (Place::Host(_), _) if down => self.answer_at_once(turn, groups, id, entry, false),
             (Place::Host(_), EntryName::LooksAlive) => {
                 self.call(turn, id, EntryPoint::LooksAlive);
             }
@@ -83,19 +111,21 @@ impl Rcm {
 
     /// Whether the flag of a failed interface answers a health check: those of an address, or of a
     /// name where the two have each other's checks.
-    fn is_cut_off(&self, id: ResourceId) -> bool {
-        if !self.model.cluster.swapped_checks {
-            return self.interface_is_down(id);
+    fn is_cut_off(&self, model: &Model, id: ResourceId) -> bool {
+        if !model.cluster.swapped_checks {
+            return self.networks.interface_is_down(model, id);
         }
-        let kind = self.model.resources.get(&id).map(|it| it.kind());
-        let mut addresses = self.online_providers(id).into_iter();
-        kind == Some(ResourceKind::NetworkName) && addresses.any(|it| self.interface_is_down(it))
+        let kind = model.resources.get(&id).map(|it| it.kind());
+        let mut addresses = self.online_providers(model, id).into_iter();
+        kind == Some(ResourceKind::NetworkName)
+            && addresses.any(|it| self.networks.interface_is_down(model, it))
     }
 
     /// A health check that needs no call has this result.
     pub(crate) fn answer_at_once(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         id: ResourceId,
         entry: EntryName,
         alive: bool,
@@ -105,15 +135,16 @@ impl Rcm {
         } else {
             EntryResult::Failure { code: 0 }
         };
-        self.answered(turn, id, entry, result);
-        self.arm_resource(id);
-        self.pump(turn, id);
+        self.answered(turn, groups, id, entry, result);
+        self.arm_resource(turn, id);
+        self.pump(turn, groups, id);
     }
 
     /// A poll was answered.
     pub(crate) fn answered(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         id: ResourceId,
         entry: EntryName,
         result: EntryResult,
@@ -124,24 +155,24 @@ impl Rcm {
         match (entry, result) {
             (entry, EntryResult::Success | EntryResult::Watched) => {
                 // The quick look finds a share that cannot be read.
-                if let Some(resource) = self.resources.get_mut(&id) {
+                if let Some(resource) = self.records.get_mut(&id) {
                     resource.unreadable &= entry != EntryName::IsAlive;
                 }
                 if entry == EntryName::IsAlive {
-                    self.check_protected_network(turn, id);
+                    self.check_protected_network(turn, groups, id);
                 }
             }
             _ if self.is_in_maintenance(id) => {}
-            (EntryName::LooksAlive, _) => self.looks_dead(turn, id),
+            (EntryName::LooksAlive, _) => self.looks_dead(turn, groups, id),
             (EntryName::IsAlive, failed) => {
                 let code = match failed {
                     EntryResult::Failure { code } => code,
                     _ => 0,
                 };
-                if !self.tolerates(turn, id, code) {
+                if !self.tolerates(turn, groups, id, code) {
                     turn.notice(Notice::IsAliveFailed { resource: id });
-                    self.tell_unhealthy(turn, id, code);
-                    self.fail(turn, id);
+                    tell_unhealthy(turn, id, code);
+                    self.fail(turn, groups, id);
                 }
             }
             _ => {}
@@ -149,69 +180,75 @@ impl Rcm {
     }
 
     /// IsAlive is asked at once; nothing else follows from a false LooksAlive.
-    fn looks_dead(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        if let Some(resource) = self.resources.get_mut(&id) {
+    fn looks_dead(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+        if let Some(resource) = self.records.get_mut(&id) {
             resource.polls.is_alive = false;
             if !resource.unreadable {
                 turn.notice(Notice::LooksAliveFailed { resource: id });
             }
         }
-        self.ask_is_alive(turn, id, true);
+        self.ask_is_alive(turn, groups, id, true);
     }
 
     /// Online gave an event handle: LooksAlive is not asked while this lasts.
-    pub(crate) fn watch(&mut self, id: ResourceId) {
-        if let Some(resource) = self.resources.get_mut(&id) {
+    pub(crate) fn watch(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        if let Some(resource) = self.records.get_mut(&id) {
             resource.watched = true;
             resource.clear(Timer::LooksAlive);
-            self.arm_resource(id);
+            self.arm_resource(turn, id);
         }
     }
 
     /// The event handle of a resource was signalled. Documents disagree on what follows (conflict
     /// C1): IsAlive verifies it, or it is terminated at once; a property of the cluster chooses.
-    pub(crate) fn signalled(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let watched = self.resources.get(&id).is_some_and(|it| it.watched);
+    pub(crate) fn signalled(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        let watched = self.records.get(&id).is_some_and(|it| it.watched);
         if !watched || self.is_in_maintenance(id) {
             return;
         }
         turn.notice(Notice::FailureSignalled { resource: id });
-        if self.model.cluster.verify_signalled_failures {
-            if let Some(resource) = self.resources.get_mut(&id) {
+        if turn.model.cluster.verify_signalled_failures {
+            if let Some(resource) = self.records.get_mut(&id) {
                 resource.polls.is_alive = true;
-                self.pump(turn, id);
+                self.pump(turn, groups, id);
             }
         } else {
-            self.fail(turn, id);
+            self.fail(turn, groups, id);
         }
     }
 
     fn is_in_maintenance(&self, id: ResourceId) -> bool {
-        self.resources.get(&id).is_some_and(|it| it.maintenance)
+        self.records.get(&id).is_some_and(|it| it.maintenance)
     }
 
     /// An interface of this node changed.
     pub(crate) fn interface_changed(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         network: NetworkId,
         up: bool,
     ) {
         let generation = turn.middle().settings.generation;
         if self.networks.goes_down(network, up) && generation.has(Feature::NetworkHealth) {
-            for id in self.online_addresses(network) {
-                self.tell_unhealthy(turn, id, 0);
-                self.fail(turn, id);
+            for id in self.online_addresses(turn.model, network) {
+                tell_unhealthy(turn, id, 0);
+                self.fail(turn, groups, id);
             }
         }
     }
 
-    fn online_addresses(&self, network: NetworkId) -> Vec<ResourceId> {
-        self.resources
+    fn online_addresses(&self, model: &Model, network: NetworkId) -> Vec<ResourceId> {
+        self.records
             .iter()
             .filter(|(_, resource)| resource.state == ResourceState::Online)
             .map(|(id, _)| *id)
-            .filter(|id| self.network_of(*id) == Some(network))
+            .filter(|id| network_of(model, *id) == Some(network))
             .collect()
     }
 }

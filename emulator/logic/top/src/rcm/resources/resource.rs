@@ -13,10 +13,12 @@ use base::{
 use super::policy::Window;
 use super::scripts::longest_call;
 use super::state::{self, Cause};
-use crate::rcm::Rcm;
 use crate::rcm::deadlines::Due;
-use crate::rcm::model::{CORE_GROUP, Model, ResourceSettings, TypeSettings};
+use crate::rcm::groups::Groups;
+use crate::rcm::model::{CORE_GROUP, ResourceSettings, TypeSettings};
 use crate::rcm::requests::control::Control;
+use crate::rcm::resources::Resources;
+use crate::rcm::resources::pending::pending_timeout;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceParameters, Runner};
 
@@ -215,9 +217,10 @@ fn place(resource: ResourceId, settings: &ResourceSettings, isolated: bool) -> P
     }
 }
 
-impl Rcm {
+impl Resources {
     /// Makes the record of a resource of `group`, offline.
-    pub(crate) fn add_resource(&mut self, model: &Model, group: GroupId, id: ResourceId) {
+    pub(crate) fn add_resource(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, id: ResourceId) {
+        let model = turn.model;
         let Some(settings) = model.resources.get(&id) else {
             return;
         };
@@ -242,25 +245,26 @@ impl Rcm {
             checkpoints: Restoring::default(),
             control: None,
             failures: Window::default(),
-            intervals: model.intervals(settings, &self.defaults),
+            intervals: model.intervals(settings, turn.defaults),
             deadlock_timeout: longest_call(model, settings),
             timers: Timers::default(),
             armed: Timestamp::NEVER,
         };
-        self.resources.insert(id, resource);
-        self.report.touch(id);
+        self.records.insert(id, resource);
+        turn.report.touch(id);
         self.publish_state(id);
     }
 
     /// Takes new settings over. A change of the monitor applies when the resource is next down.
-    pub(crate) fn refresh_resource(&mut self, model: &Model, id: ResourceId) {
+    pub(crate) fn refresh_resource(&mut self, turn: &Turn<'_, '_>, id: ResourceId) {
+        let model = turn.model;
         let (Some(resource), Some(settings)) =
-            (self.resources.get_mut(&id), model.resources.get(&id))
+            (self.records.get_mut(&id), model.resources.get(&id))
         else {
             return;
         };
         resource.group = settings.group;
-        resource.intervals = model.intervals(settings, &self.defaults);
+        resource.intervals = model.intervals(settings, turn.defaults);
         resource.deadlock_timeout = longest_call(model, settings);
     }
 
@@ -268,7 +272,7 @@ impl Rcm {
     /// closed.
     pub(crate) fn place_resource(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let (Some(resource), Some(settings)) =
-            (self.resources.get_mut(&id), self.model.resources.get(&id))
+            (self.records.get_mut(&id), turn.model.resources.get(&id))
         else {
             return;
         };
@@ -287,19 +291,19 @@ impl Rcm {
     }
 
     /// Takes a resource's record away.
-    pub(crate) fn remove_resource(&mut self, id: ResourceId) {
-        if let Some(mut resource) = self.resources.remove(&id) {
-            self.deadlines
+    pub(crate) fn remove_resource(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        if let Some(mut resource) = self.records.remove(&id) {
+            turn.deadlines
                 .arm(Due::Resource(id), &mut resource.armed, None);
             self.publish_state(id);
         }
     }
 
     /// Brings the deadlines in step with a resource's timers.
-    pub(crate) fn arm_resource(&mut self, id: ResourceId) {
-        if let Some(resource) = self.resources.get_mut(&id) {
+    pub(crate) fn arm_resource(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        if let Some(resource) = self.records.get_mut(&id) {
             let at = resource.timers.deadline();
-            self.deadlines
+            turn.deadlines
                 .arm(Due::Resource(id), &mut resource.armed, at);
         }
     }
@@ -308,10 +312,16 @@ impl Rcm {
     ///
     /// # Panics
     /// When the table has no such edge: a bug of the caller.
-    pub(crate) fn transition(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, cause: Cause) {
-        let why = self.cause_of(id, cause);
-        let timeout = self.pending_timeout(id);
-        let Some(resource) = self.resources.get_mut(&id) else {
+    pub(crate) fn transition(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        cause: Cause,
+    ) {
+        let why = self.cause_of(groups, id, cause);
+        let timeout = pending_timeout(turn, id);
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         let from = resource.state;
@@ -355,33 +365,39 @@ impl Rcm {
             to,
             cause: why,
         });
-        self.note_change(id, group);
+        self.note_change(turn, groups, id, group);
         if matches!(to, ResourceState::Offline | ResourceState::Failed) {
-            self.end_maintenance(turn, id);
+            groups.end_maintenance(turn, id);
         }
     }
 
     /// What a change of state entails: a report, a new snapshot and another look at the group.
-    fn note_change(&mut self, id: ResourceId, group: GroupId) {
-        self.arm_resource(id);
-        self.report.touch(id);
-        self.unsettled.insert(group);
+    fn note_change(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        group: GroupId,
+    ) {
+        self.arm_resource(turn, id);
+        turn.report.touch(id);
+        groups.unsettled.insert(group);
         self.publish_state(id);
     }
 
     fn publish_state(&mut self, id: ResourceId) {
-        match self.resources.get(&id) {
+        match self.records.get(&id) {
             Some(record) => self.running.insert(id, record.state),
             None => self.running.remove(&id),
         };
         self.changed = true;
     }
 
-    fn cause_of(&self, id: ResourceId, cause: Cause) -> StateChangeCause {
+    fn cause_of(&self, groups: &Groups, id: ResourceId, cause: Cause) -> StateChangeCause {
         let group = self
-            .resources
+            .records
             .get(&id)
-            .and_then(|resource| self.groups.get(&resource.group));
+            .and_then(|resource| groups.records.get(&resource.group));
         match (cause, group) {
             (Cause::Broke, _) => StateChangeCause::Failover,
             // Why a group once came says nothing about a resource that goes offline in it.

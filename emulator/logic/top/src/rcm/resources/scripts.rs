@@ -10,21 +10,27 @@ use std::time::Duration;
 use base::{Feature, Notice, ResourceEvent, ResourceId};
 
 use super::resource::Place;
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
 use crate::rcm::model::{Model, ResourceSettings};
+use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 
-impl Rcm {
+impl Resources {
     /// The call of a resource lasts too long. If it is a script, it is given up; whether it is one.
-    pub(crate) fn give_up_script(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) -> bool {
-        let settings = self.model.resources.get(&id);
+    pub(crate) fn give_up_script(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) -> bool {
+        let settings = turn.model.resources.get(&id);
         let is_script = settings.is_some_and(|it| it.kind().is_script());
         let times_out = turn
             .middle()
             .settings
             .generation
             .has(Feature::ScriptTimeout);
-        let Some(resource) = self.resources.get(&id).filter(|it| it.call.is_some()) else {
+        let Some(resource) = self.records.get(&id).filter(|it| it.call.is_some()) else {
             return false;
         };
         let Place::Host(host) = resource.place else {
@@ -41,13 +47,18 @@ impl Rcm {
             resource: id,
             event,
         });
-        self.lose_host(turn, id);
+        self.lose_host(turn, groups, id);
         true
     }
 
     /// Whether a host runs nothing of a resource any more. Then it does not come online.
-    pub(crate) fn refuses_script(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) -> bool {
-        let place = self.resources.get(&id).map(|it| it.place);
+    pub(crate) fn refuses_script(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) -> bool {
+        let place = self.records.get(&id).map(|it| it.place);
         let host = match place {
             Some(Place::Host(host)) => self.hosts.get(&host),
             _ => None,
@@ -60,7 +71,7 @@ impl Rcm {
             resource: id,
             event,
         });
-        self.broke(turn, id);
+        self.broke(turn, groups, id);
         true
     }
 }

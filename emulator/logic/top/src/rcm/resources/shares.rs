@@ -6,23 +6,32 @@
 
 use base::{Feature, Notice, ResourceId, ResourceState};
 
-use crate::rcm::Rcm;
+use crate::rcm::groups::Groups;
+use crate::rcm::model::Model;
+use crate::rcm::resources::Resources;
+use crate::rcm::resources::events::tell_unhealthy;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceKind;
 
-impl Rcm {
+impl Resources {
     /// IsAlive of a resource said no: whether that is tolerated. It is told once, until the share
     /// can be read again.
-    pub(crate) fn tolerates(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) -> bool {
+    pub(crate) fn tolerates(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &Groups,
+        id: ResourceId,
+        code: u32,
+    ) -> bool {
         if !turn.middle().settings.generation.has(Feature::ScopedShares) {
             return false;
         }
-        let Some(readable) = self.readable_beside(id) else {
+        let Some(readable) = self.readable_beside(turn.model, groups, id) else {
             return false;
         };
-        let record = self.resources.get_mut(&id);
+        let record = self.records.get_mut(&id);
         if record.is_some_and(|it| !std::mem::replace(&mut it.unreadable, true)) {
-            self.tell_unhealthy(turn, id, code);
+            tell_unhealthy(turn, id, code);
             turn.notice(Notice::ShareTolerated {
                 resource: id,
                 readable,
@@ -32,26 +41,31 @@ impl Rcm {
     }
 
     /// Another share of the same file server that can be read.
-    fn readable_beside(&self, id: ResourceId) -> Option<ResourceId> {
-        let server = self.server_of(id)?;
+    fn readable_beside(
+        &self,
+        model: &Model,
+        groups: &Groups,
+        id: ResourceId,
+    ) -> Option<ResourceId> {
+        let server = self.server_of(model, id)?;
         let reads = |it: &ResourceId| {
-            let record = self.resources.get(it);
+            let record = self.records.get(it);
             record.is_some_and(|it| it.state == ResourceState::Online && !it.unreadable)
         };
-        let group = self.groups.get(&self.resources.get(&id)?.group)?;
+        let group = groups.records.get(&self.records.get(&id)?.group)?;
         let others = group.order.iter().copied().filter(|it| *it != id);
         others
             .filter(reads)
-            .find(|it| self.server_of(*it) == Some(server))
+            .find(|it| self.server_of(model, *it) == Some(server))
     }
 
     /// The network name that a share is reached under.
-    fn server_of(&self, id: ResourceId) -> Option<ResourceId> {
-        let kind = |id: &ResourceId| self.model.resources.get(id).map(|it| it.kind());
+    fn server_of(&self, model: &Model, id: ResourceId) -> Option<ResourceId> {
+        let kind = |id: &ResourceId| model.resources.get(id).map(|it| it.kind());
         if kind(&id) != Some(ResourceKind::FileShare) {
             return None;
         }
-        let providers = self.online_providers(id).into_iter();
+        let providers = self.online_providers(model, id).into_iter();
         providers
             .into_iter()
             .find(|it| kind(it) == Some(ResourceKind::NetworkName))

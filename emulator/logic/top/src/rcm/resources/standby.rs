@@ -11,8 +11,10 @@ use base::{CallId, EntryName, HostId, ResourceId};
 
 use super::entry::{tell_call, tell_return};
 use super::resource::{Place, own_host};
+use crate::rcm::groups::Groups;
+use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
-use crate::rcm::{EntryPoint, EntryResult, HostCommand, Output, Rcm, VirtualServer};
+use crate::rcm::{EntryPoint, EntryResult, HostCommand, Output, VirtualServer};
 
 /// What the host of a plug-in does before its resource comes online.
 #[derive(Clone, Debug, Default)]
@@ -24,13 +26,13 @@ pub(crate) struct Standby {
     unsent: VecDeque<VirtualServer>,
 }
 
-impl Rcm {
+impl Resources {
     /// Opens the plug-ins that this node may own, and closes those that it may own no longer.
     pub(crate) fn review_plug_ins(&mut self, turn: &mut Turn<'_, '_>) {
         let me = turn.me();
-        let possible = self.model.resources.iter().filter(|(id, it)| {
+        let possible = turn.model.resources.iter().filter(|(id, it)| {
             let may_own = || it.possible_owners.is_none_or(|owners| owners.contains(me));
-            it.parameters.is_plug_in() && (may_own() || self.resources.contains_key(id))
+            it.parameters.is_plug_in() && (may_own() || self.records.contains_key(id))
         });
         let now: BTreeSet<ResourceId> = possible.map(|(id, _)| *id).collect();
         let before = std::mem::replace(&mut self.plug_ins, now.clone());
@@ -73,6 +75,7 @@ impl Rcm {
     pub(crate) fn standby_opened(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         id: ResourceId,
         result: EntryResult,
     ) {
@@ -82,7 +85,7 @@ impl Rcm {
             record.opened.remove(&id);
         }
         tell_return(turn, id, Place::Host(own_host(id)), EntryName::Open, result);
-        self.pump(turn, id);
+        self.pump(turn, groups, id);
     }
 
     fn stand_by(&mut self, turn: &mut Turn<'_, '_>, resource: ResourceId) {

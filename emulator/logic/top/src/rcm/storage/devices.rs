@@ -10,32 +10,41 @@ use middle::witness::{self, Claim, Event};
 
 use super::mount::mount;
 use super::witness::is_asked_on_demand;
+use crate::rcm::groups::Groups;
+use crate::rcm::resources::Resources;
 use crate::rcm::resources::resource::{Phase, Place};
 use crate::rcm::resources::state::Cause;
+use crate::rcm::storage::witness::witness_resource;
 use crate::rcm::turn::Turn;
-use crate::rcm::{EntryResult, Output, Rcm};
+use crate::rcm::{EntryResult, Output};
 
-impl Rcm {
+impl Resources {
     /// Carries out Online, Offline or a health check.
-    pub(crate) fn run_device(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, entry: EntryName) {
-        let Some(resource) = self.resources.get_mut(&id) else {
+    pub(crate) fn run_device(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        entry: EntryName,
+    ) {
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         let place = resource.place;
         if entry.is_check() {
-            return self.check_device(turn, id, place, entry);
+            return self.check_device(turn, groups, id, place, entry);
         }
         resource.phase = Phase::Working;
         if let Some(code) = self.faults.of(id, entry).refusal {
-            self.worked(turn, id, EntryResult::Failure { code });
+            self.worked(turn, groups, id, EntryResult::Failure { code });
         } else if entry == EntryName::Online {
             acquire(turn, place);
-        } else if self.keeps_quorum_disk(turn, id) {
-            self.transition(turn, id, Cause::WentOffline);
+        } else if groups.keeps_quorum_disk(turn, id) {
+            self.transition(turn, groups, id, Cause::WentOffline);
         } else {
             release(turn, place);
             if place == Place::Share {
-                self.transition(turn, id, Cause::WentOffline);
+                self.transition(turn, groups, id, Cause::WentOffline);
             }
         }
     }
@@ -43,6 +52,7 @@ impl Rcm {
     fn check_device(
         &mut self,
         turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
         id: ResourceId,
         place: Place,
         entry: EntryName,
@@ -61,40 +71,56 @@ impl Rcm {
             }
             (None, _) => turn.middle().holds_witness() || is_asked_on_demand(turn),
         };
-        self.answer_at_once(turn, id, entry, is_healthy);
+        self.answer_at_once(turn, groups, id, entry, is_healthy);
     }
 
     /// A call took too long. There is no process to kill: it is not waited for any longer.
-    pub(crate) fn abandon_device_call(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let Some(resource) = self.resources.get_mut(&id) else {
+    pub(crate) fn abandon_device_call(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         resource.forget_call();
         match resource.state {
-            _ if resource.terminating.is_some() => self.lose_host(turn, id),
-            ResourceState::Online | ResourceState::OnlinePending => self.fail(turn, id),
-            _ => self.terminate(turn, id),
+            _ if resource.terminating.is_some() => self.lose_host(turn, groups, id),
+            ResourceState::Online | ResourceState::OnlinePending => self.fail(turn, groups, id),
+            _ => self.terminate(turn, groups, id),
         }
     }
 
     /// Whether a fault holds a call, so that no report of the device is its answer.
     fn is_delayed(&self, id: ResourceId) -> bool {
-        self.resources.get(&id).is_some_and(|it| it.is_delayed)
+        self.records.get(&id).is_some_and(|it| it.is_delayed)
     }
 
     /// A disk or the share finished what it was asked for.
-    fn worked(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, result: EntryResult) {
-        self.progressed(turn, id, result);
-        self.pump(turn, id);
+    fn worked(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        result: EntryResult,
+    ) {
+        self.progressed(turn, groups, id, result);
+        self.pump(turn, groups, id);
     }
 
     /// The cluster disk driver reports on a disk that a resource here may stand for.
-    pub(crate) fn disk_report(&mut self, turn: &mut Turn<'_, '_>, report: &clusdisk::DiskReport) {
+    pub(crate) fn disk_report(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        report: &clusdisk::DiskReport,
+    ) {
         let Some(id) = self.resource_at(Place::Disk(report.disk)) else {
             return;
         };
         match &report.report {
-            clusdisk::Report::Lost => self.disk_lost(turn, id),
+            clusdisk::Report::Lost => self.disk_lost(turn, groups, id),
             _ if self.is_delayed(id) => {}
             // The reservation is had; the disk is online once its volume can be used.
             clusdisk::Report::Held if self.state_of(id) == ResourceState::OnlinePending => {
@@ -104,10 +130,10 @@ impl Rcm {
             clusdisk::Report::ArbitrationLost { .. }
                 if self.state_of(id) == ResourceState::OnlinePending =>
             {
-                self.worked(turn, id, EntryResult::Failure { code: 0 });
+                self.worked(turn, groups, id, EntryResult::Failure { code: 0 });
             }
-            clusdisk::Report::Released => self.disk_released(turn, id),
-            clusdisk::Report::Checked { ok } => self.disk_checked(turn, id, *ok),
+            clusdisk::Report::Released => self.disk_released(turn, groups, id),
+            clusdisk::Report::Checked { ok } => self.disk_checked(turn, groups, id, *ok),
             clusdisk::Report::Held
             | clusdisk::Report::ArbitrationLost { .. }
             | clusdisk::Report::Attached { .. }
@@ -120,47 +146,58 @@ impl Rcm {
     }
 
     /// Ownership was lost unexpectedly (event 1038): no poll is waited for.
-    fn disk_lost(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+    fn disk_lost(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
         let state = self.state_of(id);
         if matches!(state, ResourceState::Online | ResourceState::OnlinePending) {
-            self.fail(turn, id);
+            self.fail(turn, groups, id);
         }
     }
 
-    fn disk_released(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let Some(resource) = self.resources.get_mut(&id) else {
+    fn disk_released(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+        let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
         if resource.terminating.is_some() {
             resource.forget_call();
-            self.terminated(turn, id);
-            self.pump(turn, id);
+            self.terminated(turn, groups, id);
+            self.pump(turn, groups, id);
         } else if resource.state == ResourceState::OfflinePending {
-            self.worked(turn, id, EntryResult::Success);
+            self.worked(turn, groups, id, EntryResult::Success);
         }
     }
 
     /// The root of the volume was listed, for Online or for IsAlive, or could not be.
-    fn disk_checked(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, ok: bool) {
+    fn disk_checked(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+        ok: bool,
+    ) {
         let result = if ok {
             EntryResult::Success
         } else {
             EntryResult::Failure { code: 0 }
         };
-        let call = self.resources.get(&id).and_then(|resource| resource.call);
+        let call = self.records.get(&id).and_then(|resource| resource.call);
         if let Some(call) = call.filter(|call| call.entry == EntryName::IsAlive) {
-            self.returned(turn, id, call.id, result);
+            self.returned(turn, groups, id, call.id, result);
         } else if self.state_of(id) == ResourceState::OnlinePending {
-            self.worked(turn, id, result);
+            self.worked(turn, groups, id, result);
         }
     }
 
     /// The resource of a witness disk follows the reports of the disk, like any other.
-    pub(crate) fn witness_event(&mut self, turn: &mut Turn<'_, '_>, event: Event) {
+    pub(crate) fn witness_event(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        event: Event,
+    ) {
         if event == Event::Acquired {
-            self.claim_core_group(turn);
+            groups.claim_core_group(turn);
         }
-        let Some(id) = self.witness_resource(turn) else {
+        let Some(id) = witness_resource(turn) else {
             return;
         };
         match (
@@ -169,10 +206,10 @@ impl Rcm {
             self.state_of(id),
         ) {
             // The copy of the database cannot be written: the resource fails, the node does not.
-            (Event::Failed, false, ResourceState::Online) => self.fail(turn, id),
+            (Event::Failed, false, ResourceState::Online) => self.fail(turn, groups, id),
             _ if self.is_delayed(id) => {}
             (Event::Acquired, true, ResourceState::OnlinePending) => {
-                self.worked(turn, id, EntryResult::Success);
+                self.worked(turn, groups, id, EntryResult::Success);
             }
             (Event::NotAcquired { .. }, true, ResourceState::OnlinePending) => {
                 let failure = EntryResult::Failure { code: 0 };
@@ -181,7 +218,7 @@ impl Rcm {
                 } else {
                     failure
                 };
-                self.worked(turn, id, result);
+                self.worked(turn, groups, id, result);
             }
             // A share that was lost fails at its next health check.
             _ => {}
@@ -189,7 +226,7 @@ impl Rcm {
     }
 
     fn resource_at(&self, place: Place) -> Option<ResourceId> {
-        self.resources
+        self.records
             .iter()
             .find(|(_, resource)| resource.place == place)
             .map(|(id, _)| *id)

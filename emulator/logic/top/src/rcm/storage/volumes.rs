@@ -13,12 +13,17 @@ use bottom::csvfs::{IoRefusal, IoResult, PageIo, Phase, Role};
 use middle::database::{Change, Hive, HiveChange, Value};
 
 use crate::api::{AdminReply, code};
+use crate::rcm::Output;
+use crate::rcm::groups::Groups;
 use crate::rcm::model::{Model, ResourceSettings};
 use crate::rcm::owners::owner::members;
 use crate::rcm::report::Then;
+use crate::rcm::requests::commands::answer_done;
+use crate::rcm::requests::commands::group_of;
+use crate::rcm::requests::commands::refuse;
 use crate::rcm::requests::commands::{Origin, Refusal, answer};
+use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
-use crate::rcm::{Output, Rcm};
 
 /// Reads and writes of programs that are under way at once.
 const REQUESTS_MAX: usize = 64;
@@ -55,60 +60,152 @@ impl Volumes {
         let known = self.disks.iter().find(|(known, _)| *known == id);
         known.map(|(_, disk)| *disk)
     }
-}
-
-impl Rcm {
-    /// Tells csvfs what the cluster makes of its volumes, if that has changed.
-    pub(crate) fn tell_roles(&mut self, turn: &mut Turn<'_, '_>) {
-        if self.volumes.disks.is_empty() && self.volumes.told.is_empty() {
-            return;
-        }
-        // This runs after every health check, and the hive rarely changes between two.
-        let hive = &turn.middle().hive;
-        let source = self.volumes.flags_source.replace(Arc::clone(hive));
-        let is_read = source.is_some_and(|source| Arc::ptr_eq(&source, hive));
-        let role = |(id, disk): &(ResourceId, DiskId)| {
-            let flags = match self.volumes.told.get(disk).filter(|_| is_read) {
-                Some(told) => [told.redirected, told.maintenance],
-                None => read_flags(hive, *id),
-            };
-            (*disk, self.role(turn, *id, flags))
-        };
-        let roles: BTreeMap<DiskId, Role> = self.volumes.disks.iter().map(role).collect();
-        if roles != self.volumes.told {
-            self.volumes.told.clone_from(&roles);
-            turn.say(Output::Roles { roles });
-        }
-    }
 
     /// The resource and the group of the shared volume that a group's virtual machine is on.
-    pub(crate) fn volume_of(&self, group: GroupId) -> Option<(ResourceId, GroupId)> {
-        let mut resources = self.model.of_group(group);
+    pub(crate) fn volume_of(&self, model: &Model, group: GroupId) -> Option<(ResourceId, GroupId)> {
+        let mut resources = model.of_group(group);
         let wanted = resources.find_map(|(_, it)| it.parameters.hosted()?.volume())?;
-        let (id, _) = self.volumes.disks.iter().find(|(_, it)| *it == wanted)?;
-        let of = self.model.resources.get(id)?.group;
+        let (id, _) = self.disks.iter().find(|(_, it)| *it == wanted)?;
+        let of = model.resources.get(id)?.group;
         (of != group).then_some((*id, of))
     }
 
     /// Tells the partition manager which disks belong to the cluster, if that has changed.
     pub(crate) fn tell_disks(&mut self, turn: &mut Turn<'_, '_>) {
         let disk = |settings: &ResourceSettings| settings.parameters.disk();
-        let disks: BTreeSet<DiskId> = self.model.resources.values().filter_map(disk).collect();
-        if disks != self.volumes.known {
-            self.volumes.known.clone_from(&disks);
+        let disks: BTreeSet<DiskId> = turn.model.resources.values().filter_map(disk).collect();
+        if disks != self.known {
+            self.known.clone_from(&disks);
             turn.say(Output::Disks { disks });
+        }
+    }
+
+    /// What the cluster agrees on before maintenance mode of a shared volume changes: every member
+    /// has to stop using it.
+    pub(crate) fn maintenance_changes(
+        &self,
+        turn: &Turn<'_, '_>,
+        id: ResourceId,
+        on: bool,
+    ) -> Vec<Change> {
+        let key = ResourceSettings::key(id);
+        let is_on = turn.middle().hive.dword(&key, MAINTENANCE).unwrap_or(0) != 0;
+        if self.disk(id).is_none() || is_on == on {
+            return Vec::new();
+        }
+        let (name, value) = (MAINTENANCE.to_owned(), Value::Dword(u32::from(on)));
+        vec![Change::Hive(HiveChange::Set { key, name, value })]
+    }
+
+    /// Validates a program's read or write before it is taken on.
+    pub(crate) fn validate_volume_io(
+        &self,
+        model: &Model,
+        id: ResourceId,
+        io: &PageIo,
+    ) -> Result<(), Refusal> {
+        let name = model.resource_name(id);
+        group_of(model, id)?;
+        let refuse = |code, reason: String| Err(Refusal(code, reason));
+        if self.disk(id).is_none() {
+            let reason = format!("resource {name} is not a cluster shared volume");
+            return refuse(code::INVALID_REQUEST, reason);
+        }
+        match io {
+            PageIo::Write { data, .. } if data.len() > PAGE_BYTES as usize => {
+                let reason = format!("a page has {PAGE_BYTES} bytes, not {}", data.len());
+                refuse(code::INVALID_PARAMETER, reason)
+            }
+            _ if self.requests.len() >= REQUESTS_MAX => {
+                let reason = "too many reads and writes are under way".to_owned();
+                refuse(code::BUSY, reason)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// A program on this node reads or writes; the answer follows.
+    pub(crate) fn volume_io(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        origin: Origin,
+        id: ResourceId,
+        mut io: PageIo,
+    ) {
+        let Some(disk) = self.disk(id) else {
+            return;
+        };
+        if let PageIo::Write { data, .. } = &mut io {
+            data.resize(PAGE_BYTES as usize, 0);
+        }
+        self.tickets += 1;
+        let ticket = self.tickets;
+        self.requests.insert(ticket, origin);
+        turn.say(Output::VolumeIo { ticket, disk, io });
+    }
+
+    /// A program's read or write has ended.
+    pub(crate) fn volume_io_done(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        ticket: u64,
+        result: IoResult,
+    ) {
+        let Some(origin) = self.requests.remove(&ticket) else {
+            return;
+        };
+        match result {
+            IoResult::Read { data: bytes } => answer(turn, origin, AdminReply::Data { bytes }),
+            IoResult::Written | IoResult::Opened { .. } => answer_done(turn, origin),
+            IoResult::Refused(why) => {
+                let code = match why {
+                    IoRefusal::Maintenance => code::MAINTENANCE_MODE,
+                    IoRefusal::NoSuchPage => code::INVALID_PARAMETER,
+                    IoRefusal::TooMany => code::BUSY,
+                    IoRefusal::NotOnline | IoRefusal::TimedOut | IoRefusal::NotCoordinator => {
+                        code::NOT_READY
+                    }
+                };
+                refuse(turn, origin, Refusal(code, why.label().to_owned()));
+            }
+        }
+    }
+}
+
+impl Supervisor {
+    /// Tells csvfs what the cluster makes of its volumes, if that has changed.
+    pub(crate) fn tell_roles(&mut self, turn: &mut Turn<'_, '_>) {
+        if self.groups.volumes.disks.is_empty() && self.groups.volumes.told.is_empty() {
+            return;
+        }
+        // This runs after every health check, and the hive rarely changes between two.
+        let hive = &turn.middle().hive;
+        let source = self.groups.volumes.flags_source.replace(Arc::clone(hive));
+        let is_read = source.is_some_and(|source| Arc::ptr_eq(&source, hive));
+        let role = |(id, disk): &(ResourceId, DiskId)| {
+            let flags = match self.groups.volumes.told.get(disk).filter(|_| is_read) {
+                Some(told) => [told.redirected, told.maintenance],
+                None => read_flags(hive, *id),
+            };
+            (*disk, self.role(turn, *id, flags))
+        };
+        let roles: BTreeMap<DiskId, Role> = self.groups.volumes.disks.iter().map(role).collect();
+        if roles != self.groups.volumes.told {
+            self.groups.volumes.told.clone_from(&roles);
+            turn.say(Output::Roles { roles });
         }
     }
 
     fn role(&self, turn: &Turn<'_, '_>, id: ResourceId, flags: [bool; 2]) -> Role {
         let members = members(turn);
-        let settings = self.model.resources.get(&id);
+        let settings = turn.model.resources.get(&id);
         let group = settings.map(|settings| settings.group);
         let row = group.and_then(|group| turn.middle().objects.groups.get(&group));
-        let is_up = |owner: &NodeId| members.contains(*owner) && !self.self_fence.is_active();
+        let is_up =
+            |owner: &NodeId| members.contains(*owner) && !self.groups.self_fence.is_active();
         let owner = row.map(|row| row.owner).filter(is_up);
         let state = if owner == Some(turn.me()) {
-            self.state_of(id)
+            self.resources.state_of(id)
         } else {
             let row = turn.middle().objects.resources.get(&id);
             row.map_or(ResourceState::Offline, |row| row.state)
@@ -128,98 +225,14 @@ impl Rcm {
             members,
         }
     }
+}
 
-    /// What the cluster agrees on before maintenance mode of a shared volume changes: every member
-    /// has to stop using it.
-    pub(crate) fn maintenance_changes(
-        &self,
-        turn: &Turn<'_, '_>,
-        id: ResourceId,
-        on: bool,
-    ) -> Vec<Change> {
-        let key = ResourceSettings::key(id);
-        let is_on = turn.middle().hive.dword(&key, MAINTENANCE).unwrap_or(0) != 0;
-        if self.volumes.disk(id).is_none() || is_on == on {
-            return Vec::new();
-        }
-        let (name, value) = (MAINTENANCE.to_owned(), Value::Dword(u32::from(on)));
-        vec![Change::Hive(HiveChange::Set { key, name, value })]
-    }
-
+impl Groups {
     /// Maintenance mode ends when the disk is no longer online.
-    pub(crate) fn end_maintenance(&mut self, turn: &Turn<'_, '_>, id: ResourceId) {
-        let changes = self.maintenance_changes(turn, id, false);
+    pub(crate) fn end_maintenance(&self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        let changes = self.volumes.maintenance_changes(turn, id, false);
         if !changes.is_empty() {
-            self.report.push(changes, Then::Nothing);
-        }
-    }
-
-    /// Validates a program's read or write before it is taken on.
-    pub(crate) fn validate_volume_io(&self, id: ResourceId, io: &PageIo) -> Result<(), Refusal> {
-        let name = self.model.resource_name(id);
-        self.group_of(id)?;
-        let refuse = |code, reason: String| Err(Refusal(code, reason));
-        if self.volumes.disk(id).is_none() {
-            let reason = format!("resource {name} is not a cluster shared volume");
-            return refuse(code::INVALID_REQUEST, reason);
-        }
-        match io {
-            PageIo::Write { data, .. } if data.len() > PAGE_BYTES as usize => {
-                let reason = format!("a page has {PAGE_BYTES} bytes, not {}", data.len());
-                refuse(code::INVALID_PARAMETER, reason)
-            }
-            _ if self.volumes.requests.len() >= REQUESTS_MAX => {
-                let reason = "too many reads and writes are under way".to_owned();
-                refuse(code::BUSY, reason)
-            }
-            _ => Ok(()),
-        }
-    }
-
-    /// A program on this node reads or writes; the answer follows.
-    pub(crate) fn volume_io(
-        &mut self,
-        turn: &mut Turn<'_, '_>,
-        origin: Origin,
-        id: ResourceId,
-        mut io: PageIo,
-    ) {
-        let Some(disk) = self.volumes.disk(id) else {
-            return;
-        };
-        if let PageIo::Write { data, .. } = &mut io {
-            data.resize(PAGE_BYTES as usize, 0);
-        }
-        self.volumes.tickets += 1;
-        let ticket = self.volumes.tickets;
-        self.volumes.requests.insert(ticket, origin);
-        turn.say(Output::VolumeIo { ticket, disk, io });
-    }
-
-    /// A program's read or write has ended.
-    pub(crate) fn volume_io_done(
-        &mut self,
-        turn: &mut Turn<'_, '_>,
-        ticket: u64,
-        result: IoResult,
-    ) {
-        let Some(origin) = self.volumes.requests.remove(&ticket) else {
-            return;
-        };
-        match result {
-            IoResult::Read { data: bytes } => answer(turn, origin, AdminReply::Data { bytes }),
-            IoResult::Written | IoResult::Opened { .. } => self.answer_done(turn, origin),
-            IoResult::Refused(why) => {
-                let code = match why {
-                    IoRefusal::Maintenance => code::MAINTENANCE_MODE,
-                    IoRefusal::NoSuchPage => code::INVALID_PARAMETER,
-                    IoRefusal::TooMany => code::BUSY,
-                    IoRefusal::NotOnline | IoRefusal::TimedOut | IoRefusal::NotCoordinator => {
-                        code::NOT_READY
-                    }
-                };
-                self.refuse(turn, origin, Refusal(code, why.label().to_owned()));
-            }
+            turn.report.push(changes, Then::Nothing);
         }
     }
 }

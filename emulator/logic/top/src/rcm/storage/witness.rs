@@ -5,10 +5,11 @@ use base::{Feature, NodeId, NodeSet, QuorumModel, ResourceId, ResourceState};
 use middle::settings::Witness;
 use middle::witness;
 
+use crate::rcm::groups::Groups;
 use crate::rcm::model::{CORE_GROUP, Model};
 use crate::rcm::owners::owner::members;
 use crate::rcm::turn::Turn;
-use crate::rcm::{Message, Output, Rcm};
+use crate::rcm::{Message, Output};
 use crate::restype::{ResourceKind, ResourceParameters};
 
 /// What this node knows of the witness resource.
@@ -25,41 +26,33 @@ impl WitnessResource {
     pub(crate) fn serves(&self) -> bool {
         self.out_of_service.is_none()
     }
-}
-
-impl Rcm {
-    /// The resource of the core group that stands for the witness.
-    pub(crate) fn witness_resource(&self, turn: &Turn<'_, '_>) -> Option<ResourceId> {
-        witness_in(&self.model, turn.middle().settings.witness)
-    }
 
     /// Tells quorum when the witness resource has failed or is kept offline, and when it is online
     /// again: in between the witness has no vote (reference section 13). One that changes hands
     /// keeps it.
     pub(crate) fn tell_witness(&mut self, turn: &mut Turn<'_, '_>) {
-        let resource = self.witness_resource(turn);
+        let resource = witness_resource(turn);
         let rows = &turn.middle().objects.resources;
         // A new resource that went offline before its first report never gets a row.
         let state = resource.map(|id| rows.get(&id).map_or(ResourceState::Offline, |it| it.state));
-        let before = self
-            .witness
-            .out_of_service
-            .filter(|id| Some(*id) == resource);
+        let before = self.out_of_service.filter(|id| Some(*id) == resource);
         let out = match state {
             Some(ResourceState::Failed) => resource,
             Some(ResourceState::Offline) => {
-                before.or(resource.filter(|id| !self.model.is_kept_online(*id)))
+                before.or(resource.filter(|id| !turn.model.is_kept_online(*id)))
             }
             Some(ResourceState::OnlinePending | ResourceState::OfflinePending) => before,
             Some(ResourceState::Online) | None => None,
         };
-        if self.witness.out_of_service.is_some() != out.is_some() {
+        if self.out_of_service.is_some() != out.is_some() {
             let serves = out.is_none();
             turn.say(Output::WitnessServes { serves });
         }
-        self.witness.out_of_service = out;
+        self.out_of_service = out;
     }
+}
 
+impl Groups {
     /// The core group follows the witness (reference section 3.1): a node that holds it for the
     /// view while another member owns the core group has the group moved here.
     pub(crate) fn claim_core_group(&self, turn: &mut Turn<'_, '_>) {
@@ -96,16 +89,24 @@ impl Rcm {
     /// Whether a resource that goes offline is a quorum disk on its way to another node. The update
     /// that moves it is written there first, so it stays reserved until then.
     pub(crate) fn keeps_quorum_disk(&self, turn: &mut Turn<'_, '_>, id: ResourceId) -> bool {
-        let leaving = self.groups.get(&CORE_GROUP).and_then(|group| group.leaving);
+        let leaving = self
+            .records
+            .get(&CORE_GROUP)
+            .and_then(|group| group.leaving);
         let keeps = turn.middle().settings.model == QuorumModel::DiskOnly
             && leaving.is_some_and(|leaving| leaving.to.is_some())
-            && self.witness_resource(turn) == Some(id)
+            && witness_resource(turn) == Some(id)
             && turn.middle().holds_witness();
         if keeps {
             turn.say(Output::Witness(witness::Input::Keep));
         }
         keeps
     }
+}
+
+/// The resource of the core group that stands for the witness.
+pub(crate) fn witness_resource(turn: &Turn<'_, '_>) -> Option<ResourceId> {
+    witness_in(turn.model, turn.middle().settings.witness)
 }
 
 /// Whether the witness share is no resource of its own but a property of one that stays online: in

@@ -1,11 +1,11 @@
 //! Starting, moving, losing and going home.
 
-use base::{Generation, GroupState, Notice, ResourceState, StateChangeCause};
+use base::{Generation, GroupState, Notice, ResourceId, ResourceState, StateChangeCause};
 
 use super::world::{Build, Work, World, node, nodes, seconds};
 use crate::api::{AdminCommand, AdminReply};
 use crate::rcm::model::{Failback, Priority};
-use crate::rcm::{NameSettings, ResourceId, ResourceParameters};
+use crate::rcm::{NameSettings, ResourceParameters};
 
 fn build() -> Build {
     Build::new(Generation::V2022)

@@ -1,0 +1,98 @@
+//! Keeps the typed model of groups and resources up to date with the cluster database.
+
+use std::sync::Arc;
+
+use base::Defaults;
+use middle::database::{Change, Hive, HiveChange};
+
+use super::model::{Model, ModelError, default_owners, is_model_key};
+
+/// The configuration that resource control works with.
+#[derive(Clone, Debug)]
+pub(crate) struct Config {
+    /// The default timings of the node's release.
+    pub defaults: Defaults,
+    pub model: Arc<Model>,
+    /// The hive that the model was last read from.
+    source: Arc<Hive>,
+    /// A hive that is probably like the first one to be read, with its model.
+    expected: Option<(Arc<Hive>, Arc<Model>)>,
+}
+
+/// The result of [`Config::reread`].
+pub(super) enum Reread {
+    /// Only DefaultOwner values differ. The model has been updated.
+    DefaultOwners,
+    /// The model is unchanged.
+    Same,
+    /// The new model, which the caller has to store.
+    Changed {
+        model: Box<Model>,
+        /// The number of the witness disk before the change.
+        old_witness: Option<u32>,
+    },
+    /// The hive is not valid, so the old model stays in force.
+    Invalid(ModelError),
+}
+
+impl Config {
+    pub(super) fn new(defaults: Defaults) -> Self {
+        Self {
+            defaults,
+            model: Arc::default(),
+            source: Arc::default(),
+            expected: None,
+        }
+    }
+
+    pub(super) fn expect(&mut self, hive: Arc<Hive>, model: Arc<Model>) {
+        self.expected = Some((hive, model));
+    }
+
+    /// Reads the groups and resources that differ from those of the last hive.
+    pub(super) fn reread(&mut self, hive: &Arc<Hive>) -> Reread {
+        if let Some(owners) = default_owners(&self.source, hive) {
+            Arc::make_mut(&mut self.model).set_default_owners(owners);
+            self.source = Arc::clone(hive);
+            return Reread::DefaultOwners;
+        }
+        let read = match self.expected.take() {
+            Some((source, model)) => model.reread(&source, hive),
+            None => self.model_of(hive),
+        };
+        let model = match read {
+            Ok(model) => Box::new(model),
+            Err(error) => return Reread::Invalid(error),
+        };
+        let old_witness = witness_disk(&self.source);
+        self.source = Arc::clone(hive);
+        match *model == *self.model {
+            true => Reread::Same,
+            false => Reread::Changed { model, old_witness },
+        }
+    }
+
+    /// Returns the model of another hive, reusing the parts that are unchanged.
+    pub(super) fn model_of(&self, hive: &Hive) -> Result<Model, ModelError> {
+        self.model.reread(&self.source, hive)
+    }
+}
+
+/// Returns the number of the witness disk, if the witness is a disk.
+pub(super) fn witness_disk(hive: &Hive) -> Option<u32> {
+    hive.dword("Quorum", "Disk")
+}
+
+/// Returns whether a change concerns a key that the model is read from.
+pub(super) fn concerns_model(change: &Change) -> bool {
+    let key = match change {
+        Change::Hive(
+            HiveChange::Create { key }
+            | HiveChange::Set { key, .. }
+            | HiveChange::Unset { key, .. }
+            | HiveChange::DeleteKey { key },
+        ) => key,
+        Change::State(_) => return false,
+    };
+    is_model_key(key)
+}

@@ -1,0 +1,29 @@
+//! Coordinates the groups of this node with their resources.
+
+use std::collections::BTreeMap;
+
+use base::{Defaults, ResourceId};
+
+use super::groups::Groups;
+use super::groups::servers::Server;
+use super::resources::Resources;
+
+/// Starts, stops, takes and hands over groups. These steps need both the group's record and the
+/// states of its resources.
+#[derive(Clone, Debug)]
+pub(crate) struct Supervisor {
+    pub groups: Groups,
+    pub resources: Resources,
+    /// The virtual servers that are online in the cluster, by their name resource.
+    pub servers: BTreeMap<ResourceId, Server>,
+}
+
+impl Supervisor {
+    pub(super) fn new(defaults: &Defaults) -> Self {
+        Self {
+            groups: Groups::new(defaults),
+            resources: Resources::default(),
+            servers: BTreeMap::new(),
+        }
+    }
+}
