@@ -140,10 +140,10 @@ impl Rcm {
         // 4. The proposals of the old view end. This empties the queue, so new proposals follow it.
         supervisor.restart_report(turn);
         evict::resume_evictions(turn);
-        versions::tell_version(turn, &supervisor.groups);
+        versions::propose_version(turn, &supervisor.groups);
         // 5. Moves.
         supervisor.review_placement(turn);
-        admin.answer_unreachable(turn);
+        admin.fail_forwarded_requests(turn);
         // 6. The new members are recorded last, because phases 4 and 5 compare with the old ones.
         supervisor.enter_view(turn);
     }
@@ -155,8 +155,8 @@ impl Rcm {
         let is_reconfigured =
             update.changes.iter().any(config::concerns_model) && self.reload_model(cx, out);
         let (ref mut turn, supervisor, admin) = self.parts(cx, out);
-        versions::hear_level(turn, update);
-        admin.hear_eviction(turn, update);
+        versions::log_raised_level(turn, update);
+        admin.note_eviction(turn, update);
         supervisor.follow_update(turn, update, is_reconfigured);
     }
 
@@ -191,7 +191,7 @@ impl Rcm {
         supervisor.flush(turn);
         admin.end_tasks(turn, supervisor);
         supervisor.stop_if_done(turn);
-        supervisor.tell_roles(turn);
+        supervisor.send_volume_roles(turn);
         supervisor.resources.publish(turn);
     }
 }
@@ -256,7 +256,7 @@ impl Manager for Rcm {
                 Due::Node(NodeTimer::SelfFence) => groups.fence_self(),
                 Due::Node(NodeTimer::Stop) => groups.end_stop(turn),
                 Due::Node(NodeTimer::Additions) => admin.additions_due(turn, supervisor),
-                Due::Node(NodeTimer::Watchdog) => turn.say(Output::HostNotEnded),
+                Due::Node(NodeTimer::Watchdog) => turn.emit(Output::HostNotEnded),
                 // `finish` sends the proposal.
                 Due::Node(NodeTimer::Proposal) => {}
             }

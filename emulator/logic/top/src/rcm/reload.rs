@@ -24,7 +24,7 @@ impl Supervisor {
         disk_uses: &BTreeMap<ResourceId, [bool; 2]>,
     ) {
         self.groups.volumes.read(turn.model);
-        self.groups.volumes.tell_disks(turn);
+        self.groups.volumes.send_cluster_disks(turn);
         let groups: Vec<GroupId> = self.groups.records.keys().copied().collect();
         // The object table also has a group that the same update creates.
         let rows = &turn.middle().objects.groups;
@@ -66,7 +66,7 @@ impl Supervisor {
             .disk_uses(turn.model, witness_disk(&turn.middle().hive))
             .into_iter();
         for (id, _) in now.filter(|(id, used)| before.get(id).is_some_and(|it| it != used)) {
-            self.want(id, turn.model.is_kept_online(id));
+            self.set_wanted(id, turn.model.is_kept_online(id));
             let state = self.resources.state_of(id);
             if matches!(state, ResourceState::Online | ResourceState::OnlinePending) {
                 self.resources

@@ -169,7 +169,7 @@ impl Admin {
         let item = known.and_then(|(_, mut items)| items.pop());
         let Some(Then::Validate { origin, command }) = item.map(|item| item.then) else {
             let changes = Vec::new();
-            return turn.say(Output::Propose { ticket, changes });
+            return turn.emit(Output::Propose { ticket, changes });
         };
         let mut items = Vec::new();
         let changes = match (validate(turn, supervisor, &command), origin) {
@@ -201,7 +201,7 @@ impl Admin {
             }
         };
         turn.report.outstanding = Some((ticket, items));
-        turn.say(Output::Propose { ticket, changes });
+        turn.emit(Output::Propose { ticket, changes });
     }
 }
 
@@ -215,7 +215,7 @@ impl Supervisor {
         if let Some(item) = turn.report.queue.pop_front_if(|item| item.waits_for_lock()) {
             let ticket = turn.report.next_ticket();
             turn.report.outstanding = Some((ticket, vec![item]));
-            return turn.say(Output::Claim { ticket });
+            return turn.emit(Output::Claim { ticket });
         }
         let (mut items, mut count) = (Vec::new(), 0);
         while let Some(item) = turn.report.queue.pop_front() {
@@ -236,7 +236,7 @@ impl Supervisor {
         if !changes.is_empty() {
             let ticket = turn.report.next_ticket();
             turn.report.outstanding = Some((ticket, items));
-            turn.say(Output::Propose { ticket, changes });
+            turn.emit(Output::Propose { ticket, changes });
         }
     }
 

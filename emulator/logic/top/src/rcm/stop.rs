@@ -90,6 +90,6 @@ impl Groups {
     pub(crate) fn end_stop(&mut self, turn: &mut Turn<'_, '_>) {
         self.shutdown.state = State::Stopped;
         turn.deadlines.set(NodeTimer::Stop, None);
-        turn.say(Output::Stopped);
+        turn.emit(Output::Stopped);
     }
 }

@@ -40,7 +40,7 @@ impl<'c> Turn<'_, 'c> {
     }
 
     /// Says something.
-    pub(crate) fn say(&mut self, output: Output) {
+    pub(crate) fn emit(&mut self, output: Output) {
         self.out.push(output);
     }
 

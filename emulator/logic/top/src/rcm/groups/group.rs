@@ -185,10 +185,10 @@ impl Supervisor {
             };
             if self.groups.records.contains_key(&id) {
                 self.groups.cancel_migration(turn, id);
-                self.look_for_room(turn, id);
+                self.retry_if_room(turn, id);
                 self.settle_group(turn, id);
                 self.groups.return_if_blocked(turn, id);
-                self.tell_state(turn, id);
+                self.update_group_state(turn, id);
                 self.send_preempted(turn, id);
                 self.leave_when_down(turn, id);
             }
@@ -208,7 +208,7 @@ impl Supervisor {
             self.terminate_hosted(turn, &order);
             return;
         }
-        self.look_for_hold(turn, id);
+        self.update_hold(turn, id);
         let ready = self.ready(turn.model, id, &order);
         for resource in &order {
             self.start_if_due(turn, id, *resource, &ready);
@@ -235,7 +235,12 @@ impl Supervisor {
                 continue;
             };
             let here = !record.held && !self.resources.networks.is_elsewhere(model, *resource);
-            if record.wanted && here && self.resources.is_carried(model, *resource, None, &ready) {
+            if record.wanted
+                && here
+                && self
+                    .resources
+                    .has_online_providers(model, *resource, None, &ready)
+            {
                 ready.insert(*resource);
             }
         }
@@ -279,7 +284,7 @@ impl Supervisor {
             }
             self.resources
                 .transition(turn, &mut self.groups, id, Cause::OnlineBegun);
-            self.resources.pump(turn, &mut self.groups, id);
+            self.resources.call_next(turn, &mut self.groups, id);
         }
     }
 
@@ -294,10 +299,10 @@ impl Supervisor {
             return;
         }
         match self.resources.state_of(id) {
-            ResourceState::Online if !self.is_leant_on(turn.model, group, id, ready) => {
+            ResourceState::Online if !self.has_running_dependent(turn.model, group, id, ready) => {
                 self.resources
                     .transition(turn, &mut self.groups, id, Cause::OfflineBegun);
-                self.resources.pump(turn, &mut self.groups, id);
+                self.resources.call_next(turn, &mut self.groups, id);
             }
             ResourceState::OnlinePending => {
                 self.resources
@@ -331,7 +336,7 @@ impl Supervisor {
     }
 
     /// Whether a dependent that is not down yet needs this resource to be online.
-    fn is_leant_on(
+    fn has_running_dependent(
         &self,
         model: &Model,
         group: GroupId,
@@ -344,7 +349,9 @@ impl Supervisor {
                 .records
                 .get(&dependent)
                 .is_none_or(Resource::is_down)
-                && !self.resources.is_carried(model, dependent, Some(id), ready)
+                && !self
+                    .resources
+                    .has_online_providers(model, dependent, Some(id), ready)
         })
     }
 
@@ -372,7 +379,7 @@ impl Supervisor {
         }
     }
 
-    fn tell_state(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+    fn update_group_state(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let Some(group) = self.groups.records.get(&id) else {
             return;
         };
@@ -406,7 +413,7 @@ impl Supervisor {
 impl Resources {
     /// Whether every item of a resource's dependencies has a ready provider online, other than
     /// `without`.
-    fn is_carried(
+    fn has_online_providers(
         &self,
         model: &Model,
         id: ResourceId,

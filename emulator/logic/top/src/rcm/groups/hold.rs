@@ -46,7 +46,7 @@ fn is_by_others(hold: Option<Hold>) -> bool {
 
 impl Supervisor {
     /// Finds out whether a group is held back, and says so once.
-    pub(crate) fn look_for_hold(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+    pub(crate) fn update_hold(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let hold = self.hold(turn, id);
         let Some(group) = self.groups.records.get_mut(&id) else {
             return;

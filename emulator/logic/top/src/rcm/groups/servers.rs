@@ -36,20 +36,20 @@ impl Supervisor {
         };
         let groups: BTreeSet<GroupId> = update.changes.iter().filter_map(group).collect();
         for group in groups {
-            self.look_at_servers_of(turn, group);
+            self.review_servers_of(turn, group);
         }
     }
 
     /// Compares all virtual servers with what was last told.
-    pub(crate) fn look_at_servers(&mut self, turn: &mut Turn<'_, '_>) {
+    pub(crate) fn review_servers(&mut self, turn: &mut Turn<'_, '_>) {
         self.resources.review_plug_ins(turn);
         let groups: Vec<GroupId> = turn.model.groups.keys().copied().collect();
         for group in groups {
-            self.look_at_servers_of(turn, group);
+            self.review_servers_of(turn, group);
         }
     }
 
-    fn look_at_servers_of(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
+    fn review_servers_of(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
         let named = |kind| {
             matches!(
                 kind,

@@ -67,7 +67,7 @@ impl Groups {
     }
 
     /// What the next owner has to know of the rules of a move.
-    pub(crate) fn ruled(&self, turn: &Turn<'_, '_>, group: GroupId) -> Vec<Change> {
+    pub(crate) fn move_rule_changes(&self, turn: &Turn<'_, '_>, group: GroupId) -> Vec<Change> {
         let leaving = self.records.get(&group).and_then(|it| it.leaving);
         let rules = leaving.map(|it| it.rules).unwrap_or_default();
         if !rules.returns && !rules.ignores_affinity {
@@ -92,12 +92,12 @@ impl Groups {
             Some(Hold::ColdStart) | None => false,
         };
         if is_held || group.lacking.is_some_and(|it| it.from.is_none()) {
-            self.goes_back(turn, id);
+            self.revert_failed_move(turn, id);
         }
     }
 
     /// A group did not come online. True if the group goes back where it was moved from.
-    pub(crate) fn goes_back(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> bool {
+    pub(crate) fn revert_failed_move(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> bool {
         let record = self.records.get_mut(&id);
         let Some(back) = record.and_then(|record| record.arrival.back.take()) else {
             return false;

@@ -10,7 +10,7 @@ use base::{
 };
 use middle::settings::NodeSettings;
 
-use super::orphans::tell_choice;
+use super::orphans::log_choice;
 use super::owner::members;
 use super::placement::{Balance, Reason};
 use crate::rcm::groups::Groups;
@@ -179,7 +179,7 @@ impl Groups {
             full: base::NodeSet::EMPTY,
             rule: PlacementRule::FewestVolumes,
         };
-        tell_choice(turn, group, (to, placement));
+        log_choice(turn, group, (to, placement));
         self.leave(group, Some(to), StateChangeCause::Move);
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use base::{GroupId, NodeId, NodeSet, Placement, PlacementRule, StateChangeCause, WallTime};
 
-use super::orphans::tell_choice;
+use super::orphans::log_choice;
 use super::owner::members;
 use super::placement;
 use crate::rcm::groups::Groups;
@@ -71,7 +71,7 @@ impl Supervisor {
                 full: NodeSet::EMPTY,
                 rule: PlacementRule::Failback,
             };
-            let home = tell_choice(turn, id, (home, placement));
+            let home = log_choice(turn, id, (home, placement));
             self.depart(turn, id, home, StateChangeCause::Move);
         }
     }

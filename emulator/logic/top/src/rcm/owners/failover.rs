@@ -11,7 +11,7 @@ use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Group;
 use crate::rcm::model::Model;
 use crate::rcm::resources::Resources;
-use crate::rcm::resources::events::tell_incomplete;
+use crate::rcm::resources::events::log_incomplete;
 use crate::rcm::resources::policy::{self, Verdict};
 use crate::rcm::resources::resource::Timer;
 use crate::rcm::storage::witness::witness_resource;
@@ -43,10 +43,10 @@ impl Resources {
             if witness_resource(turn) == Some(id) {
                 self.give_up(turn, id);
             }
-            tell_incomplete(turn, group);
+            log_incomplete(turn, group);
             return;
         }
-        if groups.goes_back(turn, group) {
+        if groups.revert_failed_move(turn, group) {
             return;
         }
         let (Some(record), Some(settings)) =
@@ -55,7 +55,7 @@ impl Resources {
             return;
         };
         match policy::on_failure(settings, &mut record.failures, now) {
-            Verdict::Stay => tell_incomplete(turn, group),
+            Verdict::Stay => log_incomplete(turn, group),
             Verdict::Restart { attempt, delay } => {
                 record.set(Timer::Restart, now + delay.max(RESTART_DELAY_MIN));
                 turn.notice(Notice::RestartScheduled {
@@ -67,12 +67,12 @@ impl Resources {
             }
             Verdict::GiveUp => {
                 turn.notice(Notice::RestartsExhausted { resource: id });
-                tell_incomplete(turn, group);
+                log_incomplete(turn, group);
                 self.give_up(turn, id);
             }
-            Verdict::FailOver if self.is_spared(turn.model, groups, id) => {
+            Verdict::FailOver if self.has_alternative(turn.model, groups, id) => {
                 turn.notice(Notice::RestartsExhausted { resource: id });
-                tell_incomplete(turn, group);
+                log_incomplete(turn, group);
                 self.give_up(turn, id);
             }
             Verdict::FailOver => {
@@ -87,7 +87,7 @@ impl Resources {
 
     /// Whether everything that names a resource goes on with an alternative that is online: then
     /// the group does not move because of it (reference section 13).
-    fn is_spared(&self, model: &Model, groups: &Groups, id: ResourceId) -> bool {
+    fn has_alternative(&self, model: &Model, groups: &Groups, id: ResourceId) -> bool {
         let Some(group) = self.records.get(&id).map(|record| record.group) else {
             return false;
         };
@@ -130,7 +130,7 @@ impl Resources {
             return;
         };
         group.failover_wanted = false;
-        tell_incomplete(turn, id);
+        log_incomplete(turn, id);
         for resource in group.order.clone() {
             let given_up = self.records.get(&resource).is_some_and(|record| {
                 record.state == ResourceState::Failed
@@ -166,7 +166,7 @@ impl Resources {
     }
 
     /// A restart delay or a retry period is over.
-    pub(crate) fn let_start(&mut self, groups: &mut Groups, id: ResourceId, last_try: bool) {
+    pub(crate) fn allow_start(&mut self, groups: &mut Groups, id: ResourceId, last_try: bool) {
         if let Some(record) = self.records.get_mut(&id) {
             record.held = false;
             record.last_try = last_try;

@@ -73,7 +73,9 @@ impl Supervisor {
                     self.terminate_soon(turn, *id);
                 }
                 // A Terminate from before would otherwise have until the deadlock timeout.
-                _ if hosted && resource.terminating.is_some() => self.resources.hasten(turn, *id),
+                _ if hosted && resource.terminating.is_some() => {
+                    self.resources.shorten_call_timeouts(turn, *id)
+                }
                 ResourceState::OfflinePending if hosted => self.terminate_soon(turn, *id),
                 _ => {}
             }
@@ -82,14 +84,14 @@ impl Supervisor {
 
     fn terminate_soon(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         self.resources.terminate(turn, &mut self.groups, id);
-        self.resources.hasten(turn, id);
+        self.resources.shorten_call_timeouts(turn, id);
     }
 }
 
 impl Resources {
     /// Others count on the end of what runs here: a call that hangs must not outlast the time that
     /// a service may take to end.
-    fn hasten(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+    fn shorten_call_timeouts(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let by = turn.now() + turn.middle().settings.regroup.halt / 2;
         if let Some(resource) = self.records.get_mut(&id) {
             resource.hasten_calls(by);

@@ -22,7 +22,7 @@ pub(crate) const RESOURCE_UNMONITORED: u32 = 0x40;
 
 impl Groups {
     /// Says which groups nobody monitors now, and which are monitored again or have failed over.
-    pub(crate) fn tell_unmonitored(&mut self, turn: &mut Turn<'_, '_>) {
+    pub(crate) fn log_unmonitored(&mut self, turn: &mut Turn<'_, '_>) {
         let groups = turn.model.groups.keys().copied();
         let now: BTreeSet<GroupId> = groups.filter(|id| is_unmonitored(turn, *id)).collect();
         let before = self.ownership.set_unmonitored(now.clone());
@@ -61,7 +61,7 @@ pub(crate) fn is_unmonitored(turn: &Turn<'_, '_>, group: GroupId) -> bool {
 }
 
 /// Whether a resource belongs to such a group.
-pub(crate) fn is_left_alone(turn: &Turn<'_, '_>, resource: ResourceId) -> bool {
+pub(crate) fn is_resource_unmonitored(turn: &Turn<'_, '_>, resource: ResourceId) -> bool {
     let settings = turn.model.resources.get(&resource);
     settings.is_some_and(|it| is_unmonitored(turn, it.group))
 }

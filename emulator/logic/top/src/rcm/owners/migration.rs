@@ -25,7 +25,7 @@ use crate::rcm::owners::isolated::is_of_machines;
 use crate::rcm::owners::orphans::can_host;
 use crate::rcm::requests::commands::{Origin, Refusal, answer};
 use crate::rcm::requests::tasks::{answer_accepted, departure};
-use crate::rcm::requests::validate::stays_put;
+use crate::rcm::requests::validate::refuse_moving;
 use crate::rcm::requests::validate::validate_move;
 use crate::rcm::resources::Resources;
 use crate::rcm::resources::pending::pending_timeout;
@@ -75,7 +75,7 @@ impl Supervisor {
             let reason = format!("the virtual machine of group {name} does not run");
             return Err(Refusal(code::INVALID_STATE, reason));
         }
-        stays_put(turn.model, &self.groups, group)?;
+        refuse_moving(turn.model, &self.groups, group)?;
         validate_move(turn, &self.groups, group, to)
     }
 
@@ -226,7 +226,7 @@ impl Resources {
         let group = resource.group;
         let targets = groups.available(turn, group).intersection(linked);
         if groups.open
-            && stays_put(turn.model, groups, group).is_ok()
+            && refuse_moving(turn.model, groups, group).is_ok()
             && let Some(to) =
                 groups.choose_among(turn, group, Reason::BestPossible { owner }, targets)
         {
@@ -272,7 +272,7 @@ impl Resources {
         let mut copying = Duration::ZERO;
         if kind == Migration::Live {
             copying = hosted.duration(Hosted::MIGRATION_TIME).unwrap_or_default();
-            tell(turn, machine, ProductEvent::LiveMigrationStarted);
+            log_product_event(turn, machine, ProductEvent::LiveMigrationStarted);
         }
         let migrating = Migrating {
             to,
@@ -322,7 +322,7 @@ impl Groups {
     pub(crate) fn cancel_migration(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let group = self.records.get_mut(&id).filter(|it| !it.runs());
         if let Some(it) = group.and_then(|group| group.migration.take()) {
-            tell_failed(turn, id, it, code::GROUP_MOVING);
+            migration_failed(turn, id, it, code::GROUP_MOVING);
         }
     }
 
@@ -333,7 +333,7 @@ impl Groups {
         };
         match result {
             Ok(()) => answer_moving(turn, it.origin, id, it.to),
-            Err(code) => tell_failed(turn, id, it, code),
+            Err(code) => migration_failed(turn, id, it, code),
         }
         if result.is_ok() {
             self.leave(id, Some(it.to), it.cause);
@@ -351,8 +351,8 @@ impl Groups {
     }
 }
 
-fn tell_failed(turn: &mut Turn<'_, '_>, id: GroupId, it: Migrating, code: u32) {
-    tell(turn, it.machine, ProductEvent::MigrationFailed);
+fn migration_failed(turn: &mut Turn<'_, '_>, id: GroupId, it: Migrating, code: u32) {
+    log_product_event(turn, it.machine, ProductEvent::MigrationFailed);
     let (name, to) = (
         turn.model.group_name(id),
         turn.middle().settings.node_name(it.to),
@@ -371,6 +371,6 @@ fn answer_moving(turn: &mut Turn<'_, '_>, origin: Origin, group: GroupId, to: No
     answer_accepted(turn, origin, vec![work]);
 }
 
-fn tell(turn: &mut Turn<'_, '_>, resource: ResourceId, event: ProductEvent) {
+fn log_product_event(turn: &mut Turn<'_, '_>, resource: ResourceId, event: ProductEvent) {
     turn.notice(Notice::OfProduct { resource, event });
 }

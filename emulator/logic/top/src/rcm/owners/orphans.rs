@@ -19,7 +19,7 @@ use crate::rcm::deadlines::NodeTimer;
 use crate::rcm::groups::Groups;
 use crate::rcm::model::{CORE_GROUP, GroupSettings};
 use crate::rcm::owners::isolated::isolated_until;
-use crate::rcm::owners::queue::arrives;
+use crate::rcm::owners::queue::unqueue_on_arrival;
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
@@ -57,7 +57,7 @@ impl Groups {
                     changes.extend(change);
                     let owner = self.planned.owners.get(&group).copied();
                     changes.extend(owner.and_then(|it| default_owner(turn, group, it)));
-                    changes.extend(owner.and_then(|it| arrives(turn, group, it)));
+                    changes.extend(owner.and_then(|it| unqueue_on_arrival(turn, group, it)));
                 }
                 None => {}
             }
@@ -116,7 +116,7 @@ impl Groups {
             full: NodeSet::EMPTY,
             rule,
         };
-        Some(tell_choice(turn, CORE_GROUP, (node, placement)))
+        Some(log_choice(turn, CORE_GROUP, (node, placement)))
     }
 
     /// Chooses a node for a group (reference section 3.1), which then goes there.
@@ -139,7 +139,7 @@ impl Groups {
         available: NodeSet,
     ) -> Option<NodeId> {
         let choice = self.choice(turn, group, reason, available)?;
-        Some(tell_choice(turn, group, choice))
+        Some(log_choice(turn, group, choice))
     }
 
     /// The node that a group would go to, and why; nothing follows from it.
@@ -295,7 +295,7 @@ fn first_choice(turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeSet> {
 }
 
 /// Tells the log why a group goes where it goes.
-pub(crate) fn tell_choice(
+pub(crate) fn log_choice(
     turn: &mut Turn<'_, '_>,
     group: GroupId,
     (node, placement): (NodeId, Placement),

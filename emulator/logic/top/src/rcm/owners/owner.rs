@@ -40,7 +40,7 @@ impl Supervisor {
         self.groups.try_for_room_again();
         let rows = turn.middle().objects.groups.clone();
         for (group, row) in &rows {
-            self.owner_is(turn, *group, *row);
+            self.apply_owner(turn, *group, *row);
         }
         let strays = self
             .groups
@@ -71,14 +71,14 @@ impl Supervisor {
 
     /// Lets the core group follow the witness, and has every group settled in the new view.
     pub(crate) fn enter_view(&mut self, turn: &mut Turn<'_, '_>) {
-        self.look_at_servers(turn);
+        self.review_servers(turn);
         self.groups.claim_core_group(turn);
         self.groups.yield_core_group(turn);
         self.groups.members = members(turn);
         self.groups
             .unsettled
             .extend(self.groups.records.keys().copied());
-        self.groups.witness.tell_witness(turn);
+        self.groups.witness.send_witness_state(turn);
     }
 
     /// Acts on the changes of an update. `is_reconfigured` says that it has changed the model.
@@ -89,7 +89,7 @@ impl Supervisor {
         is_reconfigured: bool,
     ) {
         match is_reconfigured {
-            true => self.look_at_servers(turn),
+            true => self.review_servers(turn),
             false => self.servers_touched(turn, update),
         }
         let mut place = false;
@@ -104,7 +104,7 @@ impl Supervisor {
         self.groups.yield_core_group(turn);
         self.try_queued_moves(turn);
         self.groups.wake_waiting_for_room();
-        self.groups.witness.tell_witness(turn);
+        self.groups.witness.send_witness_state(turn);
     }
 
     /// One change of an update; whether groups may have to be placed anew for it.
@@ -143,12 +143,12 @@ impl Supervisor {
                 {
                     self.groups.shutdown.member_stops(previous);
                 }
-                self.owner_is(turn, *group, row);
+                self.apply_owner(turn, *group, row);
                 self.groups.count_offline(turn, *group);
             }
             Change::State(StateChange::GroupDeleted { group }) => self.group_deleted(turn, *group),
             Change::State(StateChange::NodeStanding { .. }) => {
-                self.groups.tell_unmonitored(turn);
+                self.groups.log_unmonitored(turn);
                 return true;
             }
             Change::State(StateChange::NodePaused { .. }) => return true,
@@ -175,7 +175,7 @@ impl Supervisor {
     }
 
     /// The object table names the owner of a group.
-    fn owner_is(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, row: GroupRow) {
+    fn apply_owner(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, row: GroupRow) {
         let (previous, arrival) = self.groups.ownership.set_owner(group, row.owner);
         if previous != Some(row.owner) {
             self.groups.lost.owner_changed(turn.now(), group, previous);
@@ -221,7 +221,8 @@ impl Supervisor {
             self.resources.suppress_auto_start(turn, *resource, cause);
         }
         self.groups.records.insert(group, record);
-        self.resources.tell_elsewhere(turn, &self.groups, group);
+        self.resources
+            .log_foreign_addresses(turn, &self.groups, group);
         self.groups.note_cold_start(turn, group);
         self.groups.arm_group(turn, group);
         self.groups.unsettled.insert(group);
@@ -412,7 +413,7 @@ impl Groups {
             owner,
             cause,
         };
-        let mut changes = self.ruled(turn, group);
+        let mut changes = self.move_rule_changes(turn, group);
         changes.push(Change::State(change));
         changes.extend(self.count_failover(turn, group, cause));
         changes.extend(default_owner(turn, group, owner));

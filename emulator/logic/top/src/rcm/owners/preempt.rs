@@ -15,7 +15,7 @@ use crate::rcm::groups::group::Group;
 use crate::rcm::groups::hold::Hold;
 use crate::rcm::model::CORE_GROUP;
 use crate::rcm::model::Model;
-use crate::rcm::owners::room::tell_no_room;
+use crate::rcm::owners::room::propose_no_room;
 use crate::rcm::resources::Resources;
 use crate::rcm::resources::state::Cause;
 use crate::rcm::supervisor::Supervisor;
@@ -30,7 +30,7 @@ const LACKING: [u32; 4] = [
 ];
 
 /// Whether an error number of Online says that there is no room.
-pub(crate) fn says_no_room(code: u32) -> bool {
+pub(crate) fn is_out_of_resources(code: u32) -> bool {
     LACKING.contains(&code)
 }
 
@@ -61,7 +61,7 @@ impl Supervisor {
     }
 
     /// Tries again what a group lacked resources for, once room was made.
-    pub(crate) fn look_for_room(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+    pub(crate) fn retry_if_room(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let Some(lacking) = self.groups.records.get(&id).and_then(|it| it.lacking) else {
             return;
         };
@@ -73,7 +73,7 @@ impl Supervisor {
             .is_some_and(|it| it.wanted && it.held);
         let made = match lacking.from {
             Some(from) => self.is_group_down(from),
-            None => self.groups.finds_room(turn, id, lacking),
+            None => self.groups.may_retry_here(turn, id, lacking),
         };
         if wanted && !made {
             return;
@@ -122,7 +122,7 @@ impl Resources {
     ) -> bool {
         let preempts = turn.middle().settings.generation.has(Feature::Priorities);
         let group = self.records.get(&id).map(|record| record.group);
-        let Some(group) = group.filter(|_| preempts && says_no_room(code)) else {
+        let Some(group) = group.filter(|_| preempts && is_out_of_resources(code)) else {
             return false;
         };
         let from = self.victim(turn.model, groups, group);
@@ -141,7 +141,7 @@ impl Resources {
         }
         match from.and_then(|victim| groups.records.get_mut(&victim)) {
             Some(record) => record.preempted_by = Some(group),
-            None => tell_no_room(turn, group),
+            None => propose_no_room(turn, group),
         }
         groups.contended.extend(from.into_iter().chain([group]));
         groups.unsettled.extend(from.into_iter().chain([group]));

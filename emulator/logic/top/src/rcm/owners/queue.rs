@@ -140,7 +140,11 @@ pub(crate) fn unqueue(turn: &mut Turn<'_, '_>, group: GroupId, owner: NodeId) ->
 }
 
 /// The group of a lost node goes where it was to be moved to.
-pub(crate) fn arrives(turn: &Turn<'_, '_>, group: GroupId, owner: NodeId) -> Option<Change> {
+pub(crate) fn unqueue_on_arrival(
+    turn: &Turn<'_, '_>,
+    group: GroupId,
+    owner: NodeId,
+) -> Option<Change> {
     let reached = queued(turn, group)?.is_none_or(|to| to == owner);
     reached.then_some(Change::State(StateChange::MoveUnqueued { group }))
 }

@@ -46,7 +46,7 @@ impl Groups {
 
     /// Whether a group that waits may be tried here once more. Where it is another node's turn it
     /// goes there.
-    pub(crate) fn finds_room(
+    pub(crate) fn may_retry_here(
         &mut self,
         turn: &mut Turn<'_, '_>,
         id: GroupId,
@@ -76,7 +76,7 @@ impl Groups {
 }
 
 /// Tells all members that this node has no room for a group.
-pub(crate) fn tell_no_room(turn: &mut Turn<'_, '_>, group: GroupId) {
+pub(crate) fn propose_no_room(turn: &mut Turn<'_, '_>, group: GroupId) {
     let node = turn.me();
     let change = Change::State(StateChange::NoRoom { group, node });
     turn.report.push(vec![change], Then::Nothing);

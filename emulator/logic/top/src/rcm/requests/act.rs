@@ -24,18 +24,18 @@ impl Supervisor {
             }
             AdminCommand::FailOverReplica { resource, .. } => {
                 if let Ok(group) = group_of(turn.model, *resource) {
-                    self.want_group(group, true);
+                    self.set_group_wanted(group, true);
                 }
             }
-            AdminCommand::OnlineGroup { group } => self.want_group(*group, true),
-            AdminCommand::OfflineGroup { group } => self.want_group(*group, false),
+            AdminCommand::OnlineGroup { group } => self.set_group_wanted(*group, true),
+            AdminCommand::OfflineGroup { group } => self.set_group_wanted(*group, false),
             AdminCommand::OnlineResource { resource } => {
                 for id in with_providers(turn.model, *resource) {
-                    self.warm(id);
-                    self.want(id, true);
+                    self.clear_cold_start(id);
+                    self.set_wanted(id, true);
                 }
             }
-            AdminCommand::OfflineResource { resource } => self.want(*resource, false),
+            AdminCommand::OfflineResource { resource } => self.set_wanted(*resource, false),
             AdminCommand::FailResource { resource } => {
                 let state = self.resources.state_of(*resource);
                 if matches!(state, ResourceState::Online | ResourceState::OnlinePending) {
@@ -88,13 +88,13 @@ impl Supervisor {
             // Naming the witness also tries one again that failed or was left offline.
             AdminCommand::SetQuorum { .. } => {
                 if let Some(witness) = witness_resource(turn) {
-                    self.want(witness, true);
+                    self.set_wanted(witness, true);
                 }
             }
         }
     }
 
-    fn want_group(&mut self, group: GroupId, wanted: bool) {
+    fn set_group_wanted(&mut self, group: GroupId, wanted: bool) {
         if let Some(record) = self.groups.records.get_mut(&group) {
             record.cold &= !wanted;
         }
@@ -104,18 +104,18 @@ impl Supervisor {
             .get(&group)
             .map(|group| group.order.clone());
         for resource in order.unwrap_or_default() {
-            self.want(resource, wanted);
+            self.set_wanted(resource, wanted);
         }
     }
 
-    fn warm(&mut self, id: ResourceId) {
+    fn clear_cold_start(&mut self, id: ResourceId) {
         let group = self.resources.records.get(&id).map(|record| record.group);
         if let Some(record) = group.and_then(|group| self.groups.records.get_mut(&group)) {
             record.cold = false;
         }
     }
 
-    pub(crate) fn want(&mut self, id: ResourceId, wanted: bool) {
+    pub(crate) fn set_wanted(&mut self, id: ResourceId, wanted: bool) {
         if let Some(record) = self.resources.records.get_mut(&id) {
             record.wanted = wanted;
             record.last_try = false;

@@ -28,7 +28,7 @@ pub(crate) struct Additions {
 
 impl Admin {
     /// An update was applied: it may have taken a node out of the configuration.
-    pub(crate) fn hear_eviction(&mut self, turn: &Turn<'_, '_>, update: &Update) {
+    pub(crate) fn note_eviction(&mut self, turn: &Turn<'_, '_>, update: &Update) {
         let evicts = |change: &Change| match change {
             Change::Hive(HiveChange::DeleteKey { key }) => {
                 let node = key.strip_prefix("Nodes\\");

@@ -14,7 +14,7 @@ use crate::rcm::groups::Groups;
 use crate::rcm::model::CORE_GROUP;
 use crate::rcm::model::Model;
 use crate::rcm::owners::isolated;
-use crate::rcm::owners::isolated::is_left_alone;
+use crate::rcm::owners::isolated::is_resource_unmonitored;
 use crate::rcm::owners::isolated::is_unmonitored;
 use crate::rcm::owners::isolated::unmonitored_refusal;
 use crate::rcm::owners::owner::members;
@@ -81,7 +81,7 @@ impl Admin {
             Ok(node) if self.clients.forward(request, node) => {
                 let to = NodeSet::one(node);
                 let message = Message::Command { request, command };
-                turn.say(Output::Send { to, message });
+                turn.emit(Output::Send { to, message });
             }
             Ok(_) => {
                 let reason = "too many requests of this node are under way".to_owned();
@@ -109,7 +109,7 @@ impl Admin {
             }
             Message::Reply { request, reply } => {
                 if self.clients.replied(request, from) {
-                    turn.say(Output::Reply { request, reply });
+                    turn.emit(Output::Reply { request, reply });
                 }
             }
         }
@@ -135,7 +135,7 @@ impl Admin {
     }
 
     /// Members that were asked something and are gone: nobody knows how it ended.
-    pub(crate) fn answer_unreachable(&mut self, turn: &mut Turn<'_, '_>) {
+    pub(crate) fn fail_forwarded_requests(&mut self, turn: &mut Turn<'_, '_>) {
         for (request, node) in self.clients.take_forwarded() {
             let name = turn.middle().settings.node_name(node);
             let reply = AdminReply::Refused {
@@ -143,7 +143,7 @@ impl Admin {
                 reason: format!("the membership changed while {name} carried it out"),
                 definite: false,
             };
-            turn.say(Output::Reply { request, reply });
+            turn.emit(Output::Reply { request, reply });
         }
     }
 }
@@ -273,7 +273,9 @@ pub(crate) fn handler(
         AdminCommand::GetProperty {
             object: Object::Resource { resource },
             name,
-        } if name.eq_ignore_ascii_case("StatusInformation") && !is_left_alone(turn, *resource) => {
+        } if name.eq_ignore_ascii_case("StatusInformation")
+            && !is_resource_unmonitored(turn, *resource) =>
+        {
             owner_of(turn, group_of(turn.model, *resource)?)
         }
         AdminCommand::GetProperty {
@@ -389,12 +391,12 @@ pub(crate) fn validate(
 ) -> Result<Vec<Change>, Refusal> {
     let node = handler(turn, &supervisor.groups, command)?;
     if node != turn.me() {
-        return Err(moved_on(turn, node));
+        return Err(other_owner_refusal(turn, node));
     }
     changes_for(turn, supervisor, command)
 }
 
-pub(super) fn moved_on(turn: &Turn<'_, '_>, node: NodeId) -> Refusal {
+pub(super) fn other_owner_refusal(turn: &Turn<'_, '_>, node: NodeId) -> Refusal {
     let name = turn.middle().settings.node_name(node);
     let reason = format!("the owner is {name} now; try again");
     Refusal(code::NOT_GROUP_OWNER, reason)
@@ -430,10 +432,10 @@ pub(crate) fn answer(turn: &mut Turn<'_, '_>, origin: Origin, reply: AdminReply)
         return;
     };
     if node == turn.me() {
-        turn.say(Output::Reply { request, reply });
+        turn.emit(Output::Reply { request, reply });
     } else {
         let to = NodeSet::one(node);
         let message = Message::Reply { request, reply };
-        turn.say(Output::Send { to, message });
+        turn.emit(Output::Send { to, message });
     }
 }

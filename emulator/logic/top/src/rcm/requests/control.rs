@@ -96,7 +96,7 @@ impl Resources {
         match self.records.get_mut(&id) {
             Some(record) if open => {
                 record.control = Some(control);
-                self.pump(turn, groups, id);
+                self.call_next(turn, groups, id);
             }
             // Nothing of it runs here: the cluster service answers what it can.
             _ => answer_by_default(turn, id, &control),

@@ -19,7 +19,7 @@ use crate::rcm::owners::owner::members;
 use crate::rcm::requests::commands::group_of;
 use crate::rcm::requests::disks::available_storage_id;
 use crate::rcm::requests::disks::claim_disk;
-use crate::rcm::requests::validate::stays_put;
+use crate::rcm::requests::validate::refuse_moving;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceParameters, Runner};
 
@@ -67,7 +67,7 @@ pub(crate) fn validate_new_resource(
     groups: &Groups,
     settings: &ResourceSettings,
 ) -> Result<Vec<Change>, Refusal> {
-    stays_put(turn.model, groups, settings.group)?;
+    refuse_moving(turn.model, groups, settings.group)?;
     refuse_taken_name(turn.model, settings.group, &settings.name)?;
     let mut draft = Draft::new(turn);
     claim(turn, &mut draft, &settings.parameters)?;

@@ -18,7 +18,7 @@ use crate::rcm::requests::commands::group_of;
 use crate::rcm::requests::create::refuse_taken_name;
 use crate::rcm::requests::disks::available_storage_id;
 use crate::rcm::requests::disks::retire;
-use crate::rcm::requests::validate::stays_put;
+use crate::rcm::requests::validate::refuse_moving;
 use crate::rcm::resources::Resources;
 use crate::rcm::storage::witness::witness_resource;
 use crate::rcm::supervisor::Supervisor;
@@ -48,7 +48,7 @@ pub(crate) fn validate_deleted_group(
         let reason = format!("the cluster itself needs group {name}");
         return Err(Refusal(code::CORE_RESOURCE, reason));
     }
-    stays_put(turn.model, &supervisor.groups, group)?;
+    refuse_moving(turn.model, &supervisor.groups, group)?;
     let resources: Vec<ResourceId> = turn.model.of_group(group).map(|(id, _)| id).collect();
     if !resources.is_empty() && !with_resources {
         let reason = format!("group {name} has {} resources", resources.len());
@@ -70,7 +70,7 @@ pub(crate) fn validate_deleted_resource(
     resource: ResourceId,
 ) -> Result<Vec<Change>, Refusal> {
     let group = group_of(turn.model, resource)?;
-    stays_put(turn.model, &supervisor.groups, group)?;
+    refuse_moving(turn.model, &supervisor.groups, group)?;
     refuse_core(turn, resource)?;
     refuse_running(turn.model, &supervisor.resources, resource)?;
     let leans = |(_, it): &(ResourceId, &ResourceSettings)| {
@@ -112,7 +112,7 @@ pub(crate) fn validate_other_group(
         let reason = format!("group {group} belongs to another node than {name}");
         return refuse(code::NOT_RESOURCE_OWNER, reason);
     }
-    stays_put(turn.model, &supervisor.groups, to)?;
+    refuse_moving(turn.model, &supervisor.groups, to)?;
     let mut draft = Draft::new(turn);
     change_group(turn, supervisor, &mut draft, resource, to)?;
     draft.finish(turn)
@@ -127,7 +127,7 @@ pub(super) fn change_group(
     to: GroupId,
 ) -> Result<(), Refusal> {
     let from = group_of(turn.model, resource)?;
-    stays_put(turn.model, &supervisor.groups, from)?;
+    refuse_moving(turn.model, &supervisor.groups, from)?;
     if witness_resource(turn) == Some(resource) {
         let name = turn.model.resource_name(resource);
         let reason = format!("{name} is the witness and stays where it is");

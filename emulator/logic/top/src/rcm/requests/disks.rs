@@ -23,7 +23,7 @@ use crate::rcm::requests::delete::change_group;
 use crate::rcm::requests::delete::connected;
 use crate::rcm::requests::delete::validate_other_group;
 use crate::rcm::requests::validate::refuse_absent;
-use crate::rcm::requests::validate::stays_put;
+use crate::rcm::requests::validate::refuse_moving;
 use crate::rcm::storage::volumes::{MAINTENANCE, REDIRECTED};
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
@@ -241,7 +241,7 @@ fn lone_disk<'m>(
     id: ResourceId,
 ) -> Result<&'m ResourceSettings, Refusal> {
     let (group, name) = (group_of(model, id)?, model.resource_name(id));
-    stays_put(model, groups, group)?;
+    refuse_moving(model, groups, group)?;
     let settings = model.resources.get(&id);
     let Some(settings) = settings.filter(|_| disk_of(model, id).is_some()) else {
         let reason = format!("{name} is not a disk");

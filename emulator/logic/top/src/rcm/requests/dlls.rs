@@ -35,7 +35,7 @@ impl Caller {
     pub(crate) fn reply(self, turn: &mut Turn<'_, '_>, reply: Reply) {
         let Self { host, ticket } = self;
         let command = HostCommand::DllReply { ticket, reply };
-        turn.say(Output::Host { host, command });
+        turn.emit(Output::Host { host, command });
     }
 }
 
@@ -71,7 +71,7 @@ impl Resources {
                 called: false,
                 command: Some(Box::new(command.clone())),
             });
-            self.pump(turn, groups, *resource);
+            self.call_next(turn, groups, *resource);
         }
         true
     }

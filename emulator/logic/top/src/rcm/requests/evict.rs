@@ -29,7 +29,7 @@ const EVICTING: &str = "Evicting";
 pub(crate) fn resume_evictions(turn: &mut Turn<'_, '_>) {
     let nodes = turn.middle().settings.nodes.keys().copied();
     for node in Vec::from_iter(nodes.filter(|it| is_being_evicted(turn, *it))) {
-        let (me, heir) = (turn.me(), heirs(turn, node).first());
+        let (me, heir) = (turn.me(), vote_recipients(turn, node).first());
         if heir == Some(me) {
             let origin = Origin::Internal;
             let command = AdminCommand::EvictNode { node };
@@ -68,7 +68,7 @@ pub(crate) fn validate_evict(
         let reason = format!("there is no node {node}");
         return Err(Refusal(code::NODE_NOT_FOUND, reason));
     }
-    if heirs(turn, node).is_empty() {
+    if vote_recipients(turn, node).is_empty() {
         let reason = "no other member can take its vote while they are being added or \
                           evicted; try again";
         return Err(Refusal(code::INVALID_STATE, reason.to_owned()));
@@ -128,7 +128,7 @@ pub(crate) fn is_being_evicted(turn: &Turn<'_, '_>, node: NodeId) -> bool {
 }
 
 /// The members that can take over the vote of a node.
-fn heirs(turn: &Turn<'_, '_>, node: NodeId) -> NodeSet {
+fn vote_recipients(turn: &Turn<'_, '_>, node: NodeId) -> NodeSet {
     let newcomers = turn.middle().settings.newcomers;
     members(turn).without(node).difference(newcomers)
 }

@@ -37,7 +37,7 @@ use crate::rcm::requests::Admin;
 use crate::rcm::requests::act::with_providers;
 use crate::rcm::requests::commands::group_of;
 use crate::rcm::requests::commands::live_member;
-use crate::rcm::requests::commands::moved_on;
+use crate::rcm::requests::commands::other_owner_refusal;
 use crate::rcm::requests::commands::owner_of;
 use crate::rcm::resources::Resources;
 use crate::rcm::supervisor::Supervisor;
@@ -51,7 +51,7 @@ impl Admin {
         if !self.clients.wait(request, task) {
             let reason = "too many clients wait for operations at this node".to_owned();
             let reply = Refusal(code::BUSY, reason).into();
-            turn.say(Output::Reply { request, reply });
+            turn.emit(Output::Reply { request, reply });
         }
     }
 
@@ -69,7 +69,7 @@ impl Admin {
                 Ok(Succeeded) => AdminReply::Done,
                 Err(failure) => failure.into(),
             };
-            turn.say(Output::Reply { request, reply });
+            turn.emit(Output::Reply { request, reply });
         }
     }
 }
@@ -106,7 +106,7 @@ fn owned<'g>(
 ) -> Result<Option<&'g Group>, Refusal> {
     match owner_of(turn, id) {
         Ok(owner) if owner == turn.me() => Ok(groups.records.get(&id)),
-        Ok(owner) => Err(moved_on(turn, owner)),
+        Ok(owner) => Err(other_owner_refusal(turn, owner)),
         Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) if groups.available(turn, id).is_empty() => {
             let reason = format!("no node can own group {}", turn.model.group_name(id));
             Err(Refusal(code::NODE_CANNOT_HOST, reason))
@@ -348,7 +348,7 @@ fn is_reported(
 
 fn drain_outcome(turn: &Turn<'_, '_>, groups: &Groups, node: NodeId) -> Outcome {
     if live_member(turn, node)? != turn.me() {
-        return Err(moved_on(turn, node));
+        return Err(other_owner_refusal(turn, node));
     }
     let here = own_name(turn);
     match groups.drain {

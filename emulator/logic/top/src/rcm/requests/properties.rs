@@ -23,7 +23,7 @@ use crate::rcm::groups::subnet::shown_state;
 use crate::rcm::model::Model;
 use crate::rcm::model::ResourceSettings;
 use crate::rcm::owners::isolated;
-use crate::rcm::owners::isolated::is_left_alone;
+use crate::rcm::owners::isolated::is_resource_unmonitored;
 use crate::rcm::owners::isolated::is_unmonitored;
 use crate::rcm::owners::owner::members;
 use crate::rcm::requests::commands::group_of;
@@ -55,7 +55,9 @@ pub(crate) fn property_value(
         ("StatusInformation", Object::Group { group }) if is_unmonitored(turn, *group) => {
             return Ok(Value::Dword(isolated::UNMONITORED));
         }
-        ("StatusInformation", Object::Resource { resource }) if is_left_alone(turn, *resource) => {
+        ("StatusInformation", Object::Resource { resource })
+            if is_resource_unmonitored(turn, *resource) =>
+        {
             return Ok(Value::Dword(isolated::RESOURCE_UNMONITORED));
         }
         ("StatusInformation", Object::Node { node }) if *node != turn.me() => {
@@ -243,7 +245,7 @@ pub(crate) fn validate_known(
         return refuse(reason);
     }
     let mut changes = match object {
-        Object::Network { network } => entailed(turn, *network, &change)?,
+        Object::Network { network } => dependent_changes(turn, *network, &change)?,
         _ if VOTING.contains(&property.name) => votes_after(turn, groups, &change)?,
         _ => Vec::new(),
     };
@@ -413,7 +415,7 @@ fn of_interface(turn: &Turn<'_, '_>, node: NodeId, network: NetworkId, name: &st
 /// What else changes with a property of a network: a metric that somebody sets is no automatic one
 /// any more, and an automatic one follows the role. The cluster's last network cannot be taken from
 /// it (event 1569 is what Windows Server has for that).
-fn entailed(
+fn dependent_changes(
     turn: &Turn<'_, '_>,
     network: NetworkId,
     change: &HiveChange,

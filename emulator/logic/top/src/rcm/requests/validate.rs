@@ -63,15 +63,15 @@ pub(crate) fn changes_for(
             supervisor.groups.resume_changes(turn, *failback)
         }
         AdminCommand::MoveGroup { group, to } => {
-            stays_put(turn.model, &supervisor.groups, *group)?;
+            refuse_moving(turn.model, &supervisor.groups, *group)?;
             validate_move(turn, &supervisor.groups, *group, *to)
         }
         AdminCommand::QueueMove { group, to } => {
-            stays_put(turn.model, &supervisor.groups, *group)?;
+            refuse_moving(turn.model, &supervisor.groups, *group)?;
             supervisor.groups.validate_queued_move(turn, *group, *to)
         }
         AdminCommand::MoveGroupBy { group, to, rules } => {
-            stays_put(turn.model, &supervisor.groups, *group)?;
+            refuse_moving(turn.model, &supervisor.groups, *group)?;
             supervisor
                 .groups
                 .validate_ruled_move(turn, *group, *to, *rules)
@@ -100,7 +100,7 @@ pub(crate) fn changes_for(
             validate_group(turn, &supervisor.groups, *group, false)
         }
         AdminCommand::OnlineResource { resource } => {
-            stays_put(
+            refuse_moving(
                 turn.model,
                 &supervisor.groups,
                 group_of(turn.model, *resource)?,
@@ -110,7 +110,7 @@ pub(crate) fn changes_for(
             Ok(persist::online(&turn.middle().hive, turn.model, &wanted))
         }
         AdminCommand::OfflineResource { resource } => {
-            stays_put(
+            refuse_moving(
                 turn.model,
                 &supervisor.groups,
                 group_of(turn.model, *resource)?,
@@ -245,12 +245,12 @@ fn validate_group(
     group: GroupId,
     online: bool,
 ) -> Result<Vec<Change>, Refusal> {
-    stays_put(turn.model, groups, group)?;
+    refuse_moving(turn.model, groups, group)?;
     let hive = &turn.middle().hive;
     Ok(persist::group(hive, turn.model, group, online))
 }
 
-pub(crate) fn stays_put(model: &Model, groups: &Groups, group: GroupId) -> Result<(), Refusal> {
+pub(crate) fn refuse_moving(model: &Model, groups: &Groups, group: GroupId) -> Result<(), Refusal> {
     let known = groups.records.get(&group);
     let group = model.group_name(group);
     match known {

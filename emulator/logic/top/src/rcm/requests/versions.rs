@@ -24,7 +24,7 @@ const OF_CLUSTER: [&str; 2] = ["ClusterFunctionalLevel", "ClusterUpgradeVersion"
 
 /// This node is a member: the cluster learns which release it runs, if that is news. Where
 /// others run another one, it says so once in its incarnation.
-pub(crate) fn tell_version(turn: &mut Turn<'_, '_>, groups: &Groups) {
+pub(crate) fn propose_version(turn: &mut Turn<'_, '_>, groups: &Groups) {
     let (me, facts) = (turn.me(), turn.middle());
     let nodes = &facts.settings.nodes;
     let differs = |(id, it): (&NodeId, &NodeSettings)| *id != me && it.version != facts.version;
@@ -72,7 +72,7 @@ pub(crate) fn validate_level(turn: &Turn<'_, '_>) -> Result<Vec<Change>, Refusal
 }
 
 /// Every member says that the functional level was raised.
-pub(crate) fn hear_level(turn: &mut Turn<'_, '_>, update: &Update) {
+pub(crate) fn log_raised_level(turn: &mut Turn<'_, '_>, update: &Update) {
     let raises = |change: &Change| match change {
         Change::Hive(HiveChange::Set { key, name, .. }) => key.is_empty() && name == LEVEL,
         Change::Hive(_) | Change::State(_) => false,

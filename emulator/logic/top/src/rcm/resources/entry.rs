@@ -36,18 +36,23 @@ impl Resources {
         while let Some(timer) = self.records.get_mut(&id).and_then(|r| r.pop_due(now)) {
             match timer {
                 Timer::LooksAlive | Timer::IsAlive => self.poll_due(turn, groups, id, timer),
-                Timer::Pending => self.pending_too_long(turn, groups, id),
-                Timer::Call | Timer::Terminate => self.hung(turn, groups, id, timer),
+                Timer::Pending => self.pending_timed_out(turn, groups, id),
+                Timer::Call | Timer::Terminate => self.call_timed_out(turn, groups, id, timer),
                 Timer::Delay => self.resume_device(turn, groups, id),
-                Timer::Restart => self.let_start(groups, id, false),
-                Timer::Retry => self.let_start(groups, id, true),
+                Timer::Restart => self.allow_start(groups, id, false),
+                Timer::Retry => self.allow_start(groups, id, true),
             }
         }
         self.arm_resource(turn, id);
     }
 
     /// Calls the next entry point of a resource, if one is wanted and none is in the way.
-    pub(crate) fn pump(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+    pub(crate) fn call_next(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
         let Some(resource) = self.records.get(&id) else {
             return;
         };
@@ -133,7 +138,7 @@ impl Resources {
         if record.checkpoints == Restoring::Wanted {
             record.checkpoints = Restoring::Asked;
             let resource = id;
-            turn.say(Output::Restore {
+            turn.emit(Output::Restore {
                 resource,
                 host,
                 keys,
@@ -153,7 +158,7 @@ impl Resources {
             && record.checkpoints == Restoring::Asked
         {
             record.checkpoints = Restoring::Done;
-            self.pump(turn, groups, id);
+            self.call_next(turn, groups, id);
         }
     }
 
@@ -204,13 +209,13 @@ impl Resources {
     ) {
         let call = self.begin_call(turn, resource, point.name());
         if let Some(Place::Host(host)) = self.records.get(&resource).map(|it| it.place) {
-            tell_call(turn, resource, host, point.name());
+            log_call(turn, resource, host, point.name());
             let command = HostCommand::Call {
                 call,
                 resource,
                 entry: point,
             };
-            turn.say(Output::Host { host, command });
+            turn.emit(Output::Host { host, command });
         }
     }
 
@@ -258,7 +263,7 @@ impl Resources {
     ) {
         if let Some(resource) = self.records.get_mut(&id) {
             resource.terminate = true;
-            self.pump(turn, groups, id);
+            self.call_next(turn, groups, id);
         }
     }
 
@@ -280,13 +285,13 @@ impl Resources {
                 return;
             }
             Place::Host(host) => {
-                tell_call(turn, id, host, entry);
+                log_call(turn, id, host, entry);
                 let command = HostCommand::Call {
                     call,
                     resource: id,
                     entry: EntryPoint::Terminate,
                 };
-                turn.say(Output::Host { host, command });
+                turn.emit(Output::Host { host, command });
             }
             Place::Disk(_) | Place::Share if is_stuck => {}
             place @ Place::Disk(_) => devices::release(turn, place),
@@ -341,20 +346,22 @@ impl Resources {
         };
         let place = resource.place;
         if resource.terminating.is_some_and(|known| known.id == call) {
-            tell_return(turn, id, place, EntryName::Terminate, result);
+            log_return(turn, id, place, EntryName::Terminate, result);
             self.terminated(turn, groups, id);
-            self.pump(turn, groups, id);
+            self.call_next(turn, groups, id);
             return;
         }
         let Some(done) = resource.call.filter(|known| known.id == call) else {
             return;
         };
         resource.forget_call();
-        tell_return(turn, id, place, done.entry, result);
+        log_return(turn, id, place, done.entry, result);
         self.await_status(turn, turn.now(), id);
         match done.entry {
             EntryName::Open => self.opened_instance(turn, groups, id, result),
-            EntryName::Online | EntryName::Offline => self.progressed(turn, groups, id, result),
+            EntryName::Online | EntryName::Offline => {
+                self.handle_progress(turn, groups, id, result)
+            }
             EntryName::LooksAlive | EntryName::IsAlive => {
                 self.answered(turn, groups, id, done.entry, result);
             }
@@ -381,7 +388,7 @@ impl Resources {
             groups.unsettled.insert(resource.group);
         }
         self.arm_resource(turn, id);
-        self.pump(turn, groups, id);
+        self.call_next(turn, groups, id);
     }
 
     fn opened_instance(
@@ -407,12 +414,17 @@ impl Resources {
 
     /// A resource fails and is terminated (reference section 1.2).
     pub(crate) fn fail(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
-        self.broke(turn, groups, id);
+        self.mark_failed(turn, groups, id);
         self.terminate(turn, groups, id);
     }
 
     /// A resource fails although nothing of it runs any more; its policy decides what follows.
-    pub(crate) fn broke(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+    pub(crate) fn mark_failed(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        id: ResourceId,
+    ) {
         self.transition(turn, groups, id, Cause::Broke);
         self.apply_policy(turn, groups, id);
     }
@@ -444,7 +456,7 @@ pub(crate) fn network_of(model: &Model, id: ResourceId) -> Option<NetworkId> {
 }
 
 /// Tells the log of a call, unless it is one of the many that only look.
-pub(crate) fn tell_call(
+pub(crate) fn log_call(
     turn: &mut Turn<'_, '_>,
     resource: ResourceId,
     host: base::HostId,
@@ -459,7 +471,7 @@ pub(crate) fn tell_call(
     }
 }
 
-pub(crate) fn tell_return(
+pub(crate) fn log_return(
     turn: &mut Turn<'_, '_>,
     resource: ResourceId,
     place: Place,

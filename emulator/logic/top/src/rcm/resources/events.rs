@@ -15,7 +15,12 @@ use crate::restype::{ResourceKind, Runner};
 
 impl Resources {
     /// A group came to this node: which of its addresses cannot run here.
-    pub(crate) fn tell_elsewhere(&mut self, turn: &mut Turn<'_, '_>, groups: &Groups, id: GroupId) {
+    pub(crate) fn log_foreign_addresses(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &Groups,
+        id: GroupId,
+    ) {
         self.networks.learn_networks(turn);
         let order = groups.records.get(&id).map(|group| group.order.as_slice());
         for resource in order.unwrap_or_default() {
@@ -26,7 +31,7 @@ impl Resources {
     }
 
     /// A call did not return in time: whether it was a control code of the type.
-    pub(crate) fn tell_type_control(&self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+    pub(crate) fn log_type_control_timeout(&self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let Some(record) = self.records.get(&id) else {
             return;
         };
@@ -54,7 +59,7 @@ fn kind_of(model: &Model, id: ResourceId) -> Option<ResourceKind> {
 }
 
 /// Online failed with this error.
-pub(crate) fn tell_not_online(turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) {
+pub(crate) fn log_failed_online(turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) {
     match kind_of(turn.model, id) {
         _ if code == code::ADDRESS_IN_USE => turn.notice(Notice::AddressInUse { resource: id }),
         Some(kind) if matches!(kind.runner(), Runner::Program { .. }) => {
@@ -82,7 +87,7 @@ pub(crate) fn tell_not_online(turn: &mut Turn<'_, '_>, id: ResourceId, code: u32
 }
 
 /// The health of a resource that was online is gone; `code` is what its host says.
-pub(crate) fn tell_unhealthy(turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) {
+pub(crate) fn log_unhealthy(turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) {
     match kind_of(turn.model, id) {
         Some(ResourceKind::FileShare) if code == code::SHARE_NOT_FOUND => {
             turn.notice(Notice::ShareNotFound { resource: id });
@@ -107,7 +112,7 @@ pub(crate) fn tell_unhealthy(turn: &mut Turn<'_, '_>, id: ResourceId, code: u32)
 }
 
 /// A resource stays failed, and so its group is not wholly online.
-pub(crate) fn tell_incomplete(turn: &mut Turn<'_, '_>, group: GroupId) {
+pub(crate) fn log_incomplete(turn: &mut Turn<'_, '_>, group: GroupId) {
     turn.notice(Notice::GroupIncomplete { group });
 }
 

@@ -145,6 +145,6 @@ impl Resources {
             self.run_device(turn, groups, id, call.entry);
         }
         self.arm_resource(turn, id);
-        self.pump(turn, groups, id);
+        self.call_next(turn, groups, id);
     }
 }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base::{CallId, EntryName, HostId, Notice, ResourceId, ResourceState};
 
-use super::entry::tell_call;
+use super::entry::log_call;
 use super::names::name_cleaned_up;
 use super::resource::{Phase, Place, Timer};
 use super::standby::Standby;
@@ -61,7 +61,7 @@ impl Resources {
         if record.state == HostState::Stopped {
             record.state = HostState::Starting;
             let command = HostCommand::Start;
-            turn.say(Output::Host { host, command });
+            turn.emit(Output::Host { host, command });
         }
         record.state == HostState::Running
     }
@@ -130,7 +130,7 @@ impl Resources {
             turn.notice(Notice::HostStarted { host });
             self.clean_up_names(turn, host);
             for id in self.resources_in(host) {
-                self.pump(turn, groups, id);
+                self.call_next(turn, groups, id);
             }
             self.stand_by_in(turn, host);
         }
@@ -157,12 +157,12 @@ impl Resources {
         *record = Host::default();
         turn.notice(Notice::HostExited { host });
         for id in self.resources_in(host) {
-            self.exited_under(turn, groups, id, killed);
+            self.resource_lost_host(turn, groups, id, killed);
         }
     }
 
     /// A resource that only waited for a killed host to go starts the next one.
-    fn exited_under(
+    fn resource_lost_host(
         &mut self,
         turn: &mut Turn<'_, '_>,
         groups: &mut Groups,
@@ -175,7 +175,7 @@ impl Resources {
                 && resource.call.is_none()
         });
         if waited && killed {
-            self.pump(turn, groups, id);
+            self.call_next(turn, groups, id);
         } else {
             self.lose_host(turn, groups, id);
         }
@@ -195,14 +195,16 @@ impl Resources {
         groups.unsettled.insert(group);
         self.control_lost(turn, groups, id);
         match state {
-            ResourceState::Online | ResourceState::OnlinePending => self.broke(turn, groups, id),
+            ResourceState::Online | ResourceState::OnlinePending => {
+                self.mark_failed(turn, groups, id)
+            }
             ResourceState::OfflinePending => self.transition(turn, groups, id, Cause::WentOffline),
             ResourceState::Offline | ResourceState::Failed => self.arm_resource(turn, id),
         }
     }
 
     /// An entry point did not return in time (event 1230).
-    pub(crate) fn hung(
+    pub(crate) fn call_timed_out(
         &mut self,
         turn: &mut Turn<'_, '_>,
         groups: &mut Groups,
@@ -212,7 +214,7 @@ impl Resources {
         if self.give_up_script(turn, groups, id) {
             return;
         }
-        self.tell_type_control(turn, id);
+        self.log_type_control_timeout(turn, id);
         let isolates = self.may_isolate(turn.model, id);
         let Some(resource) = self.records.get_mut(&id) else {
             return;
@@ -264,7 +266,7 @@ impl Resources {
         if matches!(record.state, HostState::Starting | HostState::Running) {
             record.state = HostState::Dying;
             let command = HostCommand::Kill;
-            turn.say(Output::Host { host, command });
+            turn.emit(Output::Host { host, command });
         }
     }
 
@@ -283,13 +285,13 @@ impl Resources {
             return;
         };
         if record.opened.remove(&resource) {
-            tell_call(turn, resource, host, EntryName::Close);
+            log_call(turn, resource, host, EntryName::Close);
             let command = HostCommand::Call {
                 call: self.next_call(),
                 resource,
                 entry: EntryPoint::Close,
             };
-            turn.say(Output::Host { host, command });
+            turn.emit(Output::Host { host, command });
         }
     }
 

@@ -51,7 +51,7 @@ impl Resources {
     pub(super) fn publish(&mut self, turn: &mut Turn<'_, '_>) {
         if std::mem::take(&mut self.changed) {
             let running = self.running.clone();
-            turn.say(Output::Publish { running });
+            turn.emit(Output::Publish { running });
         }
     }
 }

@@ -27,7 +27,7 @@ impl Resources {
         if !self.records.contains_key(&resource) {
             return;
         }
-        tell_events(turn, resource, report);
+        log_name_events(turn, resource, report);
         let hive = &turn.middle().hive;
         let changes = network_name::reported(hive, &ResourceSettings::key(resource), report);
         if !changes.is_empty() && !turn.report.is_full() {
@@ -86,7 +86,7 @@ impl Resources {
                     resource,
                     entry,
                 };
-                turn.say(Output::Host { host, command });
+                turn.emit(Output::Host { host, command });
             }
             self.close(turn, resource, host);
         }
@@ -130,10 +130,10 @@ pub(crate) fn with_node_addresses(
 
 /// A network name that was deleted has done what it could.
 pub(crate) fn name_cleaned_up(turn: &mut Turn<'_, '_>, resource: ResourceId, answer: &[u8]) {
-    tell_events(turn, resource, &NameReport::of_answer(answer));
+    log_name_events(turn, resource, &NameReport::of_answer(answer));
 }
 
-fn tell_events(turn: &mut Turn<'_, '_>, resource: ResourceId, report: &NameReport) {
+fn log_name_events(turn: &mut Turn<'_, '_>, resource: ResourceId, report: &NameReport) {
     for event in &report.events {
         turn.notice(Notice::NetworkName {
             resource,

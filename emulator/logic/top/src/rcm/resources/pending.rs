@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use base::{EntryName, Notice, ResourceId, ResourceState, Timestamp};
 
-use super::entry::tell_return;
+use super::entry::log_return;
 use super::resource::{Phase, Place, Timer};
 use super::state::Cause;
 use crate::rcm::EntryResult;
 use crate::rcm::groups::Groups;
 use crate::rcm::resources::Resources;
-use crate::rcm::resources::events::tell_not_online;
+use crate::rcm::resources::events::log_failed_online;
 use crate::rcm::turn::Turn;
 
 impl Resources {
@@ -40,20 +40,20 @@ impl Resources {
                 self.arm_resource(turn, id);
             }
             Some(ended) => {
-                tell_return(
+                log_return(
                     turn,
                     id,
                     resource.place,
                     pending_entry(resource.state),
                     ended,
                 );
-                self.progressed(turn, groups, id, ended);
+                self.handle_progress(turn, groups, id, ended);
             }
         }
     }
 
     /// Online or Offline came to a result, by returning or by its worker.
-    pub(crate) fn progressed(
+    pub(crate) fn handle_progress(
         &mut self,
         turn: &mut Turn<'_, '_>,
         groups: &mut Groups,
@@ -80,7 +80,7 @@ impl Resources {
             (ResourceState::OnlinePending, EntryResult::Failure { code })
                 if self.make_room(turn, groups, id, code) => {}
             (ResourceState::OnlinePending, EntryResult::Failure { code }) => {
-                tell_not_online(turn, id, code);
+                log_failed_online(turn, id, code);
                 self.fail(turn, groups, id);
             }
             (ResourceState::OfflinePending, EntryResult::Success | EntryResult::Watched) => {
@@ -94,7 +94,7 @@ impl Resources {
     }
 
     /// A pending resource said nothing for too long.
-    pub(crate) fn pending_too_long(
+    pub(crate) fn pending_timed_out(
         &mut self,
         turn: &mut Turn<'_, '_>,
         groups: &mut Groups,

@@ -14,7 +14,7 @@ use crate::rcm::model::Model;
 use crate::rcm::model::TypeSettings;
 use crate::rcm::resources::Resources;
 use crate::rcm::resources::entry::network_of;
-use crate::rcm::resources::events::tell_unhealthy;
+use crate::rcm::resources::events::log_unhealthy;
 use crate::rcm::turn::Turn;
 use crate::rcm::{EntryPoint, EntryResult};
 use crate::restype::ResourceKind;
@@ -33,7 +33,7 @@ impl Resources {
                 Timer::IsAlive => resource.polls.is_alive = true,
                 _ => resource.polls.looks_alive = true,
             }
-            self.pump(turn, groups, id);
+            self.call_next(turn, groups, id);
         }
     }
 
@@ -137,7 +137,7 @@ impl Resources {
         };
         self.answered(turn, groups, id, entry, result);
         self.arm_resource(turn, id);
-        self.pump(turn, groups, id);
+        self.call_next(turn, groups, id);
     }
 
     /// A poll was answered.
@@ -163,15 +163,15 @@ impl Resources {
                 }
             }
             _ if self.is_in_maintenance(id) => {}
-            (EntryName::LooksAlive, _) => self.looks_dead(turn, groups, id),
+            (EntryName::LooksAlive, _) => self.looks_alive_failed(turn, groups, id),
             (EntryName::IsAlive, failed) => {
                 let code = match failed {
                     EntryResult::Failure { code } => code,
                     _ => 0,
                 };
-                if !self.tolerates(turn, groups, id, code) {
+                if !self.tolerates_share_failure(turn, groups, id, code) {
                     turn.notice(Notice::IsAliveFailed { resource: id });
-                    tell_unhealthy(turn, id, code);
+                    log_unhealthy(turn, id, code);
                     self.fail(turn, groups, id);
                 }
             }
@@ -180,7 +180,7 @@ impl Resources {
     }
 
     /// IsAlive is asked at once; nothing else follows from a false LooksAlive.
-    fn looks_dead(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+    fn looks_alive_failed(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
         if let Some(resource) = self.records.get_mut(&id) {
             resource.polls.is_alive = false;
             if !resource.unreadable {
@@ -215,7 +215,7 @@ impl Resources {
         if turn.model.cluster.verify_signalled_failures {
             if let Some(resource) = self.records.get_mut(&id) {
                 resource.polls.is_alive = true;
-                self.pump(turn, groups, id);
+                self.call_next(turn, groups, id);
             }
         } else {
             self.fail(turn, groups, id);
@@ -237,7 +237,7 @@ impl Resources {
         let generation = turn.middle().settings.generation;
         if self.networks.goes_down(network, up) && generation.has(Feature::NetworkHealth) {
             for id in self.online_addresses(turn.model, network) {
-                tell_unhealthy(turn, id, 0);
+                log_unhealthy(turn, id, 0);
                 self.fail(turn, groups, id);
             }
         }

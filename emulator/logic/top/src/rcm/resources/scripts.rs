@@ -71,7 +71,7 @@ impl Resources {
             resource: id,
             event,
         });
-        self.broke(turn, groups, id);
+        self.mark_failed(turn, groups, id);
         true
     }
 }

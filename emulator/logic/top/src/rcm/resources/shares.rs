@@ -9,14 +9,14 @@ use base::{Feature, Notice, ResourceId, ResourceState};
 use crate::rcm::groups::Groups;
 use crate::rcm::model::Model;
 use crate::rcm::resources::Resources;
-use crate::rcm::resources::events::tell_unhealthy;
+use crate::rcm::resources::events::log_unhealthy;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceKind;
 
 impl Resources {
     /// IsAlive of a resource said no: whether that is tolerated. It is told once, until the share
     /// can be read again.
-    pub(crate) fn tolerates(
+    pub(crate) fn tolerates_share_failure(
         &mut self,
         turn: &mut Turn<'_, '_>,
         groups: &Groups,
@@ -26,12 +26,12 @@ impl Resources {
         if !turn.middle().settings.generation.has(Feature::ScopedShares) {
             return false;
         }
-        let Some(readable) = self.readable_beside(turn.model, groups, id) else {
+        let Some(readable) = self.other_readable_share(turn.model, groups, id) else {
             return false;
         };
         let record = self.records.get_mut(&id);
         if record.is_some_and(|it| !std::mem::replace(&mut it.unreadable, true)) {
-            tell_unhealthy(turn, id, code);
+            log_unhealthy(turn, id, code);
             turn.notice(Notice::ShareTolerated {
                 resource: id,
                 readable,
@@ -41,7 +41,7 @@ impl Resources {
     }
 
     /// Another share of the same file server that can be read.
-    fn readable_beside(
+    fn other_readable_share(
         &self,
         model: &Model,
         groups: &Groups,

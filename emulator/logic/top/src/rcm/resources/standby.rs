@@ -9,7 +9,7 @@ use std::collections::{BTreeSet, VecDeque};
 use base::limits::RESOURCES_MAX;
 use base::{CallId, EntryName, HostId, ResourceId};
 
-use super::entry::{tell_call, tell_return};
+use super::entry::{log_call, log_return};
 use super::resource::{Place, own_host};
 use crate::rcm::groups::Groups;
 use crate::rcm::resources::Resources;
@@ -84,8 +84,8 @@ impl Resources {
         if let EntryResult::Failure { .. } = result {
             record.opened.remove(&id);
         }
-        tell_return(turn, id, Place::Host(own_host(id)), EntryName::Open, result);
-        self.pump(turn, groups, id);
+        log_return(turn, id, Place::Host(own_host(id)), EntryName::Open, result);
+        self.call_next(turn, groups, id);
     }
 
     fn stand_by(&mut self, turn: &mut Turn<'_, '_>, resource: ResourceId) {
@@ -103,16 +103,16 @@ impl Resources {
         if opens && let Some(spec) = self.spec(turn, resource) {
             let (call, entry) = (self.next_call(), EntryPoint::Open(spec));
             self.hosts.entry(host).or_default().standby.opening = Some(call);
-            tell_call(turn, resource, host, EntryName::Open);
+            log_call(turn, resource, host, EntryName::Open);
             let command = HostCommand::Call {
                 call,
                 resource,
                 entry,
             };
-            turn.say(Output::Host { host, command });
+            turn.emit(Output::Host { host, command });
         }
         for command in unsent.into_iter().map(HostCommand::VirtualServer) {
-            turn.say(Output::Host { host, command });
+            turn.emit(Output::Host { host, command });
         }
     }
 }

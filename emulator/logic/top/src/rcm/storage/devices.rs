@@ -36,10 +36,10 @@ impl Resources {
         }
         resource.phase = Phase::Working;
         if let Some(code) = self.faults.of(id, entry).refusal {
-            self.worked(turn, groups, id, EntryResult::Failure { code });
+            self.device_finished(turn, groups, id, EntryResult::Failure { code });
         } else if entry == EntryName::Online {
             acquire(turn, place);
-        } else if groups.keeps_quorum_disk(turn, id) {
+        } else if groups.retain_quorum_disk(turn, id) {
             self.transition(turn, groups, id, Cause::WentOffline);
         } else {
             release(turn, place);
@@ -63,7 +63,7 @@ impl Resources {
                 // The answer carries no call: it is matched by the entry point in flight.
                 self.begin_call(turn, id, entry);
                 let request = clusdisk::Request::Check;
-                return turn.say(Output::Disk { disk, request });
+                return turn.emit(Output::Disk { disk, request });
             }
             (None, Place::Disk(disk)) => {
                 let fact = turn.cx.bottom.disks.get(&disk);
@@ -98,15 +98,15 @@ impl Resources {
     }
 
     /// A disk or the share finished what it was asked for.
-    fn worked(
+    fn device_finished(
         &mut self,
         turn: &mut Turn<'_, '_>,
         groups: &mut Groups,
         id: ResourceId,
         result: EntryResult,
     ) {
-        self.progressed(turn, groups, id, result);
-        self.pump(turn, groups, id);
+        self.handle_progress(turn, groups, id, result);
+        self.call_next(turn, groups, id);
     }
 
     /// The cluster disk driver reports on a disk that a resource here may stand for.
@@ -125,12 +125,12 @@ impl Resources {
             // The reservation is had; the disk is online once its volume can be used.
             clusdisk::Report::Held if self.state_of(id) == ResourceState::OnlinePending => {
                 let (disk, request) = (report.disk, mount(turn, id));
-                turn.say(Output::Disk { disk, request });
+                turn.emit(Output::Disk { disk, request });
             }
             clusdisk::Report::ArbitrationLost { .. }
                 if self.state_of(id) == ResourceState::OnlinePending =>
             {
-                self.worked(turn, groups, id, EntryResult::Failure { code: 0 });
+                self.device_finished(turn, groups, id, EntryResult::Failure { code: 0 });
             }
             clusdisk::Report::Released => self.disk_released(turn, groups, id),
             clusdisk::Report::Checked { ok } => self.disk_checked(turn, groups, id, *ok),
@@ -160,9 +160,9 @@ impl Resources {
         if resource.terminating.is_some() {
             resource.forget_call();
             self.terminated(turn, groups, id);
-            self.pump(turn, groups, id);
+            self.call_next(turn, groups, id);
         } else if resource.state == ResourceState::OfflinePending {
-            self.worked(turn, groups, id, EntryResult::Success);
+            self.device_finished(turn, groups, id, EntryResult::Success);
         }
     }
 
@@ -183,7 +183,7 @@ impl Resources {
         if let Some(call) = call.filter(|call| call.entry == EntryName::IsAlive) {
             self.returned(turn, groups, id, call.id, result);
         } else if self.state_of(id) == ResourceState::OnlinePending {
-            self.worked(turn, groups, id, result);
+            self.device_finished(turn, groups, id, result);
         }
     }
 
@@ -209,7 +209,7 @@ impl Resources {
             (Event::Failed, false, ResourceState::Online) => self.fail(turn, groups, id),
             _ if self.is_delayed(id) => {}
             (Event::Acquired, true, ResourceState::OnlinePending) => {
-                self.worked(turn, groups, id, EntryResult::Success);
+                self.device_finished(turn, groups, id, EntryResult::Success);
             }
             (Event::NotAcquired { .. }, true, ResourceState::OnlinePending) => {
                 let failure = EntryResult::Failure { code: 0 };
@@ -218,7 +218,7 @@ impl Resources {
                 } else {
                     failure
                 };
-                self.worked(turn, groups, id, result);
+                self.device_finished(turn, groups, id, result);
             }
             // A share that was lost fails at its next health check.
             _ => {}
@@ -260,10 +260,10 @@ fn ask(turn: &mut Turn<'_, '_>, place: Place, request: clusdisk::Request, input:
     let witness = turn.middle().settings.witness;
     match place {
         Place::Disk(disk) if witness != Witness::Disk(disk) => {
-            turn.say(Output::Disk { disk, request })
+            turn.emit(Output::Disk { disk, request })
         }
         // It has been replaced, and the witness manager has released it.
         Place::Share if !witness.is_file() => {}
-        _ => turn.say(Output::Witness(input)),
+        _ => turn.emit(Output::Witness(input)),
     }
 }

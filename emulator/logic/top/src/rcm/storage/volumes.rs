@@ -71,12 +71,12 @@ impl Volumes {
     }
 
     /// Tells the partition manager which disks belong to the cluster, if that has changed.
-    pub(crate) fn tell_disks(&mut self, turn: &mut Turn<'_, '_>) {
+    pub(crate) fn send_cluster_disks(&mut self, turn: &mut Turn<'_, '_>) {
         let disk = |settings: &ResourceSettings| settings.parameters.disk();
         let disks: BTreeSet<DiskId> = turn.model.resources.values().filter_map(disk).collect();
         if disks != self.known {
             self.known.clone_from(&disks);
-            turn.say(Output::Disks { disks });
+            turn.emit(Output::Disks { disks });
         }
     }
 
@@ -141,7 +141,7 @@ impl Volumes {
         self.tickets += 1;
         let ticket = self.tickets;
         self.requests.insert(ticket, origin);
-        turn.say(Output::VolumeIo { ticket, disk, io });
+        turn.emit(Output::VolumeIo { ticket, disk, io });
     }
 
     /// A program's read or write has ended.
@@ -174,7 +174,7 @@ impl Volumes {
 
 impl Supervisor {
     /// Tells csvfs what the cluster makes of its volumes, if that has changed.
-    pub(crate) fn tell_roles(&mut self, turn: &mut Turn<'_, '_>) {
+    pub(crate) fn send_volume_roles(&mut self, turn: &mut Turn<'_, '_>) {
         if self.groups.volumes.disks.is_empty() && self.groups.volumes.told.is_empty() {
             return;
         }
@@ -192,7 +192,7 @@ impl Supervisor {
         let roles: BTreeMap<DiskId, Role> = self.groups.volumes.disks.iter().map(role).collect();
         if roles != self.groups.volumes.told {
             self.groups.volumes.told.clone_from(&roles);
-            turn.say(Output::Roles { roles });
+            turn.emit(Output::Roles { roles });
         }
     }
 

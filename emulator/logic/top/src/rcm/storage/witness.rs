@@ -30,7 +30,7 @@ impl WitnessResource {
     /// Tells quorum when the witness resource has failed or is kept offline, and when it is online
     /// again: in between the witness has no vote (reference section 13). One that changes hands
     /// keeps it.
-    pub(crate) fn tell_witness(&mut self, turn: &mut Turn<'_, '_>) {
+    pub(crate) fn send_witness_state(&mut self, turn: &mut Turn<'_, '_>) {
         let resource = witness_resource(turn);
         let rows = &turn.middle().objects.resources;
         // A new resource that went offline before its first report never gets a row.
@@ -46,7 +46,7 @@ impl WitnessResource {
         };
         if self.out_of_service.is_some() != out.is_some() {
             let serves = out.is_none();
-            turn.say(Output::WitnessServes { serves });
+            turn.emit(Output::WitnessServes { serves });
         }
         self.out_of_service = out;
     }
@@ -63,7 +63,7 @@ impl Groups {
             && turn.middle().witness.is_kept_for_view()
         {
             let (to, message) = (NodeSet::one(owner), Message::ClaimCoreGroup);
-            turn.say(Output::Send { to, message });
+            turn.emit(Output::Send { to, message });
         }
     }
 
@@ -88,7 +88,7 @@ impl Groups {
 
     /// Whether a resource that goes offline is a quorum disk on its way to another node. The update
     /// that moves it is written there first, so it stays reserved until then.
-    pub(crate) fn keeps_quorum_disk(&self, turn: &mut Turn<'_, '_>, id: ResourceId) -> bool {
+    pub(crate) fn retain_quorum_disk(&self, turn: &mut Turn<'_, '_>, id: ResourceId) -> bool {
         let leaving = self
             .records
             .get(&CORE_GROUP)
@@ -98,7 +98,7 @@ impl Groups {
             && witness_resource(turn) == Some(id)
             && turn.middle().holds_witness();
         if keeps {
-            turn.say(Output::Witness(witness::Input::Keep));
+            turn.emit(Output::Witness(witness::Input::Keep));
         }
         keeps
     }

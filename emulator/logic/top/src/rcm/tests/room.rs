@@ -310,10 +310,10 @@ fn a_queued_move_of_a_group_that_fails_over_meanwhile_did_not_complete() {
 
 #[test]
 fn the_error_numbers_are_those_that_say_no_room() {
-    assert!(crate::rcm::owners::preempt::says_no_room(
+    assert!(crate::rcm::owners::preempt::is_out_of_resources(
         code::NO_SYSTEM_RESOURCES
     ));
-    assert!(!crate::rcm::owners::preempt::says_no_room(
+    assert!(!crate::rcm::owners::preempt::is_out_of_resources(
         code::RESOURCE_FAILED
     ));
 }
