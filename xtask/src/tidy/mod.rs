@@ -3,6 +3,7 @@
 //! One rule per function over a [`Tree`], so that each is proven by a planted fault in `tests.rs`.
 //! The knobs, the allow lists and their reasons live in `xtask/tidy.toml`.
 
+mod api;
 mod config;
 mod dead;
 mod manifests;
@@ -90,6 +91,7 @@ fn rules(tree: &Tree, config: &Config) -> Vec<Problem> {
     found.extend(resource_types::check(tree));
     found.extend(shape::check(&sources, config));
     found.extend(names::check(&sources, config));
+    found.extend(api::check(&sources));
     found.extend(dead::check(&sources));
     found.extend(tiers::check(&sources, config));
     found.extend(wiring::check(tree, &sources, config));

@@ -23,7 +23,8 @@ pub(super) fn check(sources: &Sources<'_>, config: &Config) -> Vec<Problem> {
     problems
 }
 
-fn visit(tokens: TokenStream, found: &mut dyn FnMut(&str, usize)) {
+/// Calls `found` with each identifier and its line, except those of deprecated items.
+pub(super) fn visit(tokens: TokenStream, found: &mut dyn FnMut(&str, usize)) {
     let mut tokens = tokens.into_iter();
     while let Some(token) = tokens.next() {
         match token {

@@ -40,6 +40,16 @@ fn the_workspace_is_tidy() {
 }
 
 #[test]
+fn only_an_item_that_another_crate_uses_needs_a_comment() {
+    let library = "//! Head.\npub fn used() {}\npub fn unused() {}\nfn private() {}\n\
+                   /// Documented.\npub struct Pump;\nimpl Pump {\n    pub fn start() {}\n}\n";
+    let user = "//! Head.\nfn private() {\n    a::used();\n    a::Pump::start();\n}\n";
+    let tree = Tree::from([("a/src/lib.rs", library), ("b/src/lib.rs", user)]);
+    let problems = rules(&tree, &config());
+    assert_eq!(lines(&problems), [("api-comment", 2), ("api-comment", 8)]);
+}
+
+#[test]
 fn a_clean_file_breaks_no_rule() {
     let none: [&str; 0] = [];
     assert_eq!(
