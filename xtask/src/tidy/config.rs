@@ -1,4 +1,4 @@
-//! The knobs of tidy, read from `xtask/tidy.toml`.
+//! The settings of tidy, read from `xtask/tidy.toml`.
 
 use crate::tree::Tree;
 use anyhow::{Context, Result};
@@ -10,15 +10,15 @@ const PATH: &str = "xtask/tidy.toml";
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(super) struct Config {
-    /// Columns of a line of Rust or shell.
+    /// The maximum width of a line of Rust or shell, in columns.
     pub columns: usize,
-    /// Lines of a Rust file; `long_files` lists the exceptions.
+    /// The maximum number of lines of a Rust file; `long_files` lists the exceptions.
     pub file_lines: usize,
-    /// Lines of a function from `fn` to its closing brace, without a list that it ends in.
+    /// The maximum number of lines of a function, not counting a flat match or table at its end.
     pub function_lines: usize,
-    /// Lines of what one arm of a match does, or of one entry of a table, that is such a list.
+    /// The maximum number of lines of each arm or entry of such a flat match or table.
     pub entry_lines: usize,
-    /// Words with `!` that may not be called, with what to do instead.
+    /// The macros that may not be called, each with advice on what to do instead.
     pub banned_macros: BTreeMap<String, String>,
     /// Words that identifiers may not contain, with the term to use instead.
     #[serde(default)]
@@ -34,12 +34,12 @@ pub(super) struct Config {
     pub tiers: Vec<Tier>,
     /// Folder with the router's arms and their tables.
     pub router: String,
-    /// What each package of ours may import, by package name.
+    /// The workspace packages that each package may depend on, by package name.
     pub arrows: BTreeMap<String, Vec<String>>,
     pub purity: Purity,
 }
 
-/// A file that is allowed to be longer, up to a ceiling that only moves down.
+/// A file that may exceed the length limit, up to a limit of its own that is only ever lowered.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct LongFile {

@@ -13,7 +13,7 @@ pub(super) fn check(sources: &Sources<'_>) -> Vec<Problem> {
         .collect()
 }
 
-/// Files that Cargo finds by their place.
+/// Returns whether a file is the root of a build target, which Cargo finds by its path.
 fn is_root(path: &str) -> bool {
     let parts: Vec<&str> = path.rsplit('/').collect();
     let folder = parts.get(1).copied().unwrap_or("");

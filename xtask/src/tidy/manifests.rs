@@ -1,5 +1,5 @@
-//! Rules on packages of ours: they import each other only along the arrows listed in `tidy.toml`,
-//! take the workspace's lints, and have a row in the code map of ARCHITECTURE.md.
+//! Rules on workspace packages: they have only the dependencies that `tidy.toml` allows, use the
+//! workspace's lints, and have a row in the code map of ARCHITECTURE.md.
 
 use super::{Config, Problem};
 use crate::tree::Tree;
@@ -11,7 +11,7 @@ const MAP: &str = "ARCHITECTURE.md";
 #[derive(Deserialize)]
 pub(super) struct Manifest {
     pub package: Option<Package>,
-    /// Those that it has on every system.
+    /// The dependencies that the package has on every operating system.
     #[serde(default)]
     pub dependencies: BTreeMap<String, toml::Value>,
     #[serde(default)]

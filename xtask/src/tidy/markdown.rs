@@ -24,7 +24,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     found
 }
 
-/// mdBook leaves out a page that its table of contents lacks.
+/// Finds pages that the table of contents lacks, which mdBook would leave out.
 fn unlisted(tree: &Tree) -> Vec<Problem> {
     let listed = links(tree.text(CONTENTS).unwrap_or_default()).into_iter();
     let listed: Vec<String> = listed.filter_map(|(_, it)| resolve(CONTENTS, it)).collect();

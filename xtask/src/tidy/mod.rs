@@ -1,7 +1,7 @@
-//! House rules that rustfmt and clippy do not know, checked on every change.
+//! Checks the house rules that rustfmt and clippy do not cover.
 //!
-//! One rule per function over a [`Tree`], so that each is proven by a planted fault in `tests.rs`.
-//! The knobs, the allow lists and their reasons live in `xtask/tidy.toml`.
+//! Each rule is a function over a [`Tree`], so that `tests.rs` can prove it with a planted fault.
+//! The limits, the exceptions and their reasons are in `xtask/tidy.toml`.
 
 mod api;
 mod config;
@@ -29,7 +29,7 @@ use config::Config;
 use source::Sources;
 use std::fmt;
 
-/// One place where a rule is broken, worded for the person who has to repair it.
+/// A violation of a rule, with its place and advice on the fix.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Problem {
     path: String,
@@ -82,7 +82,7 @@ fn problems(tree: &Tree) -> Result<Vec<Problem>> {
     Ok(found)
 }
 
-/// The rules that need nothing but the text of the workspace.
+/// Runs the rules that need only the text of the workspace.
 fn rules(tree: &Tree, config: &Config) -> Vec<Problem> {
     let sources = Sources::parse(tree);
     let mut found = sources.refused();

@@ -36,7 +36,7 @@ pub(super) fn visit(tokens: TokenStream, found: &mut dyn FnMut(&str, usize)) {
     }
 }
 
-/// Whether it is the attribute that deprecates an item, or that lets an item use such a one.
+/// Returns whether a group is a `deprecated` or an `expect(deprecated)` attribute.
 fn is_about_deprecation(group: &proc_macro2::Group) -> bool {
     let text = group.stream().to_string().replace(' ', "");
     group.delimiter() == Delimiter::Bracket
@@ -51,7 +51,7 @@ fn skip_item(tokens: &mut impl Iterator<Item = TokenTree>) {
     });
 }
 
-/// The words of an identifier, in lower case and without a plural s.
+/// Splits an identifier into its words, in lower case and without a plural s.
 fn words(name: &str) -> Vec<String> {
     let mut snake_case = String::new();
     let mut follows_lower_case = false;

@@ -27,7 +27,8 @@ struct Target {
 }
 
 impl Package {
-    /// A macro runs in the compiler: what it needs is not linked by whom it serves.
+    /// Returns whether a package is a procedural macro. Its dependencies run in the compiler and
+    /// are not linked.
     fn is_macro(&self) -> bool {
         let mut kinds = self.targets.iter().flat_map(|target| &target.kind);
         kinds.any(|kind| kind == "proc-macro")
@@ -53,7 +54,7 @@ struct Dep {
 
 #[derive(Debug, Deserialize)]
 struct DepKind {
-    /// Absent for what the package itself links; `dev` and `build` are not part of it.
+    /// The kind of dependency: `dev`, `build`, or none for one that is linked.
     kind: Option<String>,
 }
 
@@ -62,7 +63,7 @@ pub(super) fn check(config: &Config) -> Result<Vec<Problem>> {
     impure(&json, config)
 }
 
-/// Problems in the output of `cargo metadata`.
+/// Checks the output of `cargo metadata`.
 pub(super) fn impure(json: &str, config: &Config) -> Result<Vec<Problem>> {
     let metadata: Metadata = serde_json::from_str(json).context("read cargo metadata")?;
     let names: BTreeMap<&str, &str> = metadata

@@ -1,4 +1,4 @@
-//! Logic asks for a feature of a release and never compares releases.
+//! Rule: logic checks for a feature of a release, and never compares releases.
 
 use super::{Config, Problem};
 use crate::tree::Tree;

@@ -1,11 +1,12 @@
-//! Rule: a resource type that the cluster service need not understand is named in few source files.
-//! Everything else asks its descriptor.
+//! Rule: a resource type without special handling in the cluster service is named in few source
+//! files. All other code uses its descriptor.
 
 use super::Problem;
 use crate::tree::Tree;
 
 pub(super) const TABLE: &str = "emulator/logic/base/src/restype/table.rs";
-/// The table, the simulator's host, the real host, and one more.
+/// The maximum number of files that name a type: the table, the simulator's host, the real host,
+/// and one more.
 const FILES_MAX: usize = 4;
 /// The runners of disks, witnesses, addresses, names and shares.
 const UNDERSTOOD: [&str; 4] = ["Disk,", "Witness,", "Network,", "Server,"];
@@ -25,7 +26,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     problems.collect()
 }
 
-/// Line, variant and name of each entry of the table that has a general runner.
+/// Returns the line, variant and name of each entry of the table that has a general runner.
 fn plain_types(table: &str) -> Vec<(usize, &str, &str)> {
     let mut types = Vec::new();
     for (number, line) in (1..).zip(table.lines().map(str::trim)) {
@@ -42,7 +43,7 @@ fn plain_types(table: &str) -> Vec<(usize, &str, &str)> {
     types
 }
 
-/// The sources of the emulator and the lab without their tests, and without the table.
+/// Returns whether a file is source of the emulator or the lab, other than tests and the table.
 fn sources(tree: &Tree) -> impl Iterator<Item = (&str, &str)> {
     let is_ours = |path: &str| path.starts_with("emulator/") || path.starts_with("lab/");
     let files = tree.ending(".rs");

@@ -33,7 +33,7 @@ fn file_length(path: &str, source: &Source<'_>, config: &Config) -> Option<Probl
     Some(Problem::new(path, limit + 1, "file-length", text))
 }
 
-/// The list of long files is a ratchet: an entry that is no longer needed must go.
+/// Finds entries of `long-files` that are no longer needed, or that give no reason.
 fn stale_exceptions(sources: &Sources<'_>, config: &Config) -> Vec<Problem> {
     let mut found = Vec::new();
     for long in &config.long_files {
@@ -110,10 +110,9 @@ impl Functions {
     }
 }
 
-/// Lines of a function that are a list and not code to follow: the arms of the match, or the
-/// entries of the table, that it ends in, if what stands in each of them is short. Cutting such a
-/// list in two makes chains that end in `_ =>`, where the compiler no longer sees what was
-/// forgotten.
+/// Returns the number of lines of a flat match or table at the end of a function, which do not
+/// count towards its length. Splitting such a match would need `_ =>` arms, and the compiler could
+/// no longer report a missing case.
 fn listed_lines(body: &syn::Block, entry_lines: usize) -> usize {
     let Some(syn::Stmt::Expr(last, None)) = body.stmts.last() else {
         return 0;
@@ -125,7 +124,7 @@ fn listed_lines(body: &syn::Block, entry_lines: usize) -> usize {
         _ => return 0,
     };
     let is_flat = entries.iter().all(|lines| *lines <= entry_lines);
-    // Its first and last line stay.
+    // The first and the last line still count.
     if is_flat {
         lines_of(list).saturating_sub(2)
     } else {
@@ -133,7 +132,8 @@ fn listed_lines(body: &syn::Block, entry_lines: usize) -> usize {
     }
 }
 
-/// What a function ends in, without the reference or the one call around it: `Some(match …)`.
+/// Returns an expression without the references and single-argument calls around it, as in
+/// `Some(match …)`.
 fn within(last: &syn::Expr) -> &syn::Expr {
     match last {
         syn::Expr::Reference(outer) => within(&outer.expr),

@@ -10,7 +10,8 @@ use std::str::FromStr;
 pub(super) struct Source<'a> {
     pub text: &'a str,
     pub file: syn::File,
-    /// The same file as raw tokens: reaches into macro calls, which the parsed form leaves closed.
+    /// The same file as raw tokens. Unlike the syntax tree, they include the contents of macro
+    /// calls.
     pub tokens: TokenStream,
 }
 
@@ -26,7 +27,7 @@ impl<'a> Sources<'a> {
             files: BTreeMap::new(),
             refused: Vec::new(),
         };
-        // What a tool generated is for the tool to shape.
+        // The rules do not apply to generated code.
         let ours = tree
             .ending(".rs")
             .filter(|(path, _)| !path.contains("/generated/"));
@@ -62,7 +63,7 @@ impl<'a> Sources<'a> {
         self.files.get(path)
     }
 
-    /// Files below a folder, with the rest of their path.
+    /// Returns the files below a folder, each with its path relative to that folder.
     pub(super) fn below<'s>(
         &'s self,
         folder: &str,
