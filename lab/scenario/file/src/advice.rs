@@ -1,4 +1,4 @@
-//! One-line warnings about a good lab that depend on the backend it is to run on.
+//! One-line warnings about a valid lab that depend on the backend it will run on.
 //!
 //! They are not diagnostics: the file is right as it is, and they change no verdict or exit code.
 
@@ -9,8 +9,8 @@ use crate::model::{BackendKind, Lab, Software};
 use crate::resolve::version::SCHEMA_VERSION;
 
 impl Checked {
-    /// The old defaults that the lab relies on, the settings that have no effect on this backend
-    /// and a workload that it cannot run, a line for each; none for a file with errors.
+    /// Returns one line each for outdated defaults that the lab relies on, settings that this
+    /// backend ignores, and parts that it cannot run or verify. Empty for a file with errors.
     #[must_use]
     pub fn advice(&self, backend: BackendKind) -> Vec<String> {
         let Some(lab) = &self.lab else {
@@ -52,7 +52,8 @@ impl Checked {
         })
     }
 
-    /// The run notices a disk that is not written to, but not one that has only the server's log.
+    /// Warns if members share a writable bind while a workload verifies data. A run detects a disk
+    /// that is never written, but not one that holds only the server's log.
     fn shared_bind(&self, lab: &Lab, backend: BackendKind) -> Option<String> {
         let mut commands = lab.workloads.iter().filter_map(|it| it.commands.as_ref());
         let is_verified = commands.any(|it| it.read.is_some()) && backend != BackendKind::Sim;
@@ -97,7 +98,7 @@ impl Checked {
     }
 }
 
-/// The keys for the user's own software that the lab has and the backend does not act on.
+/// Returns the keys for the user's own software that the lab sets and the backend ignores.
 fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 9] {
     let (no_containers, no_programs) =
         (backend != BackendKind::Docker, backend == BackendKind::Sim);
@@ -124,7 +125,7 @@ fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 9] {
     keys.map(|(key, is_ignored)| is_ignored.then(|| format!("`{key}`")))
 }
 
-/// The texts that are there as one; nothing if there is none.
+/// Joins the texts that are present; returns `None` if there are none.
 fn joined(texts: impl IntoIterator<Item = Option<String>>, between: &str) -> Option<String> {
     let texts: Vec<String> = texts.into_iter().flatten().collect();
     (!texts.is_empty()).then(|| texts.join(between))

@@ -8,10 +8,10 @@ use std::iter::Peekable;
 use crate::rule::Rule;
 use crate::syntax::Problem;
 
-/// Names of one expression; more than a group sensibly holds.
+/// The most names in one expression; more than any realistic group has.
 const NAMES_MAX: usize = 256;
 
-/// All items must be online; of each item one name suffices.
+/// Parses an expression into its `and` items, each a list of `or` alternatives.
 pub(crate) fn parse(text: &str) -> Result<Vec<Vec<String>>, Problem> {
     let tokens = tokens(text)?;
     let names = tokens
@@ -58,7 +58,7 @@ impl Parser<'_> {
             match token {
                 Token::And => items.push(self.item()?),
                 Token::Or if items.len() == 1 => {
-                    // `a or b` needs no parentheses while nothing else is there.
+                    // `a or b` needs no parentheses if it is the whole expression.
                     let more = self.alternatives()?;
                     if let Some(item) = items.first_mut() {
                         item.extend(more);
@@ -107,7 +107,7 @@ impl Parser<'_> {
     }
 }
 
-/// Windows Server puts parentheses around the whole expression.
+/// Strips the parentheses that Windows Server prints around the whole expression.
 fn without_outer(tokens: &[Token]) -> &[Token] {
     let [Token::Open, inner @ .., Token::Close] = tokens else {
         return tokens;
@@ -154,7 +154,7 @@ fn tokens(text: &str) -> Result<Vec<Token>, Problem> {
     Ok(tokens)
 }
 
-/// An operator, or a name up to the next operator or parenthesis.
+/// Splits off the next operator, or a name up to the next operator or parenthesis.
 fn token(text: &str) -> (Token, &str) {
     let is_end = |c: char| "()[".contains(c);
     let whole = text.split(is_end).next().unwrap_or_default();

@@ -1,40 +1,40 @@
-//! What is wrong with a lab file: one finding, and the list that collects them.
+//! Errors and warnings about a lab file, and the sink that collects them.
 
 use crate::rule::Rule;
 use crate::source::Span;
 
-/// More findings than this help nobody; the rest is only counted.
+/// The most findings that are stored; further ones are only counted.
 pub const DIAGNOSTICS_MAX: usize = 200;
 
 /// Longest message and longest hint in characters.
 const TEXT_CHARACTERS_MAX: usize = 400;
 
-/// How bad a finding is.
+/// The severity of a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Severity {
-    /// The file cannot mean what it says; exit code 64.
+    /// The file is invalid; exit code 64.
     Error,
-    /// The file can be run, but probably does not show what it was written for.
+    /// The file can be run, but probably does not test what its author intended.
     Warning,
 }
 
 /// One finding.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// How bad it is.
+    /// Error or warning.
     pub severity: Severity,
     /// The rule that was broken; its name is stable.
     pub rule: Rule,
     /// The place in the file.
     pub span: Span,
-    /// What is wrong.
+    /// The description of the problem.
     pub message: String,
-    /// What to do about it.
+    /// Advice on how to fix it.
     pub hint: Option<String>,
 }
 
 impl Diagnostic {
-    /// An error.
+    /// Creates an error.
     #[must_use]
     pub fn error(rule: Rule, span: Span, message: impl Into<String>) -> Self {
         Self {
@@ -46,7 +46,7 @@ impl Diagnostic {
         }
     }
 
-    /// A warning.
+    /// Creates a warning.
     #[must_use]
     pub fn warning(rule: Rule, span: Span, message: impl Into<String>) -> Self {
         Self {
@@ -55,7 +55,7 @@ impl Diagnostic {
         }
     }
 
-    /// The same with advice.
+    /// Adds a hint.
     #[must_use]
     pub fn hint(self, hint: impl Into<String>) -> Self {
         Self {
@@ -64,7 +64,7 @@ impl Diagnostic {
         }
     }
 
-    /// The same with advice if there is any.
+    /// Adds the hint, if there is one.
     #[must_use]
     pub fn maybe_hint(self, hint: Option<String>) -> Self {
         Self {
@@ -74,8 +74,8 @@ impl Diagnostic {
     }
 }
 
-/// Text of the file may be long and may hold control characters behind escapes; a terminal gets
-/// neither.
+/// Truncates a text and replaces its control characters, so that text quoted from the file is safe
+/// to print on a terminal.
 fn printable(text: &str) -> String {
     let safe = |c: char| if c.is_control() { '\u{fffd}' } else { c };
     let mut shown: String = text.chars().take(TEXT_CHARACTERS_MAX).map(safe).collect();
@@ -94,7 +94,7 @@ pub(crate) struct Sink {
 }
 
 impl Sink {
-    /// Takes a finding.
+    /// Records a finding unless it is a duplicate.
     pub(crate) fn report(&mut self, diagnostic: Diagnostic) {
         self.reports += 1;
         let known =
@@ -106,15 +106,16 @@ impl Sink {
             return self.found.push(diagnostic);
         }
         self.omitted += 1;
-        // However many warnings there are, the first error has to refuse the file.
+        // The first error must be stored even if warnings have filled the list.
         if diagnostic.severity == Severity::Error && !self.has_errors() {
             self.found.pop();
             self.found.push(diagnostic);
         }
     }
 
-    /// Takes a finding about a value that other rules have seen. An error replaces theirs; nothing
-    /// is added to an error about the release of the whole setting, nor a warning to any error.
+    /// Records a finding about a value that other rules have already checked. An error replaces
+    /// their findings on the same span. The finding is dropped if a `Rule::Generation` error covers
+    /// its span, or if it is a warning and the span already has an error.
     pub(crate) fn refine(&mut self, finding: Diagnostic) {
         let (span, is_error) = (finding.span, finding.severity == Severity::Error);
         let covers = |it: &Diagnostic| match it.rule {
@@ -131,34 +132,34 @@ impl Sink {
         }
     }
 
-    /// Whether a further finding is kept, and so is worth a hint.
+    /// Returns whether another finding would be stored, and so is worth computing a hint for.
     pub(crate) fn has_room(&self) -> bool {
         self.found.len() < DIAGNOSTICS_MAX
     }
 
-    /// Shorthand for an error without advice.
+    /// Records an error without a hint.
     pub(crate) fn error(&mut self, rule: Rule, span: Span, message: impl Into<String>) {
         self.report(Diagnostic::error(rule, span, message));
     }
 
-    /// Something is wrong again that was reported before.
+    /// Counts another occurrence of a problem that was already reported.
     pub(crate) fn note_repetition(&mut self) {
         self.reports += 1;
     }
 
-    /// How often something was reported, repetitions included.
+    /// Returns the number of reports, duplicates included.
     pub(crate) fn reports(&self) -> usize {
         self.reports
     }
 
-    /// Whether an error was reported.
+    /// Returns whether an error was reported.
     pub(crate) fn has_errors(&self) -> bool {
         self.found
             .iter()
             .any(|diagnostic| diagnostic.severity == Severity::Error)
     }
 
-    /// The findings in file order, and how many more there were.
+    /// Returns the findings in file order, and the number that were omitted.
     pub(crate) fn finish(mut self) -> (Vec<Diagnostic>, usize) {
         self.found
             .sort_by_key(|diagnostic| (diagnostic.span.start, diagnostic.severity));

@@ -1,8 +1,7 @@
-//! `include`: other files whose mappings lie below those of the file that names them.
+//! The `include` key, which merges other files into a lab file.
 //!
-//! Every file is read where it stands, so what is wrong in it is shown in its own text. Files that
-//! are included come first, in the order in which they are named, and whoever includes them has
-//! final.
+//! Each file is parsed separately, so diagnostics point into its own text. Included files are
+//! merged in the order listed, and the including file overrides them all.
 
 mod layers;
 
@@ -17,24 +16,23 @@ use crate::source::{Source, Span};
 use crate::yaml::{self, HELD_VALUES_MAX, Key, Node, VALUES_MAX, Value};
 use crate::{FILE_BYTES_MAX, read};
 
-/// Files that a lab may be made of, each counted as often as it is included.
+/// The most files that a lab may include; a file included twice counts twice.
 const INCLUDED_MAX: usize = 64;
-/// The key.
 const INCLUDE: &str = "include";
 
-/// Where the text of a lab stands, and so what it can include.
+/// The origin of a lab's text, which determines what it can include.
 #[derive(Clone, Copy)]
 pub(crate) enum Home<'a> {
-    /// In no file: it can include nothing.
+    /// Text without a file; it cannot include anything.
     Nowhere,
-    /// In the file at this path.
+    /// The file at this path.
     Disk(&'a Path),
-    /// Among these names and texts, by its own name.
+    /// One of these in-memory files, given as name and text.
     Among(&'a [(&'a str, &'a str)]),
 }
 
 impl Home<'_> {
-    /// At most `room` bytes of a file that stands there.
+    /// Reads an included file; one on disk may have at most `room` bytes.
     fn read(self, path: &Path, room: usize) -> io::Result<Vec<u8>> {
         let Self::Among(files) = self else {
             return bytes(path, room);
@@ -46,8 +44,8 @@ impl Home<'_> {
     }
 }
 
-/// The file together with all that it includes; `None` when something could not be included, and
-/// why is in the sink.
+/// Merges a file with everything that it includes. Returns `None` if an include failed; the reason
+/// is in the sink.
 pub(crate) fn whole(
     source: &mut Source,
     root: Node,
@@ -77,7 +75,7 @@ pub(crate) fn whole(
     (!sink.has_errors()).then_some(whole)
 }
 
-/// Where a file stands, for people and for the system.
+/// A file's path as shown in messages, and as used to open it.
 #[derive(Clone)]
 struct Place {
     shown: PathBuf,
@@ -90,12 +88,12 @@ struct Includer<'s> {
     home: Home<'s>,
     /// The files that are being read, the outermost first.
     open: Vec<PathBuf>,
-    /// Values of the files that were included so far.
+    /// The number of YAML values in the files included so far.
     values: usize,
 }
 
 impl Includer<'_> {
-    /// Lays a file over everything that it includes.
+    /// Merges a file over everything that it includes.
     fn with_included(&mut self, mut root: Node, at: &Place) -> Node {
         crate::spelling::unify(&mut root);
         let Value::Map(entries) = &mut root.value else {
@@ -129,7 +127,7 @@ impl Includer<'_> {
         }
     }
 
-    /// The paths as the file has them.
+    /// Returns the paths listed under `include`, and reports invalid ones.
     fn names(&mut self, key: &Key, list: Node) -> Vec<(String, Span)> {
         let items = match list.value {
             Value::List(items) => items,
@@ -163,7 +161,7 @@ impl Includer<'_> {
         names
     }
 
-    /// One file with everything that it includes itself.
+    /// Loads one included file, merged with its own includes.
     fn file(&mut self, (name, span): &(String, Span), by: &Place) -> Option<Node> {
         let Some(home) = &by.path else {
             let message = "this text stands in no folder, so it can include nothing";
@@ -220,7 +218,7 @@ impl Includer<'_> {
                 self.check_root(&root)?;
                 Some(self.with_included(root, place))
             }
-            // It adds nothing, and there is nothing wrong with that.
+            // An empty included file is allowed.
             Err(problem) if problem.rule == Rule::EmptyFile => None,
             Err(mut problem) => {
                 problem.span = problem.span.shifted(start);
@@ -248,17 +246,17 @@ impl Includer<'_> {
     }
 }
 
-/// A path as the file at `base` means it.
+/// Resolves `name` relative to the folder of the file `base`.
 fn beside(base: &Path, name: &str) -> PathBuf {
     base.parent().unwrap_or(Path::new("")).join(name)
 }
 
-/// The one path of a file, however it is written.
+/// Returns the canonical path, or the path unchanged if that fails.
 fn real(path: &Path) -> PathBuf {
     path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }
 
-/// Reads a file that is one: a device or a pipe might never end.
+/// Reads a regular file of at most `room` bytes. Refuses devices and pipes, which may never end.
 fn bytes(path: &Path, room: usize) -> io::Result<Vec<u8>> {
     if !path.metadata()?.is_file() {
         return Err(io::Error::other("it is not a file"));

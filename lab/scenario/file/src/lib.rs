@@ -1,8 +1,8 @@
 //! Lab files: their types, parser, static rules and JSON Schema.
 //!
-//! A lab file goes through three shapes: text, a syntax tree that mirrors the file word for word,
-//! and the resolved [`model`] that the simulator, the conformance suite and the lab run.
-//! [`check`] does all of it. Nothing here builds or runs a lab.
+//! A lab file goes through three forms: text, a syntax tree that mirrors the file key for key, and
+//! the resolved [`model`] that the simulator, the conformance suite and the lab run. Start at
+//! [`check`], which performs all steps. Nothing here builds or runs a lab.
 
 mod advice;
 mod depends;
@@ -51,35 +51,35 @@ use model::Lab;
 use model::core::AVAILABLE_STORAGE;
 use syntax::{Decode, Decoder, LabFile};
 
-/// Whether lab files use a name of a resource type already, so that it cannot be registered.
+/// Returns whether a resource type name is built in, and so cannot be registered.
 #[must_use]
 pub fn is_reserved_type(name: &str) -> bool {
     syntax::ResourceType::is_reserved(name)
 }
 
-/// Whether a word selects machines or groups, such as `all`, and so cannot be a name.
+/// Returns whether a word is a selector, such as `all`, and so cannot be a name.
 #[must_use]
 pub fn is_selector(word: &str) -> bool {
     syntax::is_selector(word)
 }
 
-/// What [`check`] found.
+/// The result of [`check`].
 #[derive(Debug)]
 pub struct Checked {
     /// The file.
     pub source: Source,
-    /// What is wrong with it, in file order.
+    /// Its errors and warnings, in file order.
     pub diagnostics: Vec<Diagnostic>,
-    /// Findings beyond [`diagnostic::DIAGNOSTICS_MAX`].
+    /// The number of findings beyond [`diagnostic::DIAGNOSTICS_MAX`].
     pub omitted: usize,
     /// The lab; `None` when there is an error.
     pub lab: Option<Lab>,
-    /// What [`Self::advice`] has to say about the file's version.
+    /// The outdated defaults that the file's `lab:` version selects; [`Self::advice`] reports them.
     pub old_defaults: OldDefaults,
 }
 
 impl Checked {
-    /// Whether the file can be run.
+    /// Returns whether the file can be run.
     #[must_use]
     pub fn is_good(&self) -> bool {
         self.lab.is_some()
@@ -93,7 +93,7 @@ impl Checked {
         self.lab = None;
     }
 
-    /// Warns of machines that want more processors than there are where their containers run.
+    /// Warns about machines whose `cpu` exceeds the processors available to containers.
     pub fn warn_of_processors(&mut self, available: u32) {
         let machines = self.lab.iter().flat_map(|lab| &lab.nodes);
         let greedy =
@@ -108,15 +108,15 @@ impl Checked {
                 .hint("it gets as many as there are; `cpu` is the most that a machine may use")
         });
         let mut warnings: Vec<Diagnostic> = warnings.collect();
-        // One for all machines of a range.
+        // Warn once for all machines of a range.
         warnings.dedup_by_key(|it| it.span);
         self.diagnostics.extend(warnings);
     }
 }
 
-/// Checks a lab file and resolves it. Stops at the first syntax error; everything else is found at
-/// once. Time and memory are bounded whatever the bytes are. Text that stands in no file cannot
-/// include others.
+/// Checks a lab file and resolves it. Stops at the first syntax error, but reports all other
+/// problems in one pass. Time and memory are bounded for any input. The text has no path, so it
+/// cannot use `include`.
 #[must_use]
 pub fn check(name: &str, bytes: &[u8]) -> Checked {
     check_with(name, bytes, &Overrides::new())
@@ -128,8 +128,8 @@ pub fn check_with(name: &str, bytes: &[u8], overrides: &Overrides) -> Checked {
     check_read(name, Home::Nowhere, bytes, overrides)
 }
 
-/// As [`check`] with the file of this name among files of a program, which may include one another.
-/// A name that is not among them stands for an empty file.
+/// Runs [`check`] on the file `name` from a set of in-memory files, which may include one another.
+/// An unknown name is treated as an empty file.
 #[must_use]
 pub fn check_among(name: &str, files: &[(&str, &str)]) -> Checked {
     check_among_with(name, files, &Overrides::new())
@@ -143,7 +143,7 @@ pub fn check_among_with(name: &str, files: &[(&str, &str)], overrides: &Override
     check_read(name, Home::Among(files), text.as_bytes(), overrides)
 }
 
-/// As [`check`] with the bytes of the file at a path, which messages call by another name.
+/// Runs [`check`] on `bytes` as the content of the file at `path`. Messages call the file `name`.
 #[must_use]
 pub fn check_at(name: &str, path: &Path, bytes: &[u8]) -> Checked {
     check_on_disk(name, path, bytes, &Overrides::new())
@@ -186,7 +186,7 @@ fn check_read(name: &str, home: Home<'_>, bytes: &[u8], overrides: &Overrides) -
     }
 }
 
-/// The tree of a file, or the first thing that makes it no YAML.
+/// Parses a file into a YAML tree, or returns its first encoding or syntax error.
 fn parse(name: &str, bytes: &[u8]) -> (Source, Result<yaml::Node, Diagnostic>) {
     let (source, problem) = read::read(name, bytes);
     let root = match problem {
@@ -196,10 +196,10 @@ fn parse(name: &str, bytes: &[u8]) -> (Source, Result<yaml::Node, Diagnostic>) {
     (source, root)
 }
 
-/// Parses the text of a whole lab, as [`Lab::text`] has it.
+/// Parses the self-contained text of a lab, as in [`Lab::text`].
 ///
 /// # Errors
-/// It is not YAML, or includes a file; ready to print.
+/// The text is not valid YAML or uses `include`. The message is ready to print.
 fn parse_whole(text: &str) -> Result<(Source, yaml::Node), String> {
     let (mut source, root) = parse("the lab", text.as_bytes());
     let root = root.map_err(|problem| words::show(source.clone(), vec![problem]))?;
@@ -213,7 +213,7 @@ fn parse_whole(text: &str) -> Result<(Source, yaml::Node), String> {
 /// Reads and checks a lab file.
 ///
 /// # Errors
-/// When the file cannot be read at all. Whatever is wrong with what was read is a diagnostic.
+/// The file cannot be read. Problems in its content are diagnostics, not errors.
 pub fn check_path(path: &Path) -> io::Result<Checked> {
     check_path_with(path, &Overrides::new())
 }
@@ -233,7 +233,7 @@ fn check_tree(source: Source, whole: &yaml::Node, is_changed: bool) -> Checked {
     if checked.is_good() || !has_dropped_zeros(&checked) {
         return checked;
     }
-    // An old file that is valid only with the zeros has never run without them.
+    // Old versions drop leading zeros in ranges. Keep them if the file is valid only with them.
     let with_zeros = check_tree_with(checked.source.clone(), whole, (is_changed, false));
     if with_zeros.is_good() {
         with_zeros
@@ -247,8 +247,8 @@ fn has_dropped_zeros(checked: &Checked) -> bool {
     diagnostics.any(|it| it.rule == Rule::BadRange && it.severity == Severity::Warning)
 }
 
-/// Tells whether the ranges of a lab lose their leading zeros: it is of an old version, and not
-/// valid only with them.
+/// Returns whether a lab's ranges lose their leading zeros. They do in old `lab:` versions, unless
+/// the lab is valid only with the zeros.
 fn loses_zeros(source: &Source, whole: &yaml::Node) -> bool {
     if !resolve::version::drops_zeros(whole) {
         return false;
@@ -258,8 +258,8 @@ fn loses_zeros(source: &Source, whole: &yaml::Node) -> bool {
     !(source.text().contains("[0") && needs_them(checked()))
 }
 
-/// Decodes the tree of a whole lab. Everything that resolves a lab goes through here, so that no
-/// spelling reaches one reader and not another.
+/// Decodes the merged tree of a lab. Every caller that resolves a lab uses this function, so all of
+/// them accept the same spellings.
 fn decode(whole: &yaml::Node, drops_zeros: bool, decoder: &mut Decoder<'_>) -> Option<LabFile> {
     decoder.is_lab = true;
     decoder.has_available_storage = whole.names_group(AVAILABLE_STORAGE);

@@ -1,11 +1,11 @@
-//! The known word that an unknown one was probably meant to be.
+//! Spelling suggestions for unknown words.
 
-/// The candidate that is a few slips of the keyboard away, if one is.
+/// Returns the closest candidate, if one is within a few typos of `word`.
 pub fn nearest<'c>(word: &str, candidates: impl IntoIterator<Item = &'c str>) -> Option<&'c str> {
     nearest_within(1 + word.chars().count() / 4, word, candidates)
 }
 
-/// Finds the nearest candidate that is at most so many slips away.
+/// Returns the closest candidate within an edit distance of `slips_max`.
 pub(crate) fn nearest_within<'c>(
     slips_max: usize,
     word: &str,
@@ -19,8 +19,8 @@ pub(crate) fn nearest_within<'c>(
         .map(|(_, candidate)| candidate)
 }
 
-/// Insertions, deletions, replacements and swaps of neighbours that lead from one word to the
-/// other (optimal string alignment). Very long words are as far away as they are long.
+/// Returns the case-insensitive edit distance (optimal string alignment). If `from` is very long or
+/// the lengths differ greatly, returns the greater length instead.
 fn distance(from: &str, to: &str) -> usize {
     let (one, other) = (from.chars().count(), to.chars().count());
     if one.abs_diff(other) > 8 || one > 64 {

@@ -1,4 +1,4 @@
-//! Where something stands in a lab file.
+//! Positions in a lab file.
 
 use std::fmt;
 

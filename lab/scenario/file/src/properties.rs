@@ -11,7 +11,7 @@ use crate::span_text;
 use crate::spelling::letters;
 use crate::syntax::{Period, Plain, Scalar};
 
-/// Largest count that every key takes.
+/// The largest count that all keys accept.
 const COUNT_MAX: u64 = 1_000_000;
 
 /// How the value of a property is written under its key.
@@ -19,16 +19,16 @@ const COUNT_MAX: u64 = 1_000_000;
 pub enum Unit {
     /// The same number.
     Count,
-    /// A duration of so many milliseconds for each unit.
+    /// A duration; the field is the number of milliseconds in one unit of the property.
     Time(u64),
-    /// A word for each of these numbers.
+    /// A keyword for each of these numbers.
     Labels(&'static [(u32, &'static str)]),
     /// The same name or names.
     Names,
 }
 
 impl Unit {
-    /// The value of the key for a number of the property; `None` if the key cannot have it.
+    /// Converts a property's number to its key's value; `None` if the key cannot express it.
     #[must_use]
     pub fn text(self, number: u64) -> Option<String> {
         match self {
@@ -44,7 +44,7 @@ impl Unit {
         }
     }
 
-    /// Finds the number of a word, in any letter case and also as PowerShell prints it.
+    /// Returns the number for a keyword, in any letter case and also as PowerShell prints it.
     pub(crate) fn labelled(self, word: &str) -> Option<u64> {
         let Self::Labels(labels) = self else {
             return None;
@@ -54,8 +54,8 @@ impl Unit {
         found.map(|it| it.0.into())
     }
 
-    /// Counts the units in a duration; `None` if it has no whole number of them. Fractions of a
-    /// millisecond are dropped, as the cluster database drops them.
+    /// Converts a duration to the property's unit; `None` if it is not a whole multiple. Fractions
+    /// of a millisecond are dropped, as the cluster database drops them.
     pub(crate) fn count_in(self, time: Duration) -> Option<u64> {
         let Self::Time(unit) = self else {
             return None;
@@ -100,7 +100,7 @@ pub struct Table {
 }
 
 impl Table {
-    /// Of an object that has no keys.
+    /// The table of an object kind that has no keys.
     pub const EMPTY: Self = Self {
         equivalent: &[],
         initial: &[],
@@ -118,12 +118,12 @@ impl Table {
         }
     }
 
-    /// All rows; a property has several if its values have different units.
+    /// Returns all rows; a property has several if its values have different units.
     pub fn rows(&self) -> impl Iterator<Item = &'static Row> + use<> {
         self.equivalent.iter().chain(self.initial)
     }
 
-    /// The rows of one property, whose name is compared without case.
+    /// Returns the rows of one property. The name is case-insensitive.
     pub fn of<'n>(&self, name: &'n str) -> impl Iterator<Item = &'static Row> + use<'n> {
         self.rows()
             .filter(move |it| it.0.eq_ignore_ascii_case(name))
@@ -134,7 +134,7 @@ const MILLIS: Unit = Unit::Time(1);
 const SECONDS: Unit = Unit::Time(1_000);
 const BOOLEAN: Unit = Unit::Labels(&[(0, "false"), (1, "true")]);
 
-/// Of the cluster.
+/// The properties of the cluster.
 #[rustfmt::skip]
 pub const CLUSTER: Table = Table {
     equivalent: &[
@@ -164,13 +164,13 @@ pub const CLUSTER: Table = Table {
     ],
 };
 
-/// Of a node.
+/// The properties of a node.
 pub const NODE: Table = Table {
     equivalent: &[("NodeWeight", "votes", Unit::Count)],
     initial: &[],
 };
 
-/// Of a network.
+/// The properties of a network.
 #[rustfmt::skip]
 pub const NETWORK: Table = Table {
     equivalent: &[
@@ -180,7 +180,7 @@ pub const NETWORK: Table = Table {
     initial: &[],
 };
 
-/// Of a group.
+/// The properties of a group.
 #[rustfmt::skip]
 pub const GROUP: Table = Table {
     equivalent: &[
@@ -205,7 +205,7 @@ pub const GROUP: Table = Table {
     ],
 };
 
-/// Of a resource.
+/// The properties of a resource.
 #[rustfmt::skip]
 pub const RESOURCE: Table = Table {
     equivalent: &[

@@ -9,10 +9,10 @@ use crate::diagnostic::Diagnostic;
 use crate::rule::Rule;
 use crate::source::{Source, Span};
 
-/// Largest lab file in bytes; the largest one worth writing has a few ten thousand.
+/// The size limit of a lab file in bytes. Realistic files have some tens of kilobytes.
 pub const FILE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// The bytes of a file: no more than it may have, and one.
+/// Reads a file up to one byte beyond the size limit, so that an oversized file can be detected.
 pub(crate) fn bytes(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let limit = u64::try_from(FILE_BYTES_MAX)
@@ -22,8 +22,8 @@ pub(crate) fn bytes(path: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// The text of a file, or the first thing that makes it no text.
-/// The source is returned in both cases, for the message; bytes that are no UTF-8 end it.
+/// Decodes a file and returns its text with the first size, encoding or control character error.
+/// The text is returned even on error, for the message; it ends before the first invalid byte.
 #[must_use]
 pub fn read(name: &str, bytes: &[u8]) -> (Source, Option<Diagnostic>) {
     if bytes.len() > FILE_BYTES_MAX {
@@ -32,7 +32,7 @@ pub fn read(name: &str, bytes: &[u8]) -> (Source, Option<Diagnostic>) {
     let (text, mut problem) = match bytes {
         [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
         [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        // Without a mark: YAML begins with an ASCII character (YAML 1.2.2, section 5.2).
+        // No byte order mark: YAML begins with an ASCII character (YAML 1.2.2, section 5.2).
         [first, 0, second, 0, ..] if *first != 0 && *second != 0 => {
             utf16(bytes, u16::from_le_bytes)
         }
@@ -51,7 +51,7 @@ pub fn read(name: &str, bytes: &[u8]) -> (Source, Option<Diagnostic>) {
     (Source::new(name, text), problem)
 }
 
-/// The text up to the first byte that is no UTF-8.
+/// Returns the text before the first invalid UTF-8 byte, with an error for that byte.
 fn decode_prefix(bytes: &[u8], valid: usize) -> (Cow<'_, str>, Option<Diagnostic>) {
     let text = bytes
         .get(..valid)
@@ -65,7 +65,7 @@ fn decode_prefix(bytes: &[u8], valid: usize) -> (Cow<'_, str>, Option<Diagnostic
     (text.unwrap_or_default().into(), Some(problem))
 }
 
-/// The text of a file in UTF-16, up to the first half character.
+/// Decodes UTF-16 up to the first unpaired surrogate or odd trailing byte.
 fn utf16<'a>(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> (Cow<'a, str>, Option<Diagnostic>) {
     let (pairs, odd) = bytes.as_chunks();
     let mut text = String::with_capacity(pairs.len());

@@ -1,4 +1,4 @@
-//! Findings for people: file, line, column, the snippet with a mark under it, and advice.
+//! Renders diagnostics as text: file, line, column, the underlined snippet, and the hint.
 
 use std::fmt;
 
@@ -18,7 +18,7 @@ const MARK_BYTES_MAX: usize = 80;
 /// Width that text is wrapped at.
 const WIDTH_COLUMNS: usize = 100;
 
-/// All findings of a file as text; empty when there is none.
+/// Renders all findings of a file; the result is empty if there are none.
 #[must_use]
 pub fn render(checked: &Checked, colour: bool) -> String {
     let styles = if colour {
@@ -120,7 +120,7 @@ impl miette::Diagnostic for Finding<'_> {
     }
 }
 
-/// The same text with control characters replaced, byte for byte, so that marks stay in place.
+/// Replaces control characters byte for byte, so that the underline stays in place.
 fn without_controls(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for character in text.chars() {

@@ -15,10 +15,10 @@ use crate::model::{
 use crate::position::Position;
 use crate::span_text;
 
-/// What a recovery may take by default, beside four times the detection of a lost node. A shared
-/// volume whose file system has failed waits for its IsAlive, which is a minute apart.
+/// The default recovery timeout, to which four node detection times are added. It covers a shared
+/// volume whose file system has failed and waits for IsAlive, which runs once a minute.
 const RECOVERY: Duration = Duration::from_secs(90);
-/// Failovers of a role, and losses of a node, that the cluster puts up with.
+/// The failover and quarantine threshold during a drill, high enough never to be reached.
 const FAILURES_MAX: u32 = 100_000;
 /// How soon a cluster service that has ended is started again.
 const SERVICE_RESTART: Duration = Duration::from_secs(2);
@@ -26,12 +26,12 @@ const SERVICE_RESTART: Duration = Duration::from_secs(2);
 const SLOW: Duration = Duration::from_millis(40);
 /// How long a disk fails its writes.
 const ERRORS: Duration = Duration::from_millis(400);
-/// How far the server's start has come when the second crash hits.
+/// The delay from the beginning of the server's start to the second crash.
 const INTO_START: Duration = Duration::from_millis(100);
 /// How long clients write in each of the two bursts that crash states are taken from.
 const RECORDED: Duration = Duration::from_secs(2);
 
-/// Makes the steps of rounds against one role.
+/// A builder of the steps of rounds against one role.
 #[derive(Debug, Clone, Copy)]
 pub struct Rounds<'a> {
     /// The lab of the role.
@@ -52,8 +52,8 @@ pub fn recovery_time(detection: Duration) -> Duration {
     RECOVERY.saturating_add(detection.saturating_mul(4))
 }
 
-/// Keeps the cluster from giving up on roles and nodes that fail often, which would say nothing
-/// about an application.
+/// Raises the failover and quarantine thresholds and shortens the service restart delay. Otherwise
+/// repeated faults would make the cluster give up, which tests nothing in the application.
 pub fn lift_limits(lab: &mut Lab) {
     let cluster = &mut lab.cluster;
     cluster.resiliency.quarantine_after = Some(FAILURES_MAX);
@@ -122,7 +122,7 @@ impl<'a> Rounds<'a> {
                 let fault = self.of_disks(&fault, "preempt-reservation, by: any 1", None);
                 fault.into_iter().chain([wait()]).collect()
             }
-            // A server that takes a failed flush for done loses the write only with its cache.
+            // A server that ignores a failed flush loses the write only when its cache is lost.
             Round::WriteErrors => {
                 let fault = LunFault::MediumError { blocks: None };
                 let fault = self.of_disks(&fault, "medium-error", Some(ERRORS));
@@ -175,8 +175,8 @@ impl<'a> Rounds<'a> {
             .collect()
     }
 
-    /// Returns the steps that test crash states. Half of the recorded writes go to a slow disk,
-    /// where an acknowledgement that comes before its flush is seen before that too.
+    /// Returns the steps that test crash states. Half of the recorded writes go to a slow disk, so
+    /// that an acknowledgement sent before its flush completes also reaches the client before then.
     #[must_use]
     pub fn crash_states(&self, states: CrashStates) -> Vec<Step> {
         let (text, mut steps) = match &states {

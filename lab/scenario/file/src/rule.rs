@@ -14,7 +14,7 @@ macro_rules! rules {
             /// Every rule.
             pub const ALL: &'static [Self] = &[$(Self::$rule,)+];
 
-            /// The stable name, in kebab-case.
+            /// Returns the stable name, in kebab-case.
             #[must_use]
             pub fn name(self) -> &'static str {
                 match self {
@@ -42,7 +42,7 @@ rules! {
     TooDeep = "too-deep",
     /// The file has no more values than the limit, aliases counted as often as they are used.
     TooManyValues = "too-many-values",
-    /// An alias does not stand inside its own anchor.
+    /// An alias is not used inside its own anchor.
     AliasLoop = "alias-loop",
     /// The file has one YAML document.
     ManyDocuments = "many-documents",
@@ -51,17 +51,17 @@ rules! {
     /// Values carry no YAML tags.
     YamlTag = "yaml-tag",
 
-    /// A key is one that its place knows.
+    /// A key is valid in its mapping.
     UnknownKey = "unknown-key",
-    /// A key or name stands once in its mapping.
+    /// A key or name occurs only once in its mapping.
     DuplicateKey = "duplicate-key",
     /// A key that is needed is there.
     MissingKey = "missing-key",
-    /// A value has the shape that its place needs: text, number, list, mapping.
+    /// A value has the expected type: text, number, list or mapping.
     WrongType = "wrong-type",
     /// A word is one of the allowed ones.
     UnknownWord = "unknown-word",
-    /// Text has the form that its place needs.
+    /// A value has the expected format.
     BadValue = "bad-value",
     /// A number lies in its bounds.
     BadNumber = "bad-number",
@@ -77,7 +77,7 @@ rules! {
     BadAddress = "bad-address",
     /// A subnet is an IPv4 range in prefix notation without host bits.
     BadSubnet = "bad-subnet",
-    /// A share is a percentage from 0 to 100.
+    /// A percentage is between 0 and 100.
     BadPercentage = "bad-percentage",
     /// A rate is a number of bits in a second.
     BadRate = "bad-rate",
@@ -97,7 +97,7 @@ rules! {
     BadDependency = "bad-dependency",
     /// An `or` list contains no `and`.
     AndInsideOr = "and-inside-or",
-    /// A key or word is one that this version can honour.
+    /// A key or keyword is supported by this version.
     NotSupported = "not-supported",
     /// A variable or template that is used is declared.
     UnknownVariable = "unknown-variable",
@@ -122,7 +122,7 @@ rules! {
     NetworkRole = "network-role",
     /// A possible owner has an adapter on the network of an address.
     UnreachableNetwork = "unreachable-network",
-    /// A machine or a network stands in one site.
+    /// A machine's networks are in the machine's site.
     SiteMismatch = "site-mismatch",
     /// Members can talk to each other.
     NoClusterNetwork = "no-cluster-network",
@@ -137,7 +137,7 @@ rules! {
     WitnessOnMember = "witness-on-member",
     /// The quorum model and the witness belong together.
     QuorumModel = "quorum-model",
-    /// Somebody has a vote.
+    /// At least one member has a vote.
     NoVotes = "no-votes",
     /// The number of votes is odd, or a witness breaks ties.
     EvenVotes = "even-votes",
@@ -154,16 +154,16 @@ rules! {
     Owners = "owners",
     /// Failback has a preferred owner to go to.
     FailbackWithoutPreferred = "failback-without-preferred",
-    /// A retry is not sooner than the window of restarts.
+    /// RetryPeriodOnFailure is at least RestartPeriod.
     RetryBeforeWindow = "retry-before-window",
     /// A setting does something.
     NoEffect = "no-effect",
 
-    /// A step does something, and only what fits together.
+    /// A step does something, and its keys are compatible.
     BadStep = "bad-step",
     /// A fault names one target and something that can happen to it.
     BadFault = "bad-fault",
-    /// An expectation is about one thing and says something of it.
+    /// An expectation has one subject and makes a claim about it.
     BadExpectation = "bad-expectation",
     /// `within`, `for` and `always` fit together.
     BadTiming = "bad-timing",

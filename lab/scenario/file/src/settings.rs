@@ -1,8 +1,8 @@
-//! A YAML file of settings that is not a lab: what `looksalive target` takes instead of flags.
+//! Reads a YAML settings file that is not a lab, which `looksalive target` accepts instead of
+//! flags.
 //!
-//! Values are text under their path of keys, as in [`crate::words`], with their places, so that
-//! whoever knows what they mean can refuse them by file, line and column. What is refused is
-//! collected and shown together.
+//! Each value is text under its path of keys, as in [`crate::words`]. It carries its span, so that
+//! the caller can reject it with file, line and column. Errors are collected and shown together.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -15,7 +15,7 @@ use crate::source::{Source, Span};
 use crate::yaml::{self, Node, Value};
 use crate::{Checked, FILE_BYTES_MAX, read, render};
 
-/// Text and where it stands.
+/// A text with its span.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Placed {
     /// The text.
@@ -27,15 +27,15 @@ pub struct Placed {
 /// One setting: a path of keys, and one value or those of a list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Setting {
-    /// The keys from the outermost on, the last one with its place.
+    /// The keys, outermost first.
     pub path: Vec<String>,
-    /// Where the last key stands.
+    /// The span of the last key.
     pub span: Span,
-    /// What stands there.
+    /// The single value, or the items of the list.
     pub values: Vec<Placed>,
 }
 
-/// A file of settings, and what is wrong with it.
+/// A parsed settings file with its diagnostics.
 #[derive(Debug)]
 pub struct Settings {
     source: Source,
@@ -48,8 +48,7 @@ impl Settings {
     /// Reads a file.
     ///
     /// # Errors
-    /// When the file cannot be read at all. Whatever is wrong with its text is found by
-    /// [`Self::finish`].
+    /// The file cannot be read. [`Self::finish`] reports problems in its content.
     pub fn read(path: &Path) -> io::Result<Self> {
         let limit = u64::try_from(FILE_BYTES_MAX).unwrap_or(u64::MAX);
         let mut bytes = Vec::new();
@@ -59,7 +58,7 @@ impl Settings {
         Ok(Self::parse(&path.display().to_string(), &bytes))
     }
 
-    /// Reads text.
+    /// Parses the content of a file.
     #[must_use]
     pub fn parse(name: &str, bytes: &[u8]) -> Self {
         let (source, problem) = read::read(name, bytes);
@@ -89,7 +88,7 @@ impl Settings {
         }
     }
 
-    /// The depth is bounded by the parser.
+    /// Flattens a node into settings. The parser bounds the recursion depth.
     fn collect(&mut self, path: &[String], span: Span, node: &Node) {
         let placed = |node: &Node| match &node.value {
             Value::Scalar { text, .. } if !node.is_null() => Some(Placed {
@@ -126,12 +125,12 @@ impl Settings {
         }
     }
 
-    /// A value is not what its place needs.
+    /// Reports an invalid value.
     pub fn refuse(&mut self, span: Span, why: impl Into<String>) {
         self.sink.error(Rule::BadValue, span, why);
     }
 
-    /// A key is not one that its place knows.
+    /// Reports an unknown key, with a suggestion from `known`.
     pub fn unknown(&mut self, setting: &Setting, known: &[&str]) {
         let key = setting.path.last().map_or("", String::as_str);
         let what = format!("`{key}` is not known here");
@@ -143,7 +142,7 @@ impl Settings {
         self.sink.report(problem.hint(hint));
     }
 
-    /// Everything that is wrong, ready to print; nothing when all is well.
+    /// Returns all diagnostics, ready to print; `None` if there are none.
     #[must_use]
     pub fn finish(self, colour: bool) -> Option<String> {
         let (diagnostics, omitted) = self.sink.finish();

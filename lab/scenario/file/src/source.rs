@@ -12,7 +12,7 @@ pub struct Span {
 }
 
 impl Span {
-    /// The same range further back.
+    /// Returns the span moved forward by `by` bytes.
     pub(crate) fn shifted(self, by: usize) -> Self {
         Self {
             start: self.start + by,
@@ -36,12 +36,12 @@ struct File {
     name: String,
     /// Offset of its first byte.
     start: usize,
-    /// Place of its first line among all lines.
+    /// The index of its first line in `line_starts`.
     first_line: usize,
 }
 
 impl Source {
-    /// A file of this name with this text.
+    /// Creates the source of a single file.
     #[must_use]
     pub fn new(name: impl Into<String>, text: impl Into<String>) -> Self {
         let text = text.into();
@@ -62,7 +62,7 @@ impl Source {
         }
     }
 
-    /// Adds a file that is included; returns the offset of its first byte.
+    /// Appends an included file; returns the offset of its first byte.
     pub(crate) fn append(&mut self, included: &Self) -> usize {
         self.text.push('\n');
         let start = self.text.len();
@@ -78,32 +78,32 @@ impl Source {
         start
     }
 
-    /// Name of the file as the user gave it.
+    /// Returns the file's name as the user gave it.
     #[must_use]
     pub fn name(&self) -> &str {
         self.files.first().map_or("", |file| &file.name)
     }
 
-    /// Name of the file that the offset lies in.
+    /// Returns the name of the file that contains the offset.
     #[must_use]
     pub fn name_at(&self, offset: usize) -> &str {
         let file = self.files.get(self.file_index(offset));
         file.map_or("", |file| &file.name)
     }
 
-    /// Names of the included files, as [`Position::file`] counts them.
+    /// Returns the names of the included files, in the order of [`Position::file`].
     pub(crate) fn included(&self) -> Vec<String> {
         let included = self.files.iter().skip(1);
         included.map(|file| file.name.clone()).collect()
     }
 
-    /// The whole text.
+    /// Returns the whole text.
     #[must_use]
     pub fn text(&self) -> &str {
         &self.text
     }
 
-    /// Line and column of a byte offset; past the end means the end.
+    /// Returns the line and column of a byte offset, which is clamped to the end of the text.
     #[must_use]
     pub fn position(&self, offset: usize) -> Position {
         let offset = self.boundary(offset);
@@ -120,7 +120,7 @@ impl Source {
         }
     }
 
-    /// The range of the line that the offset lies in, without its line break.
+    /// Returns the span of the line that contains the offset, without its line break.
     #[must_use]
     pub fn line_span(&self, offset: usize) -> Span {
         let line = self.line_index(self.boundary(offset));
@@ -133,7 +133,7 @@ impl Source {
         }
     }
 
-    /// From a position to the end of its line.
+    /// Returns the span from a position to the end of its line.
     pub(crate) fn line_from(&self, position: Position) -> Span {
         let line = usize::try_from(position.line)
             .unwrap_or(usize::MAX)
@@ -154,13 +154,13 @@ impl Source {
         }
     }
 
-    /// The text of a range; empty when the range is not one.
+    /// Returns the text of a span; empty if the span is invalid.
     #[must_use]
     pub fn slice(&self, span: Span) -> &str {
         self.text.get(span.start..span.end).unwrap_or_default()
     }
 
-    /// The nearest character boundary at or before the offset.
+    /// Returns the nearest character boundary at or before the offset.
     pub(crate) fn boundary(&self, offset: usize) -> usize {
         let mut offset = offset.min(self.text.len());
         while !self.text.is_char_boundary(offset) {

@@ -1,4 +1,4 @@
-//! The file that says which real cluster is meant, and how its nodes are reached.
+//! The subject file, which identifies a real cluster and says how to reach its nodes.
 
 use std::io;
 use std::path::Path;
@@ -9,7 +9,7 @@ use crate::rule::Rule;
 use crate::syntax::{At, Decode, Decoder, SubjectFile, Text};
 use crate::{Checked, parse, read};
 
-/// What a real cluster runs.
+/// The cluster software of a real cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ClusterKind {
     /// Failover clustering of Windows Server.
@@ -29,7 +29,7 @@ impl ClusterKind {
     }
 }
 
-/// How the nodes of a real cluster are reached.
+/// The transport to the nodes of a real cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Transport {
     /// The OpenSSH client of this machine.
@@ -38,29 +38,29 @@ pub enum Transport {
     Remoting,
 }
 
-/// What may be done to a real cluster.
+/// A permission for a class of operations on a real cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum May {
     /// Read it; always allowed.
     Read,
-    /// Make groups of one's own, and do anything to them.
+    /// Create test groups, and do anything to them.
     OwnGroups,
     /// Set properties of the cluster, its nodes and its types.
     Settings,
     /// Pause and drain nodes, and stop their service.
     StopService,
-    /// End the process of the service.
+    /// Kill the process of the cluster service.
     KillService,
-    /// Keep nodes apart.
+    /// Partition the network between nodes.
     Partition,
-    /// Restart nodes, and take their power.
+    /// Restart nodes and power them off.
     Reboot,
-    /// Do all that though the cluster has roles of others.
+    /// Use the other permissions even if the cluster has roles that the tests did not create.
     DisturbRoles,
 }
 
 impl May {
-    /// The keyword of the file.
+    /// Returns its keyword in the file.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -76,33 +76,33 @@ impl May {
     }
 }
 
-/// Commands of this machine, with `{node}` for the name of a node.
+/// Local commands that switch a node's power, with `{node}` for the node's name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hooks {
-    /// Takes its power.
+    /// Powers the node off.
     pub power_off: String,
-    /// Gives it back.
+    /// Powers the node on.
     pub power_on: String,
 }
 
 /// A real cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RealCluster {
-    /// What it runs.
+    /// Its cluster software.
     pub kind: ClusterKind,
-    /// Its name, if the file has one: any other cluster that answers is left alone.
+    /// Its name, if the file has one. A cluster that answers with another name is not touched.
     pub name: Option<String>,
     /// How its nodes are reached.
     pub transport: Transport,
     /// Its nodes with their destinations for the transport, in file order; never empty.
     pub nodes: Vec<(String, String)>,
-    /// What may be done to it besides reading; nothing unless it has a name.
+    /// The permissions besides reading; empty unless it has a name.
     pub may: Vec<May>,
     /// How the power of nodes is switched.
     pub hooks: Option<Hooks>,
-    /// The command line of the programs of cases, with `{resource}` in it.
+    /// The command line that test cases use for a resource's program, with `{resource}` in it.
     pub program: Option<String>,
-    /// How many times faster than time its clocks run: 1 to 100.
+    /// The factor by which its clocks run faster than real time: 1 to 100.
     pub speed: u32,
     /// How long a node may take from power-on until it answers, in real time.
     pub boot_timeout: Duration,
@@ -132,10 +132,10 @@ impl RealCluster {
     }
 }
 
-/// Reads and checks the file of a real cluster. There is a cluster when there is no error.
+/// Reads and checks a subject file. The cluster is `None` if the file has errors.
 ///
 /// # Errors
-/// When the file cannot be read at all. Whatever is wrong with what was read is a diagnostic.
+/// The file cannot be read. Problems in its content are diagnostics, not errors.
 pub fn real_cluster(path: &Path) -> io::Result<(Checked, Option<RealCluster>)> {
     let bytes = read::bytes(path)?;
     Ok(check(&path.display().to_string(), &bytes))
@@ -223,7 +223,8 @@ fn transport(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Transport {
     Transport::Remoting
 }
 
-/// An address may lead to another cluster tomorrow, so leave to change one goes with its name.
+/// Resolves `may`. Permissions to change a cluster require its name, because an address may later
+/// lead to a different cluster.
 fn may(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Vec<May> {
     let changes = file.may.iter().flatten().filter(|it| it.value != May::Read);
     if let (Some(first), None) = (changes.clone().next(), &file.cluster) {
@@ -233,7 +234,7 @@ fn may(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Vec<May> {
     changes.map(|it| it.value).collect()
 }
 
-/// nftables takes a timeout of zero for none at all.
+/// Resolves a timeout of 5 s to 24 h. Zero is excluded because nftables reads it as no timeout.
 fn timeout(given: Option<&At<Duration>>, decoder: &mut Decoder<'_>) -> Duration {
     let is_wrong = |it: &&At<Duration>| !(5..=86_400).contains(&it.value.as_secs());
     if let Some(wrong) = given.filter(is_wrong) {

@@ -8,24 +8,24 @@ use crate::source::Span;
 use crate::syntax::Decoder;
 use crate::yaml::{Key, Node, VALUES_MAX, Value};
 
-/// Names that one range may stand for, as many as a cluster may have groups.
+/// The most names in one range: as many as a cluster may have groups.
 pub(crate) const RANGE_NAMES_MAX: u32 = 8_192;
-/// What a name or a name range looks like, as a regular expression.
+/// The regular expression for a name or a name range.
 pub(crate) const NAME_OR_RANGE_PATTERN: &str =
     r"^[A-Za-z](?:[A-Za-z0-9_-]|\[[^\]]*\]|\$\{[^}]*\})*$";
-/// The same for groups and resources.
+/// The regular expression for the name or name range of a group or resource.
 pub(crate) const OBJECT_OR_RANGE_PATTERN: &str =
     r#"^(?! )(?:[^\x00-\x1f/\[\]{}*?"]|\[[^\]]*\]|\$\{[^}]*\})+$"#;
-/// Bytes of a name that machines, networks and disks have.
+/// The longest name of a machine, network or disk, in bytes.
 const NAME_BYTES_MAX: usize = 63;
-/// Bytes of the name of a group or resource.
+/// The longest name of a group or resource, in bytes.
 const OBJECT_NAME_BYTES_MAX: usize = 255;
 
-/// Bytes of a range or a selector: more than any has whose names are allowed.
+/// The longest range or selector, in bytes; enough for any with valid names.
 pub(crate) const WORD_BYTES_MAX: usize = 512;
 
-/// The names that a key stands for, each with the value that belongs to it; `objects` are groups
-/// and resources.
+/// Expands a key to its names, each with its templates filled in. `objects` selects the naming
+/// rules of groups and resources.
 pub(crate) fn expand<'n>(
     key: &Key,
     node: &'n Node,
@@ -60,7 +60,7 @@ pub(crate) fn expand<'n>(
         .collect()
 }
 
-/// A word as the file's version reads it; warns where that takes the zeros out of its range.
+/// Drops the leading zeros of a range, with a warning, if the file's `lab:` version does so.
 pub(crate) fn as_version_reads<'t>(
     word: &'t str,
     span: Span,
@@ -75,13 +75,13 @@ pub(crate) fn as_version_reads<'t>(
     Cow::Owned(plain)
 }
 
-/// The same range without leading zeros, if it has any.
+/// Returns a range without its leading zeros; `None` if it has none.
 pub(crate) fn without_zeros(word: &str) -> Option<String> {
     let range = parse_range(word).ok()?.filter(|it| it.digits > 0)?;
     Some(Range { digits: 0, ..range }.text(range.first, range.last))
 }
 
-/// The names that a word in a list stands for: itself, or the members of a range.
+/// Expands a list item: a range to its names, any other word to itself.
 pub(crate) fn expand_word(word: &str) -> Result<Vec<String>, (Rule, String)> {
     match parse_range(word)? {
         Some(range) => Ok(range.names().map(|(name, _)| name).collect()),
@@ -89,13 +89,13 @@ pub(crate) fn expand_word(word: &str) -> Result<Vec<String>, (Rule, String)> {
     }
 }
 
-/// The value that a range key has for one of its names; `None` if it does not stand for that name.
+/// Returns the value of a range key for one of its names; `None` if the range lacks that name.
 pub(crate) fn value_for(key: &str, node: &Node, name: &str) -> Option<Node> {
     let index = parse_range(key).ok()??.index_of(name)?;
     Some(with_index(node, index))
 }
 
-/// An entry with a range key as up to three, of which one is for `name` alone.
+/// Splits an entry with a range key into up to three entries, one of them for `name` alone.
 pub(crate) fn split(key: &str, node: &Node, name: &str) -> Option<Vec<(String, Node)>> {
     let range = parse_range(key).ok()??;
     let index = range.index_of(name)?;
@@ -109,8 +109,8 @@ pub(crate) fn split(key: &str, node: &Node, name: &str) -> Option<Vec<(String, N
     Some(parts.into_iter().flatten().collect())
 }
 
-/// Whether a text may be the name of a group or resource, as administrators give them: spaces and
-/// parentheses are fine, `/` stands between a group and its resource.
+/// Returns whether a text is a valid name for a group or resource. Spaces and parentheses are
+/// allowed; `/` is not, because it separates a group from its resource.
 #[must_use]
 pub fn is_object_name(text: &str) -> bool {
     let strange = |c: char| c.is_control() || "/[]{}*?\"".contains(c);
@@ -118,7 +118,7 @@ pub fn is_object_name(text: &str) -> bool {
     fits && text.trim() == text && !text.contains(strange)
 }
 
-/// Whether a text may be a name.
+/// Returns whether a text is a valid name for a machine, network, array or the like.
 #[must_use]
 pub fn is_name(text: &str) -> bool {
     let starts_well = text.starts_with(|first: char| first.is_ascii_alphabetic());
@@ -141,7 +141,7 @@ fn check_name(name: &str, span: Span, objects: bool, decoder: &mut Decoder<'_>) 
 
 const NAMES: &str = "names start with a letter and go on with letters, digits, `-` and `_`, 63 \
                      characters at most";
-/// What may be in the name of a group or resource.
+/// The hint for an invalid name of a group or resource.
 pub(crate) const OBJECT_NAMES: &str = "the name of a role or resource has none of `/ [ ] { } * ?` \
                                        and quotes, and 255 characters at most";
 
@@ -156,8 +156,8 @@ fn affordable(span: Span, node: &Node, range: &Range<'_>, decoder: &mut Decoder<
     true
 }
 
-/// At least how many values the ranges inside of `node` will add, so that too many are refused
-/// before any is made.
+/// Returns a lower bound on the values that the ranges inside `node` will add, so that too many are
+/// refused before any is allocated.
 fn nested_values(node: &Node) -> usize {
     let Value::Map(entries) = &node.value else {
         return 0;
@@ -174,7 +174,7 @@ struct Range<'t> {
     before: &'t str,
     first: u32,
     last: u32,
-    /// Numbers are padded with zeros to so many digits.
+    /// The width that numbers are padded to with zeros.
     digits: usize,
     after: &'t str,
 }
@@ -194,7 +194,7 @@ impl Range<'_> {
         format!("{before}{index:0digits$}{after}")
     }
 
-    /// A part of it, as it is written.
+    /// Formats the subrange from `first` to `last`.
     fn text(&self, first: u32, last: u32) -> String {
         let Self {
             before,
@@ -255,12 +255,12 @@ fn parse_range(text: &str) -> Result<Option<Range<'_>>, (Rule, String)> {
     }))
 }
 
-/// A copy of the value with `{i}` and `{N+i}` filled in.
+/// Returns a copy of the value with `{i}` and `{N+i}` filled in.
 fn with_index(node: &Node, i: u32) -> Node {
     let value = match &node.value {
         Value::Scalar { text, quoted } => {
             let filled = fill(text, i);
-            // `{110+i}` has to be quoted in YAML, but what it makes may be a number.
+            // `{110+i}` must be quoted in YAML, but its result may be a number, so drop the quotes.
             let quoted = *quoted && filled == *text;
             Value::Scalar {
                 text: filled,

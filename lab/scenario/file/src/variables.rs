@@ -17,8 +17,8 @@ const VALUE_BYTES_MAX: usize = 256;
 /// Values that override the defaults of a lab file's variables, by name.
 pub type Overrides = BTreeMap<String, String>;
 
-/// Replaces the defaults of variables in the tree, so that whoever reads the lab's text again gets
-/// the same values. The values are then validated like defaults.
+/// Replaces the defaults of variables in the tree, so that parsing the lab's text again gives the
+/// same values. The values are then validated like defaults.
 pub(crate) fn override_defaults(root: &mut Node, overrides: &Overrides, sink: &mut Sink) {
     for (name, value) in overrides {
         let variable = entry(root, "vars").and_then(|it| entry(it, name));
@@ -33,7 +33,7 @@ pub(crate) fn override_defaults(root: &mut Node, overrides: &Overrides, sink: &m
     }
 }
 
-/// Says of errors at an overridden default that its value is not the one in the file.
+/// Adds a hint to errors in an overridden default, saying that the value comes from `--var`.
 pub(crate) fn blame_overrides(root: &mut Node, overrides: &Overrides, found: &mut [Diagnostic]) {
     for name in overrides.keys() {
         let mut path = ["vars", name, "default"].into_iter();
@@ -81,13 +81,13 @@ pub(crate) fn fill(root: &Node, decoder: &mut Decoder<'_>) -> Node {
     root
 }
 
-/// Fills the variables of a lab file into something that stands in no file.
+/// Substitutes a lab's variables into a value from outside its file, such as a command-line fault.
 pub(crate) fn fill_aside(lab: &Node, mut node: Node, decoder: &mut Decoder<'_>) -> Node {
     Filler::of(lab, decoder).node(&mut node);
     node
 }
 
-/// The variables by name; one whose value was refused has none.
+/// Returns the declared variables by name; the value is `None` if it is invalid.
 fn declared(root: &Node, decoder: &mut Decoder<'_>) -> BTreeMap<String, Option<String>> {
     let Value::Map(entries) = &root.value else {
         return BTreeMap::new();
@@ -104,7 +104,7 @@ fn declared(root: &Node, decoder: &mut Decoder<'_>) -> BTreeMap<String, Option<S
         .collect()
 }
 
-/// Values that were made of each other could grow exponentially.
+/// Reports variables that use other variables, since their expansion could grow exponentially.
 fn refuse_nested(section: &Node, decoder: &mut Decoder<'_>) {
     let Value::Map(variables) = &section.value else {
         return;
@@ -139,7 +139,7 @@ fn value_of(spec: &VariableSpec, decoder: &mut Decoder<'_>) -> Option<String> {
     Some(value.clone())
 }
 
-/// What is wrong with the value, measured by its declaration.
+/// Returns why a value does not match its variable's declaration, if it does not.
 fn mismatch(spec: &VariableSpec, value: &str) -> Option<String> {
     let scalar = Scalar {
         text: value,
@@ -196,7 +196,7 @@ struct Filler<'d, 's> {
 }
 
 impl<'d, 's> Filler<'d, 's> {
-    /// Fills in the variables that a lab file declares.
+    /// Creates a filler for the variables that a lab file declares.
     fn of(lab: &Node, decoder: &'d mut Decoder<'s>) -> Self {
         Self {
             values: declared(lab, decoder),
@@ -225,7 +225,7 @@ impl<'d, 's> Filler<'d, 's> {
         }
     }
 
-    /// The text with its variables filled in; `None` when there are none.
+    /// Returns the text with its variables substituted; `None` if it has none, or on error.
     fn text(&mut self, text: &str, span: Span) -> Option<String> {
         if !text.contains("${") {
             return None;

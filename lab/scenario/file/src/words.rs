@@ -1,8 +1,8 @@
-//! A single YAML mapping in words: what `looksalive fault` takes on the command line.
+//! Parses YAML given on the command line, such as the argument of `looksalive fault`.
 //!
-//! For a lab it is a fault as in the scenario of its file. For a part that runs alone every value
-//! becomes text under its path of keys, so `{path: {portal: 0}, do: drop}` is `path.portal` and
-//! `do`; what the words mean is for whoever they are sent to.
+//! For a lab, [`Context`] resolves it like a step of the lab's scenario. For a standalone service,
+//! [`words`] flattens it to texts under key paths, so `{path: {portal: 0}, do: drop}` gives
+//! `path.portal` and `do`; the service interprets them.
 
 use crate::model::{Action, Expectation, Fault, Lab, Selector, StartOption, Witness};
 use crate::resolve::running::{self, Resolved};
@@ -13,13 +13,13 @@ use crate::{Diagnostic, Severity, parse, render, spelling, variables};
 
 pub use crate::resolve::Known;
 
-/// A path of keys and the values that stand there: one, or those of a list.
+/// A dotted path of keys with its single value, or the items of its list.
 pub type Field = (String, Vec<String>);
 
-/// Reads one mapping.
+/// Parses one mapping and flattens it.
 ///
 /// # Errors
-/// When the text is no YAML mapping of words, with where and why, ready to print.
+/// The text is not a YAML mapping. The message is ready to print.
 pub fn words(text: &str) -> Result<Vec<Field>, String> {
     is_given("the fault", text)?;
     let (source, root) = parse("the fault", text.as_bytes());
@@ -39,14 +39,14 @@ pub fn words(text: &str) -> Result<Vec<Field>, String> {
 
 const EXAMPLE: &str = "{lun: 0, do: offline}";
 
-/// A lab file that was read once, for faults, steps and selectors that refer to it.
+/// A parsed lab file, against which faults, steps and selectors are resolved.
 ///
-/// In each method `known` are the groups and resources that the cluster has by now. An error says
-/// what is wrong, where and why, ready to print.
+/// In each method `known` lists the groups and resources that the cluster currently has. Errors
+/// include the position and are ready to print.
 #[derive(Clone, Debug)]
 pub struct Context {
     root: Node,
-    /// Absent if the file is not a lab; then nothing resolves.
+    /// The resolved lab; `None` if the file is not a lab, in which case every method fails.
     lab: Option<Resolved>,
     /// As [`Decoder::drops_zeros`] for its file.
     drops_zeros: bool,
@@ -156,10 +156,11 @@ pub fn check_witness(lab: &Lab, witness: &Witness) -> Result<(), String> {
     })
 }
 
-/// The option that a cluster service is started with, given as such or as a switch like `/fq`.
+/// Resolves the start option of the cluster service, given directly or as a switch like `/fq`.
 ///
 /// # Errors
-/// Both are given, or `release` or the lab's quorum model has no such option; in one line.
+/// Both are given, or `release` or the lab's quorum model has no such option. The message is one
+/// line.
 pub fn start_option(
     lab: &Lab,
     release: base::Generation,
@@ -169,7 +170,7 @@ pub fn start_option(
     first_error(|decoder| running::start_option(lab, release, option, switch, decoder))
 }
 
-/// Applies rules to something that has no source text to point at.
+/// Runs a check on a value that has no source text, and returns its first error as one line.
 fn first_error<T>(check: impl FnOnce(&mut Decoder<'_>) -> Option<T>) -> Result<T, String> {
     let (source, _) = parse("", b"");
     let mut decoder = Decoder::new(&source);
@@ -182,7 +183,7 @@ fn first_error<T>(check: impl FnOnce(&mut Decoder<'_>) -> Option<T>) -> Result<T
     Err(parts.collect::<Vec<_>>().join("; "))
 }
 
-/// What is missing here is no lab, which is what the parser would say.
+/// Rejects empty text, for which the parser would misleadingly report that it holds no lab.
 fn is_given(what: &str, text: &str) -> Result<(), String> {
     match text.trim() {
         "" => Err(format!("{what} is empty")),
@@ -201,7 +202,7 @@ pub(crate) fn show(source: Source, diagnostics: Vec<Diagnostic>) -> String {
     render::render(&checked, false)
 }
 
-/// The depth is bounded by the parser.
+/// Flattens a node into fields. The parser bounds the recursion depth.
 fn collect(path: &str, node: &Node, words: &mut Vec<Field>) {
     match &node.value {
         Value::Scalar { text, .. } => words.push((path.to_owned(), vec![text.clone()])),

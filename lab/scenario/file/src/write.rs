@@ -1,8 +1,8 @@
-//! The tree of a lab file as YAML again: one text for a lab that is made of several files.
+//! Serializes a YAML tree, which gives a single text for a lab that is made of several files.
 
 use crate::yaml::{Key, Node, Value};
 
-/// The text; reading it gives an equal tree but for the places.
+/// Serializes a tree. Parsing the result gives an equal tree, except for the spans.
 pub(crate) fn yaml(root: &Node) -> String {
     let mut text = String::new();
     block(root, 0, &mut text);
@@ -34,7 +34,7 @@ fn block(node: &Node, indent: usize, text: &mut String) {
     }
 }
 
-/// Writes what belongs to a key or to the dash of an item.
+/// Writes the value that follows a key or a list item's dash.
 fn inner(node: &Node, indent: usize, text: &mut String) {
     let structure = match &node.value {
         Value::Map(entries) => !entries.is_empty(),
@@ -53,7 +53,7 @@ fn line(node: &Node) -> String {
             text,
             quoted: false,
         } if text.is_empty() => "~".to_owned(),
-        // What was plain is plain here too: a block allows more than any other place.
+        // An unquoted scalar can stay unquoted: block style is the most permissive context.
         Value::Scalar {
             text,
             quoted: false,

@@ -27,13 +27,14 @@ pub struct Document {
 }
 
 impl Document {
-    /// Reads the text of a lab file.
+    /// Parses the text of a lab file.
     ///
     /// # Errors
     /// It is not valid YAML; the message has the line.
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut document = Self::as_written(text)?;
-        // The keys that a change may touch have one place; mistakes are for `check` to report.
+        // Convert Windows property names to keys, so that each setting has one path. Errors are
+        // left for `check` to report.
         let (mut plain, mut sink) = (document.root.clone(), Sink::default());
         let reader = spelling::Reader {
             sink: &mut sink,
@@ -50,7 +51,8 @@ impl Document {
         Ok(document)
     }
 
-    /// Reads it and leaves the names of properties where they stand, for changes to other keys.
+    /// Parses a lab file without converting Windows property names to keys. Use it to change other
+    /// keys.
     ///
     /// # Errors
     /// As [`Self::parse`].
@@ -66,14 +68,14 @@ impl Document {
         })
     }
 
-    /// The text with all changes. Entries that did not change are as they were written.
+    /// Returns the text with all changes. Unchanged entries keep their formatting.
     #[must_use]
     pub fn text(&self) -> String {
         text::rewritten(self.source.text(), &self.original, &self.root)
     }
 
-    /// A path with the manual's word for a key of the cluster, unless this file has the other one.
-    /// A witness that is a UNC path is its own `share`.
+    /// Adapts a path to this file: a cluster key that the file lacks gets its preferred spelling,
+    /// and `witness.share` becomes `witness` if the witness is written as a UNC path.
     fn spelled<'p>(&self, path: &[&'p str]) -> Vec<&'p str> {
         let mut path = path.to_vec();
         if path == ["cluster", "witness", "share"]
@@ -91,20 +93,20 @@ impl Document {
         path
     }
 
-    /// Whether there is anything at a path.
+    /// Returns whether a path exists.
     #[must_use]
     pub fn has(&self, path: &[&str]) -> bool {
         find(&self.root, &self.spelled(path)).is_some()
     }
 
-    /// The single value at a path.
+    /// Returns the scalar at a path.
     #[must_use]
     pub fn get(&self, path: &[&str]) -> Option<String> {
         scalar(find(&self.root, &self.spelled(path))?.as_ref()).map(str::to_owned)
     }
 
-    /// The keys of a mapping, the items of a list, or a single value, with ranges expanded; the
-    /// first [`crate::VALUES_MAX`] of them.
+    /// Returns the keys of a mapping, the items of a list, or a single value, with ranges expanded;
+    /// at most [`crate::VALUES_MAX`] of them.
     #[must_use]
     pub fn names(&self, path: &[&str]) -> Vec<String> {
         let Some(node) = find(&self.root, &self.spelled(path)) else {
@@ -153,7 +155,7 @@ pub fn quote(text: &str) -> String {
     }
 }
 
-/// Writes the ranges among the keys as an old version reads them.
+/// Strips leading zeros from the ranges in keys, as old `lab:` versions do when reading.
 fn drop_zeros(node: &mut Node) {
     if let Value::Map(entries) = &mut node.value {
         for (key, child) in entries {
@@ -191,7 +193,8 @@ fn find<'n>(node: &'n Node, path: &[&str]) -> Option<Cow<'n, Node>> {
     Some(Cow::Owned(find(&child, rest)?.into_owned()))
 }
 
-/// The entries of a mapping, with `name` taken out of its range. Any other value becomes a mapping.
+/// Returns the entries of a mapping, after splitting `name` out of a range that contains it. A node
+/// that is not a mapping is replaced by an empty one.
 fn entries_with<'n>(node: &'n mut Node, name: &str) -> &'n mut Vec<(Key, Node)> {
     match &mut node.value {
         Value::Map(entries) => {
@@ -210,12 +213,12 @@ fn entries_with<'n>(node: &'n mut Node, name: &str) -> &'n mut Vec<(Key, Node)> 
     entries
 }
 
-/// The value of a key, which is added if it is missing.
+/// Returns the value of a key, adding the key if it is missing.
 fn entry<'n>(node: &'n mut Node, name: &str) -> &'n mut Node {
     let entries = entries_with(node, name);
     let at = entries.iter().position(|it| it.0.text == name);
     let at = at.unwrap_or_else(|| {
-        // The scenario, and in the cluster its groups, are long and read best at the end.
+        // Keep `scenario` and `roles` last: they are long.
         let is_long =
             |it: &(Key, Node)| matches!(spelling::preferred(&it.0.text), "scenario" | "roles");
         let at = entries.len() - usize::from(entries.last().is_some_and(is_long));

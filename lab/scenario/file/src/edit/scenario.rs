@@ -1,11 +1,11 @@
-//! The text of a lab with less of its scenario, whatever the layout of its YAML.
+//! Removes or shortens the scenario in a lab's text, whatever the layout of its YAML.
 
 use super::Document;
 use crate::source::Source;
 use crate::write;
 use crate::yaml::{self, Value};
 
-/// Removes the scenario. The text that is left ends so that lines with a new one can follow it.
+/// Removes the scenario. A new `scenario:` key can be appended to the returned text.
 ///
 /// # Errors
 /// It is not valid YAML.

@@ -1,4 +1,4 @@
-//! The text of a changed tree: only the entries that differ are written again.
+//! Renders a changed YAML tree as text, rewriting only the entries that differ.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -7,14 +7,14 @@ use crate::source::Source;
 use crate::write::{quoted, word};
 use crate::yaml::{self, Key, Node, Value};
 
-/// Entries that are longer on one line are written as blocks.
+/// The line width above which an entry is written in block style.
 const COLUMNS: usize = 100;
 
-/// Bytes of the old text, and what takes their place.
+/// A byte range of the old text, and its replacement.
 type Replacement = (Range<usize>, String);
 
-/// The text for `new`. Where replacing entries gives another tree, as it can with aliases, the
-/// whole file is written again and loses its comments.
+/// Returns the text for `new`. If replacing single entries yields a different tree, as it can with
+/// aliases, the whole file is rewritten and loses its comments.
 pub(super) fn rewritten(text: &str, old: &Node, new: &Node) -> String {
     let is_right = |text: &String| {
         yaml::parse(&Source::new("", text.as_str())).is_ok_and(|it| flow(&it) == flow(new))
@@ -37,7 +37,8 @@ fn replaced(text: &str, mut replacements: Vec<Replacement>) -> Option<String> {
     Some(result + text.get(done..)?)
 }
 
-/// Collects what turns one block mapping into another mapping; `None` if they are not that.
+/// Collects the replacements that turn `old` into `new`. Returns `None` unless `old` is a block
+/// mapping and `new` is a non-empty mapping.
 fn compare(text: &str, old: &Node, new: &Node, out: &mut Vec<Replacement>) -> Option<()> {
     let (Value::Map(before), Value::Map(after)) = (&old.value, &new.value) else {
         return None;
@@ -75,7 +76,7 @@ fn is_flow(text: &str, node: &Node) -> bool {
     rest.starts_with(['{', '['])
 }
 
-/// Where a value ends, without the comments that the span of a block includes.
+/// Returns the end offset of a value, without the trailing comments in a block's span.
 fn end(text: &str, node: &Node) -> Option<usize> {
     match &node.value {
         Value::Map(entries) if !is_flow(text, node) => end(text, &entries.last()?.1),
@@ -92,7 +93,7 @@ fn next_line(text: &str, at: usize) -> Option<usize> {
     Some(at + text.get(at..)?.find('\n')? + 1)
 }
 
-/// A key and its value, from the key's column on.
+/// Renders a key and its value, without indenting the first line.
 fn entry(key: &Key, node: &Node, indent: usize) -> String {
     let line = format!("{}: {}", word(key), flow(node));
     let is_map = |it: &Node| matches!(it.value, Value::Map(_));
@@ -109,7 +110,7 @@ fn entry(key: &Key, node: &Node, indent: usize) -> String {
     }
 }
 
-/// A line for each entry or item.
+/// Renders a node in block style, one entry or item per line.
 fn block(node: &Node, indent: usize) -> String {
     let lines: Vec<String> = match &node.value {
         Value::Map(entries) => entries
@@ -123,7 +124,7 @@ fn block(node: &Node, indent: usize) -> String {
     indented.collect::<Vec<_>>().join("\n")
 }
 
-/// An item of a list, where a mapping of one entry needs no braces.
+/// Renders a list item; a mapping with one entry gets no braces.
 fn item(node: &Node) -> String {
     match &node.value {
         Value::Map(entries) if entries.len() == 1 => {
@@ -133,7 +134,7 @@ fn item(node: &Node) -> String {
     }
 }
 
-/// A value on one line. Equal values give equal lines, wherever and however they were written.
+/// Renders a value on one line. Equal values give equal text, however they were written.
 fn flow(node: &Node) -> String {
     match &node.value {
         Value::Scalar { .. } if node.is_null() => "~".to_owned(),
@@ -153,7 +154,8 @@ fn flow(node: &Node) -> String {
     }
 }
 
-/// Whether a text needs no quotes between braces. One from a template may have lost its own.
+/// Returns whether a text needs no quotes in flow style. A text expanded from a template may need
+/// quotes although it is not marked as quoted.
 fn is_plain(text: &str) -> bool {
     !text.contains([',', '[', ']', '{', '}', '\n', '#'])
         && !text.starts_with(['*', '&', '!', '|', '>', '%', '@', '`', '"', '\'', ' '])

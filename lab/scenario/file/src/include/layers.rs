@@ -1,15 +1,14 @@
-//! Laying one file over another: mappings are merged key by key, everything else replaces what was
-//! there, and a list under `+key` is added to the one under `key`.
+//! Merges one file over another: mappings are merged key by key, other values are replaced, and a
+//! list under `+key` is appended to the list under `key`.
 
 use crate::yaml::{Key, Node, Value};
 
-/// Lists that can be added to, by the word after the `+`.
+/// The keys whose lists can be extended with `+key`.
 const ADDED_TO: [&str; 3] = ["networks", "scenario", "workload"];
-/// Mappings of which one says another thing than two together.
+/// Mappings that are replaced whole, because merging two would change their meaning.
 const REPLACED: [&str; 2] = ["witness", "failback"];
 
-/// What a lab says once nothing more is laid below it: a `+scenario` that there is nothing to add
-/// to is the scenario.
+/// Completes the merge: a `+scenario` or `+workload` with no list to extend becomes the plain key.
 pub(super) fn finished(root: Node) -> Node {
     let empty = Node {
         span: root.span,
@@ -28,13 +27,13 @@ pub(super) fn finished(root: Node) -> Node {
     root
 }
 
-/// Lays a whole file over another.
+/// Merges a whole file over another.
 pub(super) fn file_over(mut lower: Node, upper: Node) -> Node {
     crate::spelling::make_room(&mut lower, &upper);
     over(lower, upper)
 }
 
-/// What both say, where the upper one has final. The depth is bounded by the parser.
+/// Merges two nodes; `upper` wins conflicts. The parser bounds the recursion depth.
 fn over(lower: Node, upper: Node) -> Node {
     let span = upper.span;
     let value = match (lower.value, upper.value) {
@@ -49,7 +48,7 @@ type Entries = Vec<(Key, Node)>;
 fn merged(mut entries: Entries, upper: Entries) -> Entries {
     let lower = entries.len();
     let mut met = vec![false; lower];
-    // What is added comes after what is replaced.
+    // Apply `+key` entries after the plain keys.
     let (added, plain): (Entries, Entries) =
         upper.into_iter().partition(|(key, _)| base(key).is_some());
     for (key, node) in plain {
@@ -59,7 +58,7 @@ fn merged(mut entries: Entries, upper: Entries) -> Entries {
                 met[place] = true;
                 lay(&mut entries[place], key, node);
             }
-            // One that stands twice in its own file is reported when it is decoded.
+            // A duplicate key within one file is kept, so that the decoder reports it.
             _ => entries.push((key, node)),
         }
     }
@@ -81,7 +80,7 @@ fn merged(mut entries: Entries, upper: Entries) -> Entries {
     entries
 }
 
-/// The word that a key such as `+networks` adds to.
+/// Returns the key that a `+key` extends, such as `networks` for `+networks`.
 fn base(key: &Key) -> Option<&str> {
     let word = key.text.strip_prefix('+')?;
     ADDED_TO.contains(&word).then_some(word)

@@ -1,4 +1,4 @@
-//! What an administrator does, and how it has to end.
+//! Administrative actions of a scenario, and their required outcomes.
 
 use std::time::Duration;
 
@@ -6,14 +6,15 @@ pub use admin::{Kind as ObjectKind, Operation, StartOption, Value as PropertyVal
 
 use super::{Group, LunRef, Resource, Selector, Witness};
 
-/// What an administrator does.
+/// An administrative action: the `do` of a step.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Action {
     /// An operation of the administration API.
     Operation(Operation),
     /// An operation on nodes or networks that are selected when the step runs.
     Selected {
-        /// It has the selector's text in their place; see [`Operation::applied_to`].
+        /// The operation, with the selector's text as a placeholder for the names; see
+        /// [`Operation::applied_to`].
         operation: Operation,
         /// The nodes, or the networks whose property is set.
         selector: Selector,
@@ -22,12 +23,12 @@ pub enum Action {
     Request {
         /// The operation.
         operation: Operation,
-        /// The node that is asked; absent: the lowest active member.
+        /// The node that receives the request; absent: the lowest active member.
         via: Option<String>,
     },
-    /// Makes a group, with its resources if it has any.
+    /// Creates a group, with its resources if it has any.
     CreateGroup(Box<Group>),
-    /// Makes a resource.
+    /// Creates a resource.
     CreateResource {
         /// Its group.
         group: String,
@@ -42,7 +43,7 @@ pub enum Action {
         nodes: Selector,
         /// The command.
         command: String,
-        /// It is killed after this much real time; absent: the default.
+        /// The wall-clock time after which the command is killed; absent: the default.
         timeout: Option<Duration>,
     },
     /// Writes a value into the registry of nodes, as a resource's program would.
@@ -54,7 +55,7 @@ pub enum Action {
         /// The value.
         value: String,
     },
-    /// A program on nodes reads a page of a cluster shared volume and has to find a text.
+    /// Reads a page of a cluster shared volume on each node and checks its text.
     ExpectPage {
         /// The nodes.
         nodes: Selector,
@@ -62,7 +63,7 @@ pub enum Action {
         resource: String,
         /// The page.
         page: u32,
-        /// The text.
+        /// The expected text.
         value: String,
     },
 }
@@ -80,7 +81,7 @@ impl Action {
     }
 }
 
-/// How an action has to end for its step to pass.
+/// The outcome that an action must have for its step to pass.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ending {
     /// The cluster accepts it, and the step does not wait. A later failure is a warning.

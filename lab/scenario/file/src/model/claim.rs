@@ -14,41 +14,41 @@ use crate::position::Position;
 /// The timeout of an `exec` step that has none.
 pub const EXEC_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Something that must be true.
+/// A claim with its timing: one `expect` entry.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Expectation {
-    /// Where the file has it.
+    /// Its position in the lab file.
     pub position: Position,
-    /// The expectation in one line, as the file words it; for reports.
+    /// The expectation's source text on one line, for reports.
     pub text: String,
     /// When it must hold.
     pub timing: Timing,
-    /// Its step has a fault, an action or a `run` before it.
+    /// Whether a fault, an action or a `run` precedes it in the same step.
     pub follows_action: bool,
     /// The statement to check.
     pub claim: Claim,
 }
 
-/// When an expectation must hold. Nothing set: now.
+/// The timing of an expectation. If no field is set, it is checked once, immediately.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Timing {
-    /// Must first hold before so much time has passed.
+    /// The deadline by which the claim must become true.
     pub within: Option<Duration>,
     /// Holds from here to the end of the scenario; does not block.
     pub always: bool,
-    /// Must hold so long without a break.
+    /// How long the claim must stay true without a break.
     pub held_for: Option<Duration>,
 }
 
-/// What must be true.
+/// A statement about the lab that an expectation checks.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Claim {
-    /// The cluster as its nodes see it.
+    /// The cluster's state, as its nodes report it.
     Cluster {
-        /// What is true of it.
+        /// The expected state.
         is: ClusterState,
-        /// Only these nodes are asked; absent: some running node must say so (quorate), or no
-        /// running node may say otherwise (not quorate), and every active member counts (mixed).
+        /// The nodes to check. If absent, quorate needs one running node that reports quorum, not
+        /// quorate needs none to report it, and the version claims cover all active members.
         at: Option<Selector>,
     },
     /// Groups; everything that is given must be true of every group picked.
@@ -61,10 +61,10 @@ pub enum Claim {
         resource: String,
         /// Its state.
         is: Option<ResourceClaim>,
-        /// Words in its status text.
+        /// A substring of its status text.
         status_contains: Option<String>,
     },
-    /// How nodes reach a cluster shared volume.
+    /// The access mode of nodes to a cluster shared volume.
     Volume {
         /// The group of its disk.
         group: String,
@@ -72,7 +72,7 @@ pub enum Claim {
         resource: String,
         /// These nodes; absent: every live member.
         nodes: Option<Selector>,
-        /// The way.
+        /// The expected access mode.
         is: VolumeKeyword,
     },
     /// Replicas of an availability group; everything that is given must be true of each.
@@ -85,7 +85,7 @@ pub enum Claim {
         nodes: Selector,
         /// Their role.
         role: Option<ReplicaRole>,
-        /// How far they follow the primary.
+        /// Their synchronization state.
         is: Option<ReplicaState>,
     },
     /// The guest of a virtual machine; everything that is given must be true.
@@ -113,14 +113,14 @@ pub enum Claim {
         /// Its state.
         is: VirtualDiskState,
     },
-    /// Every network picked is in the state, as the cluster has it.
+    /// Every selected network has this state in the cluster's view.
     Network {
         /// The networks.
         networks: Selector,
         /// The state.
         is: NetworkState,
     },
-    /// Every adapter picked is in the state, as the cluster has it.
+    /// Every selected adapter has this state in the cluster's view.
     Nic {
         /// The adapters.
         nics: NicSelector,
@@ -133,7 +133,7 @@ pub enum Claim {
         nodes: Selector,
         /// The state.
         is: NodeClaim,
-        /// As these nodes see it; absent: by their own report.
+        /// The nodes whose view is checked; absent: each selected node's own report.
         at: Option<Selector>,
     },
     /// The vote that every node picked has now (`DynamicWeight`).
@@ -147,43 +147,43 @@ pub enum Claim {
     Witness(WitnessState),
     /// The votes that the cluster counts.
     Votes {
-        /// All votes there are.
+        /// The total number of votes.
         total: Option<u32>,
         /// The votes present.
         have: Option<u32>,
         /// The votes that quorum needs.
         need: Option<u32>,
     },
-    /// Who holds the reservation of a logical unit; `None` is `none`.
+    /// The holder of a logical unit's reservation.
     LunHolder {
         /// The unit.
         lun: LunRef,
-        /// The holder.
+        /// The holder; `None` if there must be no reservation.
         holder: Option<Selector>,
     },
-    /// What a name resolves to; empty is `none`.
+    /// The addresses that a name resolves to; empty for `resolves: none`.
     Dns {
         /// The name.
         name: String,
         /// Every address that it must resolve to, and no other.
         resolves: Vec<IpAddr>,
     },
-    /// What the neighbour tables of machines have for an address.
+    /// An entry in the neighbour tables (ARP caches) of machines.
     Neighbour {
         /// The address.
         address: IpAddr,
         /// The machines.
         at: Selector,
-        /// The node that they believe to have it; `None` is `none`.
+        /// The node that the entry must point to; `None` if there must be no entry.
         holder: Option<Selector>,
     },
     /// A background client.
     Workload {
         /// Its name.
         name: String,
-        /// Its longest time without an answer, since its target answered first, is at least this.
+        /// The lower bound of its longest outage, measured after the target's first answer.
         pause_min: Duration,
-        /// And at most this; absent: no limit.
+        /// The upper bound of that outage; absent: no limit.
         pause_max: Option<Duration>,
     },
     /// An event was logged since the latest fault began, or since the start.
@@ -201,7 +201,7 @@ pub enum Claim {
         nodes: Selector,
         /// The exit code.
         exit: i32,
-        /// It is killed after this much real time; absent: the default.
+        /// The wall-clock time after which the command is killed; absent: the default.
         timeout: Option<Duration>,
     },
     /// A line of the cluster log contains a text.
@@ -213,7 +213,7 @@ pub enum Claim {
     },
 }
 
-/// How a resource is.
+/// The expected state of a resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ResourceClaim {
     /// In this state.
@@ -223,7 +223,7 @@ pub enum ResourceClaim {
 }
 
 impl ResourceClaim {
-    /// Tells whether it is true of a resource in a state.
+    /// Returns whether a resource in `state` satisfies the claim.
     #[must_use]
     pub fn holds_in(self, state: ResourceState) -> bool {
         match self {
@@ -233,16 +233,16 @@ impl ResourceClaim {
     }
 }
 
-/// How a node is.
+/// The expected state of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NodeClaim {
     /// Its state.
     State(NodeState),
-    /// What the cluster thinks of it beside that.
+    /// Its standing in the cluster, such as isolated or quarantined.
     Standing(NodeStanding),
 }
 
-/// What must be true of groups.
+/// A claim about groups.
 #[derive(Debug, Clone, PartialEq)]
 pub struct GroupClaim {
     /// The groups.
@@ -259,10 +259,10 @@ pub struct GroupClaim {
     pub failovers: Option<Bounds>,
 }
 
-/// The owner of a group.
+/// The expected owner of a group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NodeChange {
-    /// Another one than when the latest fault began, or a later move of the group.
+    /// A different owner than when the latest fault, or a later move of the group, began.
     Changed,
     /// The same as when the latest fault began.
     Unchanged,
@@ -273,9 +273,9 @@ pub enum NodeChange {
 /// A number between two bounds, both included.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Bounds {
-    /// Lowest.
+    /// The minimum.
     pub at_least: u32,
-    /// Highest; absent: no limit.
+    /// The maximum; absent: no limit.
     pub at_most: Option<u32>,
 }
 
@@ -293,7 +293,7 @@ pub enum ClusterState {
 }
 
 impl ClusterState {
-    /// What is true when this is not.
+    /// Returns the negation of this state.
     #[must_use]
     pub fn opposite(self) -> Self {
         match self {
@@ -316,18 +316,18 @@ pub enum WitnessState {
     Failed,
 }
 
-/// How a node reaches a cluster shared volume.
+/// The access mode of a node to a cluster shared volume.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum VolumeKeyword {
     /// Not online.
     Offline,
-    /// By itself.
+    /// Direct I/O to the disk.
     Direct,
-    /// Through the coordinator, because an administrator wants it so.
+    /// Through the coordinator, at an administrator's request.
     FileSystemRedirected,
-    /// Through the coordinator, because it has no way to the disk.
+    /// Through the coordinator, because the node has no path to the disk.
     BlockRedirected,
-    /// Not at the moment; reads and writes wait.
+    /// Temporarily suspended; reads and writes wait.
     Paused,
     /// Maintenance mode.
     Maintenance,

@@ -18,15 +18,16 @@ pub struct Cluster {
     pub name: String,
     /// Where the file names it.
     pub position: Position,
-    /// Where the cluster and its network names are known.
+    /// Where the cluster's name and its network names are registered.
     pub access_point: AccessPoint,
     /// Addresses of the cluster name; more than one when any of them will do.
     pub addresses: Vec<Ipv4Addr>,
-    /// The release of Windows Server whose documented defaults and behaviours hold.
+    /// The Windows Server release whose documented defaults and behaviours apply.
     pub generation: Generation,
-    /// From 2022 on it has the defaults of Microsoft's pages, not those of real clusters.
+    /// Whether releases from 2022 on use the defaults in Microsoft's documentation instead of those
+    /// observed on real clusters.
     pub has_documented_defaults: bool,
-    /// The Online of SQL Server waits for a server that is stalled, instead of failing at once.
+    /// Whether SQL Server's Online call waits for a stalled server instead of failing at once.
     pub waits_for_sql_server: bool,
     /// A second primary replica whose lease has not expired is a finding, not a violation.
     pub tolerates_leases: bool,
@@ -34,21 +35,22 @@ pub struct Cluster {
     pub members: Vec<String>,
     /// The witness.
     pub witness: Witness,
-    /// How quorum is counted.
+    /// The quorum settings.
     pub quorum: Quorum,
-    /// When a silent node counts as lost.
+    /// The heartbeat intervals and thresholds.
     pub heartbeat: Heartbeat,
-    /// How long a regroup takes.
+    /// The regroup timers.
     pub regroup: Regroup,
-    /// When the reservation of a disk is looked at and challenged.
+    /// The timers of disk arbitration.
     pub disk_arbitration: DiskArbitration,
-    /// How long it waits for nodes that it loses.
+    /// The settings for node isolation and quarantine.
     pub resiliency: Resiliency,
     /// How traffic between the nodes is protected; absent: signed.
     pub protection: Option<Protection>,
-    /// How long after a halt that no administrator asked for the cluster service starts again.
+    /// The delay before the cluster service restarts after an unplanned halt.
     pub service_restart: Option<Duration>,
-    /// A group stays offline rather than share a node with one that it avoids.
+    /// Whether a group stays offline rather than share a node with a group of its anti-affinity
+    /// class.
     pub enforced_anti_affinity: bool,
     /// The types that the lab registers, in file order.
     pub resource_types: Vec<RegisteredType>,
@@ -57,7 +59,8 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// The defaults of its release, by the version of its lab file.
+    /// Returns the defaults of the cluster's release, in the variant that the `lab:` version
+    /// selects.
     #[must_use]
     pub fn defaults(&self) -> base::Defaults {
         let defaults = self.generation.defaults();
@@ -69,7 +72,7 @@ impl Cluster {
     }
 }
 
-/// Where the cluster and its network names are known (`AdministrativeAccessPoint`).
+/// Where the cluster's name and its network names are registered (`AdministrativeAccessPoint`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum AccessPoint {
     /// In the domain, if there is one, and in DNS.
@@ -81,7 +84,7 @@ pub enum AccessPoint {
     None,
 }
 
-/// What casts the extra vote.
+/// The witness, which casts the extra vote.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Witness {
     /// Nothing.
@@ -94,7 +97,7 @@ pub enum Witness {
     Cloud(String),
 }
 
-/// How quorum is counted.
+/// The quorum settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Quorum {
     /// The model, given or derived from the witness.
@@ -107,7 +110,7 @@ pub struct Quorum {
     pub lower_priority_node: Option<String>,
 }
 
-/// When a silent node counts as lost, by where the two nodes stand.
+/// The heartbeat settings, by the relative location of the two nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Heartbeat {
     /// Same subnet (`SameSubnetDelay`, `SameSubnetThreshold`).
@@ -116,20 +119,20 @@ pub struct Heartbeat {
     pub cross_subnet: HeartbeatPath,
     /// Different sites (`CrossSiteDelay`, `CrossSiteThreshold`, 2016 and later).
     pub cross_site: HeartbeatPath,
-    /// Takes the place of the generation's default for `missed` of `same_subnet`. It is apart from
-    /// that value because a real cluster is only given what the file asks for.
+    /// Overrides the generation's default for `same_subnet.missed`. It is a separate field because
+    /// only values that the file sets explicitly are applied to a real cluster.
     pub default_missed: Option<u32>,
 }
 
 impl Heartbeat {
-    /// `SameSubnetThreshold`, where it is not the generation's default.
+    /// Returns `SameSubnetThreshold`, or `None` if the generation's default applies.
     #[must_use]
     pub fn same_subnet_threshold(&self) -> Option<u32> {
         self.same_subnet.missed.or(self.default_missed)
     }
 }
 
-/// How long the cluster waits for nodes that it loses; absent: the generation's default.
+/// The settings for node isolation and quarantine; absent: the generation's default.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Resiliency {
     /// `ResiliencyLevel`: 1 or 2.
@@ -147,24 +150,25 @@ pub struct Resiliency {
 pub struct HeartbeatPath {
     /// Time between two heartbeats.
     pub every: Option<Duration>,
-    /// So many missed in a row end the route.
+    /// The number of consecutive missed heartbeats after which the route is down.
     pub missed: Option<u32>,
 }
 
-/// How long a regroup takes.
+/// The regroup timers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Regroup {
-    /// What was said is said again (`ClusSvcRegroupTickInMilliseconds`).
+    /// The interval at which regroup messages are resent (`ClusSvcRegroupTickInMilliseconds`).
     pub tick: Option<Duration>,
-    /// Nodes wait to have heard each other (`ClusSvcRegroupOpeningTimeout`).
+    /// The timeout of the opening stage (`ClusSvcRegroupOpeningTimeout`).
     pub opening: Option<Duration>,
-    /// They wait for each next step (`ClusSvcRegroupStageTimeout`).
+    /// The timeout of each later stage (`ClusSvcRegroupStageTimeout`).
     pub stage: Option<Duration>,
-    /// A service that has decided to end is gone after this.
+    /// The time from a service's decision to halt until it has exited.
     pub halt: Option<Duration>,
-    /// It ends as soon as all have answered, not after ticks.
+    /// Whether the regroup ends as soon as all nodes have answered, without waiting for ticks.
     pub early: bool,
-    /// Survivors start what no disk fences only when its lost owner must have stopped.
+    /// Whether survivors delay starting a group that no disk reservation fences until its lost
+    /// owner must have stopped it.
     pub waits_for_lost_owner: bool,
 }
 
@@ -179,16 +183,16 @@ pub enum Protection {
     Encrypt,
 }
 
-/// When the reservation of a disk is looked at and challenged.
+/// The timers of disk arbitration.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct DiskArbitration {
-    /// The owner looks at its reservation (`DiskArbInterval`).
+    /// The interval at which the owner checks its reservation (`DiskArbInterval`).
     pub every: Option<Duration>,
-    /// A challenger leaves the owner so long to defend itself.
+    /// How long a challenger waits for the owner to defend its reservation.
     pub challenge: Option<Duration>,
 }
 
-/// A group: what moves together.
+/// A group (role): resources that fail over together.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Group {
     /// Name of the group.
@@ -199,11 +203,12 @@ pub struct Group {
     pub start: bool,
     /// Order of starting and of placing.
     pub priority: Priority,
-    /// Who may and who should own it.
+    /// Its possible and preferred owners.
     pub owners: Owners,
-    /// Groups that share a word here avoid each other's nodes (`AntiAffinityClassNames`).
+    /// Its anti-affinity classes (`AntiAffinityClassNames`). Groups that share one avoid each
+    /// other's nodes.
     pub anti_affinity: Vec<String>,
-    /// Groups that have to be online first, with a pause after that.
+    /// Groups that must be online first, each with a delay after it is.
     pub after: Vec<(String, Duration)>,
     /// Whether it starts when the cluster forms (`ColdStartSetting`).
     pub cold_start: ColdStart,
@@ -211,20 +216,21 @@ pub struct Group {
     pub locked: bool,
     /// How often it may fail over.
     pub failover: FailoverPolicy,
-    /// Whether it goes home; absent: never.
+    /// Its failback policy; the default is never.
     pub failback: Failback,
     /// Its resources, in file order.
     pub resources: Vec<Resource>,
 }
 
 impl Group {
-    /// The resource of this name.
+    /// Returns the resource with this name.
     #[must_use]
     pub fn resource(&self, name: &str) -> Option<&Resource> {
         self.resources.iter().find(|resource| resource.name == name)
     }
 
-    /// The disk that a resource stands on: one that it depends on, or else the group's only one.
+    /// Returns a resource's disk: one that it depends on, directly or not, or else the group's only
+    /// disk.
     #[must_use]
     pub fn disk_of(&self, name: &str) -> Option<&LunRef> {
         let mut needed = vec![name];
@@ -249,12 +255,12 @@ impl Group {
 /// Whether a group starts when the cluster forms (`ColdStartSetting`: 0, 1, 2; 2016 and later).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum ColdStart {
-    /// 0
+    /// 0: always starts.
     #[default]
     Always,
-    /// 1
+    /// 1: does not start.
     DoNotStart,
-    /// 2
+    /// 2: may start.
     Allowed,
 }
 
@@ -271,7 +277,7 @@ pub enum Priority {
     NoAutoStart,
 }
 
-/// Who may and who should own a group.
+/// The possible and preferred owners of a group.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Owners {
     /// Preferred owners, best first; empty: none set.

@@ -1,5 +1,5 @@
-//! What a cluster has without its lab file saying so: the core group and its resources, and the
-//! group of disks that no other one has; all by the names that administrators know.
+//! The groups and resources that every cluster has without declaring them: the core group and
+//! Available Storage, under their Windows names.
 
 use super::{
     Checkpoints, ColdStart, Failback, FailoverPolicy, Group, Lab, LunRef, Owners, Priority,
@@ -9,12 +9,12 @@ use crate::position::Position;
 
 /// The core group.
 pub const CORE_GROUP: &str = "Cluster Group";
-/// The group of the disks that nobody uses.
+/// The group that holds unused disks.
 pub const AVAILABLE_STORAGE: &str = "Available Storage";
 /// The resource with the name of the cluster.
 pub const CLUSTER_NAME: &str = "Cluster Name";
 
-/// What the resource of the cluster's own address is called, by its place among several.
+/// Returns the resource name of the cluster address with this index.
 #[must_use]
 pub fn cluster_address(place: usize) -> String {
     match place {
@@ -23,15 +23,14 @@ pub fn cluster_address(place: usize) -> String {
     }
 }
 
-/// What the resource of a disk is called that nobody has given a name, by the disk's place among
-/// all of the lab.
+/// Returns the default resource name of a disk, from its index among all disks of the lab.
 #[must_use]
 pub fn cluster_disk(place: usize) -> String {
     format!("Cluster Disk {}", place + 1)
 }
 
 impl Lab {
-    /// What the resource of the witness is called, if there is one.
+    /// Returns the name of the witness resource, if there is a witness.
     #[must_use]
     pub fn witness_resource(&self) -> Option<String> {
         match &self.cluster.witness {
@@ -42,8 +41,8 @@ impl Lab {
         }
     }
 
-    /// The disks that neither a group nor the quorum uses, as a group; without those that are
-    /// `added` by a step.
+    /// Builds the Available Storage group from the disks that no group or witness uses, except
+    /// those in `added`, which a step adds later.
     pub(crate) fn available_storage(&self, added: &[String]) -> Group {
         let groups = self.cluster.groups.iter();
         let used: Vec<&LunRef> = groups
@@ -82,7 +81,7 @@ impl Lab {
         }
     }
 
-    /// What the resources of the core group are called.
+    /// Returns the names of the core group's resources.
     #[must_use]
     pub fn core_resources(&self) -> Vec<String> {
         let addresses = self.cluster.addresses.len();

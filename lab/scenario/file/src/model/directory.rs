@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use base::{DnsFault, Generation};
 
-/// Who may register names with the name server.
+/// The DNS server's policy for dynamic updates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Updates {
     /// Anybody.
     #[default]
     Any,
-    /// Computers of the domain, who sign what they send.
+    /// Only domain computers, with signed updates.
     Secure,
     /// Nobody.
     None,
@@ -23,8 +23,7 @@ pub struct Directory {
     pub domain: String,
     /// Whether network names have computer objects there.
     pub has_accounts: bool,
-    /// The machines of the lab that are domain controllers; without one every node reaches the
-    /// directory.
+    /// The lab's domain controllers. If empty, every node can always reach the directory.
     pub controllers: Vec<String>,
     /// Those of them that are NetBIOS name servers as well.
     pub wins: Vec<String>,
@@ -36,32 +35,31 @@ pub struct Directory {
     pub ldap_signing: bool,
     /// Who may register names.
     pub updates: Updates,
-    /// How NetBIOS names are made known, where the generation has them.
+    /// How NetBIOS names are registered, in generations that have them.
     pub netbios: NetbiosMode,
-    /// HostRecordTTL of network names that say nothing themselves; absent: Windows Server's
-    /// default.
+    /// The `HostRecordTTL` of network names that do not set one; absent: Windows Server's default.
     pub ttl: Option<Duration>,
-    /// What members set their clocks by, and how often; absent: by nothing.
+    /// The members' time source; absent: clocks are not synchronized.
     pub time: Option<TimeSource>,
-    /// How far the clock of who logs on may be off; absent: Windows Server's default.
+    /// The largest clock skew allowed at logon; absent: Windows Server's default.
     pub clock_skew_max: Option<Duration>,
-    /// Computer objects that are there before the cluster.
+    /// Computer objects that exist before the cluster is created.
     pub prestaged: Vec<Prestaged>,
-    /// What is added to the ports of the services where people may connect to them; chosen by the
-    /// lab if nothing is said.
+    /// The offset added to the services' standard ports where users can connect to them; absent:
+    /// the lab chooses one.
     pub port_base: Option<u16>,
 }
 
-/// What members set their clocks by.
+/// The source that members synchronize their clocks with.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TimeSource {
     /// The domain controller.
     pub machine: String,
-    /// How often they do.
+    /// The synchronization interval.
     pub every: Duration,
 }
 
-/// A computer object that is there before the cluster, which takes it over.
+/// A computer object that is created in advance, for the cluster to take over.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Prestaged {
     /// The network name that it is for, that of the cluster or of a resource.
@@ -72,14 +70,14 @@ pub struct Prestaged {
 }
 
 impl Directory {
-    /// The domain's NetBIOS name: the first label of the other one, at most 15 characters long.
+    /// Returns the domain's NetBIOS name: its first DNS label in upper case, cut to 15 characters.
     #[must_use]
     pub fn netbios_domain(&self) -> String {
         let label = self.domain.split('.').next().unwrap_or_default();
         label.to_uppercase().chars().take(15).collect()
     }
 
-    /// A domain of which nothing more is said.
+    /// Creates a directory for this domain with default settings.
     #[must_use]
     pub fn of_domain(domain: &str) -> Self {
         Self {
@@ -100,8 +98,7 @@ impl Directory {
         }
     }
 
-    /// What is before the domain in a name, in any case of its letters; a name that ends otherwise
-    /// is left as it is.
+    /// Strips the domain suffix from a name, ignoring case. Other names are returned unchanged.
     #[must_use]
     pub fn label<'a>(&self, name: &'a str) -> &'a str {
         let bare = name.strip_suffix('.').unwrap_or(name);
@@ -114,7 +111,7 @@ impl Directory {
     }
 }
 
-/// How NetBIOS names are made known.
+/// The way NetBIOS names are registered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum NetbiosMode {
     /// Not at all.
@@ -124,24 +121,24 @@ pub enum NetbiosMode {
     /// At a name server on the domain controller.
     #[default]
     PointToPoint,
-    /// At the name server; by broadcast while it is silent.
+    /// At the name server, or by broadcast if that does not answer.
     Hybrid,
 }
 
-/// What goes wrong with the directory.
+/// A fault of the directory services.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DirectoryFault {
-    /// With the name server.
+    /// A fault of the DNS server.
     Dns(DnsFault),
-    /// The name server answers so much later.
+    /// The DNS server's answers are delayed by this time.
     DnsSlow(Duration),
     /// No domain controller answers.
     ControllerDown,
     /// The domain's clock is ahead by this.
     Skew(Duration),
-    /// Who has no right to create computer objects may have so many.
+    /// Limits the computer objects that an account without the create permission may own.
     Quota(u32),
-    /// With the computer object of a network name.
+    /// A fault of a network name's computer object.
     Account {
         /// The network name.
         name: String,
@@ -150,26 +147,25 @@ pub enum DirectoryFault {
     },
     /// The NetBIOS name server answers nothing.
     NetbiosDown,
-    /// A stranger takes the NetBIOS names of a network name.
+    /// Another host registers the NetBIOS names of a network name.
     NetbiosTaken {
         /// The network name.
         name: String,
     },
 }
 
-/// What goes wrong with a computer object.
+/// A fault of a computer object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AccountFault {
     /// It is disabled.
     Disabled,
     /// It is deleted.
     Deleted,
-    /// Nobody but administrators has rights on it any more.
+    /// Only administrators have permissions on it.
     WithoutRights,
     /// It gets a password that the cluster does not know.
     PasswordOutOfStep,
-    /// An object of the name is there that the cluster has no rights on, before the cluster makes
-    /// one.
+    /// An object with this name already exists, and the cluster has no permissions on it.
     Taken,
 }
 

@@ -32,7 +32,7 @@ pub enum Round {
     KillProgram,
 }
 
-/// A step of a drill that is no ordinary fault, action or expectation.
+/// A drill step that is not an ordinary fault, action or expectation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DrillStep {
     /// The `command` workloads read, and then write as fast as the server answers.
@@ -68,7 +68,7 @@ pub enum DrillStep {
 /// The crash states that a step tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CrashStates {
-    /// At most so many, chosen from the disks' writes since their last mount.
+    /// At most this many, chosen from the disks' writes since their last mount.
     Drawn(u32),
     /// The one that an earlier run has saved in this folder.
     Saved(PathBuf),

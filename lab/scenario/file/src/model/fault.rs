@@ -6,23 +6,23 @@ use std::time::Duration;
 use super::{DirectoryFault, LunRef, NicSelector, Selector};
 use crate::position::Position;
 
-/// Something that goes wrong.
+/// A fault that a step injects.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Fault {
-    /// Where the file has it.
+    /// Its position in the lab file.
     pub position: Position,
     /// The target and what happens to it.
     pub kind: FaultKind,
-    /// Heals by itself after so long; absent: stays until `do: heal` or the end.
+    /// The time after which it heals; absent: it lasts until `do: heal` or the end of the run.
     pub heal_after: Option<Duration>,
     /// Whether the step passes also if the fault hits nothing (`try: true`).
     pub may_miss: bool,
 }
 
-/// What goes wrong.
+/// The target and effect of a fault.
 #[derive(Debug, Clone, PartialEq)]
 pub enum FaultKind {
-    /// SQL Server or Hyper-V behind a resource.
+    /// A fault of the SQL Server or Hyper-V model behind a resource.
     Product {
         /// Its group.
         group: String,
@@ -37,7 +37,7 @@ pub enum FaultKind {
         array: String,
         /// Their nodes.
         nodes: Selector,
-        /// How many in each of them.
+        /// The number of drives that fail in each node.
         count: u32,
     },
     /// Nodes.
@@ -75,14 +75,14 @@ pub enum FaultKind {
         /// The delay, loss and other damage.
         impairment: Impairment,
     },
-    /// The ways between two sets of nodes go down or come up.
+    /// The links between two sets of nodes go down or come up.
     Link {
         /// The links that are hit.
         ways: Ways,
         /// Down or up.
         to: UpDown,
     },
-    /// The ways between two sets of nodes are impaired.
+    /// The links between two sets of nodes are impaired.
     ImpairLink {
         /// The links that are hit.
         ways: Ways,
@@ -105,7 +105,7 @@ pub enum FaultKind {
         /// What happens to the array.
         fault: ArrayFault,
     },
-    /// Nodes lose their way to an array.
+    /// Nodes lose their path to an array.
     PathDrop(PathEnds),
     /// A resource.
     Resource {
@@ -116,7 +116,7 @@ pub enum FaultKind {
         /// What happens to the resource.
         fault: ResourceFault,
     },
-    /// Calls of a resource, until the fault is healed.
+    /// A fault of a resource's entry point calls, which lasts until it is healed.
     Calls {
         /// Its group.
         group: String,
@@ -131,13 +131,14 @@ pub enum FaultKind {
     WitnessUnreachable {
         /// The nodes.
         from: Selector,
-        /// The disk or endpoint that the step names, which has to be the witness still.
+        /// The disk or endpoint that the step names; it must still be the witness when the step
+        /// runs.
         named: Option<String>,
     },
 }
 
 impl FaultKind {
-    /// What happens to packets, if that is the fault.
+    /// Returns the packet impairment, if the fault is one.
     #[must_use]
     pub fn impairment(&self) -> Option<Impairment> {
         match self {
@@ -149,7 +150,7 @@ impl FaultKind {
     }
 }
 
-/// What goes wrong with a node.
+/// A fault of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NodeFault {
     /// The power goes; `for` brings it back and the machine boots.
@@ -158,7 +159,7 @@ pub enum NodeFault {
     PowerOn,
     /// The machine stops at once and boots again.
     Crash,
-    /// Nothing runs on the machine; it goes on later where it was.
+    /// The machine freezes, and later resumes where it was.
     Pause,
     /// The machine shuts down gracefully and boots again.
     Reboot,
@@ -174,30 +175,30 @@ pub enum NodeFault {
     DiskFails,
     /// The wall clock is set to another time; `for` undoes that.
     ClockJump {
-        /// By so much, in whole seconds.
+        /// The size of the jump, in whole seconds.
         offset: Duration,
         /// Whether it is set back instead of forward.
         is_backward: bool,
     },
     /// The clock runs at another rate; `for` ends that.
     ClockDrift {
-        /// Faster by so many parts in a million; slower, if below zero.
+        /// The rate error in parts per million; negative is slower.
         ppm: i32,
     },
-    /// The process of the cluster service hangs, and everything else on the machine goes on; after
-    /// ClusSvcHangTimeout the machine does what HangRecoveryAction says.
+    /// The cluster service process hangs while the rest of the machine runs. After
+    /// `ClusSvcHangTimeout` the machine performs its `HangRecoveryAction`.
     Hang,
-    /// Its files of the cluster database are damaged, which shows when the cluster service starts
-    /// the next time.
+    /// The node's cluster database files are damaged. This takes effect at the next start of the
+    /// cluster service.
     Database(DatabaseDamage),
 }
 
-/// What happened to the files of a node's cluster database.
+/// A kind of damage to a node's cluster database files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DatabaseDamage {
-    /// The newer half of what the log holds is gone.
+    /// The newer half of the transaction log is lost.
     Truncated,
-    /// They are those of the set-up again, as from an old backup.
+    /// The files are reset to their initial state, as if restored from an old backup.
     Stale,
     /// The checkpoint does not match its checksum.
     Corrupt,
@@ -216,35 +217,35 @@ pub enum UpDown {
     Up,
 }
 
-/// Part of a million.
+/// A probability in parts per million.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Probability {
     /// 0 to 1,000,000; 0.01 % is 100.
     pub per_million: u32,
 }
 
-/// What happens to packets. Zero changes nothing.
+/// Packet delay, loss and other damage. Zero values have no effect.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Impairment {
-    /// Added to the way of every packet, each direction.
+    /// The delay added to every packet, in each direction.
     pub delay: Duration,
-    /// Up to so much more, drawn per packet.
+    /// The maximum random extra delay per packet.
     pub jitter: Duration,
-    /// Lost.
+    /// The probability that a packet is lost.
     pub loss: Probability,
-    /// A burst of losses begins.
+    /// The probability that a burst of losses begins.
     pub bursts: Probability,
-    /// Delivered twice.
+    /// The probability that a packet is delivered twice.
     pub duplicate: Probability,
-    /// Overtaken by later ones.
+    /// The probability that a packet is overtaken by later ones.
     pub reorder: Probability,
-    /// Delivered with one bit turned over.
+    /// The probability that one bit of a packet is flipped.
     pub corrupt: Probability,
-    /// Bits that get through in a second; absent: any number.
+    /// The bandwidth in bits per second; absent: unlimited.
     pub rate: Option<NonZeroU64>,
 }
 
-/// The ways between two sets of nodes.
+/// The network links between two sets of nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ways {
     /// The two ends.
@@ -264,30 +265,30 @@ pub struct Partition {
     pub networks: Option<Selector>,
 }
 
-/// Who cannot reach whom.
+/// The sides of a partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Sides {
     /// These sets, at least two; a node in none of them reaches everyone.
     Between(Vec<Selector>),
-    /// Members as the seed draws them.
+    /// Members are assigned to the sides of this shape at random, from the seed.
     Drawn(PartitionShape),
 }
 
-/// How the members of a cluster are kept apart.
+/// The shape of a random partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PartitionShape {
     /// One member and all others.
     One,
     /// A minority and a majority.
     Minority,
-    /// Each member reaches its neighbours on a ring, with itself a majority.
+    /// Members form a ring, and each reaches just enough neighbours to make a majority.
     MajoritiesRing,
     /// Two halves, and a member that both reach.
     Bridge,
 }
 
 impl PartitionShape {
-    /// Fewest members that can be kept apart so.
+    /// Returns the fewest members that this shape needs.
     #[must_use]
     pub fn members_min(self) -> usize {
         match self {
@@ -298,7 +299,7 @@ impl PartitionShape {
     }
 }
 
-/// What goes wrong with a logical unit.
+/// A fault of a logical unit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LunFault {
     /// Answers nothing.
@@ -321,7 +322,7 @@ pub enum LunFault {
     TornWrites,
     /// Answers late.
     Slow {
-        /// By so much.
+        /// The added latency.
         latency: Duration,
     },
     /// A node takes the reservation away from its holder.
@@ -339,21 +340,21 @@ pub enum LunFault {
     CorruptTable,
 }
 
-/// What goes wrong with a whole array.
+/// A fault of a whole array.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ArrayFault {
-    /// The power goes: what was not saved is lost, and nobody reaches it until `for` has passed.
+    /// The array loses power and its unsaved data, and is unreachable until `for` has passed.
     PowerOff,
     /// The power goes and comes back at once.
     Restart,
     /// All its units answer late.
     Slow {
-        /// By so much.
+        /// The added latency.
         latency: Duration,
     },
 }
 
-/// The way from nodes to an array.
+/// The paths from nodes to an array.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PathEnds {
     /// The array.
@@ -364,11 +365,11 @@ pub struct PathEnds {
     pub from: Option<Selector>,
 }
 
-/// What goes wrong with a resource.
+/// A fault of a resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ResourceFault {
-    /// What it stands for stops working: LooksAlive and IsAlive answer false. A restart repairs it
-    /// unless `for` keeps it broken.
+    /// The underlying service stops working: LooksAlive and IsAlive return false. A restart repairs
+    /// it unless `for` keeps it broken.
     Fail,
     /// Its entry points do not return.
     Hang,
@@ -382,10 +383,10 @@ pub enum ResourceFault {
     CorruptFirstFile,
 }
 
-/// What goes wrong with some calls of a resource. A restart of the resource does not repair it.
+/// A fault of a resource's entry point calls. A restart of the resource does not repair it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CallFault {
-    /// What happens to them.
+    /// The effect on the calls.
     pub effect: CallEffect,
     /// The entry point; absent: all.
     pub entry: Option<base::EntryName>,
@@ -393,7 +394,7 @@ pub struct CallFault {
     pub on: Option<Selector>,
 }
 
-/// What happens to a call of an entry point.
+/// The effect of a fault on a call of an entry point.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CallEffect {
     /// It fails. Without an entry point, both health checks do.
@@ -402,8 +403,8 @@ pub enum CallEffect {
     Hang,
     /// It waits for I/O that is stuck in a driver, so its host cannot be ended either.
     StuckIo,
-    /// The checkpoints of the resource cannot be restored before it.
+    /// Restoring the resource's checkpoints before the call fails.
     FailRestore,
-    /// It takes so much longer.
+    /// It is delayed by this time.
     Slow(Duration),
 }

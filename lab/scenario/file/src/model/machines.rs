@@ -37,7 +37,7 @@ pub struct Network {
     pub mtu: Option<u32>,
     /// The site that it belongs to.
     pub site: Option<String>,
-    /// What always happens to packets on it.
+    /// The permanent impairment of its packets.
     pub impairment: Option<super::Impairment>,
 }
 
@@ -97,11 +97,11 @@ pub struct Router {
     pub position: Position,
     /// The networks that it joins, at least two.
     pub joins: Vec<String>,
-    /// What happens to packets that cross it.
+    /// The impairment of packets that cross it.
     pub link: super::Impairment,
 }
 
-/// What a machine is.
+/// The kind of a machine.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum NodeKind {
     /// Runs the cluster service, or could.
@@ -109,12 +109,12 @@ pub enum NodeKind {
     Member,
     /// The domain controller.
     Controller,
-    /// A machine of people who use the cluster.
+    /// A client of the cluster.
     Client,
 }
 
 impl NodeKind {
-    /// The keyword of lab files.
+    /// Returns its keyword in lab files.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -125,16 +125,16 @@ impl NodeKind {
     }
 }
 
-/// When a member counts as healthy for those that need it.
+/// The health check that machines which `need` this member wait for before they start.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Health {
-    /// What has to be so.
+    /// The condition to wait for.
     pub probe: HealthProbe,
-    /// So long after the start of the lab the others start without it; absent: never.
+    /// The time from the lab's start after which they start anyway; absent: never.
     pub timeout: Option<Duration>,
 }
 
-/// What makes a member healthy.
+/// The condition under which a member counts as healthy.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum HealthProbe {
     /// Its cluster service runs.
@@ -144,16 +144,16 @@ pub enum HealthProbe {
     Power,
 }
 
-/// A way between machines that is never a good one.
+/// A permanently impaired link between machines.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Link {
     /// Its name.
     pub name: String,
     /// Where the file declares it.
     pub position: Position,
-    /// Its ends, which the file alone decides.
+    /// Its ends; their selectors can be resolved without running the lab.
     pub ways: super::Ways,
-    /// What always happens to packets on it.
+    /// The permanent impairment of its packets.
     pub impairment: super::Impairment,
 }
 
@@ -164,7 +164,7 @@ pub struct Node {
     pub name: String,
     /// Where the file declares it (the range that it was expanded from).
     pub position: Position,
-    /// Where it stands.
+    /// Its site.
     pub site: Option<String>,
     /// Its role in the lab.
     pub kind: NodeKind,
@@ -172,11 +172,11 @@ pub struct Node {
     pub version: Generation,
     /// Machines that have to run before it starts with the lab.
     pub needs: Vec<String>,
-    /// When others that need it may start.
+    /// The health check that machines which need it wait for.
     pub health: Health,
-    /// The domain controllers that it asks; empty: all of them.
+    /// The domain controllers that it uses as DNS servers; empty: all of them.
     pub name_servers: Vec<String>,
-    /// Its clock runs faster by so many parts in a million; slower, if below zero.
+    /// Its clock's rate error in parts per million; negative is slower.
     pub clock_ppm: i32,
     /// Its rack inside the site.
     pub rack: Option<String>,
@@ -186,20 +186,20 @@ pub struct Node {
     pub memory_bytes: Option<u64>,
     /// Processors that its container may use; absent: all.
     pub processors: Option<u32>,
-    /// Services that it knows: command lines by name.
+    /// Its installed services, as name and command line.
     pub services: Vec<(String, String)>,
-    /// What its programs run in.
+    /// The environment that its programs run in.
     pub software: super::Software,
     /// Configured vote, 0 or 1 (`NodeWeight`).
     pub votes: u8,
-    /// Free words for the reader.
+    /// Free-form labels, as key and value.
     pub labels: Vec<(String, String)>,
     /// The updates that Windows Update offers it.
     pub updates: Vec<admin::PendingUpdate>,
 }
 
 impl Node {
-    /// The adapter on this network.
+    /// Returns the adapter on this network.
     #[must_use]
     pub fn adapter(&self, network: &str) -> Option<&Adapter> {
         self.adapters

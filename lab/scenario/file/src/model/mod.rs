@@ -1,8 +1,8 @@
 //! The resolved lab: ranges expanded, variables filled in, inheritance merged, addresses assigned.
 //!
-//! Everything here has passed the static rules, so a reader may rely on it: every name refers to
-//! something that exists, every address lies in its subnet, dependencies have no cycle.
-//! What the file leaves out and the generation's table of defaults answers stays an `Option`.
+//! Everything here has passed the static rules, so callers may rely on them: every name refers to
+//! something that exists, every address lies in its subnet, dependencies have no cycle. A setting
+//! that the file omits and that has a per-generation default stays an `Option`.
 
 mod action;
 mod claim;
@@ -81,25 +81,25 @@ use crate::position::Position;
 /// One lab: what exists, what goes wrong in it, what must then be true.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Lab {
-    /// All that the lab was read from in one text, which can be read again anywhere.
+    /// The lab's source with all includes merged, so that it can be parsed again anywhere.
     pub text: String,
-    /// Names of the files that the lab file includes, as [`Position::file`] counts them from one.
+    /// The names of the included files. [`Position::file`] is an index into them, counted from one.
     pub included: Vec<String>,
     /// The directory of the lab file, as an absolute path; absent for text that is in no file.
     pub file_directory: Option<PathBuf>,
     /// Name of the lab.
     pub name: String,
-    /// What the lab is for, in one line.
+    /// The lab's title, level and objectives.
     pub about: About,
-    /// Where and how the lab wants to run.
+    /// The backend, clock and seed that the lab requests.
     pub backend: Backend,
     /// Fault domains, in file order.
     pub sites: Vec<Site>,
     /// Network segments, in file order.
     pub networks: Vec<Network>,
-    /// What joins network segments, in file order.
+    /// Routers, in file order.
     pub routers: Vec<Router>,
-    /// Ways that are never good ones, in file order.
+    /// Permanently impaired links, in file order.
     pub links: Vec<Link>,
     /// Machines, ranges expanded, in file order.
     pub nodes: Vec<Node>,
@@ -107,7 +107,7 @@ pub struct Lab {
     pub storage: Vec<Array>,
     /// Shares and other services outside the cluster, in file order.
     pub endpoints: Vec<Endpoint>,
-    /// What network names register with, if the file says so.
+    /// The directory services, if the file configures them.
     pub directory: Option<Directory>,
     /// The cluster.
     pub cluster: Cluster,
@@ -115,14 +115,14 @@ pub struct Lab {
     pub setting_notes: SettingNotes,
     /// Rules that must hold all the time.
     pub invariants: Invariants,
-    /// Clients that look at something all the time, in file order.
+    /// Background clients, in file order.
     pub workloads: Vec<Workload>,
     /// From `lab: 3`: limits and `verify` rules pass only on a complete measurement. An outage that
-    /// is open when its limit is checked counts to its end.
+    /// is still in progress when its limit is checked is measured until it ends.
     pub needs_measurements: bool,
-    /// What happens, in order; empty when the file has no scenario.
+    /// The steps, in order; empty when the file has no scenario.
     pub scenario: Vec<Step>,
-    /// What a skipped expectation does to the verdict.
+    /// The effect of a skipped expectation on the verdict.
     pub skipped: Skipped,
     /// From `lab: 3`: steps wait for the end of actions and for graceful faults to take effect.
     pub waits_for_steps: bool,
@@ -132,10 +132,10 @@ pub struct Lab {
     pub within_includes_action: bool,
     /// From `lab: 4`: a step waits until the cluster has settled, if its `within` depends on that.
     pub waits_to_settle: bool,
-    /// From `lab: 4`: the file system hides no missing sync, and a workload without a mounted disk
-    /// needs a failure too.
+    /// From `lab: 4`: the file system does not mask missing syncs, and a verified workload must see
+    /// a failure even if it uses no mounted disk.
     pub checks_durability: bool,
-    /// What to write at the end.
+    /// The reports and artifacts to write after the run.
     pub report: Report,
 }
 
@@ -162,7 +162,7 @@ pub enum Level {
 }
 
 impl Level {
-    /// The keyword of lab files.
+    /// Returns its keyword in lab files.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -174,15 +174,16 @@ impl Level {
 }
 
 impl Lab {
-    /// What a machine is to the cluster: one that could be a member and is none is nothing.
+    /// Returns a machine's kind, or `None` for a server of kind `member` that is not in the
+    /// cluster.
     #[must_use]
     pub fn kind_of(&self, node: &Node) -> Option<NodeKind> {
         let is_member = self.cluster.members.contains(&node.name);
         (is_member || node.kind != NodeKind::Member).then_some(node.kind)
     }
 
-    /// Spare servers, in file order: machines that could be members, are none at first, and serve
-    /// the lab in no other way. An administrator can add them to the cluster.
+    /// Returns the spare servers in file order: machines of kind `member` that are not in the
+    /// cluster and have no other use in the lab. An administrator can add them to the cluster.
     pub fn spares(&self) -> impl Iterator<Item = &Node> {
         let room = base::limits::NODES_MAX.saturating_sub(self.cluster.members.len());
         let outside = self.nodes.iter().filter(|it| self.kind_of(it).is_none());
@@ -205,14 +206,14 @@ impl Lab {
             || self.directory.as_ref().is_some_and(serves_directory)
     }
 
-    /// The included file that a place lies in; nothing for the lab file itself.
+    /// Returns the name of the included file that a position is in; `None` for the lab file itself.
     #[must_use]
     pub fn included_at(&self, position: Position) -> Option<&str> {
         let place = usize::from(position.file).checked_sub(1)?;
         self.included.get(place).map(String::as_str)
     }
 
-    /// Whether something in the lab lets only so much through in a second.
+    /// Returns whether any network, router, link or fault has a bandwidth limit.
     #[must_use]
     pub fn has_narrow_lines(&self) -> bool {
         let networks = self.networks.iter().filter_map(|it| it.impairment);
@@ -227,32 +228,32 @@ impl Lab {
         all.any(|it| it.rate.is_some())
     }
 
-    /// A name as the resources of the cluster say it: without the domain of the lab.
+    /// Strips the lab's domain from a name, which gives the form that cluster resources use.
     #[must_use]
     pub fn dns_label<'a>(&self, name: &'a str) -> &'a str {
         let directory = self.directory.as_ref();
         directory.map_or(name, |directory| directory.label(name))
     }
 
-    /// The node of this name.
+    /// Returns the node with this name.
     #[must_use]
     pub fn node(&self, name: &str) -> Option<&Node> {
         self.nodes.iter().find(|node| node.name == name)
     }
 
-    /// The network of this name.
+    /// Returns the network with this name.
     #[must_use]
     pub fn network(&self, name: &str) -> Option<&Network> {
         self.networks.iter().find(|network| network.name == name)
     }
 
-    /// The array of this name.
+    /// Returns the array with this name.
     #[must_use]
     pub fn array(&self, name: &str) -> Option<&Array> {
         self.storage.iter().find(|array| array.name == name)
     }
 
-    /// All logical units, array by array.
+    /// Returns all logical units, array by array.
     pub fn disks(&self) -> impl Iterator<Item = LunRef> {
         self.storage.iter().flat_map(|array| {
             array.luns.iter().map(|lun| LunRef {
@@ -262,20 +263,20 @@ impl Lab {
         })
     }
 
-    /// The logical unit that a reference names.
+    /// Returns the logical unit that a reference names.
     #[must_use]
     pub fn lun(&self, reference: &LunRef) -> Option<&Lun> {
         let array = self.array(&reference.array)?;
         array.luns.iter().find(|lun| lun.name == reference.lun)
     }
 
-    /// The group of this name.
+    /// Returns the group with this name.
     #[must_use]
     pub fn group(&self, name: &str) -> Option<&Group> {
         self.cluster.groups.iter().find(|group| group.name == name)
     }
 
-    /// The endpoint of this name.
+    /// Returns the endpoint with this name.
     #[must_use]
     pub fn endpoint(&self, name: &str) -> Option<&Endpoint> {
         self.endpoints.iter().find(|endpoint| endpoint.name == name)

@@ -3,7 +3,7 @@
 use super::Lab;
 
 impl Lab {
-    /// What in the file needs virtual NICs, as the subject of a sentence; nothing if nothing does.
+    /// Returns the first feature of the lab that needs virtual NICs, worded for use in a message.
     #[must_use]
     pub fn needs_nics(&self) -> Option<&'static str> {
         let reasons = [

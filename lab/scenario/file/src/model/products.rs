@@ -1,4 +1,4 @@
-//! Availability groups, SQL Server's troubles and pools of Storage Spaces Direct.
+//! Availability groups, SQL Server faults and pools of Storage Spaces Direct.
 
 use std::fmt;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use super::Selector;
 /// A replica of an availability group, on a node of type `N`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Replica<N = String> {
-    /// Its node; in a lab file also the role of its failover cluster instance.
+    /// Its node. In a lab file this may instead name the role of a failover cluster instance.
     pub node: N,
     /// Synchronous commit, as opposed to asynchronous.
     pub is_synchronous: bool,
@@ -49,14 +49,15 @@ impl fmt::Display for Replica {
     }
 }
 
-/// What goes wrong with SQL Server on one node.
+/// A fault of SQL Server on one node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SqlFault {
     /// Its service is down.
     ServiceDown,
     /// It sends no health reports, and works otherwise.
     Unresponsive,
-    /// Nothing of it runs, as during a dump: no reports, no commits, no renewal of the lease.
+    /// The whole process is stalled, as during a dump: no health reports, commits or lease
+    /// renewals.
     Stalled,
     /// Its health reports have an error in this component.
     Error(SqlComponent),
@@ -78,8 +79,8 @@ pub enum SqlComponent {
 }
 
 impl SqlComponent {
-    /// The lowest FailureConditionLevel at which its error fails the resource, if any does
-    /// (reference section 16).
+    /// Returns the lowest FailureConditionLevel at which an error in this component fails the
+    /// resource, if there is one (reference section 16).
     #[must_use]
     pub fn level(self) -> Option<u32> {
         match self {
@@ -90,7 +91,7 @@ impl SqlComponent {
         }
     }
 
-    /// The keyword of the lab file.
+    /// Returns its keyword in lab files.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -103,29 +104,30 @@ impl SqlComponent {
     }
 }
 
-/// What goes wrong with the product behind a resource.
+/// A fault of the SQL Server or Hyper-V model behind a resource.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ProductFault {
-    /// With SQL Server on these nodes; absent: where the resource runs.
+    /// A fault of SQL Server on these nodes; absent: on the resource's owner.
     Sql(SqlFault, Option<Selector>),
     /// Live migrations of a virtual machine fail.
     MigrationFails,
 }
 
-/// What makes an array a pool of Storage Spaces Direct, on the drives of the cluster's members.
+/// The settings of an array that is a Storage Spaces Direct pool on the members' local drives.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pool {
     /// Drives in each node.
     pub drives: u32,
     /// How long the repair of a virtual disk takes.
     pub repair_time: Duration,
-    /// What its copies are spread over; absent: racks in a campus cluster, else nodes.
+    /// The fault domains that its copies are spread over; absent: racks in a campus cluster, else
+    /// nodes.
     pub fault_domain: Option<PoolFaultDomain>,
     /// The copies of each logical unit, in file order, where the file gives them.
     pub copies: Vec<Option<u32>>,
 }
 
-/// What the copies of a pool are spread over (FaultDomainAwarenessDefault).
+/// The fault domains that a pool's copies are spread over (FaultDomainAwarenessDefault).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PoolFaultDomain {
     /// Nodes.

@@ -15,7 +15,8 @@ pub enum WorkingDirectory {
 }
 
 impl Lab {
-    /// The command lines of all services, types and resources, those that steps create included.
+    /// Returns the command lines of all services, types and resources, including resources that
+    /// steps create.
     #[must_use]
     pub fn command_lines(&self) -> Vec<&str> {
         let services = self.nodes.iter().flat_map(|node| &node.services);
@@ -41,19 +42,19 @@ impl Lab {
             || services.any(|(name, _)| hosted.service() == Some(name.as_str()))
     }
 
-    /// The values that resources have for a private property of [`Hosted`], where it is set.
+    /// Returns the non-empty values that resources have for a private property of [`Hosted`].
     pub fn values_of<'a>(&'a self, property: &'a str) -> impl Iterator<Item = &'a str> {
         let values = self.hosted().map(|it| it.value(property));
         values.filter(|it| !it.is_empty())
     }
 
-    /// The types whose DLL is loaded.
+    /// Returns the registered types that are implemented by a resource DLL.
     pub fn dlls(&self) -> impl Iterator<Item = (&RegisteredType, Dll<'_>)> {
         let types = self.cluster.resource_types.iter();
         types.filter_map(|it| Some((it, Dll::of_program(it.program.as_ref()?)?)))
     }
 
-    /// The first Generic Script whose program is a VBScript file.
+    /// Returns the first Generic Script whose program is a VBScript file.
     #[must_use]
     pub fn vbscript(&self) -> Option<&Resource> {
         let mut resources = self.resources_with(&self.scenario).into_iter();
@@ -73,7 +74,7 @@ impl Lab {
         })
     }
 
-    /// The resources of the cluster, and those that these steps create.
+    /// Returns the resources of the cluster, and those that these steps create.
     pub(crate) fn resources_with<'a>(&'a self, steps: &'a [Step]) -> Vec<&'a Resource> {
         let groups = self.cluster.groups.iter();
         let mut resources: Vec<&Resource> = groups.flat_map(|it| &it.resources).collect();
@@ -90,8 +91,8 @@ impl Lab {
     }
 }
 
-/// Whether the program itself is one, and not only an argument. A path of Windows may have spaces
-/// without quotes.
+/// Returns whether a command line's program, not merely an argument, is a VBScript file. A Windows
+/// path may contain spaces without quotes.
 fn is_vbscript(command_line: &str) -> bool {
     let line = command_line.trim().to_ascii_lowercase();
     let first = line.split(' ').next().unwrap_or_default();

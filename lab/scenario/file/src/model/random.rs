@@ -1,32 +1,32 @@
-//! Faults that are drawn while a scenario plays.
+//! Faults that are chosen at random while a scenario runs.
 
 use std::time::Duration;
 
-/// Faults that are drawn, one after the other.
+/// The settings of a step that injects a sequence of random faults.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RandomFaults {
-    /// For so long.
+    /// How long faults are injected.
     pub lasts: Duration,
     /// The shortest and the longest time until the next fault begins.
     pub every: (Duration, Duration),
     /// The shortest and the longest time until a fault ends.
     pub heals_after: (Duration, Duration),
-    /// What may happen, and how often in comparison: never zero.
+    /// The candidate faults, each with a relative weight above zero.
     pub picks: Vec<(RandomFault, u32)>,
-    /// So many members are always left alone.
+    /// The number of members that are always free of faults.
     pub keep_members: usize,
-    /// In so many sites every member is always left alone.
+    /// The number of sites whose members are always all free of faults.
     pub keep_sites: usize,
-    /// What decides the draws; absent: the seed of the run.
+    /// The seed for choosing faults; absent: the seed of the run.
     pub seed: Option<u64>,
 }
 
-/// What may be drawn.
+/// A kind of fault that can be chosen at random.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RandomFault {
     /// A node stops at once, and boots when the fault ends.
     Crash,
-    /// Nothing runs on a node.
+    /// A node freezes.
     Pause,
     /// The process of a node's cluster service dies.
     KillService,
@@ -36,11 +36,11 @@ pub enum RandomFault {
     ClockJump,
     /// A node reaches nobody.
     Partition,
-    /// A node is heard by nobody, and hears everybody.
+    /// A node's outgoing packets are dropped, while it still receives.
     OneWayPartition,
     /// Nothing that a node sends is lost, and all of it comes much later.
     Clog,
-    /// Several nodes clog one after the other, and are well again in another order.
+    /// Several nodes are clogged one after the other, and recover in a different order.
     SwizzleClog,
     /// A network carries nothing.
     NetworkDown,
@@ -55,7 +55,7 @@ pub enum RandomFault {
 }
 
 impl RandomFault {
-    /// The keyword of lab files.
+    /// Returns its keyword in lab files.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -76,7 +76,7 @@ impl RandomFault {
         }
     }
 
-    /// Whether it takes a member away from the others.
+    /// Returns whether the fault targets a member, not a network, disk, witness or resource.
     #[must_use]
     pub fn is_of_member(self) -> bool {
         matches!(

@@ -1,10 +1,10 @@
-//! How the lab wants to run, what must always hold, and what to write at the end.
+//! A lab's backend settings, invariants and report settings.
 
 use std::time::Duration;
 
 use super::WorkingDirectory;
 
-/// Where and how the lab wants to run; a flag beats the file.
+/// The backend, clock and seed that the lab requests. Command-line flags override them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Backend {
     /// The backend that the file asks for; absent: the command's default.
@@ -15,15 +15,15 @@ pub struct Backend {
     pub seed: Option<Seed>,
     /// Whether the simulator orders events of the same instant at random.
     pub shuffles_ties: bool,
-    /// How far simulated clocks may be off their rate, in parts per million.
+    /// The largest drift of simulated clocks, in parts per million.
     pub drift_ppm_max: u32,
-    /// How backend `local` gives machines their adapters; absent: it gives them none.
+    /// The kind of virtual NICs on backend `local`; absent: none.
     pub expose: Option<Expose>,
     /// Where programs start on the backends that run them.
     pub working_directory: WorkingDirectory,
 }
 
-/// How machines of backend `local` get adapters of their own.
+/// The kind of virtual NICs that backend `local` gives to machines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Expose {
     /// A network namespace for each machine, with TAP and TUN devices.
@@ -54,7 +54,7 @@ impl BackendKind {
     /// Every backend.
     pub const ALL: [Self; 3] = [Self::Sim, Self::Local, Self::Docker];
 
-    /// Its name in lab files, flags and reports.
+    /// Returns its name in lab files, flags and reports.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -65,7 +65,7 @@ impl BackendKind {
     }
 }
 
-/// The backends that a step is for. The others leave it out, with the steps inside it.
+/// The backends that run a step. Other backends skip it, along with its nested steps.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum Backends {
     /// The step names none.
@@ -76,7 +76,7 @@ pub enum Backends {
 }
 
 impl Backends {
-    /// Whether the backend with this [label](BackendKind::label) plays the step.
+    /// Returns whether the backend with this [label](BackendKind::label) runs the step.
     #[must_use]
     pub fn includes(&self, backend: &str) -> bool {
         match self {
@@ -86,7 +86,7 @@ impl Backends {
     }
 }
 
-/// What it does to the verdict when the backend cannot check an expectation.
+/// The effect on the verdict of an expectation that the backend cannot check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Skipped {
     /// The run can still pass.
@@ -100,7 +100,7 @@ pub enum Skipped {
 pub enum Clock {
     /// Jumps from event to event; `sim` only.
     Virtual,
-    /// The machine's own.
+    /// Real time.
     Wall,
 }
 
@@ -109,9 +109,9 @@ pub enum Clock {
 pub struct Invariants {
     /// The rules in force, exceptions taken out.
     pub rules: Vec<Invariant>,
-    /// 99 of 100 failovers take no longer than this.
+    /// The limit for the 99th percentile of failover time.
     pub failover_max: Option<Duration>,
-    /// The process of a node never holds more bytes than this.
+    /// The memory limit of a node's process, in bytes.
     pub node_memory_max: Option<u64>,
 }
 
@@ -156,24 +156,24 @@ impl Invariant {
     ];
 }
 
-/// What to write at the end.
+/// The reports and artifacts to write after the run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Report {
     /// Formats that the file asks for, besides what `--report` always writes.
     pub formats: Vec<ReportFormat>,
-    /// The cluster log of each node.
+    /// When to save the cluster log of each node.
     pub keep_logs: Keep,
-    /// Everything that happened, event by event.
+    /// When to save the trace of all events.
     pub keep_trace: Keep,
-    /// The cluster database of each node; absent: never.
+    /// When to save the cluster database of each node; absent: never.
     pub keep_database: Option<Keep>,
-    /// The frames of the virtual NICs, where the lab has them.
+    /// When to save the packet capture, if the lab has virtual NICs.
     pub keep_capture: Keep,
-    /// The file itself asks for them, so the lab needs virtual NICs.
+    /// Whether the file explicitly requests a capture, which requires virtual NICs.
     pub asks_for_capture: bool,
 }
 
-/// When something is written.
+/// When an artifact is saved.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Keep {
     /// After every run.
@@ -194,7 +194,7 @@ pub enum ReportFormat {
     Tap,
     /// The JSON lines of Rust's test programs.
     LibtestJson,
-    /// A page for people.
+    /// An HTML page.
     Html,
     /// All files of the report and the lab in one archive.
     Bundle,

@@ -15,7 +15,7 @@ pub struct Resource {
     pub name: String,
     /// Where the file declares it.
     pub position: Position,
-    /// What it is, with the settings that its type needs.
+    /// Its type, with the settings that the type needs.
     pub kind: ResourceKind,
     /// All items must be online before this resource may come online.
     pub depends: Vec<DependencyItem>,
@@ -25,14 +25,14 @@ pub struct Resource {
     pub mount: Option<String>,
     /// Bytes of memory that it needs on its node.
     pub memory_bytes: Option<u64>,
-    /// What happens when it fails, and how it is watched.
+    /// Its restart policy, health check intervals and timeouts.
     pub policy: ResourcePolicy,
-    /// What the cluster copies to the node that it comes online on.
+    /// The data that the cluster restores on the node where it comes online.
     pub checkpoints: Checkpoints,
 }
 
 impl Resource {
-    /// A private property that the file gives; case does not count.
+    /// Returns a private property that the file sets. The name is case-insensitive.
     #[must_use]
     pub fn property(&self, name: &str) -> Option<&str> {
         let mut given = self.properties.iter();
@@ -41,7 +41,7 @@ impl Resource {
     }
 }
 
-/// What a resource keeps outside its disks and takes along.
+/// The node-local data of a resource that the cluster replicates to its next owner.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Checkpoints {
     /// Registry keys.
@@ -50,7 +50,7 @@ pub struct Checkpoints {
     pub crypto: Vec<String>,
 }
 
-/// One name, or several of which one suffices (2008 and later).
+/// One provider, or several of which one must be online (2008 and later).
 pub type DependencyItem = Vec<String>;
 
 /// A resource type that the lab registers.
@@ -58,12 +58,12 @@ pub type DependencyItem = Vec<String>;
 pub struct RegisteredType {
     /// Its name.
     pub name: String,
-    /// Its name for people.
+    /// Its display name.
     pub display_name: String,
     /// `DllName`
     pub dll: String,
-    /// The command line of the plug-in that runs its resources; without one they are models.
-    /// It may stand for a [`base::restype::Dll`].
+    /// The command line of the plug-in that runs its resources, which may encode a
+    /// [`base::restype::Dll`]. If absent, the resources are only simulated.
     pub program: Option<String>,
     /// Where the file names its DLL, or else the type.
     pub position: Position,
@@ -71,7 +71,7 @@ pub struct RegisteredType {
     pub poll: PollPolicy,
 }
 
-/// What a resource is, with the settings that its type needs.
+/// A resource's type, with the settings that the type needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ResourceKind {
     /// A disk on a logical unit.
@@ -103,7 +103,7 @@ pub enum ResourceKind {
         /// The name (`Name`), at most 15 characters.
         name: String,
     },
-    /// The server that shares hang under.
+    /// A file server, which hosts shares.
     FileServer,
     /// A share.
     FileShare {
@@ -123,14 +123,15 @@ pub enum ResourceKind {
     Hosted(Hosted),
 }
 
-/// Everything that the file may say about failures and watching; absent: the generation's default.
+/// A resource's restart policy, health check intervals and timeouts; absent: the generation's
+/// default.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ResourcePolicy {
-    /// What happens on failure.
+    /// The restart policy.
     pub restart: RestartPolicy,
-    /// How often it is looked at.
+    /// The health check intervals.
     pub poll: PollPolicy,
-    /// Longest silence while pending (`PendingTimeout`).
+    /// The longest time in a pending state without a progress report (`PendingTimeout`).
     pub pending: Option<Duration>,
     /// Longest call of an entry point (`DeadlockTimeout`).
     pub deadlock: Option<Duration>,
@@ -138,7 +139,7 @@ pub struct ResourcePolicy {
     pub separate_monitor: Option<bool>,
 }
 
-/// What happens when a resource fails.
+/// The policy for restarting a failed resource.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RestartPolicy {
     /// `RestartAction`
@@ -164,7 +165,7 @@ pub enum OnFailure {
     RestartThenFailover,
 }
 
-/// How often a resource is looked at.
+/// The health check intervals of a resource.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PollPolicy {
     /// `LooksAlivePollInterval`

@@ -10,11 +10,11 @@ use crate::position::Position;
 pub struct Step {
     /// The name that the file gives it.
     pub name: Option<String>,
-    /// Where the file has it.
+    /// Its position in the lab file.
     pub position: Position,
-    /// The step in one line, as the file words it; for reports.
+    /// The step's source text on one line, for reports.
     pub text: String,
-    /// Why it is there, for people who learn from the lab.
+    /// An explanation of the step for learners.
     pub explain: Option<String>,
     /// The backends that play it and the steps inside it.
     pub backends: Backends,
@@ -25,25 +25,25 @@ pub struct Step {
 /// What a step does.
 #[derive(Debug, Clone, PartialEq)]
 pub enum StepKind {
-    /// Steps that run only once a condition holds; if it does not in its time, they are left out.
+    /// Steps that run once a condition holds. They are skipped if the condition times out.
     When {
-        /// What has to be true, and until when.
+        /// The condition, with its timeout.
         condition: Box<Expectation>,
         /// The steps, one after the other.
         steps: Vec<Step>,
     },
-    /// A question to who learns from the lab, put before the steps and answered by their outcome.
+    /// A question for the learner. It is asked before the steps, and their outcome is the answer.
     Ask {
         /// The question.
         question: Question,
         /// The steps, one after the other.
         steps: Vec<Step>,
     },
-    /// Check; the expectations of one step are checked side by side.
+    /// Checks expectations, concurrently.
     Expect(Vec<Expectation>),
-    /// Break something; returns at once.
+    /// Injects a fault and returns at once.
     Fault(Fault),
-    /// Do what an administrator would do, and check how that ends.
+    /// Performs an administrative action and checks its outcome.
     Do(Action, super::Ending),
     /// Let time pass.
     Run(Duration),
@@ -52,11 +52,11 @@ pub enum StepKind {
     Serial(Vec<Step>),
     /// All at once; ends when the last one has ended.
     Parallel(Vec<Step>),
-    /// Faults are drawn for a while; ends when all have healed.
+    /// Injects random faults for a time; ends when all have healed.
     Random(RandomFaults),
     /// A part of a drill. The drill itself becomes a `Serial`.
     Drill(DrillStep),
-    /// One after the other, so many times.
+    /// Repeats a sequence of steps.
     Repeat {
         /// How often, at least once.
         times: u32,
@@ -66,7 +66,7 @@ pub enum StepKind {
 }
 
 impl StepKind {
-    /// The steps directly inside it.
+    /// Returns the directly nested steps.
     #[must_use]
     pub fn inner(&self) -> &[Step] {
         match self {
@@ -85,20 +85,20 @@ impl StepKind {
     }
 }
 
-/// A question to who learns from the lab.
+/// A question for the learner.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Question {
-    /// Where the file has it.
+    /// Its position in the lab file.
     pub position: Position,
     /// The question.
     pub text: String,
     /// The right answer.
     pub answer: Answer,
-    /// What to choose from; empty: anything.
+    /// The choices; empty: a free-form answer.
     pub options: Vec<String>,
-    /// Something to think of.
+    /// A hint for the learner.
     pub hint: Option<String>,
-    /// What else could happen instead of the steps, each with a name.
+    /// Named alternative steps that the learner can try instead.
     pub tries: Vec<Step>,
 }
 
@@ -109,8 +109,8 @@ pub enum Answer {
     Nodes(Selector),
     /// Yes, if this holds when the steps are over, otherwise no.
     Holds(Claim),
-    /// Any commands, given in place of the steps, after which this holds.
+    /// The learner's own commands replace the steps, and must make this expectation true.
     Task(Box<Expectation>),
-    /// These words.
+    /// This text.
     Text(String),
 }

@@ -1,10 +1,10 @@
-//! Words that pick nodes, networks, groups and other named things.
+//! Selectors, which pick nodes, networks, groups and other named objects.
 
 use std::fmt;
 
 use super::{Lab, NodeKind};
 
-/// Picks named things, some when the file is read, some only when the lab runs.
+/// A selector of named objects. Some variants can be resolved only while the lab runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Selector {
     /// One thing by its name.
@@ -15,11 +15,11 @@ pub enum Selector {
     List(Vec<Self>),
     /// Everything of the kind.
     All,
-    /// That many, drawn from the seed when the step runs.
+    /// This many, chosen at random from the seed when the step runs.
     Any(u32),
-    /// The most running members that are fewer than half of them, drawn from the seed.
+    /// The largest minority of the running members, chosen at random from the seed.
     Minority,
-    /// The fewest running members that are more than half of them, drawn from the seed.
+    /// The smallest majority of the running members, chosen at random from the seed.
     Majority,
     /// The node that coordinates the cluster at the moment: the owner of the core group.
     Coordinator,
@@ -32,8 +32,8 @@ pub enum Selector {
 }
 
 impl Selector {
-    /// The nodes that the selector picks, in file order, when that can be told from the file alone.
-    /// `None` when only the running lab knows (`owner-of`, `any`, `minority`, `majority`, ...).
+    /// Returns the selected nodes in file order, or `None` if they depend on the run (`owner-of`,
+    /// `any`, `minority`, `majority`, ...).
     #[must_use]
     pub fn fixed_nodes(&self, lab: &Lab) -> Option<Vec<String>> {
         let mut picked = Vec::new();
@@ -45,7 +45,7 @@ impl Selector {
         Some(picked)
     }
 
-    /// The networks that the selector picks, in file order; `None` as for [`Self::fixed_nodes`].
+    /// Returns the selected networks in file order; `None` as for [`Self::fixed_nodes`].
     #[must_use]
     pub fn fixed_networks(&self, lab: &Lab) -> Option<Vec<String>> {
         let mut picked = Vec::new();
@@ -57,7 +57,7 @@ impl Selector {
         Some(picked)
     }
 
-    /// The groups that the selector picks, in file order; `None` as for [`Self::fixed_nodes`].
+    /// Returns the selected groups in file order; `None` as for [`Self::fixed_nodes`].
     #[must_use]
     pub fn fixed_groups(&self, lab: &Lab) -> Option<Vec<String>> {
         let mut picked = Vec::new();
@@ -69,8 +69,8 @@ impl Selector {
         Some(picked)
     }
 
-    /// Whether the selector picks a thing of this name, site and kind in every run; `false` where
-    /// only a run can tell.
+    /// Returns whether an object with this name, site and kind is selected in every run; `false` if
+    /// that depends on the run.
     #[must_use]
     pub fn surely_picks(&self, name: &str, site: Option<&str>, kind: Option<NodeKind>) -> bool {
         match self {
@@ -79,7 +79,8 @@ impl Selector {
         }
     }
 
-    /// Whether the selector has this very name, alone or in a list, and not just a pattern for it.
+    /// Returns whether the selector contains this literal name, alone or in a list. Patterns do not
+    /// count.
     #[must_use]
     pub fn names(&self, name: &str) -> bool {
         match self {
@@ -89,8 +90,8 @@ impl Selector {
         }
     }
 
-    /// How many members the selector draws from those that it does not name: the most that one of
-    /// its parts asks for. An owner or a coordinator counts as one.
+    /// Returns how many members the selector picks at run time: the maximum over its parts.
+    /// `minority`, `majority`, an owner and the coordinator each count as one.
     #[must_use]
     pub fn drawn_count(&self) -> usize {
         match self {
@@ -101,7 +102,8 @@ impl Selector {
         }
     }
 
-    /// Whether the selector picks a thing of this name and site; `None` when only a run can tell.
+    /// Returns whether an object with this name, site and kind is selected; `None` if that depends
+    /// on the run.
     #[must_use]
     pub fn picks(&self, name: &str, site: Option<&str>, kind: Option<NodeKind>) -> Option<bool> {
         match self {
@@ -155,7 +157,7 @@ pub struct NicSelector {
     pub network: Selector,
 }
 
-/// Whether a name matches a pattern of literal characters, `*` (any run) and `?` (any one).
+/// Returns whether a name matches a pattern of literal characters, `*` (any run) and `?` (any one).
 /// Takes time proportional to the product of the two lengths at worst.
 #[must_use]
 pub(crate) fn glob_matches(pattern: &str, name: &str) -> bool {

@@ -1,4 +1,4 @@
-//! What the report of a run has to say about the settings of its lab.
+//! Notes for a run's report about settings in which the lab differs from a real cluster.
 
 use std::collections::BTreeSet;
 
@@ -18,12 +18,12 @@ pub struct SettingNotes {
 /// One such setting.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SettingNote {
-    /// Where the file has it.
+    /// Its position in the lab file.
     pub position: Position,
     /// The name of its property.
     pub property: String,
     /// The step that sets it; absent if it holds from the start.
     pub step: Option<Position>,
-    /// The description for people.
+    /// A human-readable description.
     pub what: String,
 }

@@ -4,27 +4,27 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-/// What the programs of a machine run in. The simulator runs no programs.
+/// The environment that a machine's programs run in. The simulator runs no programs.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Software {
-    /// The image of its container; absent: the programs of this computer.
+    /// The image of its container; absent: it uses the host's programs.
     pub image: Option<String>,
-    /// Files and directories of this computer that it sees, each target once.
+    /// Host files and directories that are mounted into it; targets are unique.
     pub binds: Vec<Bind>,
     /// Added to the environment of its programs.
     pub environment: BTreeMap<String, String>,
-    /// Who runs its programs, as `USER[:GROUP]`, by name or number.
+    /// The user that runs its programs, as `USER[:GROUP]`, by name or number.
     pub user: Option<String>,
-    /// Its TCP ports that this computer can reach.
+    /// Its TCP ports that are published on the host.
     pub ports: Vec<Port>,
     /// Added to the capabilities of its container, without `CAP_`.
     pub capabilities: Vec<String>,
 }
 
-/// A file or directory of this computer that a machine sees.
+/// A host file or directory that is mounted into a machine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Bind {
-    /// On this computer: absolute, below `~`, or relative to the lab file.
+    /// The path on the host: absolute, below `~`, or relative to the lab file.
     pub source: PathBuf,
     /// On the machine; absolute.
     pub target: PathBuf,
@@ -32,10 +32,10 @@ pub struct Bind {
     pub read_only: bool,
 }
 
-/// A TCP port of a machine that is published on this computer.
+/// A TCP port of a machine that is published on the host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Port {
-    /// Where this computer listens.
+    /// The address that the host listens on.
     pub host: SocketAddr,
     /// The port on the machine's loopback address.
     pub machine: u16,

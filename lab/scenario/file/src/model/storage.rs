@@ -22,13 +22,12 @@ pub struct Array {
     /// Whether initiators must log in with the lab's CHAP secret, on the backends with a real
     /// target.
     pub chap: bool,
-    /// When it loses writes that it has acknowledged and only its cache has; absent: as the backend
-    /// has it.
+    /// When it loses acknowledged writes that are only in its cache; absent: the backend's default.
     pub cache_loss: Option<CacheLoss>,
     /// Its logical units, in file order; the number of a unit is its place in this list, unless
     /// the array is external.
     pub luns: Vec<Lun>,
-    /// The target that stands in for the lab's own on the backends with a real one.
+    /// An external iSCSI target that replaces the lab's own on the real-time backends.
     pub external: Option<External>,
     /// Set if it is a pool of Storage Spaces Direct.
     pub pool: Option<super::Pool>,
@@ -41,7 +40,7 @@ pub struct External {
     pub portal: String,
     /// Its iSCSI name.
     pub target: String,
-    /// The CHAP user, and where its secret is.
+    /// The CHAP user, and the source of its secret.
     pub chap: Option<(String, Secret)>,
     /// What the lab may destroy there.
     pub overwrite: Vec<Overwrite>,
@@ -49,7 +48,7 @@ pub struct External {
     pub numbers: Vec<u16>,
 }
 
-/// Where a secret is.
+/// The source of a secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Secret {
     /// In a file; a relative path starts at the lab file's directory.
@@ -58,7 +57,7 @@ pub enum Secret {
     Variable(String),
 }
 
-/// What a lab may destroy on an external logical unit.
+/// The kind of content that a lab may destroy on an external logical unit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Overwrite {
     /// What is stored on it.
@@ -67,7 +66,7 @@ pub enum Overwrite {
     Keys,
 }
 
-/// One way into an array.
+/// An iSCSI portal of an array.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Portal {
     /// The network that it is on.
@@ -81,7 +80,7 @@ pub struct Portal {
 pub enum ReservationSupport {
     /// SCSI-3 persistent reservations.
     Scsi3,
-    /// None at all, to see the refusal.
+    /// No reservations, to test how the cluster rejects such a disk.
     None,
 }
 
@@ -96,11 +95,11 @@ pub struct Lun {
     pub size_bytes: u64,
     /// Its sector sizes.
     pub block: BlockSize,
-    /// What it is formatted with; absent: as its user needs it.
+    /// Its file system; absent: the one that its resource needs.
     pub format: Option<LunFormat>,
 }
 
-/// What a disk is formatted with.
+/// The file system of a disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LunFormat {
     /// A disk of one group.
@@ -111,7 +110,7 @@ pub enum LunFormat {
     Ext4,
 }
 
-/// When an array loses what only its cache has.
+/// When an array loses the unflushed writes in its cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CacheLoss {
     /// When it loses its power.
@@ -132,7 +131,7 @@ pub enum BlockSize {
 }
 
 impl BlockSize {
-    /// Bytes per logical block.
+    /// Returns the bytes per logical block.
     #[must_use]
     pub fn logical_bytes(self) -> u32 {
         match self {
@@ -157,22 +156,22 @@ impl fmt::Display for LunRef {
     }
 }
 
-/// Something outside the cluster that a witness lives on.
+/// A service outside the cluster that hosts a witness.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Endpoint {
     /// Name of the endpoint.
     pub name: String,
     /// Where the file declares it.
     pub position: Position,
-    /// What it offers.
+    /// The kind of service.
     pub kind: EndpointKind,
-    /// Where it is reached.
+    /// Its host.
     pub host: EndpointHost,
-    /// How much longer each answer takes.
+    /// The latency added to each response.
     pub latency: Duration,
 }
 
-/// What an endpoint offers.
+/// The kind of service that an endpoint offers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EndpointKind {
     /// A file share with this path (`SharePath`).
@@ -184,10 +183,10 @@ pub enum EndpointKind {
     CloudBlob,
 }
 
-/// Where an endpoint is reached.
+/// The host of an endpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EndpointHost {
-    /// On a machine of the lab; it shares that machine's fate.
+    /// A machine of the lab; the endpoint fails when that machine does.
     Node(String),
     /// On a machine that the lab does not model, at this address.
     Address {
@@ -195,7 +194,7 @@ pub enum EndpointHost {
         network: String,
         /// Its address.
         address: Ipv4Addr,
-        /// The router that everybody has to cross on the way there.
+        /// The router that all traffic to it crosses.
         via: Option<String>,
     },
 }

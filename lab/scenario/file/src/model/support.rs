@@ -1,4 +1,4 @@
-//! What a lab file may say and a backend with real processes cannot run.
+//! Features of lab files that the backends with real processes cannot run.
 
 use super::{Lab, ResourceKind, WorkloadKind};
 use crate::position::Position;
@@ -6,20 +6,21 @@ use crate::position::Position;
 /// A part of a lab that a backend cannot run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Unsupported {
-    /// What it is, in words.
+    /// A description of the feature, for messages.
     pub what: &'static str,
-    /// Where the file has it.
+    /// Its position in the lab file.
     pub position: Position,
 }
 
 impl Unsupported {
-    /// The directory's sockets are in the network namespace of one controller.
+    /// Several domain controllers with virtual NICs. This is unsupported because the directory's
+    /// sockets are in the network namespace of one controller.
     pub const SEVERAL_CONTROLLERS: &str =
         "several domain controllers on machines with adapters of their own";
 }
 
 impl Lab {
-    /// The first part of the lab that only the simulator can run.
+    /// Returns the first feature of the lab that only the simulator can run.
     #[must_use]
     pub fn only_simulated(&self) -> Option<Unsupported> {
         let drifts = self.nodes.iter().filter(|it| it.clock_ppm != 0);
@@ -40,7 +41,7 @@ impl Lab {
         Some(Unsupported { what, position })
     }
 
-    /// The first part of the lab that cannot run with the virtual NICs that the lab needs.
+    /// Returns the first feature that cannot run with virtual NICs, if the lab needs them.
     #[must_use]
     pub fn unsupported_with_nics(&self) -> Option<Unsupported> {
         self.needs_nics()?;
@@ -53,7 +54,8 @@ impl Lab {
 }
 
 impl ResourceKind {
-    /// Whether it is a file share whose writes are on the disk before they are acknowledged.
+    /// Returns whether it is a file share whose writes are on the disk before they are
+    /// acknowledged.
     #[must_use]
     pub fn is_continuously_available(&self) -> bool {
         matches!(

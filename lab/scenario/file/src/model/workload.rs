@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{Action, Claim, Lab, Selector, Step, StepKind};
 use crate::position::Position;
 
-/// What stands for the number of a write in [`WorkloadCommands::write`].
+/// The placeholder for the sequence number of a write in [`WorkloadCommands::write`].
 pub const WRITE_NUMBER: &str = "{n}";
 
 /// A client that uses the cluster all the time.
@@ -13,21 +13,21 @@ pub const WRITE_NUMBER: &str = "{n}";
 pub struct Workload {
     /// Its name.
     pub name: String,
-    /// Where it stands in the file.
+    /// Its position in the lab file.
     pub position: Position,
     /// The machine that it runs on.
     pub from: String,
-    /// What it does.
+    /// The kind of client.
     pub kind: WorkloadKind,
     /// The resource that it uses, its group and its name; none for management calls and commands.
     pub target: Option<(String, String)>,
-    /// Time between two looks or calls, and how long an answer to a look may take.
+    /// The interval between probes or calls, which is also the timeout of a probe.
     pub every: Duration,
-    /// How often management calls read and write in comparison.
+    /// The relative weights of reads and writes in management calls.
     pub mix: (u32, u32),
-    /// What has to be true of the answers.
+    /// The consistency rules that its results must satisfy.
     pub verify: Vec<Verify>,
-    /// What a workload of kind `command` runs.
+    /// The commands of a workload of kind `command`.
     pub commands: Option<WorkloadCommands>,
 }
 
@@ -55,9 +55,9 @@ pub enum Anomaly {
     StaleRead,
     /// A read has a value that was neither written nor there at the start.
     UnwrittenValue,
-    /// A read has a value twice, although no fault met its write.
+    /// A read has a value twice, although no fault overlapped its write.
     Duplicate,
-    /// A read has lines that are no numbers, although an earlier one had only numbers.
+    /// A read has non-numeric lines, although an earlier one had only numbers.
     DamagedRecord,
 }
 
@@ -75,8 +75,8 @@ impl Anomaly {
 }
 
 impl Lab {
-    /// Whether real programs run on a machine outside the cluster: in a `command` workload or an
-    /// `exec` step.
+    /// Returns whether real programs run on a machine outside the cluster: in a `command` workload
+    /// or an `exec` step.
     #[must_use]
     pub fn has_real_clients(&self) -> bool {
         let steps = crate::resolve::flatten(&self.scenario).into_iter();
@@ -102,7 +102,7 @@ impl Lab {
         steps.any(|it| !exec_machines(it).is_empty())
     }
 
-    /// A pattern that matches members means only those.
+    /// Returns whether the selector, or one of its parts, picks only machines outside the cluster.
     fn names_outsider(&self, machines: &Selector) -> bool {
         if let Selector::List(parts) = machines {
             return parts.iter().any(|it| self.names_outsider(it));
@@ -112,7 +112,7 @@ impl Lab {
     }
 }
 
-/// The machines that a step itself runs commands on.
+/// Returns the machines that a step runs commands on, ignoring its nested steps.
 fn exec_machines(step: &Step) -> Vec<&Selector> {
     let expectations = match &step.kind {
         StepKind::Do(Action::Exec { nodes, .. }, _) => return vec![nodes],
@@ -127,12 +127,12 @@ fn exec_machines(step: &Step) -> Vec<&Selector> {
     machines.collect()
 }
 
-/// What a client does.
+/// The kind of a background client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WorkloadKind {
-    /// An echo request of ICMP.
+    /// Sends ICMP echo requests.
     Ping,
-    /// A new connection of TCP, and a byte there and back.
+    /// Opens a TCP connection and exchanges one byte.
     Connect,
     /// Connects to a name, trying its addresses one after the other.
     ConnectByName,
@@ -147,7 +147,7 @@ pub enum WorkloadKind {
 }
 
 impl WorkloadKind {
-    /// The keyword of the lab file.
+    /// Returns its keyword in lab files.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -162,19 +162,19 @@ impl WorkloadKind {
     }
 }
 
-/// What has to be true of the answers to a client.
+/// A consistency rule for the results of a workload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verify {
-    /// What was acknowledged stays written.
+    /// No acknowledged write is lost.
     NoLostAck,
-    /// What is read is no older than what was acknowledged before.
+    /// A read is at least as new as every write acknowledged before it.
     NoStaleRead,
     /// One order of all calls explains every answer.
     Linearizable,
 }
 
 impl Verify {
-    /// The keyword of the lab file.
+    /// Returns its keyword in lab files.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -184,7 +184,7 @@ impl Verify {
         }
     }
 
-    /// The clients whose answers it is about.
+    /// Returns the workload kinds that the rule applies to.
     #[must_use]
     pub fn kinds(self) -> &'static [WorkloadKind] {
         match self {

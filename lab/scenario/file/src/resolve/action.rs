@@ -1,4 +1,4 @@
-//! What an administrator does in a step: each word of `do` with its keys, and what it comes to.
+//! Resolves the `do` key of a step: each action, its keys, and the operation that it becomes.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::syntax::{
     ResourceName, ResourceSpec, SelectorSpec, StepSpec, Text, WitnessSpec,
 };
 
-/// What `do` and its keys say.
+/// Resolves a step's `do` and its keys; reports action keys without a `do`.
 pub(super) fn action(
     spec: &StepSpec,
     selecting: &Selecting<'_>,
@@ -441,7 +441,7 @@ fn is(at: Option<&At<bool>>) -> bool {
     at.is_some_and(|at| at.value)
 }
 
-/// On or off, in any of YAML's words and the Windows numbers.
+/// Parses a boolean: `true`, `on`, `yes` or `1`, or their opposites.
 fn truth(at: &At<AnyScalar>, decoder: &mut Decoder<'_>) -> Option<bool> {
     let truth = match at.value.0.to_ascii_lowercase().as_str() {
         "true" | "on" | "yes" | "1" => Some(true),
@@ -455,7 +455,7 @@ fn truth(at: &At<AnyScalar>, decoder: &mut Decoder<'_>) -> Option<bool> {
     truth
 }
 
-/// The page of a volume that `property` is the number of.
+/// Parses `property` as the page number of a volume; the default is 0.
 fn page(property: Option<&At<AnyScalar>>, decoder: &mut Decoder<'_>) -> Option<u32> {
     let Some(at) = property else { return Some(0) };
     let page = at.value.0.parse().ok();

@@ -1,4 +1,5 @@
-//! Who has which address: given ones first, then free ones for nodes that ask for none.
+//! Address allocation: reserves the addresses that the file gives, then assigns free ones to nodes
+//! without one.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
@@ -16,7 +17,7 @@ pub(crate) struct AddressBook {
 }
 
 impl AddressBook {
-    /// Takes an address; reports it when somebody has it already.
+    /// Reserves an address, and reports an error if it is already in use.
     fn take<A: Copy + Into<IpAddr>>(
         &mut self,
         address: &At<A>,
@@ -35,7 +36,7 @@ impl AddressBook {
         self.taken.insert(wanted, user);
     }
 
-    /// The lowest free address of a network, taken at once.
+    /// Reserves and returns the lowest free address of a network.
     pub(crate) fn assign(&mut self, network: &Network, user: &str) -> Option<Ipv4Addr> {
         let first = network.subnet.base.to_bits().saturating_add(1);
         let last = network.subnet.broadcast().to_bits();
@@ -47,7 +48,7 @@ impl AddressBook {
     }
 }
 
-/// Takes every address that the file gives.
+/// Reserves every address that the file gives.
 pub(crate) fn reserve_given(file: &LabFile, book: &mut AddressBook, decoder: &mut Decoder<'_>) {
     let entries = file.nodes.iter().flat_map(|named| &named.entries);
     for entry in entries {
@@ -114,7 +115,7 @@ fn reserve_cluster(file: &LabFile, book: &mut AddressBook, decoder: &mut Decoder
     }
 }
 
-/// Whether the address is a host address of the network; reports it if not.
+/// Returns whether the address is a host address of the network; reports an error if not.
 pub(crate) fn check_inside(
     address: &At<Ipv4Addr>,
     network: &Network,
@@ -139,7 +140,7 @@ pub(crate) fn check_inside(
     false
 }
 
-/// The network that clients reach an address of the cluster on; reports when there is none.
+/// Returns the client network that contains an address; reports an error if there is none.
 pub(crate) fn client_network<'n>(
     address: &At<Ipv4Addr>,
     networks: &'n [Network],
@@ -172,7 +173,7 @@ pub(crate) fn client_network<'n>(
     (check_role(network, address.span, decoder) && usable).then_some(network)
 }
 
-/// Whether clients may use the network; reports it if not.
+/// Returns whether clients may use the network; reports an error if not.
 pub(crate) fn check_role(network: &Network, span: Span, decoder: &mut Decoder<'_>) -> bool {
     if network.role == NetworkRole::ClusterAndClient {
         return true;

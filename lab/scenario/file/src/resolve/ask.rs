@@ -1,4 +1,4 @@
-//! Questions to who learns from a lab, and what their answers mean.
+//! Resolves the `ask` key: questions for the learner, and their answers.
 
 use super::selector::{Domain, Selecting};
 use super::{expectation, scenario};
@@ -38,7 +38,7 @@ pub(super) fn question(
     })
 }
 
-/// What a task has to bring about.
+/// Resolves the expectation that the learner must make true in a task.
 fn goal(ask: &AskSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Option<Answer> {
     if let AnswerSpec::Holds(spec) = ask.answer.as_ref()? {
         let goal = expectation::resolve(spec, selecting, decoder)?;
@@ -92,7 +92,8 @@ fn nodes(spec: &SelectorSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'
     Answer::Nodes(selecting.check(spec, Domain::Nodes, decoder))
 }
 
-/// Whether a word stands for nodes: a name that one has, or a word that picks some.
+/// Returns whether a selector clearly refers to nodes: a node's name, or a keyword such as
+/// `owner-of`.
 fn is_of_nodes(selector: &Selector, selecting: &Selecting<'_>) -> bool {
     match selector {
         Selector::Name(name) => selecting.lab.node(name).is_some(),

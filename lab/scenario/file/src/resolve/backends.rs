@@ -5,7 +5,7 @@ use crate::model::{BackendKind, Backends, Step};
 use crate::rule::Rule;
 use crate::syntax::{Decoder, StepSpec};
 
-/// The backends that a step names; all if it names none.
+/// Returns the backends that a step names; all if it names none.
 pub(super) fn of_step(spec: &StepSpec, decoder: &mut Decoder<'_>) -> Backends {
     let Some(list) = &spec.backends else {
         return Backends::All;
@@ -21,7 +21,7 @@ pub(super) fn of_step(spec: &StepSpec, decoder: &mut Decoder<'_>) -> Backends {
     Backends::Only(list.items.iter().map(|keyword| keyword.value).collect())
 }
 
-/// Refuses steps that no backend would play, because the steps around them are for others.
+/// Reports steps that no backend would run, because their enclosing steps are for other backends.
 pub(super) fn check_reachable(steps: &[Step], outer: &[BackendKind], decoder: &mut Decoder<'_>) {
     for step in steps {
         let mut left = outer.to_vec();

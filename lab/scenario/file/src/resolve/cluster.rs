@@ -20,7 +20,7 @@ use crate::syntax::{
     At, ClusterSpec, Decoder, HeartbeatPathSpec, LabFile, LunName, Name, WitnessSpec,
 };
 
-/// What stands in for a cluster that the file does not describe; never runs.
+/// Returns a placeholder for a file without a `cluster` key. It is never run.
 pub(crate) fn empty() -> Cluster {
     Cluster {
         name: String::new(),
@@ -74,7 +74,7 @@ pub(crate) fn resolve(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder:
     group::groups(spec, lab, decoder);
 }
 
-/// The property is read-only before 2012 (reference section 6.1).
+/// Resolves `SecurityLevel`, which is read-only before 2012 (reference section 6.1).
 fn protection(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Option<Protection> {
     let given = spec.security.as_ref()?.intra_cluster.as_ref()?;
     if given.value != Protection::Sign {
@@ -109,8 +109,8 @@ fn head(spec: &ClusterSpec, lab: &mut Lab, scope: &Scope, decoder: &mut Decoder<
     addresses(spec, lab, decoder);
 }
 
-/// A cluster without computer objects, or without a name for clients, came with 2012 R2; that it
-/// was this release is not in the reference.
+/// Resolves the access point. A cluster without computer objects, or without a name for clients,
+/// needs 2012 R2 or later; the reference does not confirm that release.
 fn access_point(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> AccessPoint {
     let Some(given) = &spec.access_point else {
         return AccessPoint::default();
@@ -229,7 +229,8 @@ fn check_sites(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// Members must share a network that carries heartbeats; every pair by way of some network.
+/// Checks that every member is on a network that carries heartbeats, and that every pair of members
+/// is connected.
 fn check_networks(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
     let span = spec
         .members
@@ -263,7 +264,7 @@ fn witness(spec: &ClusterSpec, lab: &Lab, scope: &Scope, decoder: &mut Decoder<'
     }
 }
 
-/// What a witness is; reports what cannot be one.
+/// Resolves a witness, and reports one that is invalid.
 pub(crate) fn witness_of(
     spec: &WitnessSpec,
     lab: &Lab,
@@ -310,7 +311,7 @@ pub(super) fn check_witness(witness: &Witness, span: Span, lab: &Lab, decoder: &
     }
 }
 
-/// The endpoint of a witness is of the right kind and on no member.
+/// Checks that a witness endpoint has the right kind and is not hosted on a member.
 fn check_endpoint(name: &str, cloud: bool, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
     let Some(endpoint) = lab.endpoint(name) else {
         return;
@@ -366,7 +367,7 @@ fn check_witness_host(endpoint: &str, span: Span, lab: &Lab, decoder: &mut Decod
     }
 }
 
-/// The logical unit of this name; reports it when there is none.
+/// Resolves the name of a logical unit; reports an error if there is none.
 pub(crate) fn lun(
     name: &LunName,
     span: Span,
@@ -386,7 +387,8 @@ pub(crate) fn lun(
     })
 }
 
-/// A disk of the cluster needs persistent reservations; without them there is a refusal to see.
+/// Warns if a disk's array has no persistent reservations. This is not an error, so that a lab can
+/// test how the cluster rejects the disk.
 pub(crate) fn check_reservations(lun: &LunRef, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
     let none = lab
         .array(&lun.array)
@@ -400,7 +402,7 @@ pub(crate) fn check_reservations(lun: &LunRef, span: Span, lab: &Lab, decoder: &
     }
 }
 
-/// A disk that one node at a time uses has no file system of cluster shared volumes.
+/// Reports a disk for exclusive use that is formatted as a cluster shared volume.
 pub(crate) fn check_format(lun: &LunRef, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
     if lab.lun(lun).and_then(|unit| unit.format) == Some(LunFormat::Csvfs) {
         let message = format!("`{lun}` is formatted as a cluster shared volume");
@@ -411,7 +413,7 @@ pub(crate) fn check_format(lun: &LunRef, span: Span, lab: &Lab, decoder: &mut De
     }
 }
 
-/// Reports a setting that the cluster's generation does not know.
+/// Reports an error if the cluster is older than `generation`, which introduced the setting.
 pub(crate) fn since(
     generation: Generation,
     what: &str,

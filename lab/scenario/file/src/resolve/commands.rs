@@ -13,7 +13,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// The default of `settle`.
 const SETTLE: Duration = Duration::from_secs(30);
 
-/// The commands of a workload; `None` for the other kinds.
+/// Resolves the commands of a `command` workload; returns `None` for other kinds.
 pub(super) fn of_workload(
     spec: &WorkloadSpec,
     kind: WorkloadKind,
@@ -81,7 +81,7 @@ fn write(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) -> Option<String> {
     Some(write.value.0.clone())
 }
 
-/// `read` and `verify` need each other.
+/// Checks that `read` and `verify` are given together.
 fn check_read(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) {
     let verify = spec.verify.as_ref().filter(|it| !it.items.is_empty());
     let problem = match (&spec.read, verify) {

@@ -1,5 +1,4 @@
-//! Domain controllers among the machines of a lab: who is one, who asks whom, and what is there
-//! before the cluster.
+//! Resolves a lab's domain controllers, the machines that use them, and prestaged computer objects.
 
 use base::Generation;
 
@@ -10,7 +9,7 @@ use crate::model::{Lab, NodeKind, Prestaged, ResourceKind};
 use crate::rule::Rule;
 use crate::syntax::{AccountSpec, At, Decoder, DirectorySpec, Entry, LabFile, Name, OneOrMany};
 
-/// Machines of kind `controller` are the domain's, whether the directory names them or not.
+/// Adds all machines of kind `controller` to the directory's domain controllers.
 pub(super) fn find(lab: &mut Lab, decoder: &mut Decoder<'_>) {
     let of_kind = lab
         .nodes
@@ -36,7 +35,7 @@ pub(super) fn find(lab: &mut Lab, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// What can be checked once the cluster is known.
+/// Runs the checks that need the resolved cluster, and resolves the prestaged objects.
 pub(super) fn finish(file: &LabFile, lab: &mut Lab, decoder: &mut Decoder<'_>) {
     let known = lab.directory.as_ref().map(|it| it.controllers.clone());
     let known = Names::of("domain controller", known.into_iter().flatten());
@@ -56,7 +55,7 @@ fn check_list(list: &OneOrMany<At<Name>>, known: &Names, decoder: &mut Decoder<'
     super::name_list(&list.items, known, decoder);
 }
 
-/// The name servers that machines ask are controllers.
+/// Checks that every machine's DNS servers are domain controllers.
 fn check_nodes(file: &LabFile, known: &Names, decoder: &mut Decoder<'_>) {
     let named = [&file.nodes, &file.profiles, &file.kinds];
     let named = named.into_iter().flatten().flat_map(|it| &it.entries);
@@ -85,7 +84,7 @@ fn check_machines(spec: &DirectorySpec, lab: &Lab, known: &Names, decoder: &mut 
     }
 }
 
-/// An object that a name of the lab will take over.
+/// Resolves a prestaged computer object, which must match the cluster's name or a network name.
 fn prestaged(
     entry: &Entry<AccountSpec>,
     lab: &Lab,
@@ -145,7 +144,7 @@ fn prestaged(
     })
 }
 
-/// Whether a text is a distinguished name of units within a domain.
+/// Returns whether a text is the distinguished name of an organizational unit in the domain.
 fn is_unit(text: &str, domain: &str) -> bool {
     let parts = text.split(',').map(|part| part.trim().split_once('='));
     let Some(parts) = parts.collect::<Option<Vec<(&str, &str)>>>() else {

@@ -18,12 +18,12 @@ const DOMAIN: &str = "cluster.example";
 const LABEL_CHARACTERS_MAX: usize = 63;
 const NAME_CHARACTERS_MAX: usize = 200;
 
-/// How often members set their clocks where the file does not say; unsourced.
+/// The default interval of clock synchronization; unsourced.
 const CLOCKS_SET_EVERY: Duration = Duration::from_secs(3_600);
-/// Oftener than this, setting clocks is all that happens.
+/// The shortest interval of clock synchronization; a shorter one would dominate the run.
 const CLOCKS_SET_EVERY_MIN: Duration = Duration::from_secs(1);
 
-/// The directory that the file describes, if it describes one.
+/// Resolves the `directory` key, if the file has one.
 pub(crate) fn resolve(
     file: &LabFile,
     scope: &Scope,
@@ -81,7 +81,7 @@ pub(crate) fn resolve(
     })
 }
 
-/// Releases after 2016 have brought no level of their own.
+/// Resolves the forest's functional level, which is at most 2016.
 fn forest_level(spec: &DirectorySpec, decoder: &mut Decoder<'_>) -> Generation {
     let level = spec.ad.as_ref().and_then(|ad| ad.forest_level.as_ref());
     let Some(level) = level else {
@@ -95,7 +95,8 @@ fn forest_level(spec: &DirectorySpec, decoder: &mut Decoder<'_>) -> Generation {
     level.value
 }
 
-/// The name server has the domain's zone and those of addresses.
+/// Checks that every listed zone is the domain's. The DNS server has only that zone and the reverse
+/// zones.
 fn check_zones(dns: Option<&DnsSpec>, domain: &str, decoder: &mut Decoder<'_>) {
     let zones = dns.and_then(|dns| dns.zones.as_ref());
     for zone in zones.iter().flat_map(|zones| &zones.items) {
@@ -118,7 +119,8 @@ fn ttl(dns: Option<&DnsSpec>, decoder: &mut Decoder<'_>) -> Option<Duration> {
     Some(ttl.value)
 }
 
-/// Who signs has an account, for which there has to be a domain.
+/// Resolves the DNS update policy. Secure updates need a domain, because computer accounts sign
+/// them.
 fn who(keyword: &At<UpdatesKeyword>, has_accounts: bool, decoder: &mut Decoder<'_>) -> Updates {
     match keyword.value {
         UpdatesKeyword::Any => Updates::Any,
@@ -136,7 +138,7 @@ fn who(keyword: &At<UpdatesKeyword>, has_accounts: bool, decoder: &mut Decoder<'
     }
 }
 
-/// The highest port of the services, kpasswd, must still be one.
+/// The largest port offset at which the highest service port, kpasswd's 464, is still valid.
 const PORT_BASE_MAX: u32 = 65_535 - 464;
 
 fn port_base(spec: &DirectorySpec, decoder: &mut Decoder<'_>) -> Option<u16> {

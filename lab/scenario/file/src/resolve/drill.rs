@@ -1,4 +1,4 @@
-//! The step `drill`, which stands for the steps of its rounds and its crash states.
+//! Expands a `drill` step into the steps of its rounds and its crash states.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;

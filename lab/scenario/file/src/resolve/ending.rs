@@ -1,4 +1,4 @@
-//! How the action of a step has to end: `wait`, `fails`, `refused` and `try`.
+//! Resolves the required outcome of a step's action: `wait`, `fails`, `refused` and `try`.
 
 use crate::diagnostic::Diagnostic;
 use crate::model::{Action, Ending, Lab};
@@ -6,7 +6,7 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{At, Decoder, ErrorNumber, StepSpec};
 
-/// Where the first of these keys stands.
+/// Returns the span of `refused`, `fails` or `wait`, whichever the step has, in that order.
 pub(super) fn first_key(spec: &StepSpec) -> Option<Span> {
     let errors = [&spec.refused, &spec.fails].into_iter().flatten();
     let spans = errors.map(|it| it.span);
@@ -18,7 +18,7 @@ pub(super) fn is_attempt(spec: &StepSpec) -> bool {
     spec.r#try.as_ref().is_some_and(|it| it.value)
 }
 
-/// Reports a `try` that has nothing to attempt, or stands beside something that is judged.
+/// Reports a `try` without `fault` or `do`, or with `do: exec`, `wait`, `fails` or `refused`.
 pub(super) fn check_attempt(spec: &StepSpec, decoder: &mut Decoder<'_>) {
     let Some(key) = spec.r#try.as_ref().filter(|it| it.value) else {
         return;
@@ -68,7 +68,7 @@ pub(super) fn resolve(
     None
 }
 
-/// Where an error is asked for, and its number if one is given.
+/// Returns the span and optional error number of a `fails` or `refused` key that expects an error.
 fn error(key: &Option<At<ErrorNumber>>) -> Option<(Span, Option<u32>)> {
     let at = key.as_ref()?;
     match at.value {

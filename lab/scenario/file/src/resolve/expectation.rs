@@ -1,4 +1,4 @@
-//! Expectations: what they can be about, what they say of it, and when.
+//! Resolves expectations: their subjects, claims and timing.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -46,7 +46,7 @@ pub(crate) fn resolve(
     }
     let claim = Claims::read(&spec.claim, selecting, decoder)?;
     if spec.broken {
-        // What could not be read was reported; what is left may mean something else.
+        // The invalid keys were already reported, and the rest alone may mean something else.
         return None;
     }
     Some(Expectation {

@@ -1,4 +1,5 @@
-//! Arrays whose target is outside the lab, and the faults that they cannot have.
+//! Resolves arrays whose iSCSI target is outside the lab, and rejects faults that they do not
+//! support.
 
 use crate::diagnostic::Diagnostic;
 use crate::model::{External, FaultKind, Lab, LunFault, Secret};
@@ -9,7 +10,7 @@ use crate::syntax::{ArraySpec, At, Decoder, ExternalChapSpec, Text};
 /// The highest LUN of flat space addressing (SAM-5 section 4.7.7).
 const LUN_MAX: u16 = 16_383;
 
-/// The external target of an array, if it has one.
+/// Resolves the external target of an array, if it has one.
 pub(super) fn resolve(array: &ArraySpec, decoder: &mut Decoder<'_>) -> Option<External> {
     let numbers = numbers(array, decoder);
     let spec = array.external.as_ref()?;

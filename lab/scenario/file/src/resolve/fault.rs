@@ -1,4 +1,4 @@
-//! Faults: one target, and something that can happen to it.
+//! Resolves faults. Each has exactly one target and an effect that applies to that target.
 
 mod sides;
 mod site;
@@ -77,7 +77,7 @@ fn is_over_at_once(kind: &FaultKind) -> bool {
     )
 }
 
-/// What no time repairs.
+/// Returns a description of the fault if it is permanent damage, which `for` cannot heal.
 fn stays(kind: &FaultKind) -> Option<&'static str> {
     match kind {
         FaultKind::Node {
@@ -198,7 +198,7 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
     of_storage(spec, cx, decoder)
 }
 
-/// Logical units, whole arrays, the ways to them, and the nodes' own databases.
+/// Resolves a fault of a logical unit, an array, a path to an array, or a node's database.
 fn of_storage(
     spec: &FaultSpec,
     cx: &Selecting<'_>,
@@ -272,7 +272,7 @@ fn of_resource(
     let (group, resource) = resource(name, cx, decoder)?;
     let is_share = |it: &Resource| matches!(it.kind, ResourceKind::FileShare { .. });
     let known = cx.lab.group(&group).and_then(|it| it.resource(&resource));
-    // One that a step makes is not known here.
+    // `known` is `None` for a resource that a step creates, which is not checked here.
     let in_file = fault == ResourceFault::CorruptFirstFile;
     let disk = cx.lab.group(&group).and_then(|it| it.disk_of(&resource));
     if (in_file || fault == ResourceFault::RemoveShare) && !known.is_none_or(is_share) {
@@ -322,8 +322,8 @@ fn of_product(
     })
 }
 
-/// The nodes that lose their way to the witness: all of them where it is named itself. With them
-/// comes its disk or endpoint, if that is the name.
+/// Resolves the nodes that lose access to the witness: all nodes if the step names the witness
+/// itself. Also returns the witness's disk or endpoint, if the step names that.
 fn of_witness(
     from: &WitnessFrom,
     cx: &Selecting<'_>,
@@ -371,7 +371,7 @@ fn of_witness(
     }
 }
 
-/// The network name that is meant.
+/// Checks that `account` is the cluster's name or one of its network names, and returns it.
 fn network_name(account: &At<Text>, lab: &Lab, decoder: &mut Decoder<'_>) -> Option<String> {
     let name = &account.value.0;
     let names = network_names(lab);

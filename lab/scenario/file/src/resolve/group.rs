@@ -1,4 +1,4 @@
-//! Groups: owners, policies, and what must hold between groups.
+//! Resolves groups: their owners and policies, and the constraints between groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -52,7 +52,8 @@ pub(crate) fn groups(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_
     }
 }
 
-/// A group that is made while the cluster runs. What others use by then is the cluster's to know.
+/// Resolves a group that a step creates. Conflicts with existing groups are left for the running
+/// cluster to detect.
 pub(crate) fn later(entry: &Entry<GroupSpec>, lab: &Lab, decoder: &mut Decoder<'_>) -> Group {
     let made = group(entry, lab, &mut Users::default(), decoder);
     for resource in &made.resources {
@@ -61,7 +62,7 @@ pub(crate) fn later(entry: &Entry<GroupSpec>, lab: &Lab, decoder: &mut Decoder<'
     made
 }
 
-/// What only one resource of the cluster may use.
+/// The LUNs, network names and mount points in use. Each may have only one user.
 #[derive(Debug, Default)]
 pub(crate) struct Users {
     luns: BTreeMap<String, String>,
@@ -92,7 +93,7 @@ impl Users {
         }
     }
 
-    /// Takes a logical unit for a resource; reports it when it is taken.
+    /// Reserves a logical unit for a resource; reports an error if it is already in use.
     pub(crate) fn take_lun(
         &mut self,
         lun: &str,
@@ -109,7 +110,8 @@ impl Users {
         }
     }
 
-    /// Takes a network name for a resource; reports it when it is taken. Case does not count.
+    /// Reserves a case-insensitive network name for a resource; reports an error if it is already
+    /// in use.
     pub(crate) fn take_name(
         &mut self,
         name: &str,
@@ -175,7 +177,7 @@ fn group(
     }
 }
 
-/// A group is what its resources make it.
+/// Checks that a group with a `kind` has a resource of that type.
 fn check_kind(entry: &Entry<GroupSpec>, decoder: &mut Decoder<'_>) {
     let Some(kind) = &entry.value.kind else {
         return;
@@ -184,7 +186,7 @@ fn check_kind(entry: &Entry<GroupSpec>, decoder: &mut Decoder<'_>) {
     let mut resources = resources.flat_map(|named| &named.entries);
     let of_kind = |resource: &Entry<ResourceSpec>| {
         let of_type = resource.value.r#type.as_ref();
-        // One that could not be read may be it.
+        // A resource whose type could not be parsed may be of this type.
         of_type.is_none_or(|of_type| of_type.value == kind.value)
     };
     if !resources.any(of_kind) {
@@ -199,7 +201,7 @@ fn after(spec: &AfterSpec) -> Option<(String, Duration)> {
     Some((group, delay))
 }
 
-/// Groups that start one after the other exist, and do not wait for each other in a circle.
+/// Checks that the groups named in `after` exist and form no cycle.
 fn check_order(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
     let entries = || spec.groups.iter().flat_map(|named| &named.entries);
     let names = Names::of("role", entries().map(|entry| entry.name.clone()));
@@ -319,7 +321,7 @@ fn failback_mode(
     }
 }
 
-/// The declared groups that a group starts after.
+/// Returns the declared groups that a group starts after.
 fn providers<'a>(entry: &'a Entry<GroupSpec>, names: &Names) -> BTreeSet<&'a str> {
     let after = entry.value.after.iter().flatten();
     let after = after.filter_map(|it| Some(it.group.as_ref()?.value.0.as_str()));

@@ -1,4 +1,4 @@
-//! What happens to packets.
+//! Resolves packet impairments: delay, loss and other damage.
 
 use crate::model::Impairment;
 use crate::rule::Rule;

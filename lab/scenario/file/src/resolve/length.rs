@@ -5,10 +5,10 @@ use crate::model::{RandomFaults, Step, StepKind};
 use crate::rule::Rule;
 use crate::syntax::Decoder;
 
-/// Most steps that a scenario plays; each is a row of the report, which is held in memory.
+/// The most steps that a scenario may run; each is a row of the report, which is held in memory.
 const STEPS_MAX: u128 = 1_000_000;
 
-/// Refuses the step with which the scenario gets too long.
+/// Reports the step at which the scenario exceeds the limit.
 pub(super) fn check(steps: &[Step], decoder: &mut Decoder<'_>) {
     let mut total = 0_u128;
     let mut is_too_many = |step: &&Step| {

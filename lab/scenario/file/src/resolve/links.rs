@@ -1,4 +1,4 @@
-//! Ways between machines that are never good ones.
+//! Resolves `links`: permanently impaired links between machines.
 
 use super::Scope;
 use super::impairment::impairment;

@@ -1,4 +1,4 @@
-//! What machines are, what the file says of all machines of a kind, and who starts before whom.
+//! Resolves the kinds of machines, the shared settings in `kinds`, and the start order.
 
 use std::collections::BTreeSet;
 
@@ -10,20 +10,20 @@ use crate::syntax::{Decoder, LabFile, NodeSpec};
 
 const ALL: [NodeKind; 3] = [NodeKind::Member, NodeKind::Controller, NodeKind::Client];
 
-/// The kind that the first of these layers names.
+/// Returns the kind from the first settings layer that has one.
 pub(super) fn of<'s>(layers: impl IntoIterator<Item = &'s NodeSpec>) -> NodeKind {
     let named = layers.into_iter().find_map(|layer| layer.kind.as_ref());
     named.map(|kind| kind.value).unwrap_or_default()
 }
 
-/// What the file says of all machines of a kind.
+/// Returns the settings that `kinds` gives to all machines of a kind.
 pub(super) fn settings(file: &LabFile, kind: NodeKind) -> Option<&NodeSpec> {
     let mut kinds = file.kinds.iter().flat_map(|named| &named.entries);
     let found = kinds.find(|entry| entry.name == kind.label());
     found.map(|entry| &entry.value)
 }
 
-/// Reports settings of kinds that no machine can be, and kinds inside of kinds.
+/// Reports entries of `kinds` that name an unknown kind or have a `kind` key themselves.
 pub(super) fn check(file: &LabFile, decoder: &mut Decoder<'_>) {
     for entry in file.kinds.iter().flat_map(|named| &named.entries) {
         if ALL.iter().all(|kind| entry.name != kind.label()) {
@@ -40,7 +40,7 @@ pub(super) fn check(file: &LabFile, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// When a machine is healthy: each of the two from the first layer that says it.
+/// Resolves the health check, taking probe and timeout each from the first layer that sets it.
 pub(super) fn health(layers: &[&NodeSpec]) -> Health {
     let specified = || layers.iter().filter_map(|layer| layer.health.as_ref());
     let probe = specified().find_map(|it| it.probe.as_ref());
@@ -51,7 +51,7 @@ pub(super) fn health(layers: &[&NodeSpec]) -> Health {
     }
 }
 
-/// The machines that have to run before this one.
+/// Resolves the machines that must run before this one starts.
 pub(super) fn needs(
     name: &str,
     layers: &[&NodeSpec],

@@ -144,7 +144,7 @@ pub(crate) fn nodes(
     nodes
 }
 
-/// Defaults and profiles may not give what only one machine can have.
+/// Checks that defaults, kinds and profiles contain no per-node settings, such as an address.
 fn check_shared_settings(file: &LabFile, scope: &Scope, decoder: &mut Decoder<'_>) {
     let profiles = file
         .profiles
@@ -234,7 +234,8 @@ impl Places<'_> {
         node
     }
 
-    /// The node, its profile, the defaults: the first one that says something counts.
+    /// Returns a node's settings layers by precedence: the node, its profile, its kind, the
+    /// defaults.
     fn layers<'s>(&'s self, node: &'s NodeSpec, decoder: &mut Decoder<'_>) -> Vec<&'s NodeSpec> {
         let mut layers = vec![node];
         if let Some(profile) = &node.profile
@@ -361,7 +362,7 @@ impl Places<'_> {
         }
     }
 
-    /// The release of a node: one that may be in a cluster at the file's functional level.
+    /// Resolves a node's release, and checks that it fits the cluster's functional level.
     fn version(&self, layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Generation {
         let cluster = self.file.cluster.as_ref();
         let level = cluster.and_then(|one| one.generation.as_ref());
@@ -383,7 +384,7 @@ impl Places<'_> {
     }
 }
 
-/// The names of a list, ranges expanded.
+/// Returns the names of a list, with ranges expanded.
 fn names(list: Option<&OneOrMany<At<Name>>>) -> Vec<String> {
     let words = list.into_iter().flat_map(|list| &list.items);
     let expanded = |word: &At<Name>| crate::template::expand_word(&word.value.0);
@@ -392,7 +393,8 @@ fn names(list: Option<&OneOrMany<At<Name>>>) -> Vec<String> {
         .collect()
 }
 
-/// The nearest list, and everything that nearer layers add to it.
+/// Returns the first layer's `networks` that is set, plus the `+networks` of that layer and earlier
+/// ones.
 fn plugged_networks(layers: &[&NodeSpec]) -> Vec<String> {
     let mut added: Vec<String> = Vec::new();
     let mut networks: Vec<String> = Vec::new();
@@ -448,7 +450,7 @@ fn check_votes(votes: &At<crate::syntax::Natural>, decoder: &mut Decoder<'_>) ->
     }
 }
 
-/// A name that NetBIOS can carry: short, and letters, digits and hyphens only.
+/// Checks that a name is valid for NetBIOS: at most 15 letters, digits and inner hyphens.
 pub(crate) fn check_netbios(name: &str, span: Span, decoder: &mut Decoder<'_>) {
     let length = name.chars().count();
     if length > NETBIOS_CHARACTERS_MAX {

@@ -1,8 +1,8 @@
-//! From the file as written to the resolved lab: names looked up, defaults merged, addresses
-//! assigned, and every static rule on the way.
+//! Turns the syntax tree into the resolved lab: looks up names, merges defaults, assigns addresses,
+//! and applies every static rule.
 //!
-//! Resolution goes on after an error with whatever is usable, so that all errors show at once; the
-//! lab that comes out of it then is only good for further rules.
+//! Resolution continues after an error, so that all errors are reported at once. The resulting lab
+//! is then used only for further checks.
 
 mod action;
 mod addresses;
@@ -81,7 +81,7 @@ pub(crate) use fault::{
 pub(crate) use only_in::leave_out;
 pub(crate) use selector::Selecting;
 
-/// The lab that the file describes.
+/// Resolves a decoded file into a lab.
 pub(crate) fn resolve(file: &LabFile, decoder: &mut Decoder<'_>) -> Lab {
     let (mut lab, scope) = without_scenario(file, decoder);
     lab.scenario = scenario::steps(file, &lab, &scope, decoder);
@@ -153,7 +153,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
     (lab, scope)
 }
 
-/// The names that references may mean, by section.
+/// The declared names that references may use, by section.
 #[derive(Clone, Debug)]
 pub(crate) struct Scope {
     pub(crate) sites: Names,
@@ -163,11 +163,11 @@ pub(crate) struct Scope {
     pub(crate) arrays: Names,
     pub(crate) endpoints: Names,
     pub(crate) groups: Names,
-    /// By group.
+    /// Resource names, by group.
     pub(crate) resources: BTreeMap<String, Names>,
     /// The disks that steps add, as `array/lun`.
     added_disks: Vec<String>,
-    /// The words of `do` in the scenario.
+    /// The values of `do` that occur in the scenario.
     verbs: BTreeSet<String>,
 }
 
@@ -199,7 +199,7 @@ impl Scope {
     }
 }
 
-/// What the cluster has without the file declaring it.
+/// Adds the groups that exist without being declared: the core group and Available Storage.
 fn undeclared(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder: &Decoder<'_>) {
     scope.add_known(&[(CORE_GROUP.to_owned(), lab.core_resources())]);
     let is_known = lab.group(AVAILABLE_STORAGE).is_some();
@@ -214,13 +214,14 @@ fn undeclared(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder: &Decode
         lab.cluster.groups.push(group);
     }
     if decoder.has_available_storage {
-        // Now that the group is known, so is what steps put into it.
+        // Repeat this pass, so that resources which steps put into Available Storage are recorded.
         scope.add_made(file);
     }
 }
 
 impl Scope {
-    /// The group of a resource that is named without it; reports that there is none, or several.
+    /// Finds the group of an unqualified resource name; reports an error unless exactly one
+    /// matches.
     pub(crate) fn group_of(
         &self,
         resource: &str,
@@ -366,7 +367,7 @@ fn report(file: &LabFile) -> Report {
     }
 }
 
-/// The names of a list, ranges expanded, each checked against what exists; repeated ones reported.
+/// Expands the ranges in a list of names, and reports unknown and repeated names.
 pub(crate) fn name_list<N: AsRef<str>>(
     list: &[At<N>],
     known: &Names,
@@ -388,7 +389,7 @@ pub(crate) fn name_list<N: AsRef<str>>(
     names
 }
 
-/// All steps, the ones inside others included, in file order.
+/// Returns all steps in file order, including nested ones.
 pub(crate) fn flatten(steps: &[Step]) -> Vec<&Step> {
     let mut flat = Vec::new();
     for step in steps {

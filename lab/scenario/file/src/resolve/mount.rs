@@ -1,4 +1,4 @@
-//! Where the owner of a disk mounts it.
+//! Resolves and checks the mount points of disks.
 
 use std::path::Path;
 
@@ -14,13 +14,13 @@ use crate::syntax::{Decoder, Entry, ResourceSpec, ResourceType};
 
 /// The smallest disk with room for the cluster's partitions and for ext4 with a journal.
 const BYTES_MIN: u64 = 32 << 20;
-/// Directories that no program runs without.
+/// System directories, which a mounted disk must not hide.
 const SYSTEM: [&str; 13] = [
     "/", "/bin", "/dev", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/sys", "/usr",
     "/usr/bin", "/usr/lib",
 ];
 
-/// The mount point of a resource, without `.` and repeated or trailing slashes.
+/// Resolves a resource's mount point, removing `.` and repeated or trailing slashes.
 pub(super) fn path(
     spec: &ResourceSpec,
     kind: &ResourceKind,
@@ -77,7 +77,7 @@ fn bad_lun(lun: &Lun) -> Option<Problem> {
     (lun.size_bytes < BYTES_MIN).then_some((message, "give it at least 32MiB"))
 }
 
-/// Any two disks may meet on one node.
+/// Finds a mount point that nests with `path`. All disks count, since any two may share an owner.
 fn overlap(path: &str, taken: &[(String, String)]) -> Option<Problem> {
     let nests =
         |other: &str| Path::new(path).starts_with(other) || Path::new(other).starts_with(path);
@@ -86,7 +86,8 @@ fn overlap(path: &str, taken: &[(String, String)]) -> Option<Problem> {
     Some((message, "give each disk a directory outside the others"))
 }
 
-/// SMB shares are served from a FAT volume, so they would not show the mounted files.
+/// Reports file shares on a mounted disk. Shares are served from a FAT volume, so they would not
+/// show the mounted files.
 pub(super) fn check_shares(entries: &[&Entry<ResourceSpec>], decoder: &mut Decoder<'_>) {
     let mounted = || entries.iter().filter(|it| it.value.mount.is_some());
     let share = ResourceType::BuiltIn(Kind::FileShare);

@@ -16,7 +16,7 @@ pub(crate) struct Names {
 }
 
 impl Names {
-    /// The names that a section declares; none when the file has no such section.
+    /// Collects the names that a section declares; empty if the file has no such section.
     pub(crate) fn declared<T, const O: bool>(
         kind: &'static str,
         section: Option<&Named<T, O>>,
@@ -30,7 +30,7 @@ impl Names {
         }
     }
 
-    /// Names from elsewhere.
+    /// Collects the given names.
     pub(crate) fn of(kind: &'static str, names: impl IntoIterator<Item = String>) -> Self {
         Self {
             kind,
@@ -38,22 +38,20 @@ impl Names {
         }
     }
 
-    /// All of them, in order.
+    /// Returns all names in sorted order.
     pub(crate) fn all(&self) -> impl Iterator<Item = &String> {
         self.known.iter()
     }
 
-    /// One name more.
     pub(crate) fn add(&mut self, name: &str) {
         self.known.insert(name.to_owned());
     }
 
-    /// Whether the name exists.
     pub(crate) fn has(&self, name: &str) -> bool {
         self.known.contains(name)
     }
 
-    /// Whether the name exists; reports it if not.
+    /// Returns whether the name exists; reports an error if not.
     pub(crate) fn check(&self, name: &str, span: Span, decoder: &mut Decoder<'_>) -> bool {
         if self.known.contains(name) {
             return true;

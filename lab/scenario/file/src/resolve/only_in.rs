@@ -1,9 +1,9 @@
-//! Resources of a range of groups that only some of them have (`only-in`).
+//! Applies `only-in`, which limits a resource to some groups of a range.
 
 use super::Names;
 use crate::syntax::{Decoder, GroupSpec, LabFile};
 
-/// Takes resources out of the groups that they are not for, and out of what others there depend on.
+/// Removes each resource from the groups that its `only-in` excludes, and from their dependencies.
 pub(crate) fn leave_out(file: &mut LabFile, decoder: &mut Decoder<'_>) {
     let cluster = file.cluster.as_mut();
     let Some(groups) = cluster.and_then(|it| it.groups.as_mut()) else {
@@ -34,7 +34,7 @@ fn leave_out_of(
         };
         let wanted = super::name_list(&only.items, names, decoder);
         let is_here = wanted.iter().any(|(name, _)| name == group);
-        // With a wrong name nobody knows where it belongs.
+        // If no name in `only-in` is valid, keep the resource in every group.
         if !is_here && !wanted.is_empty() {
             left_out.push(resource.name.clone());
         }
@@ -43,7 +43,7 @@ fn leave_out_of(
     left_out
 }
 
-/// An alternative fewer, or a whole item where nothing else would do.
+/// Removes these resources from all dependency expressions, and drops items that become empty.
 fn forget(spec: &mut GroupSpec, left_out: &[String]) {
     let resources = spec.resources.iter_mut();
     let resources = resources.flat_map(|named| &mut named.entries);

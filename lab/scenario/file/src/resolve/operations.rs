@@ -1,5 +1,5 @@
-//! Steps as operations of the administration API. What depends on the state of the cluster is left
-//! to the cluster to refuse.
+//! Converts steps to operations of the administration API. Checks that depend on the cluster's
+//! state are left to the running cluster.
 
 use admin::{FaultDomain, FaultDomainKind, Operation};
 use base::{Feature, Generation, QuorumModel};
@@ -17,7 +17,7 @@ use crate::syntax::{
     SelectorSpec, Text, WitnessSpec,
 };
 
-/// An operation on what a selector picks; `operation` gets the selector's text.
+/// Builds an action on the objects that a selector picks; `operation` gets the selector's text.
 pub(super) fn selected(selector: Selector, operation: impl FnOnce(String) -> Operation) -> Action {
     let operation = operation(selector.to_string());
     Action::Selected {
@@ -26,7 +26,7 @@ pub(super) fn selected(selector: Selector, operation: impl FnOnce(String) -> Ope
     }
 }
 
-/// The same for a selector of nodes as the file has it.
+/// Checks a node selector, then calls [`selected`].
 pub(super) fn on_nodes(
     nodes: &SelectorSpec,
     cx: &Selecting<'_>,
@@ -36,7 +36,7 @@ pub(super) fn on_nodes(
     Some(selected(cx.check(nodes, Domain::Nodes, decoder), operation))
 }
 
-/// An operation on a group.
+/// Builds an action on a group.
 pub(super) fn on_group(
     group: &At<ObjectName>,
     cx: &Selecting<'_>,
@@ -46,7 +46,7 @@ pub(super) fn on_group(
     Some(Action::Operation(operation(cx.group(group, decoder)?)))
 }
 
-/// An operation on a resource; `operation` gets its [`path`].
+/// Builds an action on a resource; `operation` gets its [`path`].
 pub(super) fn on_resource(
     resource: &At<ResourceName>,
     cx: &Selecting<'_>,
@@ -56,7 +56,7 @@ pub(super) fn on_resource(
     Some(Action::Operation(operation(path(resource, cx, decoder)?)))
 }
 
-/// A resource as `GROUP/RESOURCE`.
+/// Resolves a resource name to `GROUP/RESOURCE`.
 pub(super) fn path(
     resource: &At<ResourceName>,
     cx: &Selecting<'_>,
@@ -66,7 +66,7 @@ pub(super) fn path(
     Some(format!("{group}/{name}"))
 }
 
-/// A move with its flags, which are given by key. A queued move takes no other flag.
+/// Builds a group move from its flags, each given with its key. `queue` excludes the other flags.
 pub(super) fn move_group(
     group: &At<ObjectName>,
     to: Option<&SelectorSpec>,
@@ -223,7 +223,8 @@ pub(super) fn quorum(
     Action::Operation(Operation::SetQuorum { witness, disk_only })
 }
 
-/// The cluster refuses this too; here it is found before the lab runs.
+/// Checks a witness change against the rules of 2003, which the cluster would enforce only at run
+/// time.
 fn check_witness_change(to: &Witness, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
     let cluster = &lab.cluster;
     let replaces = matches!(to, Witness::Disk(_)) && cluster.quorum.model == QuorumModel::DiskOnly;

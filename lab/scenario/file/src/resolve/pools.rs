@@ -16,10 +16,10 @@ use crate::syntax::{ArrayKind, ArraySpec, At, Decoder, Entry, LabFile, Natural};
 /// Defaults of this emulator; Windows has none.
 const DRIVES: u32 = 4;
 const REPAIR_TIME: Duration = Duration::from_secs(300);
-/// Our limit.
+/// The most drives per node; a limit of this emulator.
 const DRIVES_MAX: u32 = 1_000;
 
-/// The pool that an array is, if it is one.
+/// Resolves an array's pool settings; returns `None` if it is not a pool.
 pub(super) fn resolve(spec: &ArraySpec, decoder: &mut Decoder<'_>) -> Option<Pool> {
     if !is_pool(spec) {
         let own = [

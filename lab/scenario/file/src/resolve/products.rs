@@ -1,5 +1,4 @@
-//! Availability groups, SQL Server instances and virtual machines: their keys, and what steps do to
-//! them.
+//! Resolves the keys and actions of availability groups, SQL Server instances and virtual machines.
 
 use std::time::Duration;
 
@@ -15,7 +14,7 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{At, Decoder, LabFile, Name, ObjectName, ResourceName, ResourceSpec};
 
-/// A step waits for the end of a migration, and gives up after 90 s.
+/// The longest `migration-time`. A step that waits for a migration times out after 90 s.
 const MIGRATION_TIME_MAX: Duration = Duration::from_secs(60);
 
 /// Adds the keys of a resource that only these types have.
@@ -59,7 +58,8 @@ pub(super) fn of_resource(
     super::replicas::add(hosted, spec, place, decoder)
 }
 
-/// Reports a `volume` that is not a shared volume in another group; all groups are known by now.
+/// Reports a `volume` that is not a shared volume in another group. Call it after all groups are
+/// resolved.
 pub(super) fn check_volumes(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>) {
     let groups = file.cluster.iter().flat_map(|it| &it.groups);
     for group in groups.flat_map(|named| &named.entries) {
@@ -79,13 +79,13 @@ pub(super) fn check_volumes(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>
     }
 }
 
-/// Whether a resource is of a type that `fits`.
+/// Returns whether a resource's type satisfies `fits`.
 pub(super) fn is_of(resource: &Resource, fits: fn(Kind) -> bool) -> bool {
     matches!(&resource.kind, ResourceKind::Hosted(it) if fits(it.kind()))
 }
 
-/// The group and name of a resource that has to be of a type that `fits`. What a step creates is
-/// checked when the lab runs.
+/// Resolves a resource to its group and name, and checks that its type satisfies `fits`. A resource
+/// that a step creates is checked at run time.
 pub(super) fn typed(
     name: &At<ResourceName>,
     fits: fn(Kind) -> bool,

@@ -38,7 +38,7 @@ fn check(
     lab: &Lab,
     decoder: &mut Decoder<'_>,
 ) -> Option<u64> {
-    // A plug-in gets whatever it is given.
+    // A plug-in type accepts any property.
     if let Runner::PlugIn { .. } = of_type.descriptor().runner {
         return None;
     }
@@ -66,7 +66,7 @@ fn check(
     number
 }
 
-/// Finds the declaration of a property that no version refuses in this place.
+/// Finds a property's declaration, or returns an error that applies in every `lab:` version.
 fn declared(
     pair: &Entry<At<AnyScalar>>,
     of_type: &ResourceType,
@@ -97,7 +97,7 @@ fn declared(
     })
 }
 
-/// Why a property cannot have this value, if it cannot.
+/// Returns why a value is invalid for a property, if it is.
 fn invalid(property: &Property, value: &str) -> Option<String> {
     if property.name == "EnableNetBIOS" && !["0", "1", "2"].contains(&value) {
         return Some("EnableNetBIOS is 0 (no), 1 (yes) or 2 (as the adapter has it)".to_owned());

@@ -1,8 +1,8 @@
-//! Where a network name is made known (`publish`).
+//! Resolves `publish`: where a network name is registered.
 //!
-//! Facts (reference sections 2.1 and 8): every name registers in DNS; NetBIOS is a
-//! matter of its addresses (EnableNetBIOS); computer objects are RequireKerberos in 2003, and what
-//! every name of a domain has from 2008 on.
+//! Facts (reference sections 2.1 and 8): every name registers in DNS. NetBIOS is set on the name's
+//! addresses (EnableNetBIOS). A computer object needs RequireKerberos in 2003; from 2008 on, every
+//! name in a domain has one.
 
 use base::Feature;
 
@@ -16,7 +16,7 @@ const KERBEROS: &str = "RequireKerberos";
 
 type Keywords = OneOrMany<crate::syntax::At<PublishKeyword>>;
 
-/// Gives the resources of a group the properties that the names among them ask for.
+/// Sets the properties that `publish` implies on a group's network names and their addresses.
 pub(super) fn apply(
     entries: &[&Entry<ResourceSpec>],
     resources: &mut [Resource],
@@ -51,7 +51,7 @@ fn has(keywords: &Keywords, keyword: PublishKeyword) -> bool {
     keywords.items.iter().any(|it| it.value == keyword)
 }
 
-/// One that says the same already may stay.
+/// Sets a boolean property; reports an error if the file already gives it a different value.
 fn set(
     resource: &mut Resource,
     property: &str,
@@ -71,7 +71,7 @@ fn set(
     }
 }
 
-/// Reports what no name can be, and what the lab has nothing for.
+/// Reports a `publish` list that omits a mandatory service or names one that the lab lacks.
 fn check(keywords: &Keywords, lab: &Lab, decoder: &mut Decoder<'_>) {
     let mut refuse = |span, message: &str, hint: &str| {
         let report = Diagnostic::error(Rule::BadValue, span, message);

@@ -18,7 +18,7 @@ pub(crate) fn resolve(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'
 fn quorum(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Quorum {
     let derived = match lab.cluster.witness {
         Witness::None | Witness::Cloud(_) => QuorumModel::NodeMajority,
-        // The quorum disk of 2003 is all the quorum there is.
+        // In 2003 the quorum disk alone decides quorum.
         Witness::Disk(_) if lab.cluster.generation.has(Feature::QuorumDevice) => {
             QuorumModel::DiskOnly
         }
@@ -82,8 +82,8 @@ fn check_model(
     );
 }
 
-/// Reports a word of the other side of 2008, or a local quorum of several nodes. True if there was
-/// nothing to report.
+/// Reports a quorum model that the release lacks (2003 and later releases have different ones), or
+/// a local quorum with several nodes. Returns true if there is no error.
 fn check_word(given: &QuorumSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> bool {
     let Some(model) = &given.model else {
         return true;

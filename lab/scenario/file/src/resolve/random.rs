@@ -1,4 +1,4 @@
-//! Faults that are drawn: what may happen, how often and for how long.
+//! Resolves `random` steps: which faults may occur, how often and for how long.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use crate::model::{Lab, RandomFault, RandomFaults, ResourceKind, Witness};
 use crate::rule::Rule;
 use crate::syntax::{At, BetweenSpec, Decoder, Natural, PickSpec, RandomSpec};
 
-/// How long a fault lasts where the file does not say.
+/// The default range of a fault's duration.
 const HEALS_AFTER: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(60));
 
 pub(super) fn resolve(
@@ -40,7 +40,7 @@ pub(super) fn resolve(
     })
 }
 
-/// Sites that have members and are to stay whole.
+/// Resolves the number of sites to keep free of faults, and checks that the cluster spans as many.
 fn kept_sites(spec: &RandomSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> usize {
     let Some(keep) = spec.keep.as_ref().and_then(|keep| keep.site.as_ref()) else {
         return 0;
@@ -118,7 +118,7 @@ fn picks(spec: &PickSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<(RandomFa
     picks
 }
 
-/// What the lab lacks for a fault.
+/// Returns the part that the lab lacks for this fault, if any.
 fn missing(fault: RandomFault, lab: &Lab) -> Option<&'static str> {
     let mut resources = lab.cluster.groups.iter().flat_map(|group| &group.resources);
     match fault {

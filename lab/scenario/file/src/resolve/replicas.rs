@@ -37,7 +37,8 @@ fn owners<'a>(place: &'a Place<'_>) -> &'a [String] {
     possible.unwrap_or(&place.lab.cluster.members)
 }
 
-/// A name that is no node has to be that of an instance's role, which [`check`] verifies.
+/// Resolves a replica. A name that is not a node must be the role of a failover cluster instance,
+/// which [`check`] verifies.
 fn replica(entry: &Entry<ReplicaSpec>, place: &Place<'_>, decoder: &mut Decoder<'_>) -> Replica {
     let is_node = place.lab.node(&entry.name).is_some();
     if is_node {
@@ -58,7 +59,7 @@ fn replica(entry: &Entry<ReplicaSpec>, place: &Place<'_>, decoder: &mut Decoder<
     }
 }
 
-/// Checks the replicas that are not named after a node; all roles are known by now.
+/// Checks the replicas that are not named after a node. Call it after all roles are resolved.
 pub(super) fn check(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>) {
     let has_instance = |role: &&Group| {
         let mut resources = role.resources.iter();

@@ -1,4 +1,4 @@
-//! Isolation and quarantine: how patient the cluster is with nodes that it loses.
+//! Resolves the settings for node isolation and quarantine.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::model::{Lab, Resiliency};
 use crate::rule::Rule;
 use crate::syntax::{At, ClusterSpec, Decoder, Period, ResiliencyKeyword};
 
-/// The longest that a node may keep its virtual machines, before `lab: 4`.
+/// The longest time that an isolated node may keep its virtual machines, before `lab: 4`.
 const PERIOD_MAX: Duration = Duration::from_secs(24 * 3_600);
 /// The longest quarantine, before `lab: 4`.
 const QUARANTINE_MAX: Duration = Duration::from_secs(30 * 24 * 3_600);

@@ -53,7 +53,7 @@ pub(crate) fn resources(
     resources
 }
 
-/// A resource that is made while the cluster runs, in a group that the file need not know.
+/// Resolves a resource that a step creates. Its group need not be declared in the file.
 pub(crate) fn later(
     entry: &Entry<ResourceSpec>,
     lab: &Lab,
@@ -70,7 +70,7 @@ pub(crate) fn later(
     Some(made)
 }
 
-/// Reports what only the set-up of a lab gives to resources.
+/// Reports settings that are not supported on a resource that a step creates.
 pub(super) fn check_made_later(resource: &Resource, span: Span, decoder: &mut Decoder<'_>) {
     let mut refuse = |message: &str| decoder.sink.error(Rule::NotSupported, span, message);
     if resource.memory_bytes.is_some() {
@@ -87,7 +87,7 @@ pub(super) fn check_made_later(resource: &Resource, span: Span, decoder: &mut De
     }
 }
 
-/// A resource, but for what it has to do with others of its group.
+/// Resolves one resource, without the checks that involve other resources of its group.
 fn resource(
     entry: &Entry<ResourceSpec>,
     place: &Place<'_>,
@@ -126,7 +126,7 @@ fn checkpoints(spec: &ResourceSpec) -> Checkpoints {
     }
 }
 
-/// Private properties, those included that have a key of their own here.
+/// Resolves the private properties, including those that have a key of their own.
 fn properties(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<(String, String)> {
     let mut properties = super::properties::resolve(spec, lab, decoder);
     let seconds = |ttl: &At<Period>| (ttl.value.0.as_secs().to_string(), ttl.span);
@@ -178,7 +178,7 @@ fn check_properties(entry: &Entry<ResourceSpec>, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// Reports what the type needs and `depends` does not name.
+/// Reports a dependency that the type requires and `depends` does not name.
 fn check_needed_dependency(
     entry: &Entry<ResourceSpec>,
     group: &[&Entry<ResourceSpec>],
@@ -194,7 +194,7 @@ fn check_needed_dependency(
         .map(|one| one.value.0.concat())
         .unwrap_or_default();
     for needed in own.descriptor().requires {
-        // A type that was refused may have been meant as the one that is needed.
+        // A resource with an invalid type may have been meant as the required one.
         let has = group.iter().any(|other| {
             let is_needed =
                 |it: &ResourceType| matches!(it, ResourceType::BuiltIn(it) if needed.contains(it));
@@ -249,7 +249,7 @@ fn policy(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Resource
     policy
 }
 
-/// The poll intervals of a resource or a type, which are `min` at least.
+/// Resolves the poll intervals of a resource or type, and checks that each is at least `min`.
 pub(super) fn poll(
     given: Option<&PollSpec>,
     min: Duration,
@@ -272,13 +272,13 @@ fn check_minimum(given: Option<&At<Duration>>, min: Duration, decoder: &mut Deco
     }
 }
 
-/// RetryPeriodOnFailure is not shorter than RestartPeriod (reference section 1.1).
+/// Checks that RetryPeriodOnFailure is at least RestartPeriod (reference section 1.1).
 fn check_retry(given: &PolicySpec, policy: &ResourcePolicy, lab: &Lab, decoder: &mut Decoder<'_>) {
     let window = policy
         .restart
         .within
         .unwrap_or(lab.cluster.defaults().restart_period);
-    // Where it is left out, it grows with the window.
+    // Only an explicit value is checked: the default grows with RestartPeriod.
     let retry = policy.restart.retry_after.flatten();
     let span = given.restart.as_ref().map_or(given.span, |restart| {
         restart
@@ -311,7 +311,7 @@ fn check_alternatives(entries: &[&Entry<ResourceSpec>], lab: &Lab, decoder: &mut
     }
 }
 
-/// Reports names that the group does not have, and circles.
+/// Reports dependencies on unknown resources, and dependency cycles.
 fn check_dependencies(entries: &[&Entry<ResourceSpec>], decoder: &mut Decoder<'_>) {
     let names = Names::of("resource", entries.iter().map(|entry| entry.name.clone()));
     let mut edges: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
@@ -348,8 +348,8 @@ fn check_dependencies(entries: &[&Entry<ResourceSpec>], decoder: &mut Decoder<'_
     }
 }
 
-/// The circle that a walk from this resource runs into, as a list that starts and ends with the
-/// same name. Resources of `done` lead into none, or into one that was found before.
+/// Finds a dependency cycle reachable from `start`, as a list that starts and ends with the same
+/// name. Resources in `done` have been visited and are skipped.
 fn circle<'n>(
     start: &'n str,
     edges: &BTreeMap<&'n str, BTreeSet<&'n str>>,

@@ -1,4 +1,4 @@
-//! What a resource is, out of its type and the keys that belong to it.
+//! Resolves a resource's type and type-specific keys into a `ResourceKind`.
 
 use std::net::IpAddr;
 
@@ -17,7 +17,7 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{At, Decoder, Entry, ResourceSpec, ResourceType};
 
-/// Where a resource stands, for its own checks.
+/// The context for resolving a resource: its name in messages, its group's owners, and the lab.
 pub(super) struct Place<'a> {
     pub(super) user: String,
     pub(super) owners: &'a Owners,
@@ -87,7 +87,7 @@ impl Place<'_> {
         }
     }
 
-    /// A service that no member knows could run nowhere.
+    /// Checks that at least one member has the service installed.
     fn check_service(&self, service: &str, span: Span, decoder: &mut Decoder<'_>) {
         let members = &self.lab.cluster.members;
         let members = self
@@ -99,7 +99,7 @@ impl Place<'_> {
         Names::of("service", known).check(service, span, decoder);
     }
 
-    /// A resource of which the descriptor of its type says everything.
+    /// Resolves a resource whose type is fully defined by its descriptor.
     fn hosted(
         &self,
         type_name: &str,
@@ -131,7 +131,8 @@ impl Place<'_> {
         Some(ResourceKind::Hosted(hosted))
     }
 
-    /// Sets the properties that have keys of their own; nothing if a required one is missing.
+    /// Sets the properties that have keys of their own; returns `None` if a required one is
+    /// missing.
     fn with_keys(
         &self,
         mut hosted: Hosted,
@@ -211,7 +212,7 @@ impl Place<'_> {
         })
     }
 
-    /// Subnets are of IPv4, so the network of an address of IPv6 has to be named.
+    /// Resolves an IPv6 address. Its network must be named, because subnets are IPv4 only.
     fn address_of_ipv6(
         &self,
         entry: &Entry<ResourceSpec>,

@@ -22,7 +22,7 @@ pub(super) fn registered(spec: &ClusterSpec, decoder: &mut Decoder<'_>) -> Vec<R
     types
 }
 
-/// Why no further type of this name can be registered.
+/// Returns why a type with this name cannot be registered, if it cannot.
 fn refusal(name: &str, types: &[RegisteredType]) -> Option<(Rule, String)> {
     if ResourceType::is_reserved(name) {
         let message = format!("`{name}` is the name of a built-in resource type");
@@ -58,7 +58,7 @@ fn resolve(entry: &Entry<ResourceTypeSpec>, decoder: &mut Decoder<'_>) -> Regist
     }
 }
 
-/// The program of a type whose DLL is loaded.
+/// Returns the program that loads a type's DLL, if `dll` is a path and `program` is absent.
 fn dll_program(spec: &ResourceTypeSpec, decoder: &mut Decoder<'_>) -> Option<String> {
     let path = spec.dll.as_ref().map(|it| it.value.0.as_str());
     let path = path.filter(|it| Dll::is_path(it) && spec.program.is_none());

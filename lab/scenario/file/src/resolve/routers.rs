@@ -8,7 +8,7 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{Decoder, LabFile};
 
-/// The routers of the file.
+/// Resolves the routers of the file.
 pub(crate) fn routers(file: &LabFile, scope: &Scope, decoder: &mut Decoder<'_>) -> Vec<Router> {
     let entries = file.routers.iter().flat_map(|named| &named.entries);
     let mut routers = Vec::new();
@@ -45,7 +45,7 @@ pub(crate) fn routers(file: &LabFile, scope: &Scope, decoder: &mut Decoder<'_>) 
     routers
 }
 
-/// Reports two members that no network and no router brings together.
+/// Reports the first pair of members that no network or router connects.
 pub(crate) fn check_pairs(lab: &Lab, span: Span, decoder: &mut Decoder<'_>) {
     let members = lab.cluster.members.iter();
     let members: Vec<&Node> = members.filter_map(|name| lab.node(name)).collect();
@@ -67,8 +67,8 @@ pub(crate) fn check_pairs(lab: &Lab, span: Span, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// Whether two machines reach each other over networks that the cluster may use: on one segment,
-/// or through a router between two segments of the same role.
+/// Returns whether two machines reach each other over networks that the cluster may use: on one
+/// segment, or through a router between two segments of the same role.
 fn are_joined(lab: &Lab, one: &Node, other: &Node) -> bool {
     let used = |node: &Node| -> Vec<&Network> {
         let networks = node.adapters.iter();

@@ -1,4 +1,4 @@
-//! Faults, steps and operations that stand in no file, but refer to a lab that was resolved.
+//! Resolves faults, actions and expectations that are given outside the file, for a running lab.
 
 use super::selector::Domain;
 use super::{Known, Scope, Selecting, action, cluster, expectation, fault, start};
@@ -87,7 +87,7 @@ pub(crate) fn check_witness(lab: &Lab, witness: &Witness, decoder: &mut Decoder<
     cluster::check_witness(witness, Span::default(), lab, decoder);
 }
 
-/// The option of a start, given as such or as a switch.
+/// Resolves the start option of the cluster service, given directly or as a `net start` switch.
 pub(crate) fn start_option(
     lab: &Lab,
     release: base::Generation,

@@ -1,4 +1,4 @@
-//! Steps of the scenario and what an administrator does in them.
+//! Resolves the steps of a scenario.
 
 use super::action::action;
 use super::selector::Selecting;
@@ -113,7 +113,7 @@ fn conditions(
         .collect()
 }
 
-/// A condition of a step; one that must always hold is none.
+/// Resolves a `when` condition, which may not use `always`.
 fn condition(
     spec: &ExpectationSpec,
     selecting: &Selecting<'_>,
@@ -129,7 +129,7 @@ fn condition(
     Some(condition)
 }
 
-/// One step out of the parts of a step of the file.
+/// Combines the resolved parts, question and conditions of a step into one `Step`.
 fn whole(
     spec: &StepSpec,
     conditions: Vec<Expectation>,
@@ -183,7 +183,7 @@ fn whole(
     })
 }
 
-/// Whether the step has nothing to do; one whose only part was refused is not empty.
+/// Returns whether the step has nothing to do. A step whose only part is invalid is not empty.
 fn is_empty(spec: &StepSpec) -> bool {
     !spec.broken
         && spec.fault.is_none()
@@ -240,7 +240,7 @@ fn group_of_steps(
         .map(|repeat| repeated(repeat, selecting, decoder))
 }
 
-/// Drawn faults and what follows when they have healed.
+/// Appends the `heal` action and its `then` steps to a `random` step.
 fn healed(
     drawn: StepKind,
     heal: &HealSpec,
@@ -284,14 +284,14 @@ fn repeated(repeat: &RepeatSpec, selecting: &Selecting<'_>, decoder: &mut Decode
 }
 
 impl Selecting<'_> {
-    /// The group of this name; reports it when there is none.
+    /// Checks that a group exists and returns its name; reports an error if not.
     pub(super) fn group(&self, name: &At<ObjectName>, decoder: &mut Decoder<'_>) -> Option<String> {
         let known = self.scope.groups.check(&name.value.0, name.span, decoder);
         known.then(|| name.value.0.clone())
     }
 }
 
-/// The resource of this name, as group and name; reports it when there is none.
+/// Resolves a resource to its group and name; reports an error if it does not exist.
 pub(crate) fn resource(
     name: &At<ResourceName>,
     selecting: &Selecting<'_>,
@@ -310,7 +310,7 @@ pub(crate) fn resource(
     known.then(|| (group.clone(), resource.clone()))
 }
 
-/// The text of a step on one line, comments left out, for reports.
+/// Returns a step's text on one line for reports, without comments and truncated if long.
 pub(crate) fn one_line(text: &str) -> String {
     let without_comments = text
         .lines()

@@ -1,4 +1,4 @@
-//! Selectors: that what they name exists, and that they pick something.
+//! Checks that selectors name existing objects and select at least one.
 
 use super::Scope;
 use crate::diagnostic::Diagnostic;
@@ -7,7 +7,7 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{Decoder, LabFile, Named, SelectorSpec, is_selector};
 
-/// What a selector picks from.
+/// The kind of object that a selector picks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Domain {
     Nodes,
@@ -15,7 +15,7 @@ pub(crate) enum Domain {
     Groups,
 }
 
-/// Refuses names that a reference would take for a selector.
+/// Reports nodes, networks and groups whose names would be parsed as selectors.
 pub(super) fn refuse_words(file: &LabFile, decoder: &mut Decoder<'_>) {
     fn named<'f, T, const O: bool>(
         what: &'static str,
@@ -36,7 +36,7 @@ pub(super) fn refuse_words(file: &LabFile, decoder: &mut Decoder<'_>) {
 
 /// As [`refuse_words`] for one name.
 pub(super) fn refuse_word(what: &str, name: &str, span: Span, decoder: &mut Decoder<'_>) {
-    // Expectations ask for an owner by these words.
+    // These are keywords for an owner in expectations.
     let of_owners = what == "node" && ["changed", "unchanged", "none"].contains(&name);
     if of_owners || is_selector(name) {
         let message = format!("`{name}` cannot be the name of a {what}: it picks others");
@@ -47,14 +47,14 @@ pub(super) fn refuse_word(what: &str, name: &str, span: Span, decoder: &mut Deco
     }
 }
 
-/// What the file declares, and where its complaints go.
+/// The lab and the declared names that selectors are checked against.
 pub(crate) struct Selecting<'a> {
     pub(crate) lab: &'a Lab,
     pub(crate) scope: &'a Scope,
 }
 
 impl Selecting<'_> {
-    /// The selector, after its names were checked.
+    /// Checks a selector and returns it.
     pub(crate) fn check<const O: bool>(
         &self,
         spec: &SelectorSpec<O>,
@@ -65,7 +65,7 @@ impl Selecting<'_> {
         spec.selector.clone()
     }
 
-    /// The adapters, after their names were checked.
+    /// Checks an adapter selector and returns it.
     pub(crate) fn check_nics(
         &self,
         nics: &NicSelector,

@@ -1,4 +1,4 @@
-//! Services of machines: their own ones, and what a list of those that come with a kind has to say.
+//! Resolves a machine's `services`: either its own command lines, or a list of built-in services.
 
 use crate::diagnostic::Diagnostic;
 use crate::model::NodeKind;
@@ -7,7 +7,7 @@ use crate::syntax::{
     At, BuiltInService, Decoder, Entry, LabFile, NodeSpec, OneOrMany, ServicesSpec, Text,
 };
 
-/// The machine's own services: command lines by name.
+/// Resolves the machine's own services, as name and command line.
 pub(super) fn own(
     file: &LabFile,
     layers: &[&NodeSpec],
@@ -27,7 +27,7 @@ pub(super) fn own(
     }
 }
 
-/// What runs on a machine of this kind, whatever the file says, and what may run there.
+/// Returns the built-in services that always run on this kind of machine, and those that may.
 fn of_kind(file: &LabFile, kind: NodeKind) -> (&'static [BuiltInService], Vec<BuiltInService>) {
     match kind {
         NodeKind::Client => (&[], Vec::new()),
@@ -52,7 +52,7 @@ fn of_kind(file: &LabFile, kind: NodeKind) -> (&'static [BuiltInService], Vec<Bu
     }
 }
 
-/// A list that is not what runs there would lie to its readers.
+/// Checks that a list of built-in services matches those that run on this kind of machine.
 fn check(
     file: &LabFile,
     list: &OneOrMany<At<BuiltInService>>,

@@ -1,8 +1,8 @@
-//! The one validation of properties, whether a key or `do: set` gives them their value.
+//! Validates property values, whether they come from a key or from `do: set`.
 //!
-//! It reads the tables that the cluster goes by ([`base::property`]). From `lab: 4` what the
-//! release refuses is an error, before that a warning. The limits of the emulator itself, which
-//! hold in every version, are checked where the keys are resolved.
+//! It uses the same tables as the cluster ([`base::property`]). A value that the release refuses is
+//! an error from `lab: 4`, and a warning before. The emulator's own limits, which hold in every
+//! version, are checked where the keys are resolved.
 
 mod keys;
 mod step;
@@ -81,7 +81,7 @@ impl<'d, 's> Validator<'d, 's> {
         self.key(rows, count, span);
     }
 
-    /// Warns of a property that nothing acts on, and notes it for the verdict.
+    /// Warns about a property that has no effect, and records it for the verdict.
     pub(super) fn without_effect(&mut self, name: &str, span: Span, advice: &str) {
         let hint = match self.decoder.validates_settings {
             true => format!("a run that sets it is inconclusive; {advice}"),
@@ -124,7 +124,7 @@ impl<'d, 's> Validator<'d, 's> {
     }
 }
 
-/// Says why a property cannot be set to a number, or to a text if there is none.
+/// Returns why a property cannot be set to `number`, or to a text if `number` is `None`.
 fn objection(property: &Property, number: Option<u64>) -> Option<String> {
     let mut property = *property;
     // Where the default depends on the release, 0xFFFFFFFF is a number like any other.

@@ -1,4 +1,5 @@
-//! The user's own software: what machines inherit of it, and how resources run their programs.
+//! Resolves the settings for the user's own software: those of machines, and those of resources'
+//! programs.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -10,7 +11,8 @@ use crate::model::{Bind, Node, Software};
 use crate::rule::Rule;
 use crate::syntax::{AnyScalar, At, Decoder, NodeSpec, OneOrMany, Pairs, ResourceSpec};
 
-/// Of a machine with these layers, the nearest first. Binds, variables and capabilities are merged.
+/// Resolves a machine's software from its settings layers, highest precedence first. Binds,
+/// variables and capabilities are merged.
 pub(super) fn of_machine(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Software {
     let mut software = Software::default();
     for layer in layers.iter().rev() {
@@ -32,7 +34,7 @@ pub(super) fn of_machine(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Sof
     software
 }
 
-/// Reports ports of this computer that are published twice.
+/// Reports host ports that are published twice.
 pub(super) fn check_ports(nodes: &[Node], decoder: &mut Decoder<'_>) {
     let mut taken: Vec<(SocketAddr, &str)> = Vec::new();
     for node in nodes {
@@ -81,7 +83,7 @@ fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
     one.port() == other.port() && (is_any || one.ip() == other.ip())
 }
 
-/// A bind replaces an inherited one with the same target.
+/// Adds a layer's binds; each replaces an inherited bind with the same target.
 fn add_binds(binds: &mut Vec<Bind>, layer: &NodeSpec, decoder: &mut Decoder<'_>) {
     binds.retain(|old| items(&layer.binds).all(|new| new.value.target != old.target));
     for bind in items(&layer.binds) {

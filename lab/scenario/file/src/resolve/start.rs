@@ -1,8 +1,8 @@
-//! With which option the cluster service of nodes is started: a key of the step, or a switch as an
-//! administrator types it after `net start clussvc`.
+//! Resolves the start option of the cluster service, from a key of the step or from a switch of
+//! `net start clussvc`.
 //!
-//! Facts: reference section 4.3. The same letters mean one thing in 2003 and another since: `/fq`
-//! is FixQuorum there and ForceQuorum later.
+//! Facts: reference section 4.3. Abbreviations differ by release: `/fq` is FixQuorum in 2003 and
+//! ForceQuorum later.
 
 use base::{Feature, Generation, QuorumModel};
 
@@ -13,7 +13,7 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{At, Decoder, Text};
 
-/// A switch: the word, its letters and what it asks for. Nothing for one that has no use here.
+/// A switch: its name, its abbreviation, and its option (`None` if labs do not support it).
 type Switch = (&'static str, &'static str, Option<StartOption>);
 
 const OF_2003: &[Switch] = &[
@@ -34,8 +34,8 @@ const SINCE_2008: &[Switch] = &[
     ("PreventQuorum", "pq", Some(StartOption::PreventQuorum)),
 ];
 
-/// The option of a start; reports what contradicts itself or the generation. `keys` are those that
-/// force quorum, prevent it and end a quarantine.
+/// Resolves the start option; reports conflicting options and those that the generation lacks.
+/// `keys` are `force-quorum`, `prevent-quorum` and `clear-quarantine`.
 pub(super) fn option(
     keys: [Option<At<bool>>; 3],
     switch: Option<&At<Text>>,
@@ -52,7 +52,8 @@ pub(super) fn option(
     one_of(keys.collect(), switch, lab.cluster.generation, lab, decoder)
 }
 
-/// The only option among those given and that of the switch, for a cluster that is at `release`.
+/// Returns the single option from `given` and `switch`, for a cluster at `release`; reports an
+/// error if there are several.
 pub(super) fn one_of(
     mut given: Vec<(Span, StartOption)>,
     switch: Option<&At<Text>>,
@@ -78,7 +79,7 @@ pub(super) fn one_of(
     }
 }
 
-/// What a switch means to the cluster service of a generation.
+/// Parses a switch as the cluster service of this generation does.
 fn switch(at: &At<Text>, generation: Generation, decoder: &mut Decoder<'_>) -> Option<StartOption> {
     let known = if generation.has(Feature::MscsStartOptions) {
         OF_2003
@@ -115,7 +116,7 @@ fn switch(at: &At<Text>, generation: Generation, decoder: &mut Decoder<'_>) -> O
     None
 }
 
-/// Whether the option is one of this generation and of its quorum model.
+/// Checks that the option exists in this release and fits the quorum model.
 fn check(
     option: StartOption,
     span: Span,

@@ -36,7 +36,7 @@ fn array(
     let units = spec.luns.iter().flat_map(|named| &named.entries);
     let luns: Vec<Lun> = units
         .map(|unit| {
-            // A size that was refused must not hide the name.
+            // Keep a LUN whose size is invalid, so that references to it still resolve.
             let size = unit
                 .value
                 .size
@@ -71,7 +71,7 @@ fn array(
     }
 }
 
-/// What is written through is on a medium before it is acknowledged.
+/// Resolves when an array loses its cache. A write-through array never does.
 fn cache_loss(spec: &ArraySpec, decoder: &mut Decoder<'_>) -> Option<CacheLoss> {
     let cache = spec.cache.as_ref()?;
     let writes_through = cache.write_back.as_ref().is_some_and(|it| !it.value);
@@ -161,7 +161,7 @@ fn endpoint(
     })
 }
 
-/// An endpoint that answers later than its clients wait is none.
+/// The limit on an endpoint's latency: nodes time out on a witness after this.
 const LATENCY_MAX: Duration = Duration::from_secs(2);
 
 fn latency(spec: &EndpointSpec, host: &EndpointHost, decoder: &mut Decoder<'_>) -> Duration {
@@ -179,7 +179,7 @@ fn latency(spec: &EndpointSpec, host: &EndpointHost, decoder: &mut Decoder<'_>) 
     latency.value
 }
 
-/// The router on the way, which has a port on the endpoint's network.
+/// Resolves the `via` router, which must join the endpoint's network.
 fn via(spec: &EndpointSpec, network: &str, lab: &Lab, decoder: &mut Decoder<'_>) -> Option<String> {
     let via = spec.via.as_ref()?;
     let routers = Names::of("router", lab.routers.iter().map(|it| it.name.clone()));

@@ -1,7 +1,7 @@
-//! Groups and resources that an administrator makes, deletes or puts elsewhere in a step.
+//! Resolves groups and resources that steps create, delete, rename or move.
 //!
-//! What a step makes may be named anywhere in the scenario; whether it is there when it is needed
-//! is the cluster's to say.
+//! A name that a step creates may be used anywhere in the scenario. Only the running cluster checks
+//! that the object exists at that time.
 
 use super::names::Names;
 use super::selector::refuse_word;
@@ -20,17 +20,17 @@ use crate::template::expand_word;
 pub type Known = [(String, Vec<String>)];
 
 impl Scope {
-    /// Adds what the steps of the scenario make.
+    /// Adds the names that the scenario's steps create.
     pub(super) fn add_made(&mut self, file: &LabFile) {
         self.add_of(file.scenario.as_deref().unwrap_or_default());
     }
 
-    /// Tells whether some step of the scenario has this word of `do`.
+    /// Returns whether any step of the scenario has this value for `do`.
     pub(super) fn does(&self, verb: &str) -> bool {
         self.verbs.contains(verb)
     }
 
-    /// Adds what a lab that is up has.
+    /// Adds existing groups and resources, such as those of a running lab.
     pub(super) fn add_known(&mut self, known: &Known) {
         for (group, resources) in known {
             self.add_group(group);
@@ -40,7 +40,7 @@ impl Scope {
         }
     }
 
-    /// The depth is bounded by the parser.
+    /// Adds the names that these steps and their nested steps create. The parser bounds the depth.
     fn add_of(&mut self, steps: &[StepSpec]) {
         for step in steps {
             self.add_step(&step.act);
@@ -53,7 +53,7 @@ impl Scope {
         }
     }
 
-    /// What a step makes, moves or gives another name.
+    /// Adds the names that one action creates, moves or renames.
     fn add_step(&mut self, act: &Rest) {
         self.verbs.extend(act.text("do").map(str::to_owned));
         let group = act.text("group");
@@ -105,7 +105,7 @@ impl Scope {
         }
     }
 
-    /// Any resource of one group whose name begins so may turn up in another.
+    /// Adds the resources of group `from` whose names start with `prefix` to group `to` as well.
     fn add_all(&mut self, from: &str, to: &str, prefix: &str) {
         let names = self.resources.get(from).cloned();
         let names = names.iter().flat_map(Names::all);
@@ -127,7 +127,7 @@ impl Scope {
     }
 }
 
-/// The group that a step makes.
+/// Resolves the action that creates a group.
 pub(super) fn new_group(
     name: &At<ObjectName>,
     resources: Option<Objects<ResourceSpec>>,
@@ -155,7 +155,7 @@ pub(super) fn new_group(
     Action::CreateGroup(Box::new(group))
 }
 
-/// The resource that a step makes.
+/// Resolves the action that creates a resource.
 pub(super) fn new_resource(
     group: String,
     name: &At<ResourceName>,
@@ -173,7 +173,8 @@ pub(super) fn new_resource(
     Some(Action::CreateResource { group, resource })
 }
 
-/// The memory of nodes is shared out before the lab starts.
+/// Reports `memory` on a resource that a step creates; node memory is allocated before the lab
+/// starts.
 fn refuse_memory(given: bool, span: crate::source::Span, decoder: &mut Decoder<'_>) {
     if given {
         let message = "`memory` goes with resources under `cluster` only";

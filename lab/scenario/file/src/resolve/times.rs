@@ -11,7 +11,7 @@ use crate::model::{DiskArbitration, Lab, Regroup};
 use crate::rule::Rule;
 use crate::syntax::{At, ClusterSpec, Decoder, DiskArbitrationSpec, RegroupSpec};
 
-/// Resolves both.
+/// Resolves the regroup and disk arbitration timers.
 pub(crate) fn resolve(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_>) {
     if let Some(given) = &spec.regroup {
         lab.cluster.regroup = regroup(given, lab.cluster.regroup, decoder);
@@ -82,7 +82,7 @@ fn within(
     Some(given.value)
 }
 
-/// Windows Server keeps these times in seconds.
+/// Reports a time that is not in whole seconds, the unit in which Windows Server stores it.
 fn whole_seconds(what: &str, given: &Option<At<Duration>>, decoder: &mut Decoder<'_>) {
     if let Some(odd) = given.as_ref().filter(|it| it.value.subsec_nanos() != 0) {
         let message = format!("{what} is a whole number of seconds");

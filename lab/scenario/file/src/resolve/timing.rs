@@ -1,5 +1,5 @@
-//! Rules about when expectations are checked: enough time for what they wait for, and something in
-//! the scenario that can affect them.
+//! Static checks of expectations: their timeouts must leave time for failure detection, and the
+//! scenario must be able to affect them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::rule::Rule;
 use crate::span_text;
 use crate::syntax::Decoder;
 
-/// Applies the rules.
+/// Runs the checks on a scenario.
 pub(crate) fn check(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
     let detection = detection(lab);
     Walk {
@@ -32,7 +32,7 @@ pub(crate) fn check(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
     check_vacuous(steps, lab, decoder);
 }
 
-/// The least time until a silent node counts as lost: heartbeat interval times misses.
+/// Returns the minimum time to detect a silent node: heartbeat interval times threshold.
 fn detection(lab: &Lab) -> Duration {
     let defaults = lab.cluster.generation.defaults();
     let given = &lab.cluster.heartbeat;
@@ -60,13 +60,14 @@ pub(super) fn longest_detection(lab: &Lab) -> Duration {
 struct Walk<'d, 's> {
     detection: Duration,
     decoder: &'d mut Decoder<'s>,
-    /// The most time that may have passed since a fault that only missed heartbeats reveal; `None`
-    /// when there was none, or when something else may explain a change since.
+    /// The upper bound of the time since a fault that only missed heartbeats reveal. `None` if
+    /// there was no such fault, or if a later step may also cause a change.
     since_fault: Option<Duration>,
     any_fault: bool,
-    /// The owner of a group, as the latest expectation had it and nothing since may have changed.
+    /// The owner of each group according to the latest expectation, until a step may have changed
+    /// it.
     owners: BTreeMap<String, String>,
-    /// Groups whose owner the latest fault took away; with its name where it is known.
+    /// The groups whose owner the latest fault hit, with that owner's name if it is known.
     bereft: BTreeMap<String, Option<String>>,
     lab: &'d Lab,
 }
@@ -112,7 +113,7 @@ impl Walk<'_, '_> {
         }
     }
 
-    /// What runs side by side is walked in file order without letting time pass between.
+    /// Walks parallel steps in file order, without letting time pass between them.
     fn parallel(&mut self, steps: &[Step]) {
         for step in steps {
             let before = self.since_fault;
@@ -166,7 +167,8 @@ impl Walk<'_, '_> {
 }
 
 impl Walk<'_, '_> {
-    /// Remembers which groups a fault takes the owner from, for as long as detection takes.
+    /// Records the groups whose owner a fault hits. `owner-of` counts only if the fault lasts long
+    /// enough to be detected.
     fn bereave(&mut self, fault: &Fault) {
         self.bereft.clear();
         let before = std::mem::take(&mut self.owners);
@@ -197,8 +199,8 @@ impl Walk<'_, '_> {
         }
     }
 
-    /// Whether a claim wants a group on a node other than the one that it was on when the fault
-    /// took that away.
+    /// Returns whether a claim expects a group on a node other than the owner that the latest fault
+    /// hit.
     fn asks_another(&self, claim: &Claim) -> bool {
         let Claim::Group(claim) = claim else {
             return false;
@@ -217,7 +219,7 @@ impl Walk<'_, '_> {
     }
 }
 
-/// The most time that an expectation takes.
+/// Returns the longest time that checking an expectation can take.
 fn longest(expectation: &Expectation) -> Duration {
     let timing = expectation.timing;
     let within = timing.within.unwrap_or_default();
@@ -229,7 +231,7 @@ fn longest(expectation: &Expectation) -> Duration {
     within.saturating_add(held_for).saturating_add(command)
 }
 
-/// Whether only missed heartbeats reveal the fault.
+/// Returns whether only missed heartbeats reveal the fault.
 fn needs_detection(fault: &FaultKind) -> bool {
     match fault {
         FaultKind::Node { fault, .. } => {
@@ -264,7 +266,7 @@ fn compares_owners(claim: &Claim) -> bool {
 
 /// Warns of expectations that nothing can affect.
 fn check_vacuous(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
-    // A step that was refused may have been the one that matters.
+    // An invalid step is missing from `steps`, and may be the one that affects an expectation.
     if decoder.sink.has_errors() {
         return;
     }
@@ -299,7 +301,7 @@ fn check_vacuous(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// The step after which the scenario is certainly over.
+/// Returns the last step of the scenario, descending into serial steps.
 fn last_step(steps: &[Step]) -> Option<&Step> {
     let last = steps.last()?;
     match &last.kind {
@@ -313,7 +315,7 @@ fn unbounded(bounds: Option<Bounds>, of: &str) -> Option<String> {
     anything.map(|_| format!("any number of {of} fits"))
 }
 
-/// What a cluster has from the start or gets by a step.
+/// The witnesses and resources that the cluster has at the start or gets from a step.
 struct Known<'a> {
     witnesses: Vec<Witness>,
     resources: Vec<&'a ResourceKind>,
@@ -338,7 +340,7 @@ impl<'a> Known<'a> {
     }
 }
 
-/// Why nothing in the lab can change what the claim is about.
+/// Returns why nothing in the lab can affect the claim, if that is so.
 fn untouchable(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String> {
     match claim {
         Claim::Group(group) => {

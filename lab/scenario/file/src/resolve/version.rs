@@ -1,6 +1,6 @@
 //! The `lab:` version of a file and the defaults that it selects.
 //!
-//! The version ends here: the resolved lab holds only the values that were chosen.
+//! The resolved lab holds only the selected values, not the version itself.
 
 use std::ops::RangeInclusive;
 
@@ -85,14 +85,14 @@ const VERSION_4: Defaults = Defaults {
 };
 
 impl Defaults {
-    /// The default `SameSubnetThreshold`, where it is not the generation's own.
+    /// Returns the default `SameSubnetThreshold` if it differs from the generation's own.
     pub(super) fn same_subnet_threshold(self, generation: Generation) -> Option<u32> {
         let until = self.threshold_until.filter(|until| generation > *until)?;
         Some(until.defaults().same_subnet_threshold)
     }
 }
 
-/// The defaults of a file's version.
+/// Returns the defaults of a file's version.
 pub(super) fn defaults(file: &LabFile) -> Defaults {
     match file.lab.as_ref().map(|version| version.value.0) {
         Some(1) => VERSION_1,
@@ -102,15 +102,15 @@ pub(super) fn defaults(file: &LabFile) -> Defaults {
     }
 }
 
-/// Whether `n[01-03]` stands for n1 to n3, as it does before version 3. It is asked before the file
-/// is decoded.
+/// Returns whether `n[01-03]` expands to n1 to n3, as it does before version 3. It takes the YAML
+/// tree because decoding depends on the result.
 pub(crate) fn drops_zeros(root: &Node) -> bool {
     root.child("lab")
         .is_some_and(|it| it.is_text("1") || it.is_text("2"))
 }
 
-/// Tells whether settings have to be valid in the release and to have an effect, as they do from
-/// version 4. It is asked before the file is decoded.
+/// Returns whether settings must be valid in the release and have an effect, as from version 4. It
+/// takes the YAML tree because decoding depends on the result.
 pub(crate) fn validates_settings(root: &Node) -> bool {
     let version = root.child("lab").and_then(Node::text);
     let version = version.and_then(crate::syntax::whole_number);
@@ -126,7 +126,7 @@ pub(super) fn check(file: &LabFile, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// The error for a version that this program does not read.
+/// Returns the error for a version that this program does not read.
 pub(crate) fn unknown(span: Span) -> Diagnostic {
     let message = format!("this program reads schema versions 1 to {SCHEMA_VERSION}");
     Diagnostic::error(Rule::BadNumber, span, message).hint(format!("write `lab: {SCHEMA_VERSION}`"))
@@ -136,9 +136,9 @@ pub(crate) fn unknown(span: Span) -> Diagnostic {
 /// only a run knows whether there are any.
 #[derive(Debug, Clone, Default)]
 pub struct OldDefaults {
-    /// Where the file gives its version.
+    /// The span of the file's `lab:` version.
     pub(crate) span: Span,
-    /// `SameSubnetThreshold` as it is, and as the newest version would have it.
+    /// The `SameSubnetThreshold` in effect, and the default of the newest version.
     pub(crate) threshold: Option<(u32, u32)>,
     pub(crate) shares_working_directory: bool,
     pub(crate) has_open_array: bool,

@@ -1,4 +1,4 @@
-//! Background clients: from which machine, at what, how often.
+//! Resolves workloads: the machine, target and interval of each background client.
 
 use std::time::Duration;
 
@@ -12,14 +12,14 @@ use crate::model::{Lab, ResourceKind, Workload, WorkloadKind};
 use crate::rule::Rule;
 use crate::syntax::{At, Decoder, LabFile, Name, TargetKeyword, WorkloadSpec};
 
-/// Time between two looks when the file names none.
+/// The default interval between probes.
 const EVERY: Duration = Duration::from_millis(100);
-/// Oftener than this, looking is the load.
+/// The shortest interval; faster probing would itself be a significant load.
 const EVERY_MIN: Duration = Duration::from_millis(10);
-/// Reads and writes of management calls when the file does not say.
+/// The default weights of reads and writes in management calls.
 const MIX: (u32, u32) = (9, 1);
 
-/// The background clients of the file.
+/// Resolves the workloads of the file.
 pub(crate) fn workloads(
     file: &LabFile,
     lab: &Lab,
@@ -72,7 +72,8 @@ fn workload(
     })
 }
 
-/// The resource that the client uses; `None` when that was refused.
+/// Resolves the resource that the client uses. Returns `Some(None)` if it needs none, and `None` on
+/// error.
 #[expect(clippy::option_option, reason = "some clients use no resource")]
 fn target(
     spec: &WorkloadSpec,
@@ -139,7 +140,7 @@ fn target(
     Some(Some(found))
 }
 
-/// The group and the name of a resource that is named in one of two ways.
+/// Resolves a target, given as a resource name or as `//server/share`, to its group and resource.
 fn named(
     target: &At<TargetKeyword>,
     selecting: &Selecting<'_>,
@@ -222,8 +223,8 @@ fn check_verify(spec: &WorkloadSpec, kind: WorkloadKind, decoder: &mut Decoder<'
     }
 }
 
-/// A third party: what a member sees of its own cluster, no client sees. Management tools may run
-/// on members.
+/// Resolves the machine that a workload runs on. It must not be a member, which sees the cluster
+/// differently from a client. Only management calls may run on members.
 fn machine(
     from: &At<Name>,
     kind: WorkloadKind,

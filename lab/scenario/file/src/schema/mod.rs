@@ -7,8 +7,8 @@ use crate::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE};
 use crate::spelling::{UNC_PATTERN, private_names};
 use crate::syntax::LabFile;
 
-/// The schema as JSON text, with a line break at the end. It is committed with the project, and
-/// editors that know YAML schemas complete and check lab files with it.
+/// Returns the schema as JSON text with a final line break. It is committed with the project, so
+/// that editors can complete and check lab files.
 #[must_use]
 pub fn json_schema() -> String {
     let generator = SchemaSettings::draft2020_12().into_generator();
@@ -56,9 +56,9 @@ fn with_properties(mut schema: Json) -> Json {
     schema
 }
 
-/// What is required of a lab may stand in other files when it includes some, and files that are
-/// included have only a part of a lab: those are checked without it. So are labs that register
-/// resource types, because a schema cannot look their names up.
+/// Adds a relaxed variant of the schema without required keys. It applies to files that include
+/// others or are included, which hold only part of a lab, and to labs that register resource types,
+/// because a schema cannot look up their names.
 fn with_parts(mut whole: Json) -> Json {
     let definitions = take(&mut whole, "$defs");
     let dialect = take(&mut whole, "$schema");
@@ -91,15 +91,15 @@ fn with_parts(mut whole: Json) -> Json {
     })
 }
 
-/// Before the names of definitions that require nothing.
+/// The name prefix of the relaxed definitions.
 const PART: &str = "PartOf";
 
-/// The same, but nothing is required.
+/// Returns a copy of a schema without `required`, whose references point to relaxed definitions.
 fn part(schema: Json) -> Json {
     match schema {
         Json::Object(object) => {
             let kept = object.into_iter().filter(|(key, value)| {
-                // A property may have that name.
+                // Keep a property that happens to be named `required`.
                 key != "required" || !value.is_array()
             });
             let changed = kept.map(|(key, value)| match value.as_str() {
@@ -128,8 +128,8 @@ fn entries(object: Json) -> Map<String, Json> {
     }
 }
 
-/// Keys in alphabetical order, whatever map the JSON library was built with, and nothing that some
-/// editor misreads.
+/// Sorts all keys alphabetically, whatever map type the JSON library was built with, and rewrites
+/// constructs that some editors misread.
 fn sorted(json: Json) -> Json {
     match json {
         Json::Object(object) => {
@@ -145,7 +145,7 @@ fn sorted(json: Json) -> Json {
     }
 }
 
-/// Editors whose yaml-language-server is older take `const: false` for no rule at all.
+/// Rewrites `const: false` as an `enum`, because older versions of yaml-language-server ignore it.
 fn plain((key, value): (String, Json)) -> (String, Json) {
     match (key.as_str(), &value) {
         ("const", Json::Bool(false)) => ("enum".to_owned(), json!([value])),

@@ -1,6 +1,7 @@
-//! The resource type `SQL Server Agent`, which a lab registers by using it.
+//! Registers the resource type `SQL Server Agent` implicitly when a lab uses it.
 //!
-//! It is no built-in type, so that files which register it themselves keep their own declaration.
+//! It is not a built-in type, so that files which register it themselves keep their own
+//! declaration.
 
 use base::restype::keyword;
 
@@ -30,7 +31,7 @@ fn is_agent(name: &str) -> bool {
     name.len() == AGENT.len() && keyword(name) == keyword(AGENT)
 }
 
-/// Finds the first `type` that names it. The depth is bounded by the parser.
+/// Finds the first `type` key that names the agent. The parser bounds the recursion depth.
 fn first_use(node: &Node) -> Option<Span> {
     match &node.value {
         Value::Scalar { .. } => None,

@@ -1,8 +1,9 @@
-//! The key or keyword that an unknown word was probably meant to be.
+//! Suggests the key or keyword that an unknown word was probably meant to be.
 
 use crate::nearest::nearest_within;
 
-/// Words of lab files, and what Windows or other tools have in their place, as [`letters`].
+/// Keywords of lab files, each with its synonyms in Windows and other tools, normalized by
+/// [`letters`].
 const OTHER_WORDS: [(&str, &[&str]); 18] = [
     ("is", &["state", "status"]),
     ("node", &["owner", "server", "host", "computername"]),
@@ -23,12 +24,13 @@ const OTHER_WORDS: [(&str, &[&str]); 18] = [
     ("crash", &["bsod", "bluescreen", "bugcheck"]),
     ("reboot", &["restart"]),
 ];
-/// A shorter word is a part of too many others.
+/// The shortest keyword that is matched as a substring; shorter ones occur in too many words.
 const PART_LETTERS_MIN: usize = 4;
-/// Two slips turn a word of up to so many letters into an unrelated one, as `disks` into `links`.
+/// Words up to this length may have only one typo: two would turn `disks` into `links`.
 const SHORT_LETTERS_MAX: usize = 5;
 
-/// A word in lower case and without separators: `$True` and `Partial Online` equal our keywords.
+/// Normalizes a word to lower-case letters and digits, so that `$True` and `Partial Online` match
+/// keywords.
 pub(crate) fn letters(word: &str) -> String {
     let kept = word.chars().filter(|it| it.is_alphanumeric());
     kept.flat_map(char::to_lowercase).collect()
@@ -45,7 +47,7 @@ pub(crate) fn meant<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
         .or_else(|| parts.max_by_key(|it| it.len()))
 }
 
-/// Finds the `known` word with the same meaning, or a single slip away.
+/// Finds the `known` word with the same meaning, or one typo away.
 pub(crate) fn surely_meant<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
     let (typed, known) = (letters(word), known.iter().copied());
     let mut meanings = OTHER_WORDS.iter().filter(|it| it.1.contains(&&*typed));
@@ -54,7 +56,7 @@ pub(crate) fn surely_meant<'k>(word: &str, known: &[&'k str]) -> Option<&'k str>
         .or_else(|| nearest_within(1, word, known))
 }
 
-/// Finds the `known` word that is as few slips away as a word of this length may have.
+/// Finds the closest `known` word within the number of typos allowed for the word's length.
 pub(crate) fn mistyped<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
     let known = known.iter().copied();
     match word.chars().count() {

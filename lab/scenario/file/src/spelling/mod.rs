@@ -1,6 +1,7 @@
-//! Other ways to write a lab file, which become the keys of [`crate::syntax`] before it is decoded.
+//! Rewrites alternative spellings to the keys of [`crate::syntax`] before a lab file is decoded.
 //!
-//! Administrators type the words of Windows: `roles`, names of properties, a UNC path, cmdlets.
+//! This lets administrators use Windows terms: `roles`, property names and UNC paths. Cmdlet names
+//! get a hint.
 
 mod agent;
 mod guess;
@@ -21,7 +22,7 @@ pub(crate) use steps::{instead_of_cmdlet, instead_of_verb};
 use crate::source::Span;
 use crate::yaml::{Key, Node, Value};
 
-/// The word of the manual, and a key that it stands for wherever that key is known.
+/// Pairs of the manual's word and the internal key that it means in mappings which have that key.
 pub(crate) const SYNONYMS: [(&str, &str); 4] = [
     ("roles", "groups"),
     ("role", "group"),
@@ -29,7 +30,7 @@ pub(crate) const SYNONYMS: [(&str, &str); 4] = [
     ("release", "version"),
 ];
 
-/// The key that a word stands for in a mapping that knows these keys.
+/// Returns the internal key for a word, if `knows` accepts that key; otherwise the word itself.
 pub(crate) fn key_for<'w>(word: &'w str, mapping: &Node, knows: impl Fn(&str) -> bool) -> &'w str {
     let mut meanings = SYNONYMS.iter().filter(|it| it.0 == word);
     // A replica has a role of its own, primary or secondary.
@@ -37,7 +38,7 @@ pub(crate) fn key_for<'w>(word: &'w str, mapping: &Node, knows: impl Fn(&str) ->
     meaning.map_or(word, |it| it.1)
 }
 
-/// How the manual spells a key.
+/// Returns the manual's spelling of a key.
 pub(crate) fn preferred(key: &str) -> &str {
     SYNONYMS
         .iter()
@@ -45,7 +46,8 @@ pub(crate) fn preferred(key: &str) -> &str {
         .map_or(key, |it| it.0)
 }
 
-/// Gives the cluster of one file its keys, so that it can be laid over files that spell otherwise.
+/// Renames the cluster's `roles` and `release` to their internal keys, so that files with different
+/// spellings can be merged.
 pub(crate) fn unify(root: &mut Node) {
     let Some(cluster) = root.child_mut("cluster") else {
         return;
@@ -78,14 +80,14 @@ impl Node {
         }
     }
 
-    /// A single value that stands where this one does.
+    /// Returns a scalar with this text and the span of `self`.
     fn instead(&self, text: &str) -> Self {
         let (text, quoted) = (text.to_owned(), false);
         let value = Value::Scalar { text, quoted };
         Self { value, ..*self }
     }
 
-    /// Adds a value below these keys, with the mappings on the way; false if the place is taken.
+    /// Inserts a value at a path, creating missing mappings; returns false if the path is taken.
     fn add(&mut self, path: &[&str], at: Span, value: Self) -> bool {
         let (Value::Map(entries), [name, rest @ ..]) = (&mut self.value, path) else {
             return false;

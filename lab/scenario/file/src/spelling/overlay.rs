@@ -6,11 +6,11 @@ use super::properties::path_of;
 use crate::template;
 use crate::yaml::{Key, Node, VALUES_MAX, Value};
 
-/// The mapping that a file replaces whole, and the key in it that stands for all of it.
+/// The `failback` mapping, which is replaced whole, and the key whose presence triggers that.
 const FAILBACK: (&str, &str) = ("failback", "failback.mode");
 
-/// Takes out of `lower` what `upper` sets in other words, and splits its ranges around the names
-/// that `upper` has.
+/// Removes from `lower` the settings that `upper` has under another spelling, and splits the ranges
+/// of `lower` around the names in `upper`.
 pub(crate) fn make_room(lower: &mut Node, upper: &Node) {
     let mut overlay = Overlay { copied: 0 };
     for (key, section) in upper.entries() {
@@ -28,7 +28,7 @@ pub(crate) fn make_room(lower: &mut Node, upper: &Node) {
 }
 
 struct Overlay {
-    /// The values that splitting has copied, against [`VALUES_MAX`].
+    /// The number of values that splitting has copied; limited by [`VALUES_MAX`].
     copied: usize,
 }
 
@@ -44,7 +44,7 @@ impl Overlay {
         }
     }
 
-    /// Gives a name of a range an entry of its own.
+    /// Splits a name out of its range into an entry of its own.
     fn split(&mut self, named: &mut Node, name: &str) {
         let Value::Map(entries) = &mut named.value else {
             return;

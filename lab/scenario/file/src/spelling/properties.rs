@@ -1,4 +1,4 @@
-//! Names of properties in place of keys: `SameSubnetThreshold: 10`.
+//! Converts Windows property names, as in `SameSubnetThreshold: 10`, to their keys.
 
 use base::Generation;
 use base::property::{InLab, NONE, Owner, Property, Unset};
@@ -11,17 +11,18 @@ use crate::rule::Rule;
 use crate::syntax::Decoder;
 use crate::yaml::{Key, Node, Value};
 
-/// Who has properties moved to their keys.
+/// The options and diagnostic sink for converting properties to keys.
 pub(crate) struct Reader<'s> {
     pub(crate) sink: &'s mut Sink,
-    /// From `lab: 4`: 0xFFFFFFFF means what it means to the cluster, and not the default.
+    /// From `lab: 4`: 0xFFFFFFFF is passed to the cluster instead of selecting the default.
     pub(crate) takes_none: bool,
-    /// Variables are not filled in, so a property whose value has one stays where it is.
+    /// Whether variables are still unexpanded; a property whose value has one is then not
+    /// converted.
     pub(crate) keeps_variables: bool,
 }
 
 impl<'s> Reader<'s> {
-    /// Makes the reader of a tree that is about to be decoded.
+    /// Creates the reader for a tree that is about to be decoded.
     pub(crate) fn of(decoder: &'s mut Decoder<'_>) -> Self {
         Self {
             takes_none: decoder.validates_settings,
@@ -81,7 +82,7 @@ fn resources(owner: &mut Node, reader: &mut Reader<'_>) {
     }
 }
 
-/// Does the same for the resources that steps create. The depth is bounded by the parser.
+/// Moves the properties of resources that steps create to their keys. The parser bounds the depth.
 pub(crate) fn use_keys_in_steps(node: &mut Node, reader: &mut Reader<'_>) {
     if node.child("do").is_some_and(|it| it.is_text("create")) {
         resources(node, reader);
@@ -125,7 +126,8 @@ fn object(node: &mut Node, owner: Owner, reader: &mut Reader<'_>) {
     }
 }
 
-/// Converts a value to what its key takes; none for a wrong one and one that means the default.
+/// Converts a property's value to its key's form. Returns `None` if it is invalid or means the
+/// default.
 fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> Option<Node> {
     let table = Table::of_owner(owner);
     let units = || table.of(name).map(|it| it.2);
@@ -164,7 +166,8 @@ fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> 
     text.inspect_err(refuse).ok().map(|it| value.instead(&it))
 }
 
-/// Tells whether 0xFFFFFFFF leaves a property at its default; warns where it should not.
+/// Returns whether 0xFFFFFFFF leaves a property at its default. Warns if that is so only because of
+/// an old `lab:` version.
 fn leaves_default(owner: Owner, name: &str, value: &Node, reader: &mut Reader<'_>) -> bool {
     let property = owner
         .declared()
@@ -190,12 +193,12 @@ fn put(node: &mut Node, key: &Key, path: &str, value: Node, sink: &mut Sink) {
     }
 }
 
-/// Whether a name is made of several words, as most properties are. One word is more likely a key.
+/// Returns whether a name has several words, as most properties do. One word is more likely a key.
 fn is_camel_case(name: &str) -> bool {
     name.chars().skip(1).any(char::is_uppercase) && name.contains(char::is_lowercase)
 }
 
-/// What to do about an unknown key that is a mistyped property, or one in the wrong place.
+/// Returns a hint for an unknown key that is a mistyped or misplaced property.
 pub(crate) fn instead_of_property(key: &str) -> Option<String> {
     let tables = [
         ("the cluster", CLUSTER),
@@ -214,7 +217,7 @@ pub(crate) fn instead_of_property(key: &str) -> Option<String> {
     })
 }
 
-/// How to set it, if an unknown key looks like one of the properties that have no key.
+/// Returns a hint to use `do: set`, if an unknown key looks like a property that has no key.
 pub(crate) fn as_other_property(key: &str) -> Option<String> {
     is_camel_case(key).then(|| {
         format!(
@@ -224,7 +227,7 @@ pub(crate) fn as_other_property(key: &str) -> Option<String> {
     })
 }
 
-/// The private properties of all built-in types that a lab file can set.
+/// Returns the private properties of all built-in types that a lab file can set.
 fn settable() -> impl Iterator<Item = &'static Property> {
     let all = ResourceKind::ALL
         .iter()
@@ -232,12 +235,12 @@ fn settable() -> impl Iterator<Item = &'static Property> {
     all.filter(|it| it.listed && it.in_lab != InLab::No)
 }
 
-/// Their names.
+/// Returns the names of the private properties that a lab file can set.
 pub(crate) fn private_names() -> impl Iterator<Item = &'static str> {
     settable().map(|it| it.name)
 }
 
-/// Where a private property stands in a resource, with dots between the parts.
+/// Returns the dotted path of a private property within a resource.
 fn private_key(name: &str) -> Option<String> {
     let property = settable().find(|it| it.name.eq_ignore_ascii_case(name))?;
     Some(match property.in_lab {

@@ -1,4 +1,4 @@
-//! A share witness as a UNC path, which declares its endpoint and its server.
+//! Expands a share witness given as a UNC path into an endpoint and its server.
 
 use std::net::Ipv4Addr;
 
@@ -14,7 +14,7 @@ pub(crate) const UNC_PATTERN: &str = r"^(\\|//)";
 /// The name of the endpoint.
 const ENDPOINT: &str = "witness-share";
 
-/// Tells whether the value of a witness is a path.
+/// Returns whether the value of a witness is a UNC path.
 pub(crate) fn is_unc_path(text: &str) -> bool {
     text.starts_with(['\\', '/'])
 }
@@ -28,7 +28,7 @@ pub(crate) fn declare_share(root: &mut Node, decoder: &mut Decoder<'_>) {
     let Some(text) = path.text().filter(|it| is_unc_path(it)) else {
         return;
     };
-    // A path that is wrong leaves no witness, and so causes no second message.
+    // Set `none` until the path is validated, so that an invalid path causes only one error.
     let mut given = std::mem::replace(witness, path.instead("none"));
     if let Some(share) = given.child_mut("share") {
         *share = path.instead(ENDPOINT);
@@ -75,10 +75,10 @@ fn witness_of(root: &mut Node) -> Option<&mut Node> {
     root.child_mut("cluster")?.child_mut("witness")
 }
 
-/// The keys of an endpoint that say where it lives.
+/// The keys and values that give an endpoint's host.
 type Host = Vec<(&'static str, String)>;
 
-/// The names in a section, each with what is written of it.
+/// Returns the names in a section, with ranges expanded, each with its YAML node.
 fn named<'n>(root: &'n Node, section: &str) -> impl Iterator<Item = (String, &'n Node)> + use<'n> {
     let entries = root.child(section).map_or(&[][..], Node::entries);
     let all = entries.iter().flat_map(|(key, node)| {
@@ -90,7 +90,7 @@ fn named<'n>(root: &'n Node, section: &str) -> impl Iterator<Item = (String, &'n
 
 fn at_address(root: &Node, address: Ipv4Addr, decoder: &Decoder<'_>) -> Result<Host, String> {
     let has_it = |network: &Node| {
-        // What is wrong with a subnet is reported when its network is read.
+        // An invalid subnet is reported later, when its network is decoded.
         let subnet =
             At::<Subnet>::decode(network.child("subnet")?, &mut Decoder::new(decoder.source));
         subnet.filter(|it| it.value.contains(address))
@@ -100,7 +100,8 @@ fn at_address(root: &Node, address: Ipv4Addr, decoder: &Decoder<'_>) -> Result<H
     Ok(vec![("network", network), ("address", address.to_string())])
 }
 
-/// A machine that the lab lacks is added to the first network of clients, and is no member.
+/// Places the endpoint on a named machine. A machine that the lab lacks is added to the first
+/// client network, as a non-member.
 fn on_machine(
     root: &mut Node,
     path: &Node,

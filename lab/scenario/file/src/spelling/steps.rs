@@ -1,9 +1,10 @@
-//! The step that does what a cmdlet or a misplaced verb names.
+//! Suggests the step to write for a cmdlet name or a misplaced verb.
 
 use crate::resolve::{Actions, NodeFaults};
 use crate::syntax::forms::{Form, Forms};
 
-/// What to write, if a text begins with a cmdlet that the documentation of a step names.
+/// Returns a hint with the equivalent step, if a text begins with a cmdlet that a step's help
+/// names.
 pub(crate) fn instead_of_cmdlet(text: &str) -> Option<String> {
     let first = text.split_whitespace().next();
     let cmdlet = first.filter(|it| it.contains('-'))?;
@@ -14,7 +15,7 @@ pub(crate) fn instead_of_cmdlet(text: &str) -> Option<String> {
     })
 }
 
-/// What to write for a word of `do` that stands as a key, or in the wrong kind of step.
+/// Returns a hint for a `do` verb that is used as a key, or in the wrong kind of step.
 pub(crate) fn instead_of_verb(verb: &str) -> Option<String> {
     step_for(verb, |form| form.keyword == verb)
 }

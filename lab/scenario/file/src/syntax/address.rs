@@ -1,4 +1,4 @@
-//! Addresses and subnets. Subnets are of IPv4; an address of IPv6 stands on a network by name.
+//! Parses addresses and subnets. Subnets are IPv4 only, so an IPv6 address names its network.
 
 use std::net::{IpAddr, Ipv4Addr};
 

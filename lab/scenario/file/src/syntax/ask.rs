@@ -1,4 +1,4 @@
-//! Questions to who learns from a lab, as the file has them.
+//! The syntax of `ask`: questions for the learner.
 
 use std::borrow::Cow;
 

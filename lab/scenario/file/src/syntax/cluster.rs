@@ -1,4 +1,4 @@
-//! The cluster and its groups as the file has them.
+//! The syntax of the cluster and its groups.
 
 use std::borrow::Cow;
 use std::net::Ipv4Addr;
@@ -83,7 +83,7 @@ record! {
     later {}
 }
 
-/// What casts the extra vote.
+/// The value of `witness`: `none` or a mapping.
 #[derive(Debug, Clone)]
 pub(crate) enum WitnessSpec {
     None,
@@ -158,7 +158,7 @@ record! {
     later {}
 }
 
-/// Whether a node that is lost keeps its virtual machines.
+/// The value of `resiliency.level`: when a lost node is isolated and keeps its virtual machines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ResiliencyKeyword {
     SpecialHeartbeat,
@@ -351,7 +351,7 @@ record! {
     later {}
 }
 
-/// Whether a group goes back.
+/// The value of `failback.mode`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum FailbackKeyword {
     Never,

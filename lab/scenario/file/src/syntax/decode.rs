@@ -1,4 +1,4 @@
-//! From the YAML tree to typed values: the traits, the wrappers, and mappings with known keys.
+//! Decodes the YAML tree into typed values: the traits, the wrapper types, and named mappings.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -14,27 +14,28 @@ use crate::source::{Source, Span};
 use crate::spelling::meant;
 use crate::yaml::{Node, Value};
 
-/// Collects what is wrong while values are decoded.
+/// The state of decoding one file, with the sink for its diagnostics.
 pub(crate) struct Decoder<'s> {
     pub(crate) sink: Sink,
     pub(crate) source: &'s Source,
-    /// Values that name ranges multiplied, against [`crate::yaml::VALUES_MAX`].
+    /// The number of values that name ranges have produced; limited by [`crate::yaml::VALUES_MAX`].
     pub(crate) expanded: usize,
-    /// A network was refused, so an address without a network proves nothing.
+    /// Whether a network was invalid. Errors about addresses outside all networks are then
+    /// suppressed.
     pub(crate) networks_incomplete: bool,
-    /// The file names the group of free disks, so its cluster has it.
+    /// Whether the file mentions Available Storage, so that the group must be created.
     pub(crate) has_available_storage: bool,
     /// The names of the resource types that the lab registers.
     pub(crate) resource_types: Vec<String>,
-    /// The file's version takes the leading zeros out of name ranges.
+    /// Whether the file's version drops leading zeros in name ranges.
     pub(crate) drops_zeros: bool,
-    /// The machine that the UNC path of the witness has added.
+    /// The machine that was added for the witness's UNC path.
     pub(crate) witness_server: Option<String>,
-    /// The text is a whole lab file, so a hint may name its sections.
+    /// Whether the text is a whole lab file, so that hints may name its sections.
     pub(crate) is_lab: bool,
-    /// The file's version refuses the values that its release refuses.
+    /// Whether a value that the Windows release refuses is an error in the file's version.
     pub(crate) validates_settings: bool,
-    /// What reports have to say about the settings that were resolved so far.
+    /// The notes for the report about the settings resolved so far.
     pub(crate) notes: SettingNotes,
     /// The step whose action is being resolved.
     pub(crate) step: Option<Position>,
@@ -59,24 +60,25 @@ impl<'s> Decoder<'s> {
     }
 }
 
-/// Reads a value of the tree. Everything wrong goes to the sink; `None` means nothing was usable.
+/// A type that can be decoded from a YAML node. Errors go to the sink; `None` means that nothing
+/// was usable.
 pub(crate) trait Decode: Sized {
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self>;
 
-    /// Lists the paths, with dots between their parts, at which a value of this type has a key
-    /// below `depth` others. Hints for misplaced keys use them.
+    /// Lists the dotted paths at which this type has `key`, nested under `depth` other keys. Hints
+    /// for misplaced keys use them.
     fn paths_to(_key: &str, _depth: usize) -> Vec<String> {
         Vec::new()
     }
 }
 
-/// A single value as the file has it.
+/// A YAML scalar, as written.
 pub(crate) struct Scalar<'n> {
     pub(crate) text: &'n str,
     pub(crate) quoted: bool,
 }
 
-/// Why a single value is not what its place needs.
+/// The reason why a scalar is invalid.
 #[derive(Debug)]
 pub(crate) struct Problem {
     pub(crate) rule: Rule,
@@ -121,33 +123,33 @@ impl Problem {
     }
 }
 
-/// What variables and range templates look like, as a regular expression.
+/// A regular expression that matches variables and range templates.
 pub(super) const TEMPLATE: &str = r"\$\{|\{([0-9]+\+)?i\}";
 
-/// A type that a single value stands for.
+/// A type that is parsed from one scalar.
 pub(crate) trait Plain: Sized + Clone + 'static {
-    /// What the place needs, for messages: "a duration such as 90s".
+    /// Describes the expected value for messages: "a duration such as 90s".
     fn what() -> String;
-    /// Name of its definition in the schema.
+    /// Returns the name of its definition in the schema.
     fn schema_id() -> Cow<'static, str>;
-    /// Its JSON Schema, without the allowance for variables.
+    /// Returns its JSON Schema, without the alternative for variables.
     fn schema() -> Json;
     fn read(scalar: &Scalar<'_>) -> Result<Self, Problem>;
-    /// Whether it may be a name range.
+    /// Returns whether the value may be a name range.
     fn takes_ranges() -> bool {
         false
     }
-    /// What to write where a list or a mapping stands by mistake.
+    /// Returns a hint for a list or mapping that was given instead of the scalar.
     fn instead_of_structure() -> Option<&'static str> {
         None
     }
-    /// The words and their meaning, for enumerations.
+    /// Returns the keywords of an enumeration, with their descriptions.
     fn words() -> &'static [(&'static str, &'static str)] {
         &[]
     }
 }
 
-/// A single value and where it stands.
+/// A value with its span.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct At<T> {
     pub(crate) value: T,
@@ -165,7 +167,7 @@ impl<T: Plain> Decode for At<T> {
             return None;
         }
         if text.contains("${") {
-            // A variable that nobody declared, which was reported when it was filled in.
+            // An undeclared variable, which was already reported during substitution.
             decoder.sink.note_repetition();
             return None;
         }
@@ -273,18 +275,18 @@ impl<T: Decode> Decode for Vec<T> {
     }
 }
 
-/// A mapping from names to things, in file order, name ranges expanded. `OBJECTS` are groups and
-/// resources, which are called as administrators call them.
+/// A mapping from names to values, in file order, with name ranges expanded. `OBJECTS` selects the
+/// looser naming rules of groups and resources, which allow spaces.
 #[derive(Debug, Clone)]
 pub(crate) struct Named<T, const OBJECTS: bool = false> {
     pub(crate) entries: Vec<Entry<T>>,
 }
 
-/// One named thing.
+/// One entry of a named mapping.
 #[derive(Debug, Clone)]
 pub(crate) struct Entry<T> {
     pub(crate) name: String,
-    /// Where the name (or the range that it came from) stands.
+    /// The span of the name, or of the range that it came from.
     pub(crate) span: Span,
     pub(crate) value: T,
 }
@@ -337,7 +339,7 @@ impl<T: JsonSchema, const OBJECTS: bool> JsonSchema for Named<T, OBJECTS> {
     }
 }
 
-/// A schema written as JSON.
+/// Converts JSON to a schema.
 pub(crate) fn to_schema(json: Json) -> Schema {
     Schema::try_from(json).unwrap_or_default()
 }

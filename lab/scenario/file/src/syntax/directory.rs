@@ -1,4 +1,4 @@
-//! The directory services of a lab as the file has them.
+//! The syntax of a lab's directory services.
 
 use std::borrow::Cow;
 use std::time::Duration;

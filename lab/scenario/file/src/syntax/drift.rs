@@ -1,4 +1,4 @@
-//! How much faster or slower a clock runs.
+//! Parses the drift of a clock.
 
 use std::borrow::Cow;
 
@@ -7,10 +7,10 @@ use serde_json::json;
 use super::decode::{Plain, Problem, Scalar};
 use crate::rule::Rule;
 
-/// The most that a clock may be off: a tenth.
+/// The largest drift in parts per million: 10 %.
 const PPM_MAX: i32 = 100_000;
 
-/// Parts in a million; more than zero is faster.
+/// A clock's rate error in parts per million; positive is faster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Drift(pub(crate) i32);
 

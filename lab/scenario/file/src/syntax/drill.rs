@@ -1,4 +1,4 @@
-//! The step `drill` as the file has it.
+//! The syntax of the `drill` step.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Expectations as the file has them.
+//! The syntax of expectations.
 
 use std::borrow::Cow;
 use std::time::Duration;
@@ -51,7 +51,7 @@ keywords! {
     later {}
 }
 
-/// Whether the cluster is so.
+/// The value of `is` in a cluster expectation; `false` negates it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Truth {
     True,
@@ -208,7 +208,7 @@ impl JsonSchema for BoundsSpec {
     }
 }
 
-/// Something, or the word `none`.
+/// A value, or the keyword `none`.
 #[derive(Debug, Clone)]
 pub(crate) struct NoneOr<T>(pub(crate) Option<T>);
 

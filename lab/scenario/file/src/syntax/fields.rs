@@ -1,4 +1,5 @@
-//! The keys of a mapping: which it knows, and what is said of unknown, repeated and missing ones.
+//! Matches the keys of a mapping against its declaration, and reports unknown, repeated and missing
+//! ones.
 
 use super::decode::{Decode, Decoder};
 use super::forms::Rest;
@@ -10,7 +11,7 @@ use crate::source::Span;
 use crate::spelling::{instead_of_cmdlet, key_for, preferred};
 use crate::yaml::{Key, Node, Value};
 
-/// Whether a key of a mapping must be there.
+/// Whether a key is required, optional, or reserved for a later version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(non_camel_case_types, reason = "the words of the record macro")]
 pub(crate) enum Need {
@@ -19,7 +20,7 @@ pub(crate) enum Need {
     Later,
 }
 
-/// A key that a mapping knows.
+/// The declaration of a key.
 #[derive(Debug)]
 pub(crate) struct KeySpec {
     pub(crate) field: &'static str,
@@ -55,7 +56,7 @@ impl Fields<'_> {
 }
 
 impl Decoder<'_> {
-    /// The entries of a mapping; reports anything that is none, with a `hint` at what to write.
+    /// Returns the entries of a mapping. Reports any other value, with a `hint` at what to write.
     pub(super) fn entries<'n>(
         &mut self,
         node: &'n Node,
@@ -70,8 +71,8 @@ impl Decoder<'_> {
         None
     }
 
-    /// The entries of a mapping with known keys, and what has one of the `others`; reports unknown,
-    /// repeated and missing ones.
+    /// Splits a mapping into the entries of `keys` and those of `others`. Reports unknown, repeated
+    /// and missing keys.
     pub(crate) fn fields<'n>(
         &mut self,
         node: &'n Node,
@@ -153,7 +154,7 @@ impl Decoder<'_> {
         self.sink.error(Rule::DuplicateKey, span, message);
     }
 
-    /// Line and column of a place.
+    /// Returns the line and column at which a span starts.
     pub(crate) fn position(&self, span: Span) -> Position {
         self.source.position(span.start)
     }

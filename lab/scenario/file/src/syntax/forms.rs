@@ -1,8 +1,8 @@
-//! Words that bring keys of their own: `do: clock-jump` wants an `offset`, `do: move` a `group`.
+//! Keywords that bring keys of their own: `do: clock-jump` needs an `offset`, `do: move` a `group`.
 //!
-//! A mapping hands on the keys that it does not know itself as its [`Rest`]. [`forms`] declares
-//! once for each word what it means, which keys go with it and what it makes of them; reading,
-//! complaints and schema all follow from that.
+//! A mapping collects such keys in its [`Rest`]. The [`forms`] macro declares each keyword once,
+//! with its help text, its keys and the value that it produces. The parser, the diagnostics and the
+//! schema are all derived from that declaration.
 
 use schemars::SchemaGenerator;
 use serde_json::{Map, Value as Json, json};
@@ -18,24 +18,24 @@ use crate::yaml::{Key, Node, Value};
 /// The keys of a mapping that go with its `do`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Rest {
-    /// Where the mapping stands.
+    /// The span of the mapping.
     pub(crate) span: Span,
     pub(crate) entries: Vec<(Key, Node)>,
 }
 
 impl Rest {
-    /// The value of a key.
+    /// Returns the value of a key.
     pub(crate) fn get(&self, key: &str) -> Option<&Node> {
         let found = self.entries.iter().find(|(it, _)| it.text == key);
         found.map(|(_, node)| node)
     }
 
-    /// The text of a key, if it is a single value.
+    /// Returns the text of a key's value, if it is a scalar.
     pub(crate) fn text(&self, key: &str) -> Option<&str> {
         self.get(key)?.text()
     }
 
-    /// The keys of the mapping that a key has.
+    /// Returns the keys of the mapping under `key`.
     pub(crate) fn keys_of(&self, key: &str) -> impl Iterator<Item = &Key> {
         let entries = match self.get(key).map(|node| &node.value) {
             Some(Value::Map(entries)) => entries.as_slice(),
@@ -44,34 +44,35 @@ impl Rest {
         entries.iter().map(|(key, _)| key)
     }
 
-    /// The value of a key in its own type.
+    /// Decodes the value of a key.
     pub(crate) fn read<T: Decode>(&self, key: &str, decoder: &mut Decoder<'_>) -> Option<T> {
         T::decode(self.get(key)?, decoder)
     }
 
-    /// Where the word of `do` stands, or else the mapping.
+    /// Returns the span of the `do` keyword, or else of the mapping.
     pub(crate) fn keyword_span(&self) -> Span {
         self.get("do").map_or(self.span, |keyword| keyword.span)
     }
 }
 
-/// One word of `do` with its keys.
+/// One `do` keyword with its keys.
 #[derive(Debug)]
 pub(crate) struct Form {
-    /// The word; empty for what needs none.
+    /// The keyword; empty for a form that is identified by its first key.
     pub(crate) keyword: &'static str,
     pub(crate) about: &'static str,
     pub(crate) keys: &'static [KeySpec],
 }
 
 impl Form {
-    /// Required keys that are missing, and keys that do not belong to it.
+    /// Scores how badly a mapping fits: missing plus foreign keys, and 100 if the first key is
+    /// absent.
     fn misfits(&self, rest: &Rest) -> usize {
         let other = if self.is_about(rest) { 0 } else { 100 };
         other + self.missing(rest).len() + self.strange(rest).count()
     }
 
-    /// Whether the mapping has the first key, which says what it is about.
+    /// Returns whether the mapping has the form's first key, which names its subject.
     fn is_about(&self, rest: &Rest) -> bool {
         let first = self.keys.first().map(KeySpec::key);
         first.is_none_or(|key| rest.get(&key).is_some())
@@ -94,7 +95,7 @@ impl Form {
         keys.filter(move |key| key.text != "do" && !known.contains(&key.text))
     }
 
-    /// What it is known by: its word, or the key that needs none.
+    /// Returns its name for messages: its keyword, or its first key if it has no keyword.
     fn name(&self) -> String {
         match (self.keyword, self.keys) {
             ("", [first, ..]) => format!("`{}`", self.spelled(&first.key())),
@@ -102,14 +103,15 @@ impl Form {
         }
     }
 
-    /// How the manual spells one of its keys. A replica has a `role` of its own beside its `group`.
+    /// Returns the manual's spelling of a key, unless the form uses that word for another key, as
+    /// replicas do with `role`.
     fn spelled<'k>(&self, key: &'k str) -> &'k str {
         let word = preferred(key);
         let is_taken = self.keys.iter().any(|it| it.key() == word);
         if is_taken { key } else { word }
     }
 
-    /// Its word and the keys that it needs, as in a step.
+    /// Returns an example step with its keyword and required keys.
     pub(crate) fn example(&self) -> String {
         let keys = self.keys_that(Need::required).into_iter();
         let keys = keys.chain(
@@ -121,7 +123,7 @@ impl Form {
         format!("do: {}{}", self.keyword, keys.collect::<String>())
     }
 
-    /// How it is written.
+    /// Describes its required and optional keys, for hints.
     fn usage(&self) -> String {
         let mut text = self.name();
         let [required, optional] = [Need::required, Need::optional].map(|need| {
@@ -144,8 +146,8 @@ impl Form {
 
 const MISSING: &str = "`do` is missing: what happens?";
 
-/// Which of the forms a mapping has, by its place; reports what does not fit. `subject` says what
-/// words of another kind cannot do.
+/// Returns the index of the form that best fits a mapping, and reports mismatches. `subject`
+/// completes the message "`keyword` cannot …".
 pub(crate) fn choose(
     forms: &[Form],
     (subject, rule): (&str, Rule),
@@ -197,7 +199,7 @@ pub(crate) fn choose(
     missing.is_empty().then_some(place)
 }
 
-/// The word of `do`, if one of the forms has it.
+/// Returns the `do` keyword if one of the forms has it; reports an error otherwise.
 fn keyword(
     forms: &[Form],
     subject: &str,
@@ -222,7 +224,7 @@ fn keyword(
     None
 }
 
-/// The words of forms, each once.
+/// Returns the keywords of the forms, each once.
 fn words(forms: &[Form]) -> Vec<&'static str> {
     let mut words: Vec<&str> = forms.iter().map(|form| form.keyword).collect();
     words.retain(|keyword| !keyword.is_empty());
@@ -230,7 +232,7 @@ fn words(forms: &[Form]) -> Vec<&'static str> {
     words
 }
 
-/// What stands after `do`, whatever it means.
+/// The unvalidated value of `do`.
 #[derive(Debug, Clone)]
 struct Keyword(String);
 
@@ -255,11 +257,11 @@ impl Plain for Keyword {
 /// Forms with the schema of each of their keys.
 pub(crate) type Described = Vec<(&'static Form, Vec<Json>)>;
 
-/// Everything that may stand in the place of a [`Rest`].
+/// A set of forms that a [`Rest`] may match.
 pub(crate) trait Forms {
-    /// All forms.
+    /// Returns all forms.
     fn forms() -> &'static [Form];
-    /// All forms with their schemas.
+    /// Returns all forms with the schemas of their keys.
     fn describe(generator: &mut SchemaGenerator) -> Described;
 }
 
@@ -274,10 +276,10 @@ pub(crate) fn add_keys(keys: &mut Vec<String>, forms: &[Form]) {
     }
 }
 
-/// A key with the types of its values, and what it says under which words.
+/// A key, the schemas of its values, and its help texts, each with the keywords that it applies to.
 type Meanings<'f> = (String, Vec<Json>, Vec<(&'f str, Vec<&'f str>)>);
 
-/// Adds the keys of forms to the properties of a schema, each with all that it may mean.
+/// Adds the keys of forms to the properties of a schema, merging the help texts of shared keys.
 pub(crate) fn add_properties(properties: &mut Map<String, Json>, described: &Described) {
     let mut words: Vec<(&str, String)> = Vec::new();
     let mut keys: Vec<Meanings<'_>> = Vec::new();
@@ -330,8 +332,8 @@ pub(crate) fn add_properties(properties: &mut Map<String, Json>, described: &Des
     }
 }
 
-/// Declares words of `do`: after each the keys that go with it, and what it makes of them. Required
-/// keys are values there, optional ones options, all named like their keys.
+/// Declares `do` keywords, each with its keys and an expression that builds its value. In that
+/// expression each key is a variable of the same name: a value if required, else an `Option`.
 macro_rules! forms {
     (
         $(#[doc = $about:literal])+
@@ -369,7 +371,7 @@ macro_rules! forms {
                 },)+
             ];
 
-            /// What the words make; reports what is wrong with them.
+            /// Parses the matching form and builds its value; reports any errors.
             pub(crate) fn read(
                 $rest: &crate::syntax::forms::Rest,
                 #[allow(unused_variables, reason = "some words need no names")]
@@ -388,7 +390,7 @@ macro_rules! forms {
                             $rest.read::<$type>(&key, $decoder)
                         };)*
                         if $decoder.sink.reports() > before {
-                            // What is left may mean something else.
+                            // A key was invalid, and the rest alone may mean something else.
                             return None;
                         }
                         $(let $field = crate::syntax::forms::given!($need $field);)*
@@ -419,7 +421,7 @@ macro_rules! forms {
     };
 }
 
-/// The key of a field.
+/// Expands to the key of a field.
 macro_rules! key {
     ($field:ident $key:literal) => {
         $key
@@ -429,7 +431,7 @@ macro_rules! key {
     };
 }
 
-/// A required value, or an option as it is.
+/// Unwraps a required value with `?`, and leaves an optional one as it is.
 macro_rules! given {
     (required $field:ident) => {
         $field?

@@ -1,4 +1,4 @@
-//! The file itself, its head, variables, backend, invariants and report.
+//! The syntax of a lab file's top level: head, variables, backend, invariants and report.
 
 use std::borrow::Cow;
 use std::time::Duration;
@@ -94,7 +94,7 @@ keywords! {
 }
 
 impl LabFile {
-    /// The directory services, if the file has any.
+    /// Returns the directory services, if the file has any.
     pub(crate) fn directory(&self) -> Option<&DirectorySpec> {
         self.directory.as_ref()?.0.as_ref()
     }
@@ -113,7 +113,7 @@ record! {
     later {}
 }
 
-/// What the lab is for: a line of text, or a mapping.
+/// The value of `about`: a line of text, or a mapping.
 #[derive(Debug, Clone)]
 pub(crate) enum AboutSpec {
     Line(At<Text>),

@@ -1,4 +1,4 @@
-//! Sites, networks and nodes as the file has them.
+//! The syntax of sites, networks and nodes.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -181,7 +181,7 @@ keywords! {
     later {}
 }
 
-/// How a machine is that another one needs.
+/// The state that a needed machine must be in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum HealthKeyword {
     Healthy,

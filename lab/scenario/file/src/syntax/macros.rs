@@ -1,4 +1,5 @@
-//! Macros that make one declaration both the decoder and the schema of a mapping or a set of words.
+//! Macros that derive both the decoder and the schema from one declaration of a mapping or a set of
+//! keywords.
 
 /// Declares a mapping: a struct of optional fields, its [`Decode`](super::Decode) and its JSON
 /// Schema. Keys are the field names in kebab-case unless `as` names another. `later` keys are known
@@ -20,9 +21,9 @@ macro_rules! record {
         #[derive(Debug, Clone, Default)]
         #[allow(dead_code, reason = "a mapping is read whole, and some keys only to be checked")]
         pub(crate) struct $record {
-            /// Where the mapping stands.
+            /// The span of the mapping.
             pub(crate) span: crate::source::Span,
-            /// Whether something in it was reported already.
+            /// Whether a problem inside it was already reported.
             pub(crate) broken: bool,
             $($(#[doc = $doc])+ pub(crate) $field: Option<$type>,)+
             $(
@@ -103,8 +104,8 @@ macro_rules! record {
     };
 }
 
-/// Declares the words of an enumeration: how they are read and their JSON Schema. `later` words are
-/// known but refused by this version; `otherwise` replaces the hint at an unknown word.
+/// Declares the keywords of an enumeration, with their parser and JSON Schema. `later` keywords are
+/// known but refused by this version; `otherwise` replaces the hint for an unknown keyword.
 macro_rules! keywords {
     (
         $(#[doc = $about:literal])+

@@ -1,8 +1,8 @@
-//! The file word for word as Rust types: what the JSON Schema is generated from, and what the
-//! parser decodes into.
+//! The syntax tree: Rust types that mirror a lab file key for key. The parser decodes into them,
+//! and the JSON Schema is generated from them.
 //!
-//! Every field is optional here, whatever the file needs: a missing key is reported and the rest
-//! is still looked at, so that all mistakes show at once.
+//! Every field is an `Option`, even for required keys. A missing key is reported and decoding
+//! continues, so that all errors are reported at once.
 
 mod address;
 mod ask;

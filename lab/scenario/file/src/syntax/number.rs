@@ -1,4 +1,4 @@
-//! Numbers, truth values and generations, and what YAML takes for one.
+//! Parses numbers, booleans and generations, following the scalar rules of YAML 1.2.
 
 use std::borrow::Cow;
 
@@ -50,12 +50,12 @@ impl Plain for Count {
     }
 }
 
-/// Whether an error is expected, and which.
+/// The value of `fails` or `refused`: whether an error is expected, and which.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ErrorNumber {
-    /// `false`: none is.
+    /// `false`: no error.
     None,
-    /// `true`.
+    /// `true`: any error.
     Any,
     /// A Windows error number.
     Exactly(u32),
@@ -126,7 +126,7 @@ impl Plain for Seed {
     }
 }
 
-/// What decides draws; absent: the seed of the run.
+/// The seed of a `random` step; `None` inherits the seed of the run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct DrawSeed(pub(crate) Option<u64>);
 
@@ -165,8 +165,8 @@ fn read_integer(scalar: &Scalar<'_>, max: u64) -> Result<u64, Problem> {
     }
 }
 
-/// The whole number that a YAML 1.2 reader sees in a plain word: `0x4`, `0o4` and `4.0` are 4
-/// (YAML 1.2.2, section 10.3.2; JSON Schema takes 4.0 for an integer).
+/// Parses a whole number as YAML 1.2 does: `0x4`, `0o4` and `4.0` are 4 (YAML 1.2.2, section
+/// 10.3.2; JSON Schema takes 4.0 for an integer).
 pub(crate) fn whole(text: &str) -> Option<u64> {
     let radix = |prefix, radix| Some(u64::from_str_radix(text.strip_prefix(prefix)?, radix).ok());
     if let Some(number) = radix("0x", 16).or_else(|| radix("0o", 8)) {
@@ -175,8 +175,7 @@ pub(crate) fn whole(text: &str) -> Option<u64> {
     text.parse().ok().or_else(|| of_decimal(text))
 }
 
-/// A number with a point or an exponent, where nothing is behind its point: beyond so many digits
-/// nobody can tell.
+/// Parses a float that has no fraction and is small enough to be exact.
 fn of_decimal(text: &str) -> Option<u64> {
     let number: f64 = text.parse().ok()?;
     let is_whole = number.fract() == 0.0 && (0.0..EXACT_MAX).contains(&number);
@@ -185,7 +184,7 @@ fn of_decimal(text: &str) -> Option<u64> {
     is_whole.then_some(number as u64)
 }
 
-/// The first whole number that a decimal one cannot tell from the next.
+/// 2^53, from which on an `f64` cannot distinguish consecutive integers.
 const EXACT_MAX: f64 = 9_007_199_254_740_992.0;
 
 impl Plain for bool {
@@ -250,7 +249,7 @@ fn generation_keywords() -> Vec<&'static str> {
         .collect()
 }
 
-/// What a variable may hold.
+/// The type of a variable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum VariableType {
     Text,
@@ -259,7 +258,7 @@ pub(crate) enum VariableType {
     Size,
 }
 
-/// Whether YAML 1.2 reads a plain word as a number or a truth value.
+/// Returns whether YAML 1.2 reads an unquoted scalar as a number or a boolean.
 pub(crate) fn is_number_or_boolean(text: &str) -> bool {
     let boolean = ["true", "True", "TRUE", "false", "False", "FALSE"];
     boolean.contains(&text) || is_number(text)

@@ -1,4 +1,4 @@
-//! Mappings from free words to single values.
+//! Mappings with arbitrary keys.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -9,7 +9,7 @@ use serde_json::json;
 use super::decode::{Decode, Decoder, Entry, to_schema};
 use crate::yaml::Node;
 
-/// A mapping from free words to single values, in file order.
+/// A mapping with arbitrary keys, in file order.
 #[derive(Debug, Clone)]
 pub(crate) struct Pairs<T> {
     pub(crate) entries: Vec<Entry<T>>,

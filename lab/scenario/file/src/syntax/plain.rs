@@ -1,4 +1,4 @@
-//! Text, names and references: single values that people make up.
+//! Parses free text, names and references.
 
 use std::borrow::Cow;
 
@@ -77,7 +77,7 @@ text_form!(
     ranges: true
 );
 
-/// The name of a group or resource, as administrators give them.
+/// The name of a group or resource, which may contain spaces.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ObjectName(pub(crate) String);
 

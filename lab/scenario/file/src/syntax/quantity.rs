@@ -16,7 +16,7 @@ text_form!(
     read_duration
 );
 
-/// A duration, or one times or by a whole number: what a variable is worth in half its places.
+/// Parses a duration, optionally multiplied or divided by a whole number, as in `${var.t} / 2`.
 fn read_duration(text: &str) -> Result<Duration, Problem> {
     let Some(at) = text.find(['*', '/']) else {
         return read_plain_duration(text);
@@ -94,7 +94,7 @@ fn bad_duration(text: &str, hint: &str) -> Problem {
     Problem::new(Rule::BadDuration, format!("`{text}` is not a duration")).hint(hint)
 }
 
-/// A decimal number with at most three places, times a thousand.
+/// Parses a decimal number with at most three places, and returns it times a thousand.
 fn thousandths(number: &str) -> Option<u64> {
     let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
     let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
@@ -158,7 +158,7 @@ fn unit_bytes(unit: &str) -> Option<u64> {
     })
 }
 
-/// So many bits in a second.
+/// A bandwidth in bits per second.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct BitRate(pub(crate) NonZeroU64);
 
@@ -237,7 +237,7 @@ fn read_duration_or_zero(text: &str) -> Result<Duration, Problem> {
 pub(crate) struct Period(pub(crate) Duration);
 
 impl Period {
-    /// 0xFFFFFFFF seconds, which the cluster takes for no end.
+    /// 0xFFFFFFFF seconds, which the cluster treats as infinite.
     pub(crate) const FOREVER: Duration = Duration::from_secs(0xFFFF_FFFF);
 }
 
@@ -267,7 +267,7 @@ text_form!(
     }
 );
 
-/// A span of time as the file writes it.
+/// Formats a duration in the notation of lab files, such as `90s`.
 #[must_use]
 pub fn span_text(span: Duration) -> String {
     let millis = span.as_millis();

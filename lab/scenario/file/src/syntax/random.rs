@@ -1,4 +1,4 @@
-//! Faults that are drawn.
+//! The syntax of the `random` step.
 
 use std::time::Duration;
 

@@ -45,7 +45,7 @@ impl JsonSchema for OperationSpec {
     }
 }
 
-/// Returns a key of the file that was ignored when it was read as `read`.
+/// Returns a key of `node` that deserialization ignored, i.e. one that is missing from `read`.
 fn unknown_key<'a>(node: &'a Node, read: &Json) -> Option<&'a str> {
     match &node.value {
         Value::Scalar { .. } => None,

@@ -1,4 +1,4 @@
-//! Resources and their policies as the file has them.
+//! The syntax of resources and their policies.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -114,12 +114,13 @@ record! {
 }
 
 impl ResourceSpec {
-    /// Its type, unless that was refused.
+    /// Returns its type, unless that is missing or invalid.
     pub(crate) fn of_type(&self) -> Option<&ResourceType> {
         self.r#type.as_ref().map(|it| &it.value)
     }
 
-    /// The keys that hold text; a descriptor can give any of them to a private property.
+    /// Returns the text keys that are set. A type's descriptor can map any of them to a private
+    /// property.
     pub(crate) fn texts(&self) -> impl Iterator<Item = (&'static str, &At<Text>)> {
         let keys = [
             ("name", &self.name),
@@ -137,7 +138,7 @@ impl ResourceSpec {
             .filter_map(|(key, it)| Some((key, it.as_ref()?)))
     }
 
-    /// The keys that are given and that only some types take.
+    /// Returns the type-specific keys that are set.
     pub(crate) fn keys_of_types(&self) -> impl Iterator<Item = (&'static str, Span)> {
         fn span<T>(at: Option<&At<T>>) -> Option<Span> {
             at.map(|at| at.span)

@@ -1,5 +1,5 @@
-//! Resource types as the file names them: the built-in ones of [`base::restype`], and those that
-//! the lab registers.
+//! The syntax of resource types: the built-in ones of [`base::restype`], and those that the lab
+//! registers.
 
 use std::borrow::Cow;
 use std::sync::LazyLock;
@@ -45,7 +45,7 @@ record! {
     later {}
 }
 
-/// The types that a lab registers. From here on the decoder knows their names.
+/// The types that a lab registers. Decoding them records their names in the decoder.
 #[derive(Debug, Clone)]
 pub(crate) struct ResourceTypes(pub(crate) Pairs<ResourceTypeSpec>);
 
@@ -55,11 +55,11 @@ pub(crate) enum ResourceType {
     BuiltIn(Kind),
     /// A Physical Disk with a volume that all nodes use.
     SharedVolume,
-    /// By the name that it is registered under.
+    /// A type that the lab registers, by name.
     Registered(String),
 }
 
-/// A type that exists, and where the file names it.
+/// A validated resource type with its span.
 #[derive(Debug, Clone)]
 pub(crate) struct TypeName {
     pub(crate) value: ResourceType,
@@ -75,7 +75,7 @@ impl ResourceType {
         }
     }
 
-    /// How messages call it.
+    /// Returns its name for messages.
     pub(crate) fn label(&self) -> String {
         match self {
             Self::BuiltIn(kind) => keyword(kind.label()),
@@ -84,7 +84,7 @@ impl ResourceType {
         }
     }
 
-    /// Whether `type` would read this name as something other than a registered type.
+    /// Returns whether `type` would read this name as something other than a registered type.
     pub(crate) fn is_reserved(name: &str) -> bool {
         !matches!(Self::named(name), Ok(Self::Registered(_)))
     }
@@ -100,13 +100,13 @@ impl ResourceType {
     }
 }
 
-/// Witnesses are declared by `cluster.witness`.
+/// Returns the built-in types except witnesses, which `cluster.witness` declares.
 fn built_in() -> impl Iterator<Item = Kind> {
     let all = Kind::ALL.iter().copied();
     all.filter(|kind| kind.runner() != Runner::Witness)
 }
 
-/// The keywords of the built-in types with their help texts.
+/// Returns the keywords of the built-in types with their help texts.
 fn keywords() -> Vec<(&'static str, &'static str)> {
     static ALL: LazyLock<Vec<(String, String)>> = LazyLock::new(|| {
         let entry = |kind: Kind| (keyword(kind.label()), help(kind.descriptor()));
@@ -171,7 +171,8 @@ impl Decode for TypeName {
             return Some(Self { value, span });
         }
         let own = registered.map(|it| (it.as_str(), ""));
-        // A command cannot register the type of the agent, as a file does by using it.
+        // Do not suggest the rejected name. This affects SQL Server Agent, which only a lab file
+        // registers implicitly.
         let usable = keywords().into_iter().filter(|it| it.0 != keyword(&name));
         let allowed: Vec<_> = usable.chain(own).collect();
         let problem = Problem::unknown_keyword(&name, &allowed);
@@ -193,7 +194,7 @@ impl JsonSchema for TypeName {
 
 impl Decode for ResourceTypes {
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
-        // Also those whose declaration has a mistake: it is reported once, not at every use.
+        // Record invalid declarations too, so that the error is reported once and not at every use.
         if let Value::Map(entries) = &node.value {
             let names = entries.iter().map(|(key, _)| key.text.clone());
             decoder.resource_types = names.take(base::restype::REGISTERED_MAX).collect();

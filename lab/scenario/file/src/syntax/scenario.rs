@@ -1,4 +1,4 @@
-//! The scenario as the file has it: steps, actions, faults.
+//! The syntax of the scenario: steps, actions and faults.
 
 use std::borrow::Cow;
 use std::time::Duration;
@@ -135,12 +135,12 @@ record! {
     }
 }
 
-/// Who cannot reach the witness.
+/// The value of a fault's `witness` key, which selects the nodes that lose the witness.
 #[derive(Debug, Clone)]
 pub(crate) enum WitnessFrom {
-    /// These nodes, or all if it is the witness's own name.
+    /// A node selector, or the witness's name, which means all nodes.
     Nodes(SelectorSpec),
-    /// All, of a witness whose name could be no node's.
+    /// A witness name that is not a valid selector; it means all nodes.
     Named(At<Text>),
 }
 

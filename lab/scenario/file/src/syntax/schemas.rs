@@ -1,4 +1,4 @@
-//! JSON Schemas of mappings with known keys, and of words.
+//! Builds the JSON Schemas of mappings with known keys, and of enumerations.
 
 use schemars::Schema;
 use serde_json::{Value as Json, json};
@@ -8,7 +8,7 @@ use super::fields::{KeySpec, Need};
 use super::forms::{Described, add_properties};
 use crate::spelling::{SYNONYMS, preferred};
 
-/// The schema of one field: its type with the field's own description.
+/// Returns the schema of one field: its type with the field's own description.
 pub(crate) fn field_schema(of_type: &Schema, description: &str) -> Json {
     let mut schema = of_type.as_value().clone();
     if let Some(object) = schema.as_object_mut() {
@@ -17,7 +17,7 @@ pub(crate) fn field_schema(of_type: &Schema, description: &str) -> Json {
     schema
 }
 
-/// The schema of a mapping with known keys.
+/// Returns the schema of a mapping with known keys.
 pub(crate) fn record_schema(
     about: &str,
     keys: &[KeySpec],
@@ -46,7 +46,7 @@ pub(crate) fn record_schema(
         .iter()
         .filter(|spec| spec.need == Need::required)
         .map(KeySpec::key)
-        // What has a second name cannot be required by one.
+        // A key with a synonym is not listed as required, because either spelling is valid.
         .filter(|key| preferred(key) == key)
         .collect();
     let mut schema = json!({
@@ -61,12 +61,12 @@ pub(crate) fn record_schema(
     to_schema(schema)
 }
 
-/// The schema of an enumeration.
+/// Returns the schema of an enumeration.
 pub(crate) fn keywords_schema(about: &str, words: &[(&str, &str)], later: &[&str]) -> Json {
     let mut options: Vec<Json> = words
         .iter()
         .map(|(keyword, meaning)| {
-            // What YAML reads as a truth value is one.
+            // YAML reads `true` and `false` as booleans, so the schema must have them as booleans.
             let keyword = keyword
                 .parse()
                 .map_or_else(|_| json!(keyword), |truth: bool| json!(truth));

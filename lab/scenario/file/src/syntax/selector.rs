@@ -1,4 +1,4 @@
-//! Selectors as the file has them: a word, or a list of them.
+//! Parses selectors: a single one, or a list.
 
 use std::borrow::Cow;
 
@@ -13,8 +13,7 @@ use crate::source::Span;
 use crate::template::{WORD_BYTES_MAX, expand_word, is_name, is_object_name};
 use crate::yaml::{Node, Value};
 
-/// A selector and where it stands. `OBJECTS` picks groups, which are called as administrators call
-/// them.
+/// A selector with its span. `OBJECTS` selects groups, whose names may contain spaces.
 #[derive(Debug, Clone)]
 pub(crate) struct SelectorSpec<const OBJECTS: bool = false> {
     pub(crate) selector: Selector,
@@ -64,12 +63,12 @@ impl<const OBJECTS: bool> JsonSchema for SelectorSpec<OBJECTS> {
 const WHAT: &str = "a name, a pattern with `*`, all, any N, minority, majority, coordinator, \
                     owner-of(role), site(name) or kind(member)";
 
-/// The same as a regular expression.
+/// The regular expression for a selector of nodes or networks.
 const PATTERN: &str = concat!(
     r#"^(any +[0-9]+|owner-of\([^/{}*?"]+\)|(site|kind)\([A-Za-z][A-Za-z0-9_-]*\)"#,
     r"|[A-Za-z*?][A-Za-z0-9_*?\[\]-]*)$",
 );
-/// The same for groups.
+/// The regular expression for a selector of groups.
 const PATTERN_OF_GROUPS: &str = r#"^[^/{}"]+$"#;
 
 /// A single selector.
@@ -109,13 +108,13 @@ pub(crate) fn parse(text: &str) -> Result<Selector, Problem> {
     parse_as(text, is_name)
 }
 
-/// Whether a reference to a thing of this name would pick something else.
+/// Returns whether a name would be parsed as a selector other than a plain name.
 pub(crate) fn is_word(name: &str) -> bool {
     let is_itself = matches!(parse_as(name, is_object_name), Ok(Selector::Name(_)));
     is_object_name(name) && !is_itself
 }
 
-/// `is_fit` knows what names may be.
+/// Parses a selector, using `is_fit` to validate names.
 fn parse_as(text: &str, is_fit: fn(&str) -> bool) -> Result<Selector, Problem> {
     if text.len() > WORD_BYTES_MAX {
         let message = format!("this selector is longer than {WORD_BYTES_MAX} bytes");
@@ -158,7 +157,7 @@ fn any(count: &str, text: &str) -> Result<Selector, Problem> {
     }
 }
 
-/// A selector with an argument.
+/// Parses a selector with an argument, such as `owner-of(web)`.
 fn call(text: &str) -> Option<Selector> {
     let (function, rest) = text.split_once('(')?;
     let argument = rest.strip_suffix(')')?.trim();

@@ -1,5 +1,5 @@
-//! Services of a machine: its own ones with their command lines, or a list of those that come with
-//! its kind.
+//! The syntax of a machine's services: its own with their command lines, or a list of the built-in
+//! ones of its kind.
 
 use std::borrow::Cow;
 
@@ -25,7 +25,7 @@ pub(crate) enum BuiltInService {
 }
 
 impl BuiltInService {
-    /// The keyword of lab files.
+    /// Returns its keyword in lab files.
     pub(crate) fn label(self) -> &'static str {
         match self {
             Self::Cluster => "clussvc",
@@ -58,7 +58,7 @@ keywords! {
 pub(crate) enum ServicesSpec {
     /// Command lines by name.
     Own(Pairs<At<Text>>),
-    /// Those that come with its kind, and none of its own.
+    /// The built-in services of its kind; it has none of its own.
     BuiltIn(OneOrMany<At<BuiltInService>>),
 }
 

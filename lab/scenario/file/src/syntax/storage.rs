@@ -1,4 +1,4 @@
-//! Arrays, logical units and endpoints as the file has them.
+//! The syntax of arrays, logical units and endpoints.
 
 use std::borrow::Cow;
 use std::net::Ipv4Addr;
@@ -173,7 +173,7 @@ impl JsonSchema for BlockKeyword {
     }
 }
 
-/// A logical unit: its size, or more about it.
+/// A logical unit, given as a size or as a mapping.
 #[derive(Debug, Clone)]
 pub(crate) struct LunSpec {
     pub(crate) size: Option<At<ByteSize>>,
@@ -216,7 +216,7 @@ impl JsonSchema for LunSpec {
     }
 }
 
-/// What an endpoint offers.
+/// The kind of service that an endpoint offers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum EndpointKeyword {
     SmbShare,

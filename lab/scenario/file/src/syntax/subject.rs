@@ -1,4 +1,4 @@
-//! The file that names a real cluster.
+//! The syntax of the subject file, which identifies a real cluster.
 
 use std::time::Duration;
 
@@ -80,7 +80,7 @@ keywords! {
     later {}
 }
 
-/// What the SSH client takes as its destination, or a computer name.
+/// An SSH destination, or a computer name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Destination(pub(crate) String);
 
@@ -90,7 +90,7 @@ text_form!(
     "what SSH reaches it by, such as admin@10.0.0.1",
     r"^[A-Za-z0-9_\[][^\s]*$",
     |text| {
-        // The client would take a dash for one of its own switches.
+        // The SSH client would read a leading dash as an option.
         let begins = |c: char| c.is_alphanumeric() || c == '_' || c == '[';
         if text.starts_with(begins) && !text.contains(char::is_whitespace) {
             return Ok(Self(text.to_owned()));

@@ -1,5 +1,5 @@
-//! The hint at a key that its mapping does not know: another word for it, a typing mistake, the
-//! place where it belongs, or the rest of a value that a comma has cut off.
+//! Builds the hint for an unknown key, which may be a synonym, a typo, a misplaced key, or the rest
+//! of a value that a comma has cut off.
 
 use super::fields::{KeySpec, Need};
 use super::{Decode, Decoder, LabFile};
@@ -8,9 +8,9 @@ use crate::rule::Rule;
 use crate::spelling::{self, instead_of_cmdlet, preferred};
 use crate::yaml::{Key, Node};
 
-/// Most keys that a hint puts between a mapping and a key below it.
+/// The deepest nesting at which a misplaced key is searched for.
 const DEPTH_MAX: usize = 2;
-/// Most places that a hint names.
+/// The most paths that a hint lists.
 const PLACES_MAX: usize = 3;
 
 /// [`Decode::paths_to`] of some type.
@@ -39,9 +39,9 @@ pub(crate) fn paths_in(
 /// The keys of a mapping.
 pub(super) struct Known<'k> {
     pub(super) keys: &'k [KeySpec],
-    /// Those that go with `do`.
+    /// The keys that go with `do`.
     pub(super) others: &'k [String],
-    /// Finds the keys of its values.
+    /// The function that finds a key in the mapping's nested values.
     pub(super) below: PathsTo,
 }
 
@@ -54,7 +54,7 @@ impl Known<'_> {
             .collect()
     }
 
-    /// Lists them as the manual spells them, each once.
+    /// Lists the keys as the manual spells them, each once.
     pub(super) fn words(&self) -> Vec<String> {
         let mut words = Vec::new();
         for name in self.names() {
@@ -107,7 +107,8 @@ impl Decoder<'_> {
             .cloned()
     }
 
-    /// Says where a key belongs: below its mapping, or else among the sections or in the cluster.
+    /// Returns a hint at where a key belongs: deeper in this mapping, at the top level, or in
+    /// `cluster`.
     fn place_of(&self, key: &str, known: &Known<'_>) -> Option<String> {
         let mut depths = (1..=DEPTH_MAX).map(|depth| (known.below)(key, depth));
         if let Some(paths) = depths.find(|it| !it.is_empty()) {

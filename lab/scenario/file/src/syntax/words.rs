@@ -1,4 +1,4 @@
-//! The words of enumerations, with the property of Windows Server that each one stands for.
+//! The keywords of enumerations, with the Windows Server property that each one stands for.
 
 use admin::FaultDomainKind;
 use base::QuorumModel;
@@ -31,7 +31,7 @@ keywords! {
     later {}
 }
 
-/// How quorum is counted, in the words of 2003 and of the generations since.
+/// A quorum model, by its name in 2003 or in later generations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ModelKeyword {
     NodeMajority,
@@ -44,12 +44,12 @@ pub(crate) enum ModelKeyword {
 }
 
 impl ModelKeyword {
-    /// Whether the word belongs to 2003.
+    /// Returns whether it is a model of 2003.
     pub(crate) fn is_2003(self) -> bool {
         matches!(self, Self::Local | Self::SharedDisk | Self::MajorityNodeSet)
     }
 
-    /// The arithmetic that it stands for.
+    /// Returns the vote-counting model that it stands for.
     pub(crate) fn model(self) -> QuorumModel {
         match self {
             Self::NodeMajority | Self::Local | Self::MajorityNodeSet => QuorumModel::NodeMajority,
@@ -223,7 +223,7 @@ keywords! {
     later {}
 }
 
-/// Which rules a lab starts from.
+/// The base set of a lab's invariants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum InvariantSet {
     Standard,
@@ -239,7 +239,7 @@ keywords! {
     later {}
 }
 
-/// Whose monitor process a resource runs in.
+/// Whether a resource runs in the shared monitor process or its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MonitorKeyword {
     Shared,
@@ -255,7 +255,7 @@ keywords! {
     later {}
 }
 
-/// Where a network name is made known.
+/// A service in which a network name is registered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PublishKeyword {
     Dns,
@@ -294,7 +294,7 @@ keywords! {
     later {}
 }
 
-/// Who may register names.
+/// The DNS server's policy for dynamic updates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum UpdatesKeyword {
     Any,

@@ -1,4 +1,4 @@
-//! Background clients as the file has them.
+//! The syntax of workloads (background clients).
 
 use std::time::Duration;
 
@@ -104,11 +104,11 @@ keywords! {
     later {}
 }
 
-/// What a client uses.
+/// The target of a workload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum TargetKeyword {
     Resource(ResourceName),
-    /// By the name of its server and its own.
+    /// A share, as server name and share name.
     Share(String, String),
 }
 
@@ -129,7 +129,7 @@ text_form!(
     }
 );
 
-/// So often, as the time between two.
+/// A frequency, stored as its interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Rate(pub(crate) Duration);
 

@@ -1,4 +1,4 @@
-//! YAML text to a tree of values that remember where they stand.
+//! Parses YAML text into a tree of values with spans.
 //!
 //! The parser reports syntax; this module adds what lab files forbid (tags, keys that are not
 //! text, several documents) and the limits that keep hostile input small: depth, number of values,
@@ -16,16 +16,16 @@ use crate::source::{Source, Span};
 
 pub(crate) use node::{Key, Node, Value};
 
-/// Lists and mappings inside each other.
+/// The deepest nesting of lists and mappings.
 pub const DEPTH_MAX: usize = 48;
-/// Values of a file, each alias counted with everything that it stands for.
+/// The most values in a file, with aliases expanded.
 pub const VALUES_MAX: usize = 400_000;
 
-/// Values that are held while a lab is read: copies kept for anchors, and all that included files
-/// have before they are merged.
+/// The most values held while a lab is read: copies kept for anchors, or the values of included
+/// files before they are merged.
 pub(crate) const HELD_VALUES_MAX: usize = 2 * VALUES_MAX;
 
-/// Long text counts as several values, one for so many bytes.
+/// The bytes of text that count as one value, so that long text counts as several.
 const BYTES_PER_VALUE: usize = 32;
 
 /// A finished value with the figures that the limits need.
@@ -80,7 +80,7 @@ struct Builder<'s> {
     open: Vec<Open>,
     anchors: Vec<Option<Built>>,
     values: usize,
-    /// Values in the copies that `anchors` has got.
+    /// The number of values in the copies stored in `anchors`.
     anchored: usize,
     root: Option<Node>,
 }
@@ -190,7 +190,7 @@ impl Builder<'_> {
         self.close_counted(node, anchor, values, depth)
     }
 
-    /// Puts a finished value into what is open around it, or makes it the root.
+    /// Adds a finished value to the enclosing collection, or makes it the root.
     fn close_counted(
         &mut self,
         node: Node,
@@ -328,7 +328,7 @@ fn syntax_error(source: &Source, error: &ScanError) -> Diagnostic {
     }
 }
 
-/// Names such as `n[1-3]` are plain text in a block and not inside `{ }`, which surprises people.
+/// Returns a hint for a range such as `n[1-3]`, which needs quotes inside `{ }` but not in a block.
 fn range_hint(source: &Source, span: Span) -> Option<String> {
     let before = source.text()[..span.start].chars().next_back()?;
     let name = before.is_alphanumeric() || matches!(before, '-' | '_');
@@ -336,10 +336,11 @@ fn range_hint(source: &Source, span: Span) -> Option<String> {
         .then(|| "inside `{ }` a name with a range wants quotes, as in \"n[1-3]\"".to_owned())
 }
 
-/// What comes along when text is copied from a page or a chat.
+/// Returns a hint for artifacts of pasting from a web page or chat: code fences and non-ASCII
+/// spaces.
 fn paste_hint(source: &Source, span: Span) -> Option<String> {
     let line = source.line_span(span.start);
-    // A mistake may show only on the line below it.
+    // The parser may report the error one line late, so search the previous line too.
     let above = source.line_span(line.start.saturating_sub(1));
     let line = source.slice(Span {
         start: above.start,
@@ -358,7 +359,7 @@ fn paste_hint(source: &Source, span: Span) -> Option<String> {
     ))
 }
 
-/// What usually lies behind a message of the parser.
+/// Returns a hint at the usual cause of a parser error.
 fn syntax_hint(kind: &ErrorKind) -> Option<String> {
     let hint = match kind {
         ErrorKind::TabNotAllowed

@@ -1,4 +1,4 @@
-//! The tree of a lab file, and what is asked of its values.
+//! The YAML tree of a lab file, and its accessors.
 
 use super::BYTES_PER_VALUE;
 use crate::source::Span;
@@ -10,7 +10,7 @@ pub(crate) struct Node {
     pub(crate) value: Value,
 }
 
-/// What a YAML value can be.
+/// The content of a YAML node.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Value {
     /// Text, a number, a word; `quoted` tells `"1"` from `1`.
@@ -29,7 +29,7 @@ pub(crate) struct Key {
 }
 
 impl Node {
-    /// What the value is, for messages.
+    /// Describes the kind of value, for messages.
     pub(crate) fn describe(&self) -> &'static str {
         match &self.value {
             Value::Scalar { .. } if self.is_null() => "nothing",
@@ -39,7 +39,7 @@ impl Node {
         }
     }
 
-    /// The value of a key, if this is a mapping that has it.
+    /// Returns the value of a key, if this is a mapping that has it.
     pub(crate) fn child(&self, key: &str) -> Option<&Self> {
         let Value::Map(entries) = &self.value else {
             return None;
@@ -47,7 +47,7 @@ impl Node {
         entries.iter().find(|it| it.0.text == key).map(|it| &it.1)
     }
 
-    /// The text of a single value.
+    /// Returns the text of a scalar.
     pub(crate) fn text(&self) -> Option<&str> {
         match &self.value {
             Value::Scalar { text, .. } => Some(text),
@@ -55,13 +55,14 @@ impl Node {
         }
     }
 
-    /// Whether it is a single value of this text.
+    /// Returns whether it is a scalar with this text.
     pub(crate) fn is_text(&self, wanted: &str) -> bool {
         self.text() == Some(wanted)
     }
 
-    /// Whether a single value below names a group: alone, before its resource or in parentheses.
-    /// The names in an `operation` do not count, because they are looked up when its step runs.
+    /// Returns whether any nested scalar names a group: alone, before its resource or in
+    /// parentheses. Names in an `operation` do not count, because they are looked up when its step
+    /// runs.
     pub(crate) fn names_group(&self, group: &str) -> bool {
         match &self.value {
             Value::Scalar { text, .. } => {
@@ -76,7 +77,7 @@ impl Node {
         }
     }
 
-    /// A key without a value.
+    /// Creates a null value, as for a key without a value.
     pub(crate) fn nothing(span: Span) -> Self {
         let value = Value::Scalar {
             text: String::new(),
@@ -85,7 +86,7 @@ impl Node {
         Self { span, value }
     }
 
-    /// Moves the value and all that is in it: its file stands behind others.
+    /// Shifts all spans in the tree, for a file whose text is appended to that of others.
     pub(crate) fn shift(&mut self, by: usize) {
         self.span = self.span.shifted(by);
         match &mut self.value {
@@ -100,7 +101,7 @@ impl Node {
         }
     }
 
-    /// How much of [`VALUES_MAX`] the value uses.
+    /// Returns how much the value counts against [`VALUES_MAX`].
     pub(crate) fn weight(&self) -> usize {
         match &self.value {
             Value::Scalar { text, .. } => 1 + text.len() / BYTES_PER_VALUE,
@@ -113,7 +114,7 @@ impl Node {
         }
     }
 
-    /// Whether a key was written without a value.
+    /// Returns whether the value is YAML's null, as for a key without a value.
     pub(crate) fn is_null(&self) -> bool {
         match &self.value {
             Value::Scalar {

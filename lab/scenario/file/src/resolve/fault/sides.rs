@@ -1,4 +1,4 @@
-//! Partitions and links: sets of nodes that do not reach each other.
+//! Resolves the sides of partitions and the ends of links in faults.
 
 use crate::diagnostic::Diagnostic;
 use crate::model::{Partition, PartitionShape, Selector, Sides, Ways};
@@ -9,7 +9,7 @@ use crate::syntax::{At, Decoder, FaultSpec, PartitionSpec, SelectorSpec};
 
 const APART_HINT: &str = "sides have no node in common; a node in none of them reaches all of them";
 
-/// The ways between the two ends of a link.
+/// Resolves the two ends of a link, with its networks and direction.
 pub(super) fn ways(
     ends: &[SelectorSpec],
     spec: &FaultSpec,
@@ -88,7 +88,7 @@ fn between(
     Sides::Between(between)
 }
 
-/// No node may stand on two sides, as far as the file tells.
+/// Reports sides that must share a node, as far as that can be determined without running the lab.
 fn check_apart(sides: &[&Selector], span: Span, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) {
     let lab = cx.lab;
     let mut named: Vec<&str> = Vec::new();

@@ -1,4 +1,4 @@
-//! A fault on a site, which is that fault on each of its machines.
+//! Resolves a fault on a site to the same fault on each of its machines.
 
 use crate::diagnostic::Diagnostic;
 use crate::model::{EndpointHost, Lab, Selector};
@@ -6,7 +6,8 @@ use crate::resolve::selector::{Domain, Selecting};
 use crate::rule::Rule;
 use crate::syntax::{At, Decoder, Name, OneOrMany};
 
-/// Selects the machines of the sites; warns of what seems to stand there and is no machine.
+/// Selects the machines of the sites. Warns about an endpoint or array on a site's networks,
+/// because the fault does not affect it.
 pub(super) fn machines(
     sites: &OneOrMany<At<Name>>,
     cx: &Selecting<'_>,

@@ -1,4 +1,4 @@
-//! Every fault that a lab file can name, by what it happens to: the one place that spells them.
+//! The keywords and keys of every fault that a lab file can name, grouped by target.
 
 use std::time::Duration;
 
@@ -66,15 +66,15 @@ forms! {
     }
 }
 
-/// What happens to an array.
+/// A parsed fault of an array.
 #[derive(Debug, Clone)]
 pub(crate) enum OfArray {
     Whole(ArrayFault),
-    /// So many drives fail in each of these nodes.
+    /// This many drives fail in each of these nodes.
     Drives(Selector, u32),
 }
 
-/// What happens to a resource.
+/// A parsed fault of a resource.
 #[derive(Debug, Clone)]
 pub(crate) enum OfResource {
     Plain(ResourceFault),
@@ -82,7 +82,7 @@ pub(crate) enum OfResource {
     Product(ProductFault),
 }
 
-/// What happens on the way from one machine to another.
+/// A parsed fault of a network, an adapter or a link.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum OnTheWay {
     Turned(UpDown),

@@ -1,7 +1,7 @@
-//! The keys that stand for properties, each with its value for the [`Validator`].
+//! Passes the keys that stand for properties, with their values, to the [`Validator`].
 //!
-//! A key that takes keywords only, and that every version refuses in a release without it, cannot
-//! have a wrong value and is not listed.
+//! Keys that take only keywords are omitted if their release is already checked elsewhere, because
+//! they cannot have an invalid value.
 
 use std::time::Duration;
 
@@ -67,7 +67,7 @@ pub(in crate::resolve) fn of_group(spec: &GroupSpec, lab: &Lab, decoder: &mut De
     }
 }
 
-/// Validates the keys of a resource, but for its `properties`.
+/// Validates the keys of a resource, except its `properties`.
 pub(in crate::resolve) fn of_resource(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
     let mut keys = Keys::new(Owner::Resource, lab, decoder);
     keys.period("HostRecordTTL", spec.ttl.as_ref());
@@ -102,8 +102,8 @@ impl<'d, 's> Keys<'d, 's> {
         Self { owner, validator }
     }
 
-    /// Finds the declarations of a property. The private ones with a number as key are those of
-    /// network names.
+    /// Finds the declarations of a property. Of the private properties only those of network names
+    /// are searched, since no others have numeric keys.
     fn rows(&self, name: &str) -> Vec<&'static Property> {
         let private = ResourceKind::NetworkName.descriptor().properties;
         let all = self.owner.declared().chain(private);

@@ -1,6 +1,7 @@
-//! The property and value of `do: set` for the [`Validator`].
+//! Passes the property and value of `do: set` to the [`Validator`].
 //!
-//! What depends on the state of the cluster, such as a name that is taken, is left to the cluster.
+//! Checks that depend on the cluster's state, such as whether a name is taken, are left to the
+//! cluster.
 
 use admin::{Kind, Operation, Target, Value};
 use base::property::{Form, Owner, Property};
@@ -15,8 +16,8 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{Decoder, StepSpec};
 
-/// Validates a step that sets a property, unless it expects a refusal. From `lab: 4` its value may
-/// have any form that the key takes, and becomes the number for the cluster.
+/// Validates a step that sets a property, unless it expects a refusal. From `lab: 4` the value may
+/// have any form that the property's key accepts, and is converted to the property's number.
 pub(in crate::resolve) fn of_step(
     spec: &StepSpec,
     (action, ending): (&mut Action, Ending),
@@ -124,7 +125,7 @@ fn properties_of(target: &Target, cx: &Selecting<'_>) -> Vec<&'static Property> 
         .collect()
 }
 
-/// Lists the types that a resource may have: its own, or all where the file does not tell.
+/// Returns the types that a resource may have: its declared type, or all types if that is unknown.
 fn types_of(target: &Target, cx: &Selecting<'_>) -> Vec<ResourceKind> {
     if target.kind != Kind::Resource {
         return Vec::new();
