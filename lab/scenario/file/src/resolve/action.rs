@@ -71,7 +71,7 @@ forms! {
         "move" {
             /// The resource.
             required resource: At<ResourceName>,
-            /// Where it goes.
+            /// The target group.
             required group: At<ObjectName>,
         } => {
             let resource = path(&resource, cx, decoder)?;
@@ -83,7 +83,7 @@ forms! {
             required group: At<ObjectName>,
             /// The target node; left out: the best possible one.
             optional to: At<Name>,
-            /// How; default live.
+            /// The migration type; default live.
             optional of_type as "type": At<MigrationType>,
         } => products::migrate(&group, to, of_type, cx, decoder);
         /// Makes a replica the primary of an availability group. SQL Server: FAILOVER.
@@ -140,7 +140,7 @@ forms! {
         } => {
             on_resource(&resource, cx, decoder, |resource| Operation::RepairResource { resource })
         };
-        /// Nodes take no more groups. Windows: Suspend-ClusterNode.
+        /// Pauses nodes, so that they accept no more groups. Windows: Suspend-ClusterNode.
         "pause" {
             /// The nodes.
             required node: SelectorSpec,
@@ -156,26 +156,27 @@ forms! {
             required node: SelectorSpec,
             /// True moves the groups back that were drained. Windows: -Failback Immediate.
             optional failback: At<bool>,
-            /// True moves only those back whose policy allows it now. Windows: -Failback Policy.
+            /// True moves back only the groups whose policy allows it now. Windows: -Failback
+            /// Policy.
             optional by_policy: At<bool>,
         } => {
             let nodes = cx.check(&node, Domain::Nodes, decoder);
             operations::resume(nodes, is(failback.as_ref()), by_policy, decoder)
         };
-        /// Starts the cluster service of nodes that are no members. Windows: Start-ClusterNode.
+        /// Starts the cluster service on nodes where it is stopped. Windows: Start-ClusterNode.
         "start" {
             /// The nodes.
             required node: SelectorSpec,
             /// Form a cluster without enough votes if there is none to join; this node's database
-            /// becomes the one that counts. Windows: Start-ClusterNode -FixQuorum.
+            /// becomes authoritative. Windows: Start-ClusterNode -FixQuorum.
             optional force_quorum: At<bool>,
             /// Only join, never form. Windows: Start-ClusterNode -PreventQuorum.
             optional prevent_quorum: At<bool>,
             /// End the quarantine of the node and join (2016 and later). Windows: Start-ClusterNode
             /// -ClearQuarantine.
             optional clear_quarantine: At<bool>,
-            /// A switch as it is typed after `net start clussvc`, by its word or its letters. What
-            /// it means depends on the generation: `/fq` is FixQuorum in 2003, later ForceQuorum.
+            /// A switch of `net start clussvc`, in long or short form. Its meaning depends on the
+            /// generation: `/fq` is FixQuorum in 2003, later ForceQuorum.
             optional switch: At<Text>,
         } => {
             let nodes = cx.check(&node, Domain::Nodes, decoder);
@@ -200,7 +201,7 @@ forms! {
             /// The nodes.
             required node: SelectorSpec,
         } => on_nodes(&node, cx, decoder, |it| Operation::AddNodes { nodes: vec![it] });
-        /// Nodes restart with another release, their place in the cluster kept.
+        /// Restarts nodes with another release; they stay members of the cluster.
         "upgrade" {
             /// The nodes.
             required node: SelectorSpec,
@@ -209,20 +210,21 @@ forms! {
         } => on_nodes(&node, cx, decoder, |it| {
             Operation::UpgradeNodes { nodes: vec![it], release: to.value.to_string() }
         });
-        /// The cluster behaves like its nodes' release. Windows: Update-ClusterFunctionalLevel.
+        /// Raises the functional level to the nodes' release. Windows:
+        /// Update-ClusterFunctionalLevel.
         "update-functional-level" {} => Some(Action::Operation(Operation::UpdateFunctionalLevel));
         /// Makes a group, which stays offline. Windows: Add-ClusterGroup.
         "create" {
-            /// What it is called.
+            /// Its name.
             required group: At<ObjectName>,
             /// Its resources, which may also come later.
             optional resources: Objects<ResourceSpec>,
         } => Some(structure::new_group(&group, resources, cx.lab, decoder));
         /// Makes a resource, which stays offline. Windows: Add-ClusterResource.
         "create" {
-            /// What it is called, as `group/resource`.
+            /// Its name, as `group/resource`.
             required resource: At<ResourceName>,
-            /// What it is, as in a group of the cluster.
+            /// Its definition, with the keys of a resource in a role.
             required as_ as "as": ResourceSpec,
         } => {
             let (group, _) = self::resource(&resource, cx, decoder)?;
@@ -244,25 +246,25 @@ forms! {
         } => {
             on_resource(&resource, cx, decoder, |resource| Operation::DeleteResource { resource })
         };
-        /// Has a resource depend on another one as well. Windows: Add-ClusterResourceDependency.
+        /// Adds a dependency to a resource. Windows: Add-ClusterResourceDependency.
         "depend" {
             /// The resource.
             required resource: At<ResourceName>,
             /// The resource of the same group that has to be online first.
             required provider: At<ObjectName>,
-            /// True ends it. Windows: Remove-ClusterResourceDependency.
+            /// True removes the dependency. Windows: Remove-ClusterResourceDependency.
             optional remove: At<bool>,
         } => on_resource(&resource, cx, decoder, |resource| {
             let (provider, remove) = (provider.value.0, is(remove.as_ref()));
             Operation::SetDependency { resource, provider, remove }
         });
-        /// Lets nodes own a resource that has other possible owners. Windows: Set-ClusterOwnerNode.
+        /// Adds nodes to a resource's possible owners. Windows: Set-ClusterOwnerNode.
         "own" {
             /// The resource.
             required resource: At<ResourceName>,
             /// The nodes.
             required node: SelectorSpec,
-            /// True ends it.
+            /// True removes the nodes instead.
             optional remove: At<bool>,
         } => {
             let (resource, remove) = (path(&resource, cx, decoder)?, is(remove.as_ref()));
@@ -294,7 +296,7 @@ forms! {
         } => operations::volume(&resource, false, cx, decoder);
         /// Creates a site, rack or chassis (2016 and later). Windows: New-ClusterFaultDomain.
         "create-fault-domain" {
-            /// What it is called.
+            /// Its name.
             required fault_domain: At<Text>,
             /// The kind of fault domain.
             required of_type as "type": At<FaultDomainKind>,
@@ -319,7 +321,7 @@ forms! {
         "request" {
             /// The operation, as in the API's JSON.
             required operation: OperationSpec,
-            /// The node that is asked, member or not; left out: the lowest active member.
+            /// The node that receives it, member or not; left out: the lowest active member.
             optional via: At<Name>,
         } => operations::request(operation, via, cx, decoder);
         /// Undoes every fault still in force.
@@ -408,7 +410,7 @@ forms! {
             required node: SelectorSpec,
             /// The volume.
             required resource: At<ResourceName>,
-            /// What is written.
+            /// The text to write.
             required value: At<AnyScalar>,
             /// The page; default 0.
             optional property: At<AnyScalar>,
@@ -424,7 +426,7 @@ forms! {
             required node: SelectorSpec,
             /// The volume.
             required resource: At<ResourceName>,
-            /// What must be read.
+            /// The expected text.
             required value: At<AnyScalar>,
             /// The page; default 0.
             optional property: At<AnyScalar>,

@@ -81,11 +81,11 @@ forms! {
     Claims("be expected", BadExpectation, rest, cx, decoder) -> Claim {
         /// The cluster.
         "" {
-            /// How the cluster is.
+            /// The cluster's state.
             required cluster: At<ClusterState>,
             /// Only these nodes are asked.
             optional asked as "where": SelectorSpec,
-            /// False turns it round.
+            /// False negates the expectation.
             optional is: At<Truth>,
         } => {
             let at = asked.map(|nodes| cx.check(&nodes, Domain::Nodes, decoder));
@@ -146,7 +146,8 @@ forms! {
             required node: SelectorSpec,
             /// Their state.
             required is: At<NodeClaim>,
-            /// As these nodes see it; left out: by their own report, and what the cluster does.
+            /// The nodes whose view is checked; left out: each node's own report and the cluster's
+            /// state.
             optional asked as "where": SelectorSpec,
         } => {
             if let NodeClaim::Standing(standing) = is.value {
@@ -172,7 +173,7 @@ forms! {
             let nodes = cx.check(&node, Domain::Nodes, decoder);
             Some(Claim::Vote { nodes, has_vote: vote.value.0 == 1 })
         };
-        /// Networks, as the cluster has them.
+        /// The state of networks in the cluster's view.
         "" {
             /// The networks.
             required network: SelectorSpec,
@@ -182,7 +183,7 @@ forms! {
             networks: cx.check(&network, Domain::Networks, decoder),
             is: is.value,
         });
-        /// Adapters, as the cluster has them.
+        /// The state of adapters in the cluster's view.
         "" {
             /// The adapters, as `node/network`.
             required nic: At<NicKeyword>,
@@ -219,7 +220,7 @@ forms! {
             required node: SelectorSpec,
             /// Their role.
             optional role: At<ReplicaRole>,
-            /// How far they follow the primary.
+            /// Their synchronization state.
             optional is: At<ReplicaState>,
         } => {
             if rest.entries.len() == 2 {
@@ -321,7 +322,7 @@ forms! {
             required neighbour: At<IpAddr>,
             /// The machines whose tables are asked.
             required asked as "where": SelectorSpec,
-            /// The node that they last heard announce it, or none.
+            /// The node that last announced the address to them, or none.
             required holder: NoneOr<SelectorSpec>,
         } => Some(Claim::Neighbour {
             address: neighbour.value,
@@ -332,7 +333,7 @@ forms! {
         "" {
             /// The client.
             required workload: At<Name>,
-            /// Its longest time without an answer since its target answered first.
+            /// Its longest outage, measured after its target's first answer.
             required pause: PauseSpec,
         } => {
             let name = workload.value.0;

@@ -24,45 +24,46 @@ record! {
         required name: At<Text>,
         /// The member nodes in order of joining; left out: all nodes in file order.
         optional members: OneOrMany<At<Name>>,
-        /// Where the cluster and its network names are known.
+        /// Where the cluster's name and its network names are registered.
         optional access_point: At<AccessPoint>,
         /// Address of the cluster name.
         optional address: At<Ipv4Addr>,
-        /// Addresses of the cluster name when any of several will do.
+        /// Alternative addresses of the cluster name, of which one must be online.
         optional addresses: AddressSet,
-        /// The release whose documented defaults and behaviour hold, default 2022: the functional
-        /// level that the cluster begins with. Windows: ClusterFunctionalLevel.
+        /// The release whose documented defaults and behaviour apply, default 2022. It is the
+        /// cluster's initial functional level. Windows: ClusterFunctionalLevel.
         optional generation: At<Generation>,
-        /// What casts the extra vote; default none.
+        /// The witness, which casts the extra vote; default none.
         optional witness: WitnessSpec,
-        /// How quorum is counted.
+        /// The quorum model and dynamic quorum.
         optional quorum: QuorumSpec,
-        /// When a silent node counts as lost.
+        /// The heartbeat intervals and thresholds.
         optional heartbeat: HeartbeatSpec,
-        /// How long a regroup takes, and with it the wait before what another node may still run.
+        /// The regroup timers, which also set how long survivors wait before they start a lost
+        /// node's roles.
         optional regroup: RegroupSpec,
-        /// When the reservations of disks are looked at and challenged.
+        /// The timers for checking and challenging disk reservations.
         optional disk_arbitration: DiskArbitrationSpec,
-        /// How long it waits for nodes that it loses (2016 and later).
+        /// Node isolation and quarantine (2016 and later).
         optional resiliency: ResiliencySpec,
         /// How traffic is protected.
         optional security: SecuritySpec,
         /// How long after an unplanned halt the cluster service starts again; default 60s.
         optional service_restart: At<Duration>,
-        /// A group stays offline rather than share a node with one that it avoids (2012 and later);
-        /// default false. Windows: ClusterEnforcedAntiAffinity.
+        /// A group stays offline rather than share a node with a group of its anti-affinity class
+        /// (2012 and later); default false. Windows: ClusterEnforcedAntiAffinity.
         optional enforced_anti_affinity: At<bool>,
         /// Resource types of your own, by name. Windows: Add-ClusterResourceType.
         // Before `groups`: keys are decoded in this order, and resources name these types.
         optional resource_types: ResourceTypes,
-        /// What moves together.
+        /// The roles: groups of resources that fail over together.
         optional groups: Objects<GroupSpec>,
     }
     later { "networks" }
 }
 
 record! {
-    /// Addresses of which any will do.
+    /// Alternative addresses, of which one must be online.
     AddressSet {
         /// The addresses, one subnet each.
         required any_of: Vec<At<Ipv4Addr>>,
@@ -126,7 +127,7 @@ impl JsonSchema for WitnessSpec {
 }
 
 record! {
-    /// How quorum is counted.
+    /// The quorum model and dynamic quorum.
     QuorumSpec {
         /// The model; left out: derived from the witness.
         optional model: At<ModelKeyword>,
@@ -142,7 +143,7 @@ record! {
 }
 
 record! {
-    /// When a silent node counts as lost, by where two nodes stand.
+    /// The heartbeat settings, by the relative location of two nodes.
     HeartbeatSpec {
         /// Within one subnet; default 1s and 20 missed from 2019 (10 with `lab: 1`), 10 in 2016,
         /// 5 before. Windows:
@@ -177,28 +178,28 @@ keywords! {
 }
 
 record! {
-    /// How long the cluster waits for nodes that it loses (2016 and later).
+    /// Node isolation and quarantine (2016 and later).
     ResiliencySpec {
         /// special-heartbeat or always.
         optional level: At<ResiliencyKeyword>,
         /// How long a lost node keeps its virtual machines, 0s for not at all; default 4m.
         /// Windows: ResiliencyDefaultPeriod.
         optional period: At<Period>,
-        /// When a node is kept out.
+        /// The settings for quarantine.
         optional quarantine: QuarantineSpec,
     }
     later {}
 }
 
 record! {
-    /// When a node that leaves too often is kept out.
+    /// The quarantine of a node that leaves the cluster too often.
     QuarantineSpec {
-        /// So many unplanned departures within an hour; 0 turns quarantine off; default 3.
-        /// Windows: QuarantineThreshold.
+        /// The number of unplanned departures within an hour that cause it; 0 turns quarantine off;
+        /// default 3. Windows: QuarantineThreshold.
         optional after: At<Count>,
-        /// Within this time departures are counted; Windows Server only has 1h.
+        /// The window in which departures are counted; Windows Server only has 1h.
         optional within: At<Duration>,
-        /// How long, or `forever`; default 2h. Windows: QuarantineDuration.
+        /// Its duration, or `forever`; default 2h. Windows: QuarantineDuration.
         optional r#for as "for": At<Period>,
     }
     later {}
@@ -224,37 +225,38 @@ keywords! {
 }
 
 record! {
-    /// How long a regroup takes.
+    /// The regroup timers.
     RegroupSpec {
-        /// What was said is said again, 50ms to 1s; default 300ms. Windows:
+        /// The interval at which regroup messages are resent, 50ms to 1s; default 300ms. Windows:
         /// ClusSvcRegroupTickInMilliseconds.
         optional tick: At<Duration>,
-        /// Nodes wait to have heard each other, 1s to 20s; default 5s. Windows:
+        /// The timeout of the opening stage, 1s to 20s; default 5s. Windows:
         /// ClusSvcRegroupOpeningTimeout.
         optional opening: At<Duration>,
-        /// They wait for each next step, 2s to 30s; default 5s. Windows:
+        /// The timeout of each later stage, 2s to 30s; default 5s. Windows:
         /// ClusSvcRegroupStageTimeout.
         optional stage: At<Duration>,
-        /// A service that has decided to end is gone after this, 100ms to 10s; default 1s. Not
-        /// documented by Microsoft: shorten it only for machines that are that fast.
+        /// The time from a service's decision to halt until it has exited, 100ms to 10s; default
+        /// 1s. Not documented by Microsoft: shorten it only for machines that are that fast.
         optional halt: At<Duration>,
-        /// It ends as soon as all have answered. Default false: it takes ticks, more of them the
-        /// more nodes survive, as in Windows Server.
+        /// True ends a regroup as soon as all nodes have answered. Default false: as in Windows
+        /// Server, it takes a number of ticks that grows with the surviving nodes.
         optional early: At<bool>,
-        /// Survivors start what no disk fences only when its lost owner must have stopped. Windows
-        /// Server has no such wait. Default false; true before `lab: 4`.
+        /// True delays starting a role that no disk reservation fences until its lost owner must
+        /// have stopped it. Windows Server has no such wait. Default false; true before `lab: 4`.
         optional wait_for_lost_owner: At<bool>,
     }
     later {}
 }
 
 record! {
-    /// When the reservation of a disk is looked at and challenged.
+    /// The timers for checking and challenging disk reservations.
     DiskArbitrationSpec {
-        /// The owner looks at its reservation, 1s to 60s; default 3s. Windows: DiskArbInterval.
+        /// The interval at which the owner checks its reservation, 1s to 60s; default 3s. Windows:
+        /// DiskArbInterval.
         optional every: At<Duration>,
-        /// A challenger leaves the owner so long to defend itself, at least twice `every`, which is
-        /// the default.
+        /// How long a challenger waits for the owner to defend its reservation; at least, and by
+        /// default, twice `every`.
         optional challenge: At<Duration>,
     }
     later {}
@@ -266,25 +268,25 @@ record! {
         /// Time between two heartbeats, at most 2s within a subnet and 4s across. Windows takes
         /// 250ms at least, a fast lab 50ms.
         optional every: At<Duration>,
-        /// So many missed in a row end the route, 3 to 120, and fewer before 2012.
+        /// The consecutive missed heartbeats after which the route is down: 3 to 120, with a lower
+        /// maximum before 2012.
         optional missed: At<Natural>,
     }
     later {}
 }
 
 record! {
-    /// A group: what moves together.
+    /// A role (group): resources that fail over together.
     GroupSpec {
-        /// What it is for: the type of a resource that it has to have. Windows derives GroupType
-        /// from that.
+        /// A resource type that the role must contain. Windows derives GroupType from it.
         optional kind: TypeName,
         /// Comes online with the cluster; default true. Windows: PersistentState.
         optional start: At<bool>,
         /// Order of starting and placing; default medium. Windows: Priority.
         optional priority: At<Priority>,
-        /// Who may and who should own it.
+        /// Its possible and preferred owners.
         optional owners: OwnersSpec,
-        /// Groups that share a word here avoid each other's nodes. Windows:
+        /// Its anti-affinity classes: roles that share one avoid each other's nodes. Windows:
         /// AntiAffinityClassNames.
         optional anti_affinity: OneOrMany<At<Text>>,
         /// Groups that have to be online first (2016 and later).
@@ -298,7 +300,7 @@ record! {
         optional failover: FailoverSpec,
         /// Whether it goes back to its preferred owner; default never. Windows: AutoFailbackType.
         optional failback: FailbackSpec,
-        /// What it is made of.
+        /// Its resources.
         required resources: Objects<ResourceSpec>,
     }
     later {}
@@ -309,7 +311,7 @@ record! {
     AfterSpec {
         /// The group.
         required group: At<ObjectName>,
-        /// Pause between its being online and the start; default none.
+        /// The delay after that group is online; default none.
         optional delay: At<Duration>,
     }
     later {}
@@ -327,14 +329,14 @@ keywords! {
 }
 
 record! {
-    /// Who may and who should own a group.
+    /// The possible and preferred owners of a group.
     OwnersSpec {
         /// Preferred owners, best first. Windows: PreferredOwners.
         optional preferred: OneOrMany<At<Name>>,
         /// Possible owners; left out: every member. Windows: PossibleOwners of its resources.
         optional possible: OneOrMany<At<Name>>,
-        /// Where it starts with the cluster if it has no preferred owners (2008 R2 and later);
-        /// left out: on the node that forms the cluster. Windows: DefaultOwner.
+        /// The node that it first starts on if it has no preferred owners (2008 R2 and later); left
+        /// out: the node that forms the cluster. Windows: DefaultOwner.
         optional last: At<Name>,
     }
     later {}
@@ -343,7 +345,8 @@ record! {
 record! {
     /// How often a group may fail over.
     FailoverSpec {
-        /// So often within the window; default nodes minus one. Windows: FailoverThreshold.
+        /// The most failovers within the window; default nodes minus one. Windows:
+        /// FailoverThreshold.
         optional limit: At<Count>,
         /// The window, in whole hours or less than one; default 6h. Windows: FailoverPeriod.
         optional within: At<Period>,

@@ -48,12 +48,12 @@ record! {
         optional dns: DnsSpec,
         /// The NetBIOS name service.
         optional netbios: NetbiosSpec,
-        /// What machines set their clocks by.
+        /// Clock synchronization.
         optional time: TimeSpec,
-        /// Accounts that are there before the cluster, by name.
+        /// Prestaged computer accounts, by name.
         optional accounts: Named<AccountSpec>,
-        /// What is added to the ports of the services on this computer, for backends whose services
-        /// people may connect to; chosen by the lab if nothing is said.
+        /// The offset added to the services' standard ports on this computer, on backends where you
+        /// can connect to them; left out: the lab chooses one.
         optional port_base as "port-base": At<Natural>,
     }
     later {}
@@ -65,10 +65,9 @@ record! {
         /// Its name, below which network names are registered; default cluster.example.
         required domain: At<Text>,
         /// The machines of the lab that are domain controllers. Nodes that reach none of them do
-        /// not reach the directory. What one of them hears the others know at once.
+        /// not reach the directory. Changes replicate between them at once.
         optional controllers: OneOrMany<At<Name>>,
-        /// Functional level of the forest, which its root tells whoever asks; default 2016, the
-        /// highest.
+        /// Functional level of the forest, as its root DSE reports it; default 2016, the highest.
         optional forest_level: At<Generation>,
         /// Whether tickets and keys may be of RC4; default true. Hardened domains have it off.
         optional rc4: At<bool>,
@@ -82,12 +81,11 @@ record! {
 record! {
     /// The name server.
     DnsSpec {
-        /// Who may register names.
+        /// The policy for dynamic updates.
         optional updates: At<UpdatesKeyword>,
         /// Its zones: the domain's, which is the only one.
         optional zones: OneOrMany<At<Text>>,
-        /// How long others may remember the addresses of network names that say nothing themselves;
-        /// default 20m. Windows: HostRecordTTL.
+        /// The TTL of network names that do not set their own; default 20m. Windows: HostRecordTTL.
         optional ttl: At<Duration>,
         /// Whether records that nobody renews are removed.
         optional scavenging: At<Scavenging>,
@@ -112,7 +110,7 @@ keywords! {
 record! {
     /// The NetBIOS name service.
     NetbiosSpec {
-        /// How names are made known.
+        /// How names are registered.
         optional mode: At<NetbiosMode>,
         /// The domain controllers that are name servers as well; default all.
         optional wins: OneOrMany<At<Name>>,
@@ -121,14 +119,14 @@ record! {
 }
 
 record! {
-    /// What machines set their clocks by.
+    /// Clock synchronization.
     TimeSpec {
-        /// The domain controller that members set their clocks by, while they reach it; left out:
-        /// clocks go as they go.
+        /// The domain controller that members synchronize their clocks with while they reach it;
+        /// left out: clocks are not synchronized.
         optional source: At<Name>,
-        /// How often they do; default 1h.
+        /// The synchronization interval; default 1h.
         optional every: At<Duration>,
-        /// How far the clock of who logs on may be off; default 5m. Windows: Maximum tolerance for
+        /// The largest clock skew allowed at logon; default 5m. Windows: Maximum tolerance for
         /// computer clock synchronization.
         optional max_skew: At<Duration>,
     }
@@ -136,14 +134,14 @@ record! {
 }
 
 record! {
-    /// An account that is there before the cluster.
+    /// An account that exists before the cluster is created.
     AccountSpec {
-        /// The computer object of the cluster or of a network name, which the cluster takes over:
-        /// disabled for the cluster's own name, with rights for the cluster for the others.
+        /// True creates the computer object in advance, for the cluster to take over. That of the
+        /// cluster's name is disabled; those of network names grant permissions to the cluster.
         required prestaged: At<bool>,
-        /// The organizational unit that it is in, as a distinguished name, which is made if it is
-        /// missing; default the container of computers. New objects of other names go there too if
-        /// this is the cluster's own.
+        /// Its organizational unit as a distinguished name, created if missing; default the
+        /// Computers container. If this is the cluster's account, new objects of network names go
+        /// there too.
         optional ou: At<Text>,
     }
     later { "groups" }

@@ -13,7 +13,7 @@ record! {
     DrillSpec {
         /// The role of the server.
         required role: At<ObjectName>,
-        /// The rounds, in this order. Left out: all that apply, but for stall, kill-service and
+        /// The rounds, in this order. Left out: all that apply, except stall, kill-service and
         /// kill-program.
         optional rounds: Vec<At<Round>>,
         /// How many writes of each workload run at once before a fault, 1 to 64; default 4.
@@ -21,7 +21,7 @@ record! {
         /// How many crash states are tested at the end, 0 to 10000; default 40 if the role mounts a
         /// disk.
         optional crash_states: At<Natural>,
-        /// How long each recovery may take; default 90 s and four times the detection of a lost
+        /// How long each recovery may take; default 90 s plus four times the time to detect a lost
         /// node.
         optional within: At<Duration>,
     }

@@ -18,11 +18,11 @@ use crate::yaml::{Node, Value};
 record! {
     /// Something that must be true. Without `within` it must be true now.
     ExpectationSpec {
-        /// Must first be true before so much time has passed.
+        /// The deadline by which it must become true.
         optional within: At<Duration>,
         /// Is true from here to the end of the scenario; does not block.
         optional always: At<bool>,
-        /// Must be true so long without a break.
+        /// How long it must stay true without a break.
         optional r#for as "for": At<Duration>,
     }
     later {}
@@ -30,7 +30,7 @@ record! {
 }
 
 record! {
-    /// How long something may last.
+    /// The bounds of a duration.
     PauseSpec {
         /// No shorter than this.
         optional at_least: At<Duration>,
@@ -41,7 +41,7 @@ record! {
 }
 
 keywords! {
-    /// How the cluster is.
+    /// The state of the cluster.
     ClusterState {
         "quorate" => Self::Quorate, "It has quorum.";
         "not-quorate" => Self::NotQuorate, "It has no quorum.";
@@ -59,7 +59,7 @@ pub(crate) enum Truth {
 }
 
 keywords! {
-    /// Whether the cluster is so.
+    /// Whether the cluster is in the given state.
     Truth {
         "true" => Self::True, "Cluster: as it is without `is`.";
         "false" => Self::False, "Cluster: the opposite.";
@@ -93,7 +93,7 @@ keywords! {
 }
 
 keywords! {
-    /// How a node is.
+    /// The state of a node.
     NodeClaim {
         "up" => Self::State(NodeState::Up), "An active member.";
         "down" => Self::State(NodeState::Down), "No member at the moment.";
@@ -135,7 +135,7 @@ keywords! {
 }
 
 keywords! {
-    /// The state of a network, as the cluster has it.
+    /// The state of a network in the cluster's view.
     NetworkState {
         "up" => Self::Up, "It works.";
         "down" => Self::Down, "Nobody can communicate over it.";
@@ -147,7 +147,7 @@ keywords! {
 }
 
 keywords! {
-    /// The state of an adapter, as the cluster has it.
+    /// The state of an adapter in the cluster's view.
     InterfaceState {
         "up" => Self::Up, "It works.";
         "failed" => Self::Failed, "It has failed.";
@@ -160,7 +160,7 @@ keywords! {
 record! {
     /// The votes that the cluster counts.
     VotesSpec {
-        /// All votes there are.
+        /// The total number of votes.
         optional total: At<Natural>,
         /// The votes present.
         optional have: At<Natural>,

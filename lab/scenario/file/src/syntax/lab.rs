@@ -33,17 +33,16 @@ record! {
         required name: At<Name>,
         /// What the lab is for: one line of text, or title, level and objectives.
         optional about: AboutSpec,
-        /// Other files that this one is laid over, by their paths from its own folder. Mappings are
-        /// merged, anything else here replaces what stands there.
+        /// Files to merge under this one, by paths relative to its folder. Mappings are merged;
+        /// other values in this file replace included ones.
         optional include: OneOrMany<At<Text>>,
         /// Variables, used as `${var.name}`.
         optional vars: Named<VariableSpec>,
-        /// Where and how the lab wants to run; command-line flags override it.
+        /// The backend, clock and seed; command-line flags override them.
         optional backend: BackendSpec,
-        /// What every node has unless its profile or the node itself says otherwise.
+        /// Default settings of every node; its kind, its profile and the node itself override them.
         optional defaults: NodeSpec,
-        /// What every node of a kind has, by the kind's word, unless its profile or the node itself
-        /// says otherwise.
+        /// Default settings of every node of a kind; its profile and the node itself override them.
         optional kinds: Named<NodeSpec>,
         /// Sets of node settings to be named by `profile`.
         optional profiles: Named<NodeSpec>,
@@ -53,9 +52,9 @@ record! {
         optional sites: Named<SiteSpec>,
         /// Network segments.
         required networks: Named<NetworkSpec>,
-        /// What joins network segments: machines without a common network reach each other there.
+        /// Routers, which connect machines that have no common network.
         optional routers: Named<RouterSpec>,
-        /// Ways between machines that are never good ones.
+        /// Permanently impaired links between machines.
         optional links: Named<LinkSpec>,
         /// Storage arrays and their logical units.
         optional storage: Named<ArraySpec>,
@@ -75,17 +74,17 @@ record! {
         optional scenario: Vec<StepSpec>,
         /// More steps, added to those of included files.
         optional plus_scenario as "+scenario": Vec<StepSpec>,
-        /// What it does to the verdict when the backend cannot check an expectation; default
+        /// The effect on the verdict of an expectation that the backend cannot check; default
         /// inconclusive, with `lab: 1` pass.
         optional skipped: At<Skipped>,
-        /// What to write at the end.
+        /// The reports and artifacts to write after the run.
         optional report: ReportSpec,
     }
     later { "clusters" }
 }
 
 keywords! {
-    /// What it does to the verdict when the backend cannot check an expectation.
+    /// The effect on the verdict of an expectation that the backend cannot check.
     Skipped {
         "pass" => Self::Pass, "The run can still pass.";
         "inconclusive" => Self::Inconclusive, "The run is inconclusive at best.";
@@ -145,7 +144,7 @@ record! {
     VariableSpec {
         /// Its value.
         required default: At<AnyScalar>,
-        /// What it may hold; text when left out.
+        /// Its type; text when left out.
         optional r#type as "type": At<VariableType>,
         /// The values that it may have.
         optional r#enum as "enum": Vec<At<AnyScalar>>,
@@ -158,7 +157,7 @@ record! {
 }
 
 record! {
-    /// Where and how the lab wants to run.
+    /// The backend, clock and seed.
     BackendSpec {
         /// The backend when no flag names one.
         optional default: At<BackendKind>,
@@ -168,22 +167,22 @@ record! {
         optional seed: At<Seed>,
         /// Where programs start on `local` and `docker`; default node, with `lab: 1` inherit.
         optional working_directory: At<WorkingDirectory>,
-        /// What backend `sim` varies beyond its defaults.
+        /// Extra randomization on backend `sim`.
         optional sim: SimSpec,
-        /// What backend `local` does beyond its defaults.
+        /// Options of backend `local`.
         optional local: LocalSpec,
-        /// What backend `docker` makes containers of.
+        /// Options of backend `docker`.
         optional docker: DockerSpec,
     }
     later {}
 }
 
 record! {
-    /// What backend `sim` varies beyond its defaults; the seed decides how.
+    /// Extra randomization on backend `sim`, derived from the seed.
     SimSpec {
         /// Whether events of the same instant happen in a random order; default false.
         optional shuffle_ties: At<bool>,
-        /// The clocks of the nodes start apart, and each runs up to so much too fast or too slow.
+        /// The nodes' clocks start with different offsets, and each drifts by up to this rate.
         optional drift: At<super::Drift>,
     }
     later {}
@@ -200,7 +199,7 @@ keywords! {
 }
 
 record! {
-    /// What backend `docker` makes containers of.
+    /// Options of backend `docker`.
     DockerSpec {
         /// The image of all machines.
         optional image: At<ImageKeyword>,
@@ -223,9 +222,9 @@ keywords! {
 }
 
 record! {
-    /// What backend `local` does beyond its defaults.
+    /// Options of backend `local`.
     LocalSpec {
-        /// `tun` gives each machine a network namespace with adapters of its own; needs root.
+        /// `tun` gives each machine a network namespace with virtual NICs; needs root.
         optional expose: At<Expose>,
     }
     later { "networks" }
@@ -247,28 +246,29 @@ record! {
 record! {
     /// Figures that a run must not exceed.
     LimitsSpec {
-        /// 99 of 100 failovers take no longer, from the fault until the group is online again.
+        /// The limit for the 99th percentile of failover time, from the fault until the group is
+        /// online again.
         optional failover_p99 as "failover-p99": At<Duration>,
-        /// The process of a node never holds more. On backend `sim` all nodes are one process, and
-        /// each has its share of it.
+        /// The memory limit of a node's process. On backend `sim` all nodes are one process, and
+        /// each is charged a share of it.
         optional node_memory: At<ByteSize>,
     }
     later {}
 }
 
 record! {
-    /// What to write at the end.
+    /// The reports and artifacts to write after the run.
     ReportSpec {
         /// Formats besides those that `--report` always writes.
         optional formats: OneOrMany<At<ReportFormat>>,
-        /// What is worth keeping of a run.
+        /// When to save each artifact of a run.
         optional keep: KeptSpec,
     }
     later {}
 }
 
 record! {
-    /// What is worth keeping of a run.
+    /// When to save each artifact of a run.
     KeptSpec {
         /// The cluster log of each node.
         optional logs: At<Keep>,

@@ -38,14 +38,14 @@ record! {
         optional mtu: At<Natural>,
         /// The site that it belongs to.
         optional site: At<Name>,
-        /// What always happens to packets on it.
+        /// The permanent impairment of its packets.
         optional impair: ImpairmentSpec,
     }
     later { "subnet6" }
 }
 
 record! {
-    /// A way between machines that is never a good one.
+    /// A permanently impaired link between machines.
     LinkSpec {
         /// The two ends, a list of two.
         required between: Vec<SelectorSpec>,
@@ -53,7 +53,7 @@ record! {
         optional networks: SelectorSpec,
         /// Only what goes from the first end to the second; default false.
         optional one_way: At<bool>,
-        /// What always happens to packets on it.
+        /// The permanent impairment of its packets.
         required impair: ImpairmentSpec,
     }
     later {}
@@ -64,7 +64,7 @@ record! {
     RouterSpec {
         /// The networks that it joins, at least two.
         required joins: OneOrMany<At<Name>>,
-        /// What happens to packets that cross it, always.
+        /// The permanent impairment of packets that cross it.
         optional link: ImpairmentSpec,
     }
     later {}
@@ -73,11 +73,11 @@ record! {
 record! {
     /// A machine, or settings for machines.
     NodeSpec {
-        /// What it is; default member.
+        /// Its kind; default member.
         optional kind: At<NodeKind>,
         /// The profile whose settings it takes over.
         optional profile: At<Name>,
-        /// Where it stands. Windows: Site.
+        /// Its site. Windows: Site.
         optional site: At<Name>,
         /// Its rack inside the site.
         optional rack: At<RackName>,
@@ -98,8 +98,8 @@ record! {
         /// How many processors its container may use, on backend `docker`; left out: all. On other
         /// backends machines are processes, which share this computer.
         optional cpu: At<Natural>,
-        /// Services that it knows: command lines by name, which programs run on real backends; or a
-        /// list of those that come with its kind, and no others. Replaces those of the profile.
+        /// Its services: command lines by name, which run on real backends; or a list of exactly
+        /// the built-in services of its kind. Replaces those of the profile.
         optional services: ServicesSpec,
         /// The image of its container on backend `docker`, which is pulled if it is missing; left
         /// out: the programs of this computer.
@@ -118,16 +118,16 @@ record! {
         optional cap_add: OneOrMany<At<Capability>>,
         /// Machines that run before this one starts with the lab.
         optional needs: OneOrMany<NeedSpec>,
-        /// When others that need it may start, for a member.
+        /// For a member: the health check that machines which need it wait for.
         optional health: HealthSpec,
-        /// The domain controllers that it asks; default all of them.
+        /// The domain controllers that it uses as DNS servers; default all of them.
         optional dns: OneOrMany<At<Name>>,
         /// How its clock runs. Backend `sim` only.
         optional clock: ClockSpec,
         /// The updates that Windows Update offers to scripts in `looksalive pwsh`, by article, such
         /// as `KB5031364`. Added to those of the profile.
         optional updates: Pairs<UpdateSpec>,
-        /// Free words for readers and tools.
+        /// Free-form labels for readers and tools.
         optional labels: Pairs<At<AnyScalar>>,
     }
     later {
@@ -154,26 +154,26 @@ record! {
     NeedSpec {
         /// The machine.
         required node: At<Name>,
-        /// `healthy`, which is what is meant without it: a member runs its cluster service, any
-        /// other machine has power.
+        /// Only `healthy`, the default: a member runs its cluster service, any other machine has
+        /// power.
         optional is: At<HealthKeyword>,
     }
     later {}
 }
 
 record! {
-    /// When a member counts as healthy for those that need it.
+    /// The health check that machines which need a member wait for before they start.
     HealthSpec {
-        /// What has to be so; default service.
+        /// The condition to wait for; default service.
         optional probe: At<HealthProbe>,
-        /// So long after the start of the lab the others start without it; default never.
+        /// The time from the lab's start after which the others start anyway; default never.
         optional timeout: At<Duration>,
     }
     later {}
 }
 
 keywords! {
-    /// What makes a member healthy.
+    /// The condition under which a member counts as healthy.
     HealthProbe {
         "service" => Self::Service, "Its cluster service runs, the default.";
         "power" => Self::Power, "It has power.";
@@ -188,7 +188,7 @@ pub(crate) enum HealthKeyword {
 }
 
 keywords! {
-    /// How a machine is that another one needs.
+    /// The state that a needed machine must be in.
     HealthKeyword {
         "healthy" => Self::Healthy, "It runs, and so does its cluster service if it is a member.";
     }
@@ -198,7 +198,7 @@ keywords! {
 record! {
     /// How a clock runs.
     ClockSpec {
-        /// Faster, or slower, by so much from the start.
+        /// Its rate error from the start of the lab; negative is slower.
         required drift: At<Drift>,
     }
     later {}

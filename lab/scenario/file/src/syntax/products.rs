@@ -65,7 +65,7 @@ keywords! {
 }
 
 keywords! {
-    /// How far a replica follows the primary.
+    /// The synchronization state of a replica.
     ReplicaState {
         "synchronized" => Self::Synchronized, "It has every commit, and may take over.";
         "synchronizing" => Self::Synchronizing, "It catches up, or is asynchronous.";
@@ -110,7 +110,7 @@ keywords! {
 }
 
 keywords! {
-    /// What the copies of a pool are spread over.
+    /// The fault domains that a pool's copies are spread over.
     PoolFaultDomain {
         "node" => Self::Node, "Nodes.";
         "rack" => Self::Rack, "Racks; every member needs a `rack`.";

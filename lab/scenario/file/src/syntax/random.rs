@@ -7,29 +7,29 @@ use super::number::{DrawSeed, Natural};
 use super::{At, OneOrMany, StepSpec};
 
 record! {
-    /// Faults that are drawn, one after the other, from the seed of the run. Each heals by itself;
-    /// at the end all have healed.
+    /// A sequence of random faults, chosen from the seed of the run. Each heals by itself; at the
+    /// end all have healed.
     RandomSpec {
-        /// For so long.
+        /// How long faults are injected.
         required r#for as "for": At<Duration>,
         /// How long until the next fault begins.
         required every: BetweenSpec,
         /// How long a fault lasts; default 5s to 1m.
         optional lasts: BetweenSpec,
-        /// What may happen, and how often in comparison.
+        /// The candidate faults, with their relative weights.
         required pick: PickSpec,
-        /// What is never taken away.
+        /// The part of the cluster that always stays free of faults.
         optional keep: KeepSpec,
-        /// What decides the draws: `inherit`, the seed of the run, or a number of their own.
+        /// The seed: `inherit` for that of the run, or a number.
         optional seed: At<DrawSeed>,
-        /// What follows once all of them have healed.
+        /// The steps after all faults have healed.
         optional heal: HealSpec,
     }
     later {}
 }
 
 record! {
-    /// What follows once all drawn faults have healed.
+    /// The steps after all random faults have healed.
     HealSpec {
         /// Faults of earlier steps that are still in force heal as well; default false.
         optional all: At<bool>,
@@ -40,7 +40,7 @@ record! {
 }
 
 record! {
-    /// A span that is drawn.
+    /// A duration that is chosen at random from a range.
     BetweenSpec {
         /// The shortest and the longest, a list of two.
         required between: Vec<At<Duration>>,
@@ -49,7 +49,7 @@ record! {
 }
 
 record! {
-    /// What may happen, and how often in comparison; 0 is never.
+    /// The candidate faults, with their relative weights; 0 is never.
     PickSpec {
         /// A node stops at once, and boots when the fault ends.
         optional crash: At<Natural>,
@@ -65,7 +65,7 @@ record! {
         optional clock_jump: At<Natural>,
         /// A node reaches nobody.
         optional partition: At<Natural>,
-        /// A node is heard by nobody, and hears everybody.
+        /// A node's outgoing packets are dropped, while it still receives.
         optional one_way_partition: At<Natural>,
         /// Nothing that a node sends is lost, and all of it comes 3 seconds later.
         optional clog: At<Natural>,
@@ -75,7 +75,7 @@ record! {
         optional impair: At<Natural>,
         /// A logical unit of the cluster answers nothing.
         optional lun_offline: At<Natural>,
-        /// Several nodes clog one after the other, and are well again in another order.
+        /// Several nodes are clogged one after the other, and recover in a different order.
         optional swizzle_clog: At<Natural>,
         /// Nobody reaches the witness.
         optional witness_unreachable: At<Natural>,
@@ -86,11 +86,11 @@ record! {
 }
 
 record! {
-    /// What is never taken away.
+    /// The part of the cluster that always stays free of faults.
     KeepSpec {
-        /// So many members are always left alone; default: a majority.
+        /// The number of members that are always free of faults; default: a majority.
         optional members: At<Natural>,
-        /// In so many sites every member is always left alone; default 0.
+        /// The number of sites whose members are always all free of faults; default 0.
         optional site: At<Natural>,
     }
     later {}

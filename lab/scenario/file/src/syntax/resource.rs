@@ -34,14 +34,14 @@ record! {
         /// For network-name and distributed-network-name: the name, at most 15 characters.
         /// Windows: Name.
         optional name: At<Text>,
-        /// For network-name: how long others may remember its addresses, in whole seconds; default
-        /// 20m. Windows: HostRecordTTL.
+        /// For network-name: the TTL of its DNS records, in whole seconds; default 20m. Windows:
+        /// HostRecordTTL.
         optional ttl: At<Period>,
         /// For network-name: the addresses of all its providers are published, online or not;
         /// default false. Windows: RegisterAllProvidersIP.
         optional register_all_ips: At<bool>,
-        /// For network-name: where it is made known; default dns, with a domain kerberos, and
-        /// netbios as the generation has it. Windows: EnableNetBIOS of its addresses,
+        /// For network-name: where it is registered; default dns, plus kerberos with a domain, plus
+        /// netbios if that is the generation's default. Windows: EnableNetBIOS of its addresses,
         /// RequireKerberos.
         optional publish: OneOrMany<At<PublishKeyword>>,
         /// For file-share: its name; default the name of the resource. Windows: ShareName.
@@ -88,7 +88,7 @@ record! {
         /// For virtual-machine: how long it stays Paused-Critical before it is turned off; default
         /// 30m. Hyper-V: AutomaticCriticalErrorActionTimeout.
         optional pause_timeout: At<Duration>,
-        /// For an availability group: its replicas, the first primary in front. Each is named after
+        /// For an availability group: its replicas, the initial primary first. Each is named after
         /// its node, or after the role of its failover cluster instance. Default: every possible
         /// owner, synchronous and automatic.
         optional replicas: Pairs<ReplicaSpec>,
@@ -107,7 +107,7 @@ record! {
         optional only_in: OneOrMany<At<ObjectName>>,
         /// Private properties by their documented names.
         optional properties: Pairs<At<AnyScalar>>,
-        /// What happens when it fails, and how it is watched.
+        /// Its restart policy, health check intervals and timeouts.
         optional policy: PolicySpec,
     }
     later { "encrypt" }
@@ -187,27 +187,28 @@ impl ResourceSpec {
 }
 
 record! {
-    /// What happens when a resource fails, and how it is watched.
+    /// A resource's restart policy, health check intervals and timeouts.
     PolicySpec {
         /// What happens on failure.
         optional restart: RestartSpec,
-        /// How often it is looked at.
+        /// The health check intervals.
         optional poll: PollSpec,
-        /// Longest silence while it comes online or goes offline; default 3m. Windows:
-        /// PendingTimeout.
+        /// Longest time without a progress report while it comes online or goes offline; default
+        /// 3m. Windows: PendingTimeout.
         optional pending: At<Duration>,
         /// Longest call of an entry point; default 5m. Windows: DeadlockTimeout.
         optional deadlock: At<Duration>,
-        /// Whose monitor process it runs in; default shared. Windows: SeparateMonitor.
+        /// Whether it runs in the shared monitor process or its own; default shared. Windows:
+        /// SeparateMonitor.
         optional monitor: At<MonitorKeyword>,
-        /// What a resource program keeps outside its disks and takes along.
+        /// Node-local data that the cluster replicates to the resource's next owner.
         optional checkpoints: CheckpointsSpec,
     }
     later {}
 }
 
 record! {
-    /// What the cluster copies to the node that a resource comes online on.
+    /// Node-local data that the cluster replicates to a resource's next owner.
     CheckpointsSpec {
         /// Registry keys, for example `HKLM/Software/Demo`.
         optional registry: OneOrMany<At<Text>>,
@@ -229,15 +230,15 @@ record! {
         optional within: At<Period>,
         /// Pause before a restart; default 500ms. Windows: RestartDelay.
         optional delay: At<Period>,
-        /// One more try so long after giving up, or never; default 1h. Windows:
-        /// RetryPeriodOnFailure.
+        /// The delay until one more attempt after restarts have failed, or never; default 1h.
+        /// Windows: RetryPeriodOnFailure.
         optional retry_after: At<Retry>,
     }
     later {}
 }
 
 record! {
-    /// How often a resource is looked at.
+    /// The health check intervals of a resource.
     PollSpec {
         /// Quick check; default 5s. Windows: LooksAlivePollInterval.
         optional looks_alive: At<Duration>,

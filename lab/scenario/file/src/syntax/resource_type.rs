@@ -28,7 +28,7 @@ const LATER: [&str; 3] = [
 record! {
     /// A resource type of your own.
     ResourceTypeSpec {
-        /// Its name for people; default its name. Windows: DisplayName.
+        /// Its display name; default its name. Windows: DisplayName.
         optional display_name: At<Text>,
         /// The resource DLL. A path that begins with `./`, `../` or `/` is loaded under Wine on
         /// `local`, unless there is a `program`; any other name is only shown. Default the keyword

@@ -33,7 +33,7 @@ record! {
     StepSpec {
         /// Name of the step, for reports.
         optional name: At<Text>,
-        /// Why it is there, for people who learn from the lab.
+        /// An explanation of the step for learners.
         optional explain: At<Text>,
         /// The backends that the step is for; the others leave it out, which does not make the run
         /// inconclusive. Left out: all.
@@ -54,7 +54,7 @@ record! {
         /// True only attempts `fault` and `do`: the step does not wait, and passes also if the
         /// fault hits nothing or the operation is refused. Invariants are still checked.
         optional r#try as "try": At<bool>,
-        /// Lets so much time pass.
+        /// Lets this much time pass.
         optional run: At<Duration>,
         /// What must be true; several are checked in parallel.
         optional expect: OneOrMany<ExpectationSpec>,
@@ -66,7 +66,7 @@ record! {
         optional parallel: Vec<StepSpec>,
         /// Steps one after the other, several times.
         optional repeat: RepeatSpec,
-        /// Faults that are drawn for a while.
+        /// Random faults for a period of time.
         optional random: RandomSpec,
         /// Rounds of faults and crash states, which try to make a server lose data.
         optional drill: DrillSpec,
@@ -102,7 +102,7 @@ record! {
         optional network: SelectorSpec,
         /// Adapters as `node/network`.
         optional nic: At<NicKeyword>,
-        /// The ways between two sets of nodes, a list of two.
+        /// The links between two sets of nodes, a list of two.
         optional link: Vec<SelectorSpec>,
         /// For `link`: only on these networks.
         optional networks: SelectorSpec,
@@ -117,7 +117,7 @@ record! {
         /// The files of the cluster database on these nodes, which their cluster service reads when
         /// it starts.
         optional database: SelectorSpec,
-        /// The way from nodes to an array.
+        /// The path from nodes to an array.
         optional path: PathSpec,
         /// A resource as `group/resource`.
         optional resource: At<ResourceName>,
@@ -125,7 +125,7 @@ record! {
         optional witness: WitnessFrom,
         /// A service of the directory.
         optional directory: At<DirectoryKeyword>,
-        /// Heals by itself after so long; left out: stays until `do: heal` or the end.
+        /// The time after which it heals; left out: it lasts until `do: heal` or the end.
         optional r#for as "for": At<Duration>,
     }
     later {}
@@ -229,7 +229,7 @@ keywords! {
 }
 
 keywords! {
-    /// How the members of a cluster are kept apart.
+    /// The shape of a random partition.
     PartitionShape {
         "one" => Self::One, "One member reaches no other.";
         "minority" => Self::Minority, "A minority and a majority do not reach each other.";
@@ -242,7 +242,7 @@ keywords! {
 }
 
 record! {
-    /// The way from nodes to an array.
+    /// The path from nodes to an array.
     PathSpec {
         /// The array.
         required array: At<Name>,
@@ -255,25 +255,25 @@ record! {
 }
 
 record! {
-    /// What happens to packets.
+    /// Packet delay, loss and other damage.
     ImpairmentSpec {
-        /// Added to the way of every packet.
+        /// The delay added to every packet.
         optional delay: At<Duration>,
-        /// Up to so much more, drawn per packet.
+        /// The maximum random extra delay per packet.
         optional jitter: At<Duration>,
-        /// Lost.
+        /// The share of packets that are lost.
         optional loss: At<Fraction>,
         /// The share of packets at which a burst begins, in which nine of ten are lost; it lasts
         /// for 20 packets on average.
         optional bursts: At<Fraction>,
-        /// Delivered twice.
+        /// The share of packets that are delivered twice.
         optional duplicate: At<Fraction>,
-        /// Overtaken by later ones.
+        /// The share of packets that are overtaken by later ones.
         optional reorder: At<Fraction>,
-        /// Delivered with one bit turned over.
+        /// The share of packets in which one bit is flipped.
         optional corrupt: At<Fraction>,
-        /// So much gets through in a second: of each sender, or of all together at a router. What
-        /// would wait longer than a second for the line is lost.
+        /// The bandwidth: per sender, or shared by all at a router. Packets that would be queued
+        /// for more than a second are lost.
         optional rate: At<BitRate>,
     }
     later {}

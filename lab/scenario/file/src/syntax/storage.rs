@@ -59,7 +59,7 @@ record! {
         /// For spaces-direct: what copies are spread over; default node, and rack for two racks of
         /// Server 2025.
         optional fault_domain: At<PoolFaultDomain>,
-        /// Its logical units: a size, or more about them.
+        /// Its logical units, each as a size or a mapping.
         required luns: Named<LunSpec>,
     }
     later {}
@@ -72,7 +72,7 @@ record! {
         required portal: At<Text>,
         /// Its iSCSI name.
         required target: At<Text>,
-        /// What initiators log in with.
+        /// The CHAP account that initiators log in with.
         optional chap: ExternalChapSpec,
         /// What the lab may destroy on its logical units; left out: a unit that holds data or
         /// reservation keys is refused.
@@ -108,15 +108,15 @@ record! {
     CacheSpec {
         /// Writes are acknowledged before they are on a medium; default true.
         optional write_back: At<bool>,
-        /// When acknowledged writes that nobody has asked to be made durable are lost; default
-        /// power-off with `sim`, never with real backends.
+        /// When acknowledged but unflushed writes are lost; default power-off with `sim`, never
+        /// with real backends.
         optional lost_on: At<CacheLoss>,
     }
     later {}
 }
 
 keywords! {
-    /// When an array loses what only its cache has.
+    /// When an array loses the unflushed writes in its cache.
     CacheLoss {
         "power-off" => Self::PowerOff, "When it loses its power.";
         "never" => Self::Never, "Never: its cache has a battery.";
@@ -125,7 +125,7 @@ keywords! {
 }
 
 record! {
-    /// One way into an array.
+    /// An iSCSI portal of an array.
     PortalSpec {
         /// The network that it is on.
         required network: At<Name>,
@@ -224,7 +224,7 @@ pub(crate) enum EndpointKeyword {
 }
 
 keywords! {
-    /// What an endpoint offers.
+    /// The kind of service that an endpoint offers.
     EndpointKeyword {
         "smb-share" => Self::SmbShare, "A file share.";
         "cloud-blob" => Self::CloudBlob, "A blob in a storage account of a cloud.";
@@ -233,12 +233,12 @@ keywords! {
 }
 
 record! {
-    /// Something outside the cluster that a witness lives on: on a node of the lab that is no
-    /// member, or at an address of a network.
+    /// A service outside the cluster that hosts a witness: on a non-member node of the lab, or at
+    /// an address of a network.
     EndpointSpec {
-        /// What it offers.
+        /// The kind of service.
         required kind: At<EndpointKeyword>,
-        /// The machine that it lives on; it shares that machine's fate.
+        /// The machine that hosts it; it fails when that machine does.
         optional node: At<Name>,
         /// The network that it is reached on, for a machine that the lab does not model.
         optional network: At<Name>,
@@ -246,10 +246,9 @@ record! {
         optional address: At<Ipv4Addr>,
         /// For `smb-share`: name of the share. Windows: SharePath.
         optional path: At<Text>,
-        /// For an address: the router that everybody has to cross on the way there, those on the
-        /// endpoint's own network too.
+        /// For an address: the router that all traffic to it crosses, even from its own network.
         optional via: At<Name>,
-        /// How much longer each answer takes.
+        /// The latency added to each response.
         optional latency: At<Duration>,
     }
     later {}

@@ -12,9 +12,9 @@ use crate::subject::{ClusterKind, May, Transport};
 record! {
     /// A real cluster, and how its nodes are reached.
     SubjectFile {
-        /// What the cluster runs.
+        /// The cluster software.
         required subject: At<ClusterKind>,
-        /// Its name: any other cluster that answers is left alone.
+        /// Its name. A cluster that answers with another name is not touched.
         optional cluster: At<Text>,
         /// How its nodes are reached; by default `ssh`.
         optional transport: At<Transport>,
@@ -22,11 +22,12 @@ record! {
         required nodes: Pairs<At<Destination>>,
         /// What the conformance suite may do to it; without this it is only read.
         optional may: Vec<At<May>>,
-        /// Commands of this machine for what a node cannot do to itself.
+        /// Local commands that switch the power of nodes.
         optional hooks: HooksSpec,
         /// The command line of the programs that cases run, with `{resource}` in it.
         optional program: At<Text>,
-        /// How many times faster than time its clocks run: for a lab that stands in for it.
+        /// The factor by which its clocks run faster than real time, for a lab that stands in for
+        /// it.
         optional speed: At<Natural>,
         /// How long a node may take from power-on until it answers; by default 15m.
         optional boot_timeout: At<Duration>,
@@ -37,11 +38,11 @@ record! {
 }
 
 record! {
-    /// Commands of this machine; `{node}` stands for the name of a node.
+    /// Local commands; `{node}` stands for the name of a node.
     HooksSpec {
-        /// Takes the power of a node.
+        /// Powers a node off.
         required power_off: At<Text>,
-        /// Gives it back.
+        /// Powers a node on.
         required power_on: At<Text>,
     }
     later {}
@@ -63,7 +64,7 @@ keywords! {
 }
 
 keywords! {
-    /// What a real cluster runs.
+    /// The cluster software of a real cluster.
     ClusterKind {
         "windows" => Self::Windows, "A failover cluster of Windows Server 2012 or later.";
         "pacemaker" => Self::Pacemaker, "Pacemaker on corosync.";

@@ -61,7 +61,7 @@ impl ModelKeyword {
 }
 
 keywords! {
-    /// How quorum is counted.
+    /// The quorum model.
     ModelKeyword {
         "node-majority" => Self::NodeMajority, "Node Majority: more than half of the nodes.";
         "node-and-disk-majority" => Self::NodeAndDiskMajority,
@@ -121,7 +121,7 @@ keywords! {
 }
 
 keywords! {
-    /// How machines of backend `local` get adapters of their own.
+    /// The kind of virtual NICs that backend `local` gives to machines.
     Expose {
         "tun" => Self::Tun, "A network namespace with TAP and TUN devices for each; needs root.";
     }
@@ -169,7 +169,7 @@ keywords! {
 }
 
 keywords! {
-    /// When something is written.
+    /// When an artifact is saved.
     Keep {
         "always" => Self::Always, "After every run, the default.";
         "on-failure" => Self::OnFailure, "After a run that did not pass.";
@@ -199,7 +199,7 @@ keywords! {
 }
 
 keywords! {
-    /// What a machine is.
+    /// The kind of a machine.
     NodeKind {
         "member" => Self::Member, "Runs the cluster service.";
         "controller" => Self::Controller, "The domain controller, for `directory: { ad: { } }`.";
@@ -209,7 +209,8 @@ keywords! {
 }
 
 keywords! {
-    /// Where the cluster and its network names are known. Windows: AdministrativeAccessPoint.
+    /// Where the cluster's name and its network names are registered. Windows:
+    /// AdministrativeAccessPoint.
     AccessPoint {
         "ad-and-dns" => Self::AdAndDns,
             "In the domain and in DNS, the default with a domain.";
@@ -231,7 +232,7 @@ pub(crate) enum InvariantSet {
 }
 
 keywords! {
-    /// Which rules a lab starts from.
+    /// The base set of a lab's invariants.
     InvariantSet {
         "standard" => Self::Standard, "All rules, the default.";
         "none" => Self::None, "No rules.";
@@ -247,7 +248,7 @@ pub(crate) enum MonitorKeyword {
 }
 
 keywords! {
-    /// Whose monitor process a resource runs in. Windows: SeparateMonitor.
+    /// Whether a resource runs in the shared monitor process or its own. Windows: SeparateMonitor.
     MonitorKeyword {
         "shared" => Self::Shared, "The node's own, the default.";
         "separate" => Self::Separate, "One of its own.";
@@ -264,7 +265,7 @@ pub(crate) enum PublishKeyword {
 }
 
 keywords! {
-    /// Where a network name is made known.
+    /// A service in which a network name is registered.
     PublishKeyword {
         "dns" => Self::Dns, "In DNS, as every name.";
         "netbios" => Self::Netbios, "With NetBIOS. Windows: EnableNetBIOS 1 of its addresses.";
@@ -284,7 +285,7 @@ keywords! {
 }
 
 keywords! {
-    /// What a variable may hold.
+    /// The type of a variable.
     VariableType {
         "text" => Self::Text, "Any text, the default.";
         "int" => Self::Int, "A whole number.";
@@ -303,7 +304,7 @@ pub(crate) enum UpdatesKeyword {
 }
 
 keywords! {
-    /// Who may register names.
+    /// The DNS server's policy for dynamic updates.
     UpdatesKeyword {
         "any" => Self::Any, "Anybody, the default.";
         "secure" => Self::Secure, "Computers of the domain, who sign; a record stays its owner's.";
@@ -331,7 +332,7 @@ keywords! {
 }
 
 keywords! {
-    /// How NetBIOS names are made known, in generations that have them.
+    /// How NetBIOS names are registered, in generations that have them.
     NetbiosMode {
         "none" => Self::None, "Not at all.";
         "b-node" => Self::Broadcast, "By broadcast.";

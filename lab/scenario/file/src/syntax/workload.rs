@@ -15,20 +15,20 @@ record! {
     WorkloadSpec {
         /// Its name.
         required name: At<Name>,
-        /// The machine that it runs on: no member of the cluster, but for management-calls.
+        /// The machine that it runs on; not a member of the cluster, except for management-calls.
         required from: At<Name>,
-        /// What it does.
+        /// The kind of client.
         required kind: At<WorkloadKind>,
-        /// For ping and connect: the address resource that it looks at, as `group/resource`. For
+        /// For ping and connect: the address resource that it probes, as `group/resource`. For
         /// smb-io: the share, as `group/resource` or `//NAME/share`. For connect-by-name: the
         /// network name, as `group/resource`. For sql-writes: the availability group.
         optional target: At<TargetKeyword>,
         /// Time between two probes, calls or writes; default 100 ms. For ping and connect an answer
         /// may take as long.
         optional every: At<Duration>,
-        /// The same as a frequency, such as 50/s.
+        /// The interval as a frequency, such as 50/s; an alternative to `every`.
         optional rate: At<Rate>,
-        /// For management-calls: how often it reads and writes in comparison; default 9 to 1.
+        /// For management-calls: the relative weights of reads and writes; default 9 to 1.
         optional mix: MixSpec,
         /// For command: a shell command that stores the number `{n}`. Exit code 0 acknowledges it.
         optional write: At<Text>,
@@ -39,16 +39,17 @@ record! {
         /// For command: how long the last write and the final read are retried after the scenario;
         /// default 30 s.
         optional settle: At<Duration>,
-        /// What has to be true of the answers; default nothing.
+        /// The consistency rules that its results must satisfy; default none.
         optional verify: OneOrMany<At<Verify>>,
-        /// For command: what does not fail the run, although it does by default from `lab: 4`.
+        /// For command: anomalies that do not fail the run, although they do by default from `lab:
+        /// 4`.
         optional allow: OneOrMany<At<Anomaly>>,
     }
     later {}
 }
 
 record! {
-    /// How often calls read and write in comparison.
+    /// The relative weights of reads and writes.
     MixSpec {
         /// Reads.
         optional read: At<Natural>,
@@ -59,7 +60,7 @@ record! {
 }
 
 keywords! {
-    /// What a client does.
+    /// The kind of a client.
     WorkloadKind {
         "ping" => Self::Ping, "Looks at an address with an echo request of ICMP.";
         "connect" => Self::Connect,
@@ -78,7 +79,7 @@ keywords! {
 }
 
 keywords! {
-    /// What has to be true of the answers to a client.
+    /// A consistency rule for the results of a client.
     Verify {
         "no-lost-ack" => Self::NoLostAck,
             "For smb-io, sql-writes and command: what was acknowledged stays written.";

@@ -96,7 +96,7 @@ forms! {
         "down" {} => Some(OnTheWay::Turned(UpDown::Down));
         /// Network, adapter, link: carries traffic again.
         "up" {} => Some(OnTheWay::Turned(UpDown::Up));
-        /// Packets suffer.
+        /// Packets are delayed, lost or damaged.
         "" {
             /// What happens to packets, instead of `do`.
             required impair: ImpairmentSpec,
@@ -183,9 +183,11 @@ forms! {
         "stale" {} => Some(DatabaseDamage::Stale);
         /// Database: CLUSDB cannot be read any more.
         "corrupt" {} => Some(DatabaseDamage::Corrupt);
-        /// Database: the copy of set-up with another secret, so the node fails to authenticate.
+        /// Database: reset to its initial state with another secret, so the node fails to
+        /// authenticate.
         "wrong-secret" {} => Some(DatabaseDamage::WrongSecret);
-        /// Database: the copy of set-up with another name for the node, so it is not authorized.
+        /// Database: reset to its initial state with another node name, so the node is not
+        /// authorized.
         "wrong-name" {} => Some(DatabaseDamage::WrongName);
     }
 }
@@ -193,7 +195,7 @@ forms! {
 forms! {
     /// What goes wrong with the way to an array.
     PathFaults("happen to a path", BadFault, rest, cx, decoder) -> () {
-        /// Path: the nodes lose their way to the array.
+        /// Path: the nodes lose their path to the array.
         "drop" {} => Some(());
     }
 }
@@ -283,7 +285,7 @@ forms! {
 forms! {
     /// What goes wrong with the name server.
     DnsFaults("happen to a name server", BadFault, rest, cx, decoder) -> DirectoryFault {
-        /// Directory: is silent.
+        /// Directory: does not answer.
         "down" {} => Some(DirectoryFault::Dns(DnsFault::Down));
         /// Name server: every registration is refused.
         "refuse-updates" {} => Some(DirectoryFault::Dns(DnsFault::RefuseUpdates));
@@ -309,11 +311,11 @@ forms! {
     /// What goes wrong with the NetBIOS name server.
     NetbiosFaults("happen to a NetBIOS name server", BadFault, rest, cx, decoder)
         -> DirectoryFault {
-        /// Directory: is silent.
+        /// Directory: does not answer.
         "down" {} => Some(DirectoryFault::NetbiosDown);
         /// Domain, NetBIOS: another computer has the name.
         "take-name" {
-            /// The network name that is meant.
+            /// The affected network name.
             required account: At<Text>,
         } => {
             let name = network_name(&account, cx.lab, decoder)?;
@@ -325,41 +327,41 @@ forms! {
 forms! {
     /// What goes wrong with the domain.
     DomainFaults("happen to a domain", BadFault, rest, cx, decoder) -> DirectoryFault {
-        /// Directory: is silent.
+        /// Directory: does not answer.
         "down" {} => Some(DirectoryFault::ControllerDown);
         /// Domain: its clock is ahead.
         "skew" {
             /// How far ahead.
             required offset: At<Duration>,
         } => Some(DirectoryFault::Skew(offset.value));
-        /// Domain: who has no right to create computer objects may have only so many.
+        /// Domain: limits the computer objects of accounts that lack the permission to create them.
         "quota" {
             /// The number of objects that are allowed.
             required count: At<Natural>,
         } => Some(DirectoryFault::Quota(count.value.0));
         /// Domain: a computer object is disabled.
         "disable" {
-            /// The network name that is meant.
+            /// The affected network name.
             required account: At<Text>,
         } => of_account(&account, AccountFault::Disabled, cx.lab, decoder);
         /// Domain: a computer object is deleted.
         "delete" {
-            /// The network name that is meant.
+            /// The affected network name.
             required account: At<Text>,
         } => of_account(&account, AccountFault::Deleted, cx.lab, decoder);
         /// Domain: the cluster loses its rights on a computer object.
         "strip-rights" {
-            /// The network name that is meant.
+            /// The affected network name.
             required account: At<Text>,
         } => of_account(&account, AccountFault::WithoutRights, cx.lab, decoder);
         /// Domain: a computer object gets another password.
         "change-password" {
-            /// The network name that is meant.
+            /// The affected network name.
             required account: At<Text>,
         } => of_account(&account, AccountFault::PasswordOutOfStep, cx.lab, decoder);
         /// Domain, NetBIOS: another computer has the name.
         "take-name" {
-            /// The network name that is meant.
+            /// The affected network name.
             required account: At<Text>,
         } => of_account(&account, AccountFault::Taken, cx.lab, decoder);
     }
