@@ -1,4 +1,4 @@
-//! Cluster-wide settings, members and other machines.
+//! Plans the cluster-wide settings, the members and the other machines.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use middle::settings::{
 
 use crate::{Machine, Member, Names, PlanError, Router};
 
-/// Everything that is set once for the whole cluster.
+/// Builds the cluster-wide settings.
 pub(crate) fn settings(lab: &Lab, names: &Names) -> Result<Settings, PlanError> {
     let cluster = &lab.cluster;
     let mut settings = Settings::blank(cluster.generation);
@@ -60,7 +60,7 @@ pub(crate) fn settings(lab: &Lab, names: &Names) -> Result<Settings, PlanError> 
     Ok(settings)
 }
 
-/// The generation's table with the lab's own values in it.
+/// Returns the generation's defaults with the lab's overrides applied.
 pub(crate) fn defaults(lab: &Lab, settings: &Settings) -> Defaults {
     let mut defaults = lab.cluster.defaults();
     defaults.same_subnet_delay = settings.same_subnet.delay;
@@ -77,7 +77,7 @@ pub(crate) fn defaults(lab: &Lab, settings: &Settings) -> Defaults {
     defaults
 }
 
-/// Members and spare servers in the order of their numbers.
+/// Plans the members and spare servers, in the order of their node ids.
 pub(crate) fn members(
     lab: &Lab,
     names: &Names,
@@ -85,7 +85,7 @@ pub(crate) fn members(
 ) -> Result<Vec<Member>, PlanError> {
     let member = |name: &String| {
         let node = find(lab, name)?;
-        // Every machine has power from the start.
+        // Every machine has power from the start, so only needs on a member's service cause a wait.
         let is_member = |it: &String| lab.cluster.members.contains(it);
         let needed = node
             .needs
@@ -108,14 +108,14 @@ pub(crate) fn members(
     names.nodes.iter().map(member).collect()
 }
 
-/// The place of a machine among those that are no members.
+/// Returns a machine's index among the machines that are neither members nor spares.
 pub(crate) fn outsider(lab: &Lab, names: &Names, machine: &str) -> Result<usize, PlanError> {
     let mut others = lab.nodes.iter().filter(|it| names.node(&it.name).is_none());
     let place = others.position(|it| it.name == machine);
     place.ok_or_else(|| PlanError::unknown("machine outside the cluster", machine))
 }
 
-/// The machines that are domain controllers, or those of them that are named.
+/// Returns the indices of the named domain controllers among the non-member machines.
 pub(crate) fn controllers(
     lab: &Lab,
     names: &Names,
@@ -125,7 +125,7 @@ pub(crate) fn controllers(
     named.iter().map(place).collect()
 }
 
-/// What members set their clocks by, and how often.
+/// Returns the index of the members' time source among the non-members, and the sync interval.
 pub(crate) fn clock_source(
     lab: &Lab,
     names: &Names,
@@ -138,14 +138,14 @@ pub(crate) fn clock_source(
     time.map(source).transpose()
 }
 
-/// Machines that are not members.
+/// Plans the machines that are neither members nor spares.
 pub(crate) fn others(lab: &Lab, names: &Names) -> Result<Vec<Machine>, PlanError> {
     let other = |node: &&model::Node| names.node(&node.name).is_none();
     let others = lab.nodes.iter().filter(other);
     others.map(|node| machine(lab, node, names)).collect()
 }
 
-/// What joins networks.
+/// Plans the routers.
 pub(crate) fn routers(lab: &Lab, names: &Names) -> Result<Vec<Router>, PlanError> {
     let router = |router: &model::Router| {
         let network = |name: &String| {

@@ -1,9 +1,9 @@
-//! Finds the programs in a line of shell.
+//! Finds the program names in a shell command line.
 
 use std::ops::Range;
 
-/// Returns where a line names programs by plain words: at its start, and after `;`, `|`, `&`, `(`
-/// or a line break outside of quotes. A word with quotes, variables or wildcards is left out.
+/// Returns the byte ranges of the program names in a line: at its start, and after `;`, `|`, `&`,
+/// `(` or a line break outside of quotes. Words with quotes, variables or wildcards are skipped.
 #[must_use]
 pub fn programs_in(line: &str) -> Vec<Range<usize>> {
     let is_plain = |it: char| it.is_alphanumeric() || "/._-+".contains(it);
@@ -24,7 +24,7 @@ pub fn programs_in(line: &str) -> Vec<Range<usize>> {
             (None | Some('"'), '\\') => is_escaped = true,
             (Some(open), _) if open == character => quote = None,
             (None, '"' | '\'') => quote = Some(character),
-            // As in `2>&1`.
+            // A redirection such as `2>&1`, not a command separator.
             (None, '&') if last == '>' || last == '<' => {}
             (None, ';' | '|' | '&' | '(' | '\n') => is_start = true,
             _ => {}

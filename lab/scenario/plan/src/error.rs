@@ -1,12 +1,12 @@
-//! Why a lab cannot be built as a cluster.
+//! The errors of planning a lab's cluster.
 
 use base::limits;
 use top::rcm::model::ModelError;
 
-/// What the lab file may say and this version cannot build.
+/// A reason why a lab cannot be built as a cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum PlanError {
-    /// More of something than a cluster may have.
+    /// The lab exceeds a cluster limit.
     #[error("the lab has {count} {what}, a cluster at most {most}; split the lab")]
     TooMany {
         /// The kind of object, in the plural.
@@ -16,16 +16,16 @@ pub enum PlanError {
         /// The limit.
         most: usize,
     },
-    /// A name that refers to nothing. The lab file's own rules exclude it, so a lab built by
-    /// program broke them.
+    /// A name that does not exist. Lab file validation rules this out, so it occurs only in labs
+    /// that were built programmatically.
     #[error("the lab refers to the {what} `{name}`, which does not exist")]
     Unknown {
-        /// What kind of thing.
+        /// The kind of object.
         what: &'static str,
         /// The name.
         name: String,
     },
-    /// The groups and resources make no sense together.
+    /// The groups and resources are inconsistent.
     #[error("the groups cannot be built: {0}")]
     Groups(#[from] ModelError),
 }

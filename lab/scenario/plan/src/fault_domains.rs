@@ -1,4 +1,4 @@
-//! The sites and racks of a lab file as the first fault domains of its cluster.
+//! Converts the sites and racks of a lab file to the cluster's initial fault domains.
 
 use std::collections::BTreeSet;
 
@@ -8,8 +8,8 @@ use middle::database::Hive;
 use middle::settings::Settings;
 use top::api::fault_domains::{FaultDomain, FaultDomainChange, FaultDomainKind, FaultDomains};
 
-/// Writes the tree. A lab file may have names that a cluster refuses, such as a site that is named
-/// like a node; what is refused is left out, and each node keeps its site all the same.
+/// Writes the fault domain tree into the hive. Entries that a cluster refuses, such as a site named
+/// like a node, are omitted; each node still keeps its site.
 pub(crate) fn write(lab: &Lab, hive: &mut Hive) {
     if lab.sites.is_empty() || !lab.cluster.generation.has(Feature::Sites) {
         return;
@@ -55,7 +55,7 @@ fn racks<'a>(lab: &'a Lab, site: &'a Site) -> BTreeSet<&'a String> {
     site.racks.iter().chain(used).collect()
 }
 
-/// `SITE-RACK` where several sites have a rack of that name.
+/// Returns a rack's fault domain name: `SITE-RACK` if several sites have a rack of that name.
 fn rack_name(lab: &Lab, site: &Site, rack: &String) -> String {
     let having = lab.sites.iter().filter(|it| racks(lab, it).contains(rack));
     match having.count() {

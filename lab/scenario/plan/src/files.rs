@@ -15,13 +15,13 @@ pub struct WrittenShare {
     pub disk: DiskId,
     /// The network name that clients find it by.
     pub server: String,
-    /// How long clients remember the addresses of that name, in seconds (`HostRecordTTL`).
+    /// How long clients cache the addresses of that name, in seconds (`HostRecordTTL`).
     pub ttl_seconds: u32,
     /// It is continuously available: a write is on the disk before it is acknowledged.
     pub writes_through: bool,
 }
 
-/// The shares of all clients, each once.
+/// Returns the shares that `smb-io` workloads write to, each once.
 pub(crate) fn written(lab: &Lab, names: &Names) -> Vec<WrittenShare> {
     let clients = lab.workloads.iter();
     let clients = clients.filter(|it| it.kind == WorkloadKind::SmbIo);
@@ -34,7 +34,7 @@ pub(crate) fn written(lab: &Lab, names: &Names) -> Vec<WrittenShare> {
     written
 }
 
-/// Nothing for a share that is on no disk or has no server; the lab file's rules exclude both.
+/// Plans one share. Returns `None` if it has no disk or no server, which validation rules out.
 fn written_share(lab: &Lab, names: &Names, group: &str, share: &str) -> Option<WrittenShare> {
     let resources = lab.group(group)?;
     let server = resources.resources.iter().find_map(|it| match &it.kind {

@@ -1,5 +1,5 @@
-//! Groups and resources: those of the file, and before them the core group with the cluster's own
-//! address, name and witness.
+//! Plans groups and resources: first the core group with the cluster's address, name and witness,
+//! then those of the lab file.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -19,18 +19,18 @@ use top::restype::{CheckpointKey, CheckpointKind, SharePlace};
 
 use crate::{Names, Plan, PlanError, products};
 
-/// The property of an address by which it has a NetBT device.
+/// The property that gives an address a NetBT device.
 pub(crate) const ENABLE_NETBIOS: &str = "EnableNetBIOS";
 
-/// What came of planning the groups.
+/// The result of planning the groups.
 pub(crate) struct Grouped {
     pub(crate) model: Model,
-    /// The names, now with resources.
+    /// The names, extended by those of the resources.
     pub(crate) names: Names,
     pub(crate) witness: Option<ResourceId>,
     /// Bytes of memory that resources need.
     pub(crate) memory: BTreeMap<ResourceId, u64>,
-    /// EnableNetBIOS of addresses, which stands in the database alone.
+    /// The EnableNetBIOS values of addresses, which are stored in the database but not in `model`.
     pub(crate) netbios: BTreeMap<ResourceId, u32>,
 }
 
@@ -78,7 +78,7 @@ pub(crate) fn plan(
     })
 }
 
-/// A group that is made later, with its resources by numbers of their own.
+/// Plans a group that a step creates. Its resources get provisional ids.
 pub(crate) fn later_group(
     plan: &Plan,
     lab: &Lab,
@@ -100,7 +100,7 @@ pub(crate) fn later_group(
     ))
 }
 
-/// A resource that is made later in a group that is there.
+/// Plans a resource that a step creates in an existing group.
 pub(crate) fn later_resource(
     plan: &Plan,
     lab: &Lab,
@@ -126,7 +126,7 @@ struct Planner<'a> {
 }
 
 impl<'a> Planner<'a> {
-    /// For what is made while the lab runs.
+    /// Creates a planner for objects that are created while the lab runs.
     fn later(plan: &'a Plan, lab: &'a Lab) -> Self {
         Self {
             lab,
@@ -138,8 +138,8 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// "Cluster Group" with "Cluster IP Address", "Cluster Name" and the witness; returns the
-    /// witness.
+    /// Adds "Cluster Group" with "Cluster IP Address", "Cluster Name" and the witness; returns the
+    /// witness resource.
     fn core_group(&mut self, settings: &Settings) -> Result<Option<ResourceId>, PlanError> {
         let name = self.names.of_group(CORE_GROUP);
         let group = GroupSettings::new(name, self.defaults);
@@ -227,7 +227,8 @@ impl<'a> Planner<'a> {
         after.iter().map(dependency).collect()
     }
 
-    /// The resources of a group: numbered first, because a dependency may point forward.
+    /// Adds the resources of a group. Ids are computed up front, because a dependency may name a
+    /// later resource.
     fn resources(
         &mut self,
         id: GroupId,
@@ -253,7 +254,7 @@ impl<'a> Planner<'a> {
         Ok(())
     }
 
-    /// A resource as configured; `place` knows the numbers of what it depends on.
+    /// Builds a resource's settings; `place` maps the names of its dependencies to ids.
     fn settings(
         &self,
         group: GroupId,
@@ -326,7 +327,8 @@ impl<'a> Planner<'a> {
         })
     }
 
-    /// A virtual machine knows its network and the disk of its volume by their numbers, which stay.
+    /// Replaces the names of a virtual machine's network and volume by their ids, which survive
+    /// renaming.
     fn hosted(&self, hosted: &Hosted) -> Result<Hosted, PlanError> {
         let hosted = match self.names.network(hosted.value(Hosted::NETWORK)) {
             Some(network) => hosted.clone().with(Hosted::NETWORK, &network.0.to_string()),
@@ -351,7 +353,8 @@ impl<'a> Planner<'a> {
         Ok(ResourceParameters::PhysicalDisk { disk, shared })
     }
 
-    /// An address on the network that the file names, or on the one whose subnet has it.
+    /// Builds an address resource on the named network, or else on the one whose subnet contains
+    /// it.
     fn address(
         &self,
         address: Ipv4Addr,
@@ -399,7 +402,7 @@ fn register_types(lab: &Lab, defaults: &Defaults, model: &mut Model) {
     }
 }
 
-/// Private properties that the file gives by their documented names.
+/// Applies the private properties that the file gives by their documented names.
 fn apply_properties(parameters: &mut ResourceParameters, given: &[(String, String)]) {
     for (name, value) in given {
         let declared = parameters.kind().descriptor().property(name);

@@ -1,8 +1,9 @@
-//! From a lab file to what a cluster is made of: numbers for everything that has a name, settings
-//! in Windows Server's terms, and the cluster database that every node starts with.
+//! Turns a resolved lab into a cluster configuration: ids for everything that has a name, settings
+//! in Windows Server's terms, and the cluster database that every node starts with. Start at
+//! [`Plan::new`].
 //!
-//! Serves every backend. What the lab file leaves out is filled in from the generation's table of
-//! documented defaults. Not done here: running anything, and anything that only one backend needs.
+//! All backends use it. Settings that the lab file omits come from the generation's table of
+//! documented defaults. This crate runs nothing, and holds nothing that only one backend needs.
 
 mod cluster;
 pub mod command_line;
@@ -38,7 +39,7 @@ pub use products::Products;
 pub use programs::Programs;
 pub use storage::{Array, Disk, Mount, WitnessShare};
 
-/// The tag that setup gives a database: above that of a blank disk, so that it counts.
+/// The Paxos tag of a newly set up database. It is higher than that of a blank disk, so it wins.
 const SETUP_TAG: PaxosTag = PaxosTag {
     next_epoch: 1,
     last_epoch: 1,
@@ -50,7 +51,7 @@ const SETUP_TAG: PaxosTag = PaxosTag {
 pub struct Machine {
     /// Its name.
     pub name: String,
-    /// What it is to the cluster.
+    /// Its kind; `None` for a server outside the cluster.
     pub kind: Option<NodeKind>,
     /// Its fault domain, if the lab has sites.
     pub site: Option<String>,
@@ -62,17 +63,16 @@ pub struct Machine {
     pub updates: Vec<file::model::PendingUpdate>,
     /// Processors that its container may use; absent: all.
     pub processors: Option<u32>,
-    /// The domain controllers that it asks, by place among the machines that are no members; empty:
-    /// all of them.
+    /// The domain controllers that it uses for DNS, as indices into [`Plan::others`]; empty: all.
     pub name_servers: Vec<usize>,
-    /// Services that it knows: command lines by name.
+    /// Its installed services: command lines by name.
     pub services: BTreeMap<String, String>,
-    /// What its programs run in.
+    /// The environment that its programs run in.
     pub software: file::model::Software,
 }
 
 impl Machine {
-    /// Whether a resource stands for a service that this machine has to have, and does not.
+    /// Returns whether a resource is a generic service that is not installed on this machine.
     #[must_use]
     pub fn lacks_service(&self, parameters: &ResourceParameters) -> bool {
         let generic = matches!(parameters.runner(), Runner::Service { .. });
@@ -84,21 +84,21 @@ impl Machine {
 /// A member of the cluster, or a spare server that can become one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// Its number.
+    /// Its node id.
     pub id: NodeId,
-    /// The machine that it is.
+    /// Its machine.
     pub machine: Machine,
-    /// Of a spare server that was not added yet, what it is added with.
+    /// For a spare server that has not been added yet: the settings that it will be added with.
     pub spare: Option<NodeSettings>,
     /// The release that it runs at first.
     pub version: Generation,
     /// Members whose cluster service runs before this machine starts with the lab.
     pub needs: NodeSet,
-    /// So long after the start of the lab those that need it start without it.
+    /// The time from the lab's start after which machines that need it start anyway.
     pub health_timeout: Option<Duration>,
-    /// Its clock runs faster by so many parts in a million; slower, if below zero.
+    /// Its clock's rate error in parts per million; negative is slower.
     pub clock_ppm: i32,
-    /// After a halt that nobody asked for, the cluster service starts again this much later.
+    /// The delay before its cluster service restarts after an unplanned halt.
     pub service_restart: Duration,
 }
 
@@ -109,7 +109,7 @@ pub struct Plan {
     pub lab: String,
     /// The release of Windows Server.
     pub generation: Generation,
-    /// Documented timing, with what the lab file overrides.
+    /// The documented defaults, with the lab file's overrides.
     pub defaults: Defaults,
     /// Cluster-wide settings.
     pub settings: Settings,
@@ -117,68 +117,67 @@ pub struct Plan {
     pub detection_max: Duration,
     /// Groups and resources.
     pub model: Model,
-    /// Members and spare servers in the order of their numbers.
+    /// Members and spare servers, in the order of their node ids.
     pub members: Vec<Member>,
     /// Machines that are not members.
     pub others: Vec<Machine>,
-    /// What joins networks, in file order.
+    /// Routers, in file order.
     pub routers: Vec<Router>,
-    /// Something lets only so much through in a second, so the length of datagrams counts.
+    /// Whether any link has a bandwidth limit, so that the length of datagrams matters.
     pub has_narrow_lines: bool,
     /// Arrays, in file order.
     pub arrays: Vec<Array>,
-    /// Disks; a disk's number is its place.
+    /// Disks, indexed by disk id.
     pub disks: Vec<Disk>,
-    /// What can be a file share or cloud witness, by the number of its endpoint.
+    /// The possible file share and cloud witnesses, indexed by endpoint number.
     pub witness_shares: Vec<WitnessShare>,
     /// The resource that stands for the witness, if there is one.
     pub witness_resource: Option<ResourceId>,
     /// Bytes of memory that resources need on their node.
     pub memory: BTreeMap<ResourceId, u64>,
-    /// SQL Server, virtual machines and pools, as the cluster has them now.
+    /// The current settings of SQL Server, virtual machines and pools.
     pub products: Arc<Products>,
     /// The cluster database as setup leaves it on every member.
     pub hive: Hive,
-    /// What network names register with, if the file says so.
+    /// The directory services, if the file configures them.
     pub directory: Option<Directory>,
     /// Whether network names have computer objects, where there is a domain.
     pub has_computer_objects: bool,
-    /// The Online of SQL Server waits for a server that is stalled, instead of failing at once.
+    /// Whether SQL Server's Online call waits for a stalled server instead of failing at once.
     pub waits_for_sql_server: bool,
     /// A second primary replica whose lease has not expired is a finding, not a violation.
     pub tolerates_leases: bool,
-    /// What the cluster is reached under.
+    /// Where the cluster's name is registered.
     pub access_point: AccessPoint,
-    /// The machines that are domain controllers, by place among those that are no members.
+    /// The domain controllers, as indices into `others`.
     pub controllers: Vec<usize>,
     /// Those of them that are NetBIOS name servers as well.
     pub wins: Vec<usize>,
     /// Shares that background clients write to.
     pub written_shares: Vec<WrittenShare>,
-    /// What the lab has that only the simulator can run, in words.
+    /// A description of a feature of the lab that only the simulator can run, if there is one.
     pub only_simulated: Option<&'static str>,
-    /// What members set their clocks by, by place among the machines that are no members, and how
-    /// often.
+    /// The members' time source, as an index into `others`, and the synchronization interval.
     pub clock_source: Option<(usize, Duration)>,
     /// Where programs start and are found.
     pub programs: Programs,
-    /// What in the lab file needs virtual NICs, if anything does.
+    /// A description of the feature that needs virtual NICs, if there is one.
     pub needs_nics: Option<&'static str>,
-    /// Names by number and numbers by name.
+    /// The mapping between ids and names.
     pub names: Names,
-    /// The tag of the cluster database that groups and resources were last taken over from; nothing
-    /// while nobody has changed any.
+    /// The tag of the database that `model` was last updated from; `None` until an administrator
+    /// changes groups or resources.
     followed: Option<PaxosTag>,
-    /// The database that `model` was read from, once it was taken over from one.
+    /// The database that `model` was last updated from, if any.
     model_source: Option<Hive>,
 }
 
-/// What joins networks.
+/// A router between networks.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Router {
     /// The networks.
     pub joins: Vec<NetworkId>,
-    /// What happens to packets that cross it.
+    /// The impairment of packets that cross it.
     pub link: file::model::Impairment,
 }
 
@@ -186,7 +185,7 @@ impl Plan {
     /// Plans the cluster of a lab.
     ///
     /// # Errors
-    /// What the lab file may say and this version cannot build.
+    /// The lab exceeds a limit, refers to an unknown name, or has inconsistent groups.
     pub fn new(lab: &Lab) -> Result<Self, PlanError> {
         let names = Names::new(lab)?;
         let settings = cluster::settings(lab, &names)?;
@@ -205,7 +204,7 @@ impl Plan {
         }
         let members = cluster::members(lab, &names, &defaults)?;
         write_memory(&members, &grouped.memory, &mut hive);
-        // What nodes will read must be what was meant.
+        // Check that nodes will be able to read the model back from the hive.
         Model::read(&hive)?;
         let disks = storage::disks(lab, &names);
         let pools = products::pools(lab, &names, &disks);
@@ -249,11 +248,11 @@ impl Plan {
         plan.check_stations().map(|()| plan)
     }
 
-    /// A group that a step of the lab makes, with resources by numbers that only their dependencies
-    /// go by.
+    /// Plans a group that a step creates. The ids of its resources are provisional, and only serve
+    /// to express their dependencies.
     ///
     /// # Errors
-    /// It names something that is not there, or there are too many.
+    /// It refers to an unknown name, or a limit is exceeded.
     pub fn later_group(
         &self,
         lab: &Lab,
@@ -262,10 +261,10 @@ impl Plan {
         groups::later_group(self, lab, group)
     }
 
-    /// A resource that a step of the lab makes in a group.
+    /// Plans a resource that a step creates in a group.
     ///
     /// # Errors
-    /// It names something that is not there.
+    /// It refers to an unknown name.
     pub fn later_resource(
         &self,
         lab: &Lab,
@@ -275,8 +274,8 @@ impl Plan {
         groups::later_resource(self, lab, group, resource)
     }
 
-    /// From now on [`Self::follow`] has something to do, if this command changes objects or their
-    /// properties, of which PersistentState is one.
+    /// Enables [`Self::follow`] if this command changes objects or their properties, including
+    /// PersistentState.
     pub fn expect_changes(&mut self, command: &AdminCommand) {
         let sets_property = matches!(
             command,
@@ -291,8 +290,8 @@ impl Plan {
         }
     }
 
-    /// Takes over what administrators have made of groups and resources, from the cluster database
-    /// of an active member.
+    /// Updates groups, resources and settings from an active member's cluster database, to reflect
+    /// administrators' changes.
     pub fn follow(&mut self, hive: &Hive, tag: PaxosTag) {
         if self.followed.is_none_or(|followed| tag <= followed) {
             return;
@@ -302,7 +301,7 @@ impl Plan {
             Some(source) => self.model.reread(source, hive),
             None => Model::read(hive),
         };
-        // Members go on with what they had, too, where the database makes no sense.
+        // If the database is inconsistent, keep the old model, as members do.
         if let Ok(model) = read {
             self.model_source = Some(hive.clone());
             self.names.follow(&model);
@@ -313,8 +312,8 @@ impl Plan {
         }
     }
 
-    /// Groups and resources as a node with this database has them. It may be behind the others, or
-    /// on another side of a forced quorum.
+    /// Returns the groups and resources as a node with this database sees them. The node may be
+    /// behind the others, or in another partition after ForceQuorum.
     #[must_use]
     pub fn model_of(&self, hive: &Hive, tag: PaxosTag) -> Cow<'_, Model> {
         let source = self.model_source.as_ref();
@@ -323,8 +322,8 @@ impl Plan {
         own.map_or(Cow::Borrowed(&self.model), Cow::Owned)
     }
 
-    /// The witness and the roles of networks may be others, a spare server a member, and detection
-    /// slower.
+    /// Updates the settings that can change at run time: the witness, network roles, added spare
+    /// servers, and the longest detection time.
     fn follow_settings(&mut self, now: &Settings) {
         let settings = &mut self.settings;
         (settings.witness, settings.witness_endpoint) = (now.witness, now.witness_endpoint);
@@ -342,40 +341,40 @@ impl Plan {
             .max(now.detection_max());
     }
 
-    /// The share or cloud account that is the witness, or else the first that could be.
+    /// Returns the share or cloud account that is the witness, or else the first candidate.
     #[must_use]
     pub fn witness_share(&self) -> Option<&WitnessShare> {
         let endpoint = usize::from(self.settings.witness_endpoint);
         self.witness_shares.get(endpoint)
     }
 
-    /// What a member or spare server is added to the cluster with.
+    /// Returns the node settings of a member, or those that a spare server will be added with.
     #[must_use]
     pub fn node_settings(&self, node: NodeId) -> Option<&NodeSettings> {
         let spare = || self.member(node)?.spare.as_ref();
         self.settings.nodes.get(&node).or_else(spare)
     }
 
-    /// All members, evicted ones included; spare servers once they were added.
+    /// Returns all members, including evicted ones and spare servers that were added.
     #[must_use]
     pub fn all(&self) -> NodeSet {
         let members = self.members.iter().filter(|it| it.spare.is_none());
         members.map(|member| member.id).collect()
     }
 
-    /// All members and spare servers.
+    /// Returns all members and spare servers.
     #[must_use]
     pub fn servers(&self) -> NodeSet {
         self.members.iter().map(|member| member.id).collect()
     }
 
-    /// The cluster database as setup writes it on every member's disk.
+    /// Returns the cluster database as setup writes it on every member's disk.
     #[must_use]
     pub fn checkpoint(&self) -> Checkpoint {
         Checkpoint::new(&self.hive, SETUP_TAG)
     }
 
-    /// The same as [`Self::checkpoint`] with other settings.
+    /// Returns [`Self::checkpoint`] with modified settings.
     #[must_use]
     pub fn checkpoint_with(&self, change: impl FnOnce(&mut Settings)) -> Checkpoint {
         let (mut settings, mut hive) = (Settings::read(&self.hive), self.hive.clone());
@@ -384,14 +383,15 @@ impl Plan {
         Checkpoint::new(&hive, SETUP_TAG)
     }
 
-    /// A member by its number.
+    /// Returns the member with this id.
     #[must_use]
     pub fn member(&self, node: NodeId) -> Option<&Member> {
         self.members.get(node.index())
     }
 }
 
-/// Nodes place virtual machines by it.
+/// Writes the memory of nodes and resources to the hive, where nodes read it to place virtual
+/// machines.
 fn write_memory(members: &[Member], resources: &BTreeMap<ResourceId, u64>, hive: &mut Hive) {
     let of_node = |it: &Member| Some((NodeSettings::key(it.id), it.machine.memory_bytes?));
     let of_resources = resources

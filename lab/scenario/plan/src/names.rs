@@ -1,4 +1,4 @@
-//! Names by number and numbers by name.
+//! The mapping between ids and names.
 
 use base::{DiskId, GroupId, NetworkId, NodeId, NodeSet, ResourceId, limits};
 use file::model::core::CORE_GROUP;
@@ -8,12 +8,12 @@ use top::rcm::model::Model;
 
 use crate::PlanError;
 
-/// Names of everything that has a number; a number is a place in its list.
+/// The names of all objects that have an id. An id is an index into its list.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Names {
     /// Members, then spare servers; node 1 comes first.
     pub nodes: Vec<String>,
-    /// Machines that are no members.
+    /// Machines that are neither members nor spares.
     pub others: Vec<String>,
     /// Networks.
     pub networks: Vec<String>,
@@ -50,35 +50,35 @@ impl Names {
         Ok(names)
     }
 
-    /// The member of this name.
+    /// Returns the id of the member or spare server with this name.
     #[must_use]
     pub fn node(&self, name: &str) -> Option<NodeId> {
         let place = self.nodes.iter().position(|it| it == name)?;
         NodeId::new(u8::try_from(place + 1).ok()?)
     }
 
-    /// The network of this name.
+    /// Returns the id of the network with this name.
     #[must_use]
     pub fn network(&self, name: &str) -> Option<NetworkId> {
         let place = self.networks.iter().position(|it| it == name)?;
         u8::try_from(place).ok().map(NetworkId)
     }
 
-    /// The disk of this reference.
+    /// Returns the id of a disk.
     #[must_use]
     pub fn disk(&self, lun: &LunRef) -> Option<DiskId> {
         let place = self.disks.iter().position(|it| it == lun)?;
         u16::try_from(place).ok().map(DiskId)
     }
 
-    /// The group of this name, the latest if there were several.
+    /// Returns the id of the group with this name; the newest if the name was reused.
     #[must_use]
     pub fn group(&self, name: &str) -> Option<GroupId> {
         let place = self.groups.iter().rposition(|it| it == name)?;
         u16::try_from(place).ok().map(GroupId)
     }
 
-    /// The resource of this name in a group, the latest if there were several.
+    /// Returns the id of a group's resource with this name; the newest if the name was reused.
     #[must_use]
     pub fn resource(&self, group: &str, name: &str) -> Option<ResourceId> {
         let wanted = |(in_group, it): &(String, String)| in_group == group && it == name;
@@ -86,8 +86,8 @@ impl Names {
         u16::try_from(place).ok().map(ResourceId)
     }
 
-    /// Takes over what groups and resources are called that administrators have made, and where
-    /// resources are now. What is gone keeps its name, so that what was said of it can be read.
+    /// Updates the names of groups and resources, and each resource's group, from a model. Deleted
+    /// objects keep their names, so that old log entries stay readable.
     pub(crate) fn follow(&mut self, model: &Model) {
         for (id, group) in &model.groups {
             let place = usize::from(id.0);
@@ -109,20 +109,20 @@ impl Names {
         }
     }
 
-    /// A member's name, or its number where it has none.
+    /// Returns a member's name, or its number if it has none.
     #[must_use]
     pub fn of_node(&self, node: NodeId) -> String {
         or_number(self.nodes.get(node.index()), "node", node)
     }
 
-    /// The names of several members.
+    /// Returns the names of several members, separated by commas.
     #[must_use]
     pub fn of_nodes(&self, nodes: NodeSet) -> String {
         let names: Vec<String> = nodes.iter().map(|node| self.of_node(node)).collect();
         names.join(", ")
     }
 
-    /// The name of a machine by its place among members and then all others.
+    /// Returns a machine's name by its index, counting members first and then all others.
     #[must_use]
     pub fn of_machine(&self, place: usize) -> String {
         let name = match place.checked_sub(self.nodes.len()) {
@@ -132,13 +132,13 @@ impl Names {
         or_number(name, "machine", place)
     }
 
-    /// An array's name, by its place in the file.
+    /// Returns an array's name by its index in the file.
     #[must_use]
     pub fn of_array(&self, place: usize) -> String {
         or_number(self.arrays.get(place), "array", place)
     }
 
-    /// A network's name.
+    /// Returns a network's name.
     #[must_use]
     pub fn of_network(&self, network: NetworkId) -> String {
         or_number(
@@ -148,21 +148,21 @@ impl Names {
         )
     }
 
-    /// A disk as `array/lun`.
+    /// Returns a disk's name as `array/lun`.
     #[must_use]
     pub fn of_disk(&self, disk: DiskId) -> String {
         let name = self.disks.get(usize::from(disk.0)).map(ToString::to_string);
         or_number(name.as_ref(), "disk", disk)
     }
 
-    /// A group's name.
+    /// Returns a group's name.
     #[must_use]
     pub fn of_group(&self, group: GroupId) -> String {
         let known = self.groups.get(usize::from(group.0));
         or_number(known.filter(|it| !it.is_empty()), "group", group)
     }
 
-    /// A resource as `group/resource`.
+    /// Returns a resource's name as `group/resource`.
     #[must_use]
     pub fn of_resource(&self, resource: ResourceId) -> String {
         let known = self.resources.get(usize::from(resource.0));

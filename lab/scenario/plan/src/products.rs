@@ -20,7 +20,7 @@ const LAG: Duration = Duration::from_secs(1);
 /// A replica of an availability group.
 pub type Replica = model::Replica<NodeId>;
 
-/// What runs on a cluster besides the cluster service.
+/// The settings of the modelled products that run on the cluster.
 #[derive(Clone, Debug, Default)]
 pub struct Products {
     /// Availability groups and failover cluster instances.
@@ -43,7 +43,7 @@ pub struct SqlServer {
     /// The replicas in the order in which they were added; none for an instance. A replica in an
     /// instance has an entry for each possible owner of the instance.
     pub replicas: Vec<Replica>,
-    /// For the nodes of those entries: the resource of their instance.
+    /// For each node with a replica in a failover cluster instance: the resource of that instance.
     pub instances: BTreeMap<NodeId, ResourceId>,
     /// How many synchronized secondaries the primary needs to serve.
     pub required_secondaries: usize,
@@ -69,7 +69,7 @@ pub struct VirtualMachine {
 /// A pool of Storage Spaces Direct, on the drives of the nodes that the cluster starts with.
 #[derive(Clone, Debug)]
 pub struct Pool {
-    /// Its array, by place.
+    /// The index of its array.
     pub array: usize,
     /// The nodes of each fault domain.
     pub domains: Vec<NodeSet>,
@@ -108,7 +108,7 @@ impl Products {
         products
     }
 
-    /// Whether the lab has none of them.
+    /// Returns whether the lab has no SQL Server, virtual machine or pool.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.sql.is_empty() && self.machines.is_empty() && self.pools.is_empty()
@@ -141,25 +141,26 @@ impl SqlServer {
         }
     }
 
-    /// The replica on a node.
+    /// Returns the replica on a node.
     #[must_use]
     pub fn replica(&self, node: NodeId) -> Option<&Replica> {
         self.replicas.iter().find(|it| it.node == node)
     }
 
-    /// Whether a node can have this server: any for an instance, else one with a replica.
+    /// Returns whether this server can run on a node: any node for an instance, else one with a
+    /// replica.
     #[must_use]
     pub fn runs_on(&self, node: NodeId) -> bool {
         self.replicas.is_empty() || self.replica(node).is_some()
     }
 
-    /// The nodes that have a replica.
+    /// Returns the nodes that have a replica.
     #[must_use]
     pub fn nodes(&self) -> NodeSet {
         self.replicas.iter().map(|it| it.node).collect()
     }
 
-    /// Whether commits on one replica wait for another: both have to be synchronous.
+    /// Returns whether commits on one replica wait for another: both have to be synchronous.
     #[must_use]
     pub fn is_synchronous(&self, one: NodeId, other: NodeId) -> bool {
         let is_synchronous = |node| self.replica(node).is_some_and(|it| it.is_synchronous);
@@ -173,7 +174,7 @@ impl SqlServer {
         hosts(&self.instances, node)
     }
 
-    /// A primary and its automatic failover partners, in the order in which they are tried.
+    /// Returns a primary and its automatic failover partners, in the order in which they are tried.
     #[must_use]
     pub fn owners(&self, primary: NodeId) -> Vec<NodeId> {
         owners(&self.replicas, &self.instances, primary)
@@ -181,7 +182,7 @@ impl SqlServer {
 }
 
 impl Pool {
-    /// The nodes that have its drives.
+    /// Returns the nodes that have its drives.
     #[must_use]
     pub fn nodes(&self) -> NodeSet {
         self.domains
@@ -235,8 +236,8 @@ fn machine(hosted: &Hosted) -> VirtualMachine {
     }
 }
 
-/// Returns the replicas that the lab file lists. A node has one replica of a group, so an instance
-/// has none on a node that has its own.
+/// Returns the replicas that the lab file lists. A node can hold only one replica of a group, so an
+/// instance's replica skips nodes that have their own.
 fn listed(settings: &ResourceSettings, model: &Model, names: &Names) -> Replicas {
     let hosted = settings.parameters.hosted();
     let given = Vec::from_iter(model::Replica::all_of(
@@ -294,7 +295,7 @@ fn candidates(role: GroupId, model: &Model, names: &Names) -> Vec<NodeId> {
     nodes
 }
 
-/// Without a list, every possible owner is a synchronous and automatic replica.
+/// Returns the listed replicas, or else a synchronous, automatic one on every possible owner.
 fn replicas(settings: &ResourceSettings, model: &Model, names: &Names) -> Replicas {
     let mut all = listed(settings, model, names);
     if all.replicas.is_empty() {
@@ -333,7 +334,7 @@ pub(crate) fn set_owners(model: &mut Model, names: &Names) {
     }
 }
 
-/// The pools of a lab.
+/// Plans the pools of a lab.
 pub(crate) fn pools(lab: &Lab, names: &Names, disks: &[Disk]) -> Vec<Pool> {
     let pool = |(array, shelf): (usize, &model::Array)| {
         let given = shelf.pool.as_ref()?;

@@ -11,25 +11,25 @@ use top::rcm::model::ResourceSettings;
 use crate::Plan;
 use crate::command_line::{is_relative_path, programs_in};
 
-/// Programs that a message names.
+/// The most programs that a message lists.
 const NAMES_MAX: usize = 3;
 
-/// Where programs start and are found.
+/// The settings for running the user's programs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Programs {
-    /// Each starts in the directory of its own node.
+    /// Whether each program starts in the directory of its own node.
     pub start_at_node: bool,
-    /// A `command` workload checks what they store.
+    /// Whether the lab has a `command` workload.
     pub have_workload: bool,
-    /// The directory of the lab file, if the lab refers to something in it. Containers see no more
-    /// of this computer than they need.
+    /// The directory of the lab file, but only if the lab refers to something in it, so that
+    /// containers see no more of the host than they need.
     pub lab_directory: Option<PathBuf>,
-    /// Where the relative sources of binds start: the directory of the lab file, if it has one.
+    /// The base for relative bind sources: the directory of the lab file, if it has one.
     pub file_directory: Option<PathBuf>,
     /// The users that resources run their programs as.
     pub users: BTreeSet<String>,
-    /// The programs that workloads start with and that nothing in the lab can install, each with
-    /// its machine.
+    /// Pairs of machine and client program that must already be installed, because no step of the
+    /// lab can install them.
     pub clients: BTreeSet<(String, String)>,
     /// The writes of mounted disks are recorded, for the crash states of a drill.
     pub records_disks: bool,
@@ -71,7 +71,7 @@ impl Programs {
     }
 }
 
-/// Later commands of a line may be optional, or come after a `cd`.
+/// Returns the first program of each workload command. Later ones may be optional or follow a `cd`.
 fn clients(lab: &Lab) -> BTreeSet<(String, String)> {
     let first = |(machine, line): (&str, &str)| {
         let word = programs_in(line).into_iter().next()?;
@@ -83,7 +83,7 @@ fn clients(lab: &Lab) -> BTreeSet<(String, String)> {
 }
 
 impl Plan {
-    /// The resources that run a program of the user's on the backends with real processes.
+    /// Returns the resources that run a program of the user's on the backends with real processes.
     pub fn programs_of_resources(&self) -> impl Iterator<Item = (ResourceId, &ResourceSettings)> {
         let is_known = |it| {
             self.members
@@ -98,7 +98,8 @@ impl Plan {
         })
     }
 
-    /// The first few of those by name, for a message; empty if there are none.
+    /// Lists the first few resources that run a user's program, for a message; empty if there are
+    /// none.
     #[must_use]
     pub fn program_names(&self) -> String {
         let shown = self.programs_of_resources().take(NAMES_MAX);
@@ -110,7 +111,7 @@ impl Plan {
     }
 }
 
-/// Whether a command line names its program by a relative path.
+/// Returns whether a command line names its program by a relative path.
 fn is_relative(command_line: &str) -> bool {
     let line = command_line.trim_start();
     let program = match line.chars().next() {

@@ -5,29 +5,30 @@ use base::NetworkId;
 
 use crate::{Machine, Plan, PlanError};
 
-/// Stations are the bits of one 128-bit set.
+/// The most stations: a set of them is a 128-bit mask.
 const STATIONS_MAX: usize = 128;
 
 impl Plan {
-    /// The machines of the lab file by station: members and spare servers, then the others.
+    /// Returns the machines in station order: members and spare servers, then the others.
     pub fn machines(&self) -> impl Iterator<Item = &Machine> {
         let members = self.members.iter().map(|it| &it.machine);
         members.chain(&self.others)
     }
 
-    /// The name of the machine at a station; `None` for an array or an endpoint's own server.
+    /// Returns the name of the machine at a station; `None` for an array or an endpoint's own
+    /// server.
     #[must_use]
     pub fn machine_name(&self, station: usize) -> Option<&str> {
         self.machines().nth(station).map(|it| it.name.as_str())
     }
 
-    /// The station of an array, by its place.
+    /// Returns the station of the array with this index.
     #[must_use]
     pub fn array_station(&self, place: usize) -> usize {
         self.members.len() + self.others.len() + place
     }
 
-    /// Every adapter on the lab's networks, with its station.
+    /// Returns every adapter on the lab's networks, as station and network.
     pub fn adapters(&self) -> impl Iterator<Item = (usize, NetworkId)> {
         let machines = self.machines().enumerate();
         let machines = machines.flat_map(|(at, it)| it.adapters.iter().map(move |on| (at, on.0)));

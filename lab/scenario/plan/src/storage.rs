@@ -1,4 +1,4 @@
-//! Arrays, disks and the share that votes.
+//! Plans arrays, disks and witness shares.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -22,19 +22,19 @@ pub struct Array {
     pub reservations: bool,
     /// Whether initiators must log in with the lab's CHAP secret.
     pub chap: bool,
-    /// When it loses what only its cache has; absent: as the backend has it.
+    /// When it loses the unflushed writes in its cache; absent: the backend's default.
     pub cache_loss: Option<model::CacheLoss>,
-    /// The target that stands in for the lab's own. The path of its secret is absolute if the lab
-    /// is in a file.
+    /// The external target that replaces the lab's own. The path of its secret is absolute if the
+    /// lab is in a file.
     pub external: Option<model::External>,
 }
 
 /// A logical unit that every member sees.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Disk {
-    /// Its number.
+    /// Its id.
     pub id: DiskId,
-    /// Its array, by place.
+    /// The index of its array.
     pub array: usize,
     /// Its logical unit number there.
     pub lun: u16,
@@ -53,14 +53,14 @@ pub struct Disk {
 pub struct Mount {
     /// Where programs of the owner find it.
     pub path: String,
-    /// Who owns its root directory when it is new: the first `user` of a resource in its group.
+    /// The initial owner of its root directory: the first `user` of a resource in its group.
     pub user: Option<String>,
-    /// Of a cluster shared volume, which programs of every member find there: its name.
+    /// The volume's name if it is a cluster shared volume, which every member mounts at `path`.
     pub volume: Option<String>,
 }
 
 impl Disk {
-    /// Whether it is large enough for a disk witness.
+    /// Returns whether it is large enough for a disk witness.
     #[must_use]
     pub fn can_be_witness(&self) -> bool {
         self.blocks * u64::from(self.block_bytes) >= model::WITNESS_DISK_BYTES_MIN
@@ -79,7 +79,7 @@ pub struct WitnessShare {
     /// The networks of that server, unless it is a machine of the lab file. One that is reached
     /// `via` a router is attached to the router, and so to every network that the router joins.
     pub own_networks: Vec<NetworkId>,
-    /// How much longer each answer takes.
+    /// The latency added to each response.
     pub latency: Duration,
 }
 
@@ -166,7 +166,8 @@ fn user(resource: &model::Resource) -> Option<String> {
 /// The container in which a cloud witness has its blob (reference section 4.1).
 const CLOUD_CONTAINER: &str = "msft-cloud-witness";
 
-/// All endpoints, the first witness in front: the database of a new cluster names endpoint 0.
+/// Plans the endpoints that can be a witness. The initial witness comes first, because a new
+/// cluster's database refers to endpoint 0.
 pub(crate) fn witness_shares(lab: &Lab, names: &Names) -> Result<Vec<WitnessShare>, PlanError> {
     let first = match &lab.cluster.witness {
         model::Witness::Share(name) | model::Witness::Cloud(name) => {
@@ -188,7 +189,7 @@ pub(crate) fn witness_shares(lab: &Lab, names: &Names) -> Result<Vec<WitnessShar
         .collect()
 }
 
-/// `free` is the next station that nothing has yet.
+/// Plans one endpoint. `free` is the next unused station number.
 fn witness_share(
     lab: &Lab,
     names: &Names,
@@ -205,7 +206,7 @@ fn witness_share(
         EndpointHost::Address { via: Some(via), .. } => {
             let router = lab.routers.iter().find(|it| it.name == *via);
             let router = router.ok_or_else(|| PlanError::unknown("router", via))?;
-            // A request and its answer cross it.
+            // Both the request and its response cross the router.
             latency += router.link.delay.saturating_mul(2);
             let joins = router.joins.iter().filter_map(|it| names.network(it));
             (own_station(), joins.collect())
