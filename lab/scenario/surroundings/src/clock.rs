@@ -1,28 +1,28 @@
-//! A node's own clock: where it stood at the start and how fast it runs.
+//! A node's simulated clock, with an offset and a drift relative to the lab's true (world) time.
 
 use std::time::Duration;
 
 use base::{Now, Timestamp, WallTime};
 
-/// Wall time at the start of the world: 2026-01-01 00:00 UTC. Any fixed date would do.
+/// The wall time at the start of a lab: 2026-01-01 00:00 UTC. Any fixed date would do.
 pub const WALL_START: WallTime = WallTime(1_767_225_600_000);
 
-/// Thousand million: rates are given in parts of it.
+/// One billion, since rates are in parts per billion.
 const UNIT: i128 = 1_000_000_000;
 
-/// One node's clock against the world's.
+/// A node's clock, defined relative to world time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Clock {
-    /// What it showed when the world began.
+    /// Its reading at world time zero.
     pub offset_nanos: i64,
-    /// How much faster (or slower) it runs, in parts per thousand million; 20 ppm is 20,000.
+    /// Its rate error in parts per billion, negative for slower; 20 ppm is 20,000.
     pub drift_ppb: i32,
-    /// How far its wall clock was set away, in milliseconds.
+    /// The total adjustment of its wall clock, in milliseconds.
     pub jump_millis: i64,
 }
 
 impl Clock {
-    /// From world time `at` on it runs at another rate; what it shows does not jump by that.
+    /// Changes its rate from world time `at` on, without a jump in its reading.
     pub fn set_rate(&mut self, at: Timestamp, drift_ppb: i32) {
         let before = self.scale(at.0);
         self.drift_ppb = drift_ppb;
@@ -31,7 +31,7 @@ impl Clock {
         self.offset_nanos = self.offset_nanos.saturating_add(gained);
     }
 
-    /// The wall clock is set to the right time of world time `at`, and so much more.
+    /// Sets the wall clock to the correct time at world time `at`, plus `ahead`.
     pub fn set_wall(&mut self, at: Timestamp, ahead: Duration) {
         let ahead = i128::try_from(ahead.as_millis()).unwrap_or(0);
         let shown = i128::from(self.read(at).mono.as_millis());
@@ -39,7 +39,7 @@ impl Clock {
         self.jump_millis = i64::try_from(off).unwrap_or(0);
     }
 
-    /// What this clock shows at world time `at`.
+    /// Returns this clock's monotonic and wall readings at world time `at`.
     #[must_use]
     pub fn read(self, at: Timestamp) -> Now {
         let mono = self.mono(at);
@@ -48,14 +48,14 @@ impl Clock {
         Now { mono, wall }
     }
 
-    /// The part of [`Self::read`] that only goes forward.
+    /// Returns the monotonic reading at world time `at`.
     #[inline]
     #[must_use]
     pub fn mono(self, at: Timestamp) -> Timestamp {
         Timestamp(self.scale(at.0).saturating_add_signed(self.offset_nanos))
     }
 
-    /// The first world time at which this clock shows `mono` or more.
+    /// Returns the first world time at which this clock shows `mono` or more.
     #[must_use]
     pub fn world_time(self, mono: Timestamp) -> Timestamp {
         let shown = mono.0.saturating_sub_signed(self.offset_nanos);

@@ -1,5 +1,5 @@
-//! The contents of a clustered disk's volume, seen from behind the cluster's back: how a fault
-//! damages them, and whether the first file of a share can be read.
+//! Direct access to a clustered disk's volume, bypassing the cluster: computes the damage that
+//! faults cause, and checks whether the first file of a share can be read.
 //!
 //! Nothing here writes to a disk. Damage is returned as bytes for the backend to write.
 
@@ -23,7 +23,7 @@ pub struct Contents<'a> {
     read: ReadAt<'a>,
 }
 
-/// Reads so many bytes at an offset of a disk; nothing if that fails.
+/// A function that reads a number of bytes at an offset of a disk; it returns `None` on failure.
 pub type ReadAt<'a> = &'a dyn Fn(u64, usize) -> Option<Vec<u8>>;
 
 impl std::fmt::Debug for Contents<'_> {
@@ -35,16 +35,16 @@ impl std::fmt::Debug for Contents<'_> {
 /// A directory entry or a partition table that a fault overwrites.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Corruption {
-    /// What has to be written first, so that there is an entry to damage.
+    /// The writes to apply first, which create an entry to damage.
     pub preparation: Vec<Piece>,
-    /// The entry with the damage.
+    /// The damaged entry.
     pub broken: Piece,
-    /// The entry without it.
+    /// The original entry.
     pub intact: Piece,
 }
 
 impl<'a> Contents<'a> {
-    /// A disk of this plan.
+    /// Creates read access to a disk of this plan.
     #[must_use]
     pub fn of(plan: &Plan, disk: DiskId, read: ReadAt<'a>) -> Self {
         let known = plan.disks.iter().find(|it| it.id == disk);
@@ -52,7 +52,7 @@ impl<'a> Contents<'a> {
         Self { block_bytes, read }
     }
 
-    /// Garbage in place of the first entry of the root directory, which then cannot be listed.
+    /// Returns a corruption of the root directory's first entry, which makes listing it fail.
     ///
     /// # Errors
     /// The disk has no volume, or cannot be read.
@@ -62,7 +62,8 @@ impl<'a> Contents<'a> {
         Ok(corruption(offset, intact, |entry| entry.fill(0xff)))
     }
 
-    /// Zeros in place of the first block, which has the partition table and the disk signature.
+    /// Returns a corruption that zeroes the first block, with the partition table and the disk
+    /// signature.
     ///
     /// # Errors
     /// The disk cannot be read.
@@ -71,8 +72,8 @@ impl<'a> Contents<'a> {
         Ok(corruption(0, intact, |block| block.fill(0)))
     }
 
-    /// Cuts the first file in the folder `path` off from its data. The folder and a file are
-    /// created where they are missing.
+    /// Returns a corruption that detaches the first file in the folder `path` from its data. The
+    /// folder and a file are created if they are missing.
     ///
     /// # Errors
     /// The disk has no volume, cannot be read, or `path` cannot be a folder on it.
@@ -90,7 +91,7 @@ impl<'a> Contents<'a> {
         })
     }
 
-    /// Whether the first file in the folder `path` can be read; yes when there is none.
+    /// Returns whether the first file in the folder `path` can be read; true if there is none.
     #[must_use]
     pub fn first_file_opens(self, path: &str) -> bool {
         self.read_first_file(path).is_ok()
@@ -105,7 +106,8 @@ impl<'a> Contents<'a> {
         }
     }
 
-    /// A listing reads the partition table, the boot sector and then the root.
+    /// Returns the root directory's offset: the third read of a listing, after the partition table
+    /// and the boot sector.
     fn root_offset(self) -> io::Result<u64> {
         let (mut reader, mut step) = RootReader::new(self.block_bytes);
         for _ in 0..2 {
@@ -142,15 +144,15 @@ fn corruption(offset: u64, intact: Vec<u8>, damage: fn(&mut [u8])) -> Corruption
     }
 }
 
-/// The entry claims content, and has no first cluster.
+/// Clears a FAT entry's first cluster while keeping its size above zero.
 fn lose_clusters(entry: &mut [u8]) {
     entry[20..22].fill(0);
     entry[26..28].fill(0);
     entry[28] |= 1;
 }
 
-/// Where the directory entry of a folder's first file ends. The library does not tell, but it reads
-/// a directory entry by entry, so that is its position when it has found the file.
+/// Returns the end offset of the directory entry of a folder's first file. The FAT library does not
+/// expose it, but reads entry by entry, so it is the read position once the file is found.
 fn first_entry_end(draft: &mut Draft<'_>, at: &Cell<u64>, path: &str) -> io::Result<u64> {
     let files = FileSystem::new(draft, FsOptions::new())?;
     let folder = folder(&files, path)?;
@@ -161,7 +163,7 @@ fn first_entry_end(draft: &mut Draft<'_>, at: &Cell<u64>, path: &str) -> io::Res
     Ok(at.get())
 }
 
-/// The folder of a share's Path, such as `D:\data`; created as Online of the share does.
+/// Opens the folder of a share's Path, such as `D:\data`, creating it as the share's Online does.
 fn folder<'a, T: Read + Write + Seek>(
     files: &'a FileSystem<T>,
     path: &str,
@@ -204,7 +206,7 @@ impl<'a> Draft<'a> {
         })
     }
 
-    /// Moves on by at most `wanted` bytes; the offset on the disk before that, and how far.
+    /// Advances by at most `wanted` bytes; returns the previous disk offset and the distance.
     fn advance(&self, wanted: usize) -> (u64, usize) {
         let at = self.at.get();
         let left = usize::try_from(self.size.saturating_sub(at)).unwrap_or(usize::MAX);
@@ -225,7 +227,7 @@ impl Read for Draft<'_> {
     }
 }
 
-/// Copies what a piece has of the bytes at `offset` into them.
+/// Copies the overlapping part of `piece` into `bytes`, which start at disk offset `offset`.
 fn overlay(bytes: &mut [u8], offset: u64, piece: &Piece) {
     let gap = |from: u64, to: u64| usize::try_from(to.saturating_sub(from)).unwrap_or(usize::MAX);
     let old = bytes.iter_mut().skip(gap(offset, piece.offset));

@@ -1,4 +1,4 @@
-//! What may happen to the files of a node's cluster database behind its back.
+//! Applies the damage of a fault to the files of a node's cluster database.
 
 use base::NodeId;
 use bottom::security::Secret;
@@ -10,7 +10,7 @@ use plan::Plan;
 /// Bytes before the records of a log (docs/protocol/transaction-log.md).
 const LOG_HEADER: usize = 20;
 
-/// A file of `node` after the damage.
+/// Returns the content of one of `node`'s database files after the damage.
 #[must_use]
 pub fn damaged(
     what: DatabaseDamage,

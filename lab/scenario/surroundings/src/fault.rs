@@ -1,4 +1,4 @@
-//! What may go wrong in a lab, on every backend.
+//! The faults that can be injected into a lab, on every backend.
 
 use base::{DiskId, NodeId, NodeSet, ResourceId};
 use file::model::DatabaseDamage;
@@ -9,11 +9,11 @@ use crate::products::ProductFault;
 use crate::script::{Behaviour, Scope};
 use crate::{net, storage};
 
-/// Names a fault from the moment it is made until it is healed.
+/// The id of a fault, from its injection until it is healed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FaultId(pub u64);
 
-/// What goes wrong with a machine.
+/// A fault of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MachineFault {
     /// The power goes; healing brings it back.
@@ -32,27 +32,27 @@ pub enum MachineFault {
     KillService,
     /// The processes of the resource hosts die.
     KillMonitors,
-    /// The process of the cluster service hangs, until healing or until its watchdog has had
-    /// enough (ClusSvcHangTimeout, HangRecoveryAction; reference section 1.5).
+    /// The cluster service process hangs until healing, or until its watchdog fires
+    /// (ClusSvcHangTimeout, HangRecoveryAction; reference section 1.5).
     ServiceHangs,
     /// The node's own disk refuses to write.
     DiskFails,
     /// Its files of the cluster database are damaged.
     DatabaseDamaged(DatabaseDamage),
-    /// Its clock runs faster (or slower) by so many parts in a million.
+    /// Its clock drifts by this many parts per million; negative is slower.
     ClockRuns(i32),
-    /// Its wall clock is set forward (or back) by so many milliseconds.
+    /// Its wall clock jumps by this many milliseconds; negative is backward.
     ClockJumps(i64),
 }
 
-/// Something that goes wrong.
+/// A fault, with its target given by id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// With a member's machine.
+    /// A fault of a member's machine.
     Machine(NodeId, MachineFault),
-    /// With a network.
+    /// A fault of a network.
     Network(net::Rule),
-    /// With the paths to an array, or a unit.
+    /// A fault of a logical unit, or of the paths to an array.
     Storage(storage::Rule),
     /// A node takes a disk's reservation away from its holder.
     Preempt(NodeId, DiskId),
@@ -68,22 +68,22 @@ pub enum Fault {
     FirstFileCorrupted(ResourceId, DiskId),
     /// The power of an array goes and comes back at once.
     ArrayPower(usize),
-    /// With calls of a resource; a restart does not repair it.
+    /// A fault of a resource's entry point calls; a restart does not repair it.
     Resource(ResourceId, Behaviour, Scope),
-    /// What a resource stands for stops working where it runs; a restart repairs it.
+    /// A resource stops working on its current node; a restart repairs it.
     BreakOnce(ResourceId),
-    /// Its entry points do not return where it runs; the end of its host repairs it.
+    /// A resource's entry points hang on its current node until its host process ends.
     HangOnce(ResourceId),
-    /// Somebody removes the share that a resource stands for; its next Online brings it back.
+    /// The share behind a resource is removed; its next Online brings it back.
     ShareRemoved(ResourceId),
-    /// What a health check of a resource looks at is gone where it runs; its next Online brings it
-    /// back.
+    /// The object that one health check of a resource inspects disappears on its current node; the
+    /// next Online brings it back.
     Lost(ResourceId, Check),
     /// These nodes do not reach the witness.
     WitnessUnreachable(NodeSet),
-    /// With the directory.
+    /// A fault of the directory services.
     Directory(DirectoryFault),
-    /// With SQL Server, Hyper-V or Storage Spaces Direct.
+    /// A fault of SQL Server, Hyper-V or Storage Spaces Direct.
     Product(ProductFault),
 }
 

@@ -1,37 +1,37 @@
-//! What clients write to shares, and what they are answered.
+//! The file requests that `smb-io` clients send to shares, and the responses.
 
 use std::time::Duration;
 
 use volume::PAGE_BYTES;
 
-/// Bytes of a number.
+/// The size of a stored number in bytes.
 const NUMBER: usize = 8;
-/// Numbers in the one page of the file that a client uses.
+/// The number of slots in the one-page file that a client uses.
 pub const SLOTS: usize = PAGE_BYTES as usize / NUMBER;
 
-/// What a client asks of its file, which has [`SLOTS`] numbers.
+/// A client's request on its file, which holds [`SLOTS`] numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileIo {
     /// Write a number.
     Write {
-        /// The place in the file.
+        /// The slot's index in the file.
         slot: usize,
         /// The number to store.
         value: u64,
     },
     /// Read a number.
     Read {
-        /// The place in the file.
+        /// The slot's index in the file.
         slot: usize,
     },
 }
 
-/// What a file server answers.
+/// A file server's response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileAnswer {
-    /// What was written or read.
+    /// The number that was written or read.
     pub value: u64,
-    /// The highest number that anybody still has for this place: the disk, or a server's memory.
+    /// The highest number for this slot that still exists, on the disk or in a server's memory.
     pub newest: u64,
     /// How long the answer took.
     pub after: Duration,

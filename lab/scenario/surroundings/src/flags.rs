@@ -2,12 +2,12 @@
 //! sets them.
 //!
 //! Facts: ABE-1 to ABE-3: the share has no property for the flag, so a generic application of its
-//! group sets it whenever the virtual server comes up. The simulator runs no programs; of the
-//! commands of a generic application it carries out this one.
+//! group sets it whenever the virtual server comes up. The simulator runs no programs, but it
+//! emulates this one command of a generic application.
 
 use std::str::FromStr;
 
-/// What `looksalive shares --set-flags SERVER/SHARE=FLAGS` asks of the server service.
+/// The request that `looksalive shares --set-flags SERVER/SHARE=FLAGS` sends to the server service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShareFlags {
     /// The virtual server.
@@ -40,7 +40,7 @@ impl FromStr for ShareFlags {
 }
 
 impl ShareFlags {
-    /// What a command line sets, if it is that of the program.
+    /// Parses a `shares --set-flags` command line; returns `None` for any other command.
     pub fn of_command(command_line: &str) -> Option<Self> {
         let is_around = |letter: char| matches!(letter, '"' | '\'');
         let mut words = command_line

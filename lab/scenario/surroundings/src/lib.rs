@@ -1,8 +1,9 @@
-//! What is around the nodes of a lab, alike for every backend: networks and their faults, the
-//! witness share, names, scripts of resources, machines, disks as setup leaves them.
+//! The environment of a lab's nodes, shared by all backends: networks and their faults, the witness
+//! share, the directory, scripted resource faults, product models, and the initial contents of
+//! disks. Start at [`Fault`], [`net::Networks`] and [`outside::Outside`].
 //!
-//! Everything here is a plain value. The simulator moves it with its own clock, real labs with that
-//! of the wall.
+//! Everything here is a plain value. The simulator drives it with virtual time, real labs with the
+//! wall clock.
 
 pub mod clock;
 pub mod contents;

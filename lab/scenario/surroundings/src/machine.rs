@@ -1,6 +1,6 @@
 //! The run state of a machine of a lab.
 
-/// What runs on a member's machine.
+/// The run state of a member's machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RunState {
     /// The machine is off.

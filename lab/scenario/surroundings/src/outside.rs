@@ -1,5 +1,5 @@
-//! What resources put into the world: addresses, names, servers, shares, processes, and who serves
-//! each of them now. The truth that expectations and checkers are checked by.
+//! Tracks what resources really provide (addresses, names, servers, shares, processes) and which
+//! node serves each. This is the ground truth for expectations and checkers.
 
 mod addresses;
 mod memory;
@@ -23,7 +23,7 @@ use crate::net::{Networks, Station};
 use crate::products::Products;
 pub use thing::Thing;
 
-/// A change of what really runs.
+/// A resource's start or stop on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RunChange {
     /// The node on which it changed.
@@ -34,17 +34,17 @@ pub struct RunChange {
     pub runs: bool,
 }
 
-/// Everything that resources have put into the world.
+/// The externally visible state of all resources.
 #[derive(Clone, Debug)]
 pub struct Outside {
     served: BTreeMap<Thing, NodeSet>,
     /// The things that more than one node has ever served at once; nearly always none.
     contested: BTreeSet<Thing>,
-    /// The addresses that machines have of their own, with the members among those.
+    /// The machines' own addresses, each with its station and, for a member, its node id.
     machines: BTreeMap<Thing, (Station, Option<NodeId>)>,
-    /// Whom each machine has last heard announce an address.
+    /// The ARP caches: for each machine and address, the node that announced it last.
     neighbours: BTreeMap<(Station, String), NodeId>,
-    /// Where names are registered; records stay when their name goes offline.
+    /// The directory in which names are registered; records stay when their name goes offline.
     names: Names,
     /// Names that are online and whose records follow their addresses, as last published.
     following: BTreeMap<(NodeId, ResourceId), ResourceParameters>,
@@ -52,7 +52,7 @@ pub struct Outside {
     shares: BTreeMap<ResourceId, Thing>,
     /// The flags of shares that are served.
     flags: BTreeMap<Thing, u32>,
-    /// What a network name's host has still to report.
+    /// The outcomes that the hosts of network names have not reported yet.
     reports: BTreeMap<ResourceId, Outcome>,
     runs: BTreeMap<ResourceId, NodeSet>,
     /// The resources that `runs` has on more than one node.
@@ -69,13 +69,13 @@ impl Default for Outside {
 }
 
 impl Outside {
-    /// Nodes on which the resource really runs.
+    /// Returns the nodes on which the resource really runs.
     #[must_use]
     pub fn runs(&self, resource: ResourceId) -> NodeSet {
         self.runs.get(&resource).copied().unwrap_or_default()
     }
 
-    /// Every resource that runs somewhere, and where.
+    /// Returns every running resource with its nodes.
     pub fn running(&self) -> impl Iterator<Item = (ResourceId, NodeSet)> + '_ {
         self.runs
             .iter()
@@ -83,24 +83,24 @@ impl Outside {
             .map(|(resource, nodes)| (*resource, *nodes))
     }
 
-    /// Every resource that runs on more than one node, and where.
+    /// Returns every resource that runs on more than one node, with its nodes.
     pub fn running_twice(&self) -> impl Iterator<Item = (ResourceId, NodeSet)> + '_ {
         self.twice.iter().map(|it| (*it, self.runs(*it)))
     }
 
-    /// Nodes that serve a thing.
+    /// Returns the nodes that serve a thing.
     #[must_use]
     pub fn served(&self, thing: &Thing) -> NodeSet {
         self.served.get(thing).copied().unwrap_or_default()
     }
 
-    /// What a name resolves to; empty without a record.
+    /// Returns the addresses that a name resolves to; empty without a record.
     #[must_use]
     pub fn resolve(&self, name: &str) -> Vec<String> {
         self.names.resolve(name)
     }
 
-    /// What resources put into a world with this directory.
+    /// Creates an empty state with this directory.
     #[must_use]
     pub fn with(names: Names) -> Self {
         Self {
@@ -121,7 +121,7 @@ impl Outside {
         }
     }
 
-    /// Whatever resources put into the world is there beside the machines of this plan.
+    /// Adds the own addresses and the memory limits of a plan's machines.
     #[must_use]
     pub fn beside(mut self, plan: &Plan) -> Self {
         let members = plan.members.iter().map(|it| (&it.machine, Some(it.id)));
@@ -137,34 +137,34 @@ impl Outside {
         self.with_memory(plan.memory.clone(), limits.collect())
     }
 
-    /// The directory.
+    /// Returns the directory.
     #[must_use]
     pub fn names(&self) -> &Names {
         &self.names
     }
 
-    /// The directory, to break it.
+    /// Returns the directory, for injecting faults.
     pub fn names_mut(&mut self) -> &mut Names {
         &mut self.names
     }
 
-    /// SQL Server, the guests of virtual machines and Storage Spaces Direct.
+    /// Returns the models of SQL Server, virtual machine guests and Storage Spaces Direct.
     #[must_use]
     pub fn products(&self) -> &Products {
         &self.products
     }
 
-    /// The products, to update or break them.
+    /// Returns the product models, for updating them or injecting faults.
     pub fn products_mut(&mut self) -> &mut Products {
         &mut self.products
     }
 
-    /// What a network name's host has to report since it was asked last.
+    /// Takes the pending report of a network name's host.
     pub fn take_report(&mut self, resource: ResourceId) -> Option<Outcome> {
         self.reports.remove(&resource)
     }
 
-    /// Does what a network name that is online does in the directory once a day.
+    /// Performs the daily directory tasks of an online network name.
     pub fn register_again(
         &mut self,
         node: NodeId,
@@ -179,10 +179,11 @@ impl Outside {
         self.reports.insert(resource, outcome);
     }
 
-    /// Carries out a control code of a resource that a host runs.
+    /// Executes a control code of a resource that a host runs.
     ///
     /// # Errors
-    /// The Windows number; ERROR_INVALID_FUNCTION for what the cluster service may answer.
+    /// A Windows error number; ERROR_INVALID_FUNCTION for codes that are left to the cluster
+    /// service.
     pub fn control(
         &mut self,
         node: NodeId,
@@ -208,7 +209,8 @@ impl Outside {
         refused.map_or(Ok(answer), Err)
     }
 
-    /// Looks at what the directory has of a network name that is online.
+    /// Checks the directory state of an online network name, and queues new findings for its
+    /// report.
     pub fn examine(
         &mut self,
         node: NodeId,
@@ -227,7 +229,7 @@ impl Outside {
         }
     }
 
-    /// Who asks the directory for a name.
+    /// Builds the context of a directory request for a name on a node.
     fn asker(
         &self,
         node: NodeId,
@@ -252,17 +254,16 @@ impl Outside {
         }
     }
 
-    /// Things that more than one node serves.
+    /// Returns the things that more than one node serves.
     pub fn shared(&self) -> impl Iterator<Item = (&Thing, NodeSet)> {
         let things = self.contested.iter().map(|it| (it, self.served(it)));
         things.filter(|(_, nodes)| nodes.len() > 1)
     }
 
-    /// The resource starts to run on the node, or the code of the error that keeps it from it.
-    /// `awake` are the machines that answer to others.
+    /// Starts a resource on a node. `awake` are the nodes that are able to answer packets.
     ///
     /// # Errors
-    /// The Windows number of what is in the way. With ERROR_IO_PENDING the resource is still
+    /// The Windows error number of the obstacle. With ERROR_IO_PENDING the resource is still
     /// starting: the host reports that, and calls again.
     pub fn acquire(
         &mut self,
@@ -294,7 +295,7 @@ impl Outside {
         Ok(())
     }
 
-    /// The Windows number for a resource that does not work: of a share, that it is gone.
+    /// Returns the Windows error number for a failed resource; for a share, "share not found".
     #[must_use]
     pub fn failure(parameters: &ResourceParameters) -> u32 {
         match parameters {
@@ -303,10 +304,10 @@ impl Outside {
         }
     }
 
-    /// As [`Self::acquire`] for something that nothing stands in the way of.
+    /// Marks a resource as running, like [`Self::acquire`] but without any checks.
     pub fn serve(&mut self, node: NodeId, resource: ResourceId, parameters: &ResourceParameters) {
         if parameters.kind().is_machine() {
-            // Whoever starts a virtual machine takes its files; where it ran before, it stops.
+            // Starting a virtual machine takes over its files, which stops it on any other node.
             for other in self.runs(resource).without(node).iter() {
                 self.release(other, resource, parameters);
             }
@@ -324,7 +325,7 @@ impl Outside {
         self.set_running(node, resource, true);
     }
 
-    /// The resource goes offline on the node gracefully.
+    /// Takes a resource offline on a node gracefully.
     pub fn retire(
         &mut self,
         node: NodeId,
@@ -339,7 +340,7 @@ impl Outside {
         self.update_records(node, networks, clocks);
     }
 
-    /// The resource no longer runs on the node.
+    /// Marks a resource as stopped on a node.
     pub fn release(&mut self, node: NodeId, resource: ResourceId, parameters: &ResourceParameters) {
         if let Some(thing) = Thing::of(resource, parameters)
             && let Some(nodes) = self.served.get_mut(&thing)
@@ -351,7 +352,8 @@ impl Outside {
         self.set_running(node, resource, false);
     }
 
-    /// A machine is off: what does not end with the processes of the cluster service ends now.
+    /// Handles a machine's power loss: stops the resources that outlive the cluster service's
+    /// processes.
     pub fn lose_machine(&mut self, node: NodeId) {
         let here = self.running().filter(|(_, nodes)| nodes.contains(node));
         let here: Vec<ResourceId> = here.map(|(resource, _)| resource).collect();
@@ -363,7 +365,8 @@ impl Outside {
         }
     }
 
-    /// A program does what it has to do in the world, if it has; whether it goes on running.
+    /// Emulates a program's effect, which only `shares --set-flags` has; returns whether the
+    /// program keeps running.
     pub fn run_program(&mut self, parameters: &ResourceParameters) -> bool {
         let is_program = matches!(parameters.runner(), Runner::Program { .. });
         let program = parameters.hosted().filter(|_| is_program);
@@ -378,7 +381,7 @@ impl Outside {
         })
     }
 
-    /// The flags of the share that a resource serves; none while nobody serves it.
+    /// Returns the flags of a resource's share; `None` while it is not served.
     #[must_use]
     pub fn share_flags(&self, resource: ResourceId) -> Option<u32> {
         let share = self.shares.get(&resource)?;
@@ -386,14 +389,14 @@ impl Outside {
         self.flags.get(share).copied().filter(|_| is_served)
     }
 
-    /// Somebody removes a share wherever it is served; its resource does not know.
+    /// Removes a share on all nodes, without notifying its resource.
     pub fn remove_share(&mut self, resource: ResourceId) {
         if let Some(thing) = self.shares.get(&resource) {
             self.served.remove(thing);
         }
     }
 
-    /// Whether what the resource stands for works on the node.
+    /// Returns whether the service behind a resource works on a node.
     #[must_use]
     pub fn works(
         &self,
@@ -407,14 +410,15 @@ impl Outside {
         };
         let served = self.served(&thing).contains(node);
         match &thing {
-            // Duplicates are looked for at Online only. The health check asks the local stack.
+            // Duplicates are detected only at Online. The health check queries only the local
+            // stack.
             Thing::Address(network, _) => served && networks.is_linked(node.into(), *network),
             Thing::Name(name) => served && self.names.is_kept(resource, name),
             _ => served && !self.products.is_failing(node, resource),
         }
     }
 
-    /// Whether what a health check of a resource looks at is there on the node.
+    /// Returns whether one health check of a resource passes on a node.
     #[must_use]
     pub fn holds(
         &self,
@@ -425,11 +429,11 @@ impl Outside {
         networks: &Networks,
     ) -> bool {
         match (check, parameters) {
-            // A name asks for the addresses that it was registered at.
+            // A name checks the addresses that it was registered with.
             (Check::AddressEntry, ResourceParameters::NetworkName { addresses, .. }) => {
                 addresses.iter().all(|it| self.has_address(node, it))
             }
-            // The device is there as long as the address is.
+            // The NetBT device exists as long as the address does.
             (Check::NetbtDevice, _) => true,
             _ => self.works(node, resource, parameters, networks),
         }
@@ -441,7 +445,7 @@ impl Outside {
         things.any(|it| self.served(&it).contains(node))
     }
 
-    /// Takes out what has changed since the last call.
+    /// Takes the changes since the last call.
     pub fn take_changes(&mut self) -> Vec<RunChange> {
         std::mem::take(&mut self.changes)
     }
@@ -450,7 +454,7 @@ impl Outside {
         !self.changes.is_empty()
     }
 
-    /// Records that a resource runs on a node, or no longer; what it serves stays as it is.
+    /// Records whether a resource runs on a node, without changing what it serves.
     pub fn set_running(&mut self, node: NodeId, resource: ResourceId, runs: bool) {
         let nodes = self.runs.entry(resource).or_default();
         if nodes.contains(node) == runs {

@@ -1,4 +1,4 @@
-//! What resources do instead of behaving: the faults of hosts.
+//! Scripted faults of resources, which override the results of their entry point calls.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,10 +8,10 @@ use file::model::CallEffect;
 
 use crate::FaultId;
 
-/// What a resource does instead of behaving.
+/// The scripted misbehaviour of a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Behaviour {
-    /// Calls take so much longer.
+    /// Calls are delayed by this time.
     Slow(Duration),
     /// No call returns until the script is gone.
     Hung,
@@ -25,8 +25,8 @@ pub enum Behaviour {
     FailingRestore,
     /// Checks answer yes and no by turns.
     Flapping,
-    /// The checks answer this, whatever is true. `Answers { looks_alive: true, is_alive: false }`
-    /// is the lying resource, with both `false` it is broken.
+    /// The checks return these fixed results, whatever the real state. With `looks_alive: true,
+    /// is_alive: false` only IsAlive detects a failure; with both `false` the resource is broken.
     Answers {
         /// Answer of the quick check.
         looks_alive: bool,
@@ -38,9 +38,9 @@ pub enum Behaviour {
 /// The calls to which a behaviour applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Scope {
-    /// Those on this node; absent: on any.
+    /// The node; absent: any.
     pub node: Option<NodeId>,
-    /// Those of this entry point; absent: of any.
+    /// The entry point; absent: any.
     pub entry: Option<EntryName>,
 }
 
@@ -56,20 +56,20 @@ impl Scope {
     }
 }
 
-/// Scripts by the fault that made them, oldest first.
+/// The active scripts with the faults that added them, oldest first.
 #[derive(Clone, Debug, Default)]
 pub struct Scripts {
     scripts: Vec<(FaultId, ResourceId, Behaviour, Scope)>,
 }
 
 impl Behaviour {
-    /// Both checks say no, whoever runs it and however often it is started again.
+    /// Both checks fail, on any node and after any number of restarts.
     pub const BROKEN: Self = Self::Answers {
         looks_alive: false,
         is_alive: false,
     };
 
-    /// What has this effect on an entry point, or on all.
+    /// Returns the behaviour that has this effect on an entry point, or on all.
     #[must_use]
     pub fn of(effect: CallEffect, entry: Option<EntryName>) -> Self {
         match (effect, entry) {
@@ -97,13 +97,13 @@ impl Scripts {
         healed.map(|(_, resource, ..)| resource).collect()
     }
 
-    /// The resources that have a script.
+    /// Returns the resources that have a script.
     #[must_use]
     pub fn resources(&self) -> BTreeSet<ResourceId> {
         self.scripts.iter().map(|(_, of, ..)| *of).collect()
     }
 
-    /// Whether a resource has exactly this script.
+    /// Returns whether a resource has exactly this script.
     #[must_use]
     pub fn has(&self, resource: ResourceId, behaviour: Behaviour, scope: Scope) -> bool {
         let is_it =
@@ -111,7 +111,7 @@ impl Scripts {
         self.scripts.iter().any(is_it)
     }
 
-    /// Whether a script keeps a resource from working on a node.
+    /// Returns whether a script keeps a resource from working on a node.
     #[must_use]
     pub fn is_broken(&self, resource: ResourceId, node: NodeId) -> bool {
         let on = |node| self.has(resource, Behaviour::BROKEN, Scope { node, entry: None });
@@ -126,8 +126,8 @@ impl Scripts {
         stuck.map(|(_, resource, ..)| *resource)
     }
 
-    /// What one call does, by all scripts together. Of several results of a health check the latest
-    /// counts.
+    /// Returns the combined effect of all scripts on one call. If several set the result of a
+    /// health check, the latest wins.
     #[must_use]
     pub fn of(&self, resource: ResourceId, node: NodeId, entry: EntryName) -> EntryScript {
         let mut script = EntryScript::default();

@@ -1,7 +1,7 @@
-//! The witness share: one file that one node at a time has open.
+//! Models the witness share: one file that only one node can have open at a time.
 //!
-//! The server closes the file of a node whose process ended at once, and that of a node which it
-//! cannot reach any more after a while; how long is unsourced, so it is a constant of this model.
+//! The server closes a node's file at once when its process ends, and after a timeout when it can
+//! no longer reach the node. That timeout is unsourced, so it is a constant of this model.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use plan::{Plan, WitnessShare};
 use crate::FaultId;
 use crate::net::{Networks, Station};
 
-/// One way of a request or its outcome.
+/// The one-way delay of a request or response.
 pub const SHARE_DELAY: Duration = Duration::from_micros(300);
 /// How long a node waits for a server that does not answer.
 pub const SHARE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -29,7 +29,7 @@ pub struct Shares {
 }
 
 impl Shares {
-    /// The servers of a lab, with empty files.
+    /// Creates the servers of a lab, with empty files.
     #[must_use]
     pub fn of(plan: &Plan) -> Self {
         Self {
@@ -38,13 +38,13 @@ impl Shares {
         }
     }
 
-    /// The server of an endpoint.
+    /// Returns the server of an endpoint.
     #[must_use]
     pub fn get(&self, endpoint: u8) -> Option<&Share> {
         self.servers.get(usize::from(endpoint))
     }
 
-    /// From now on these nodes do not reach an endpoint, until the fault heals.
+    /// Cuts these nodes off from an endpoint until the fault heals.
     pub fn cut_off(&mut self, fault: FaultId, endpoint: u8, nodes: NodeSet) {
         if let Some(server) = self.servers.get_mut(usize::from(endpoint)) {
             server.unreachable.push((fault, nodes));
@@ -58,7 +58,8 @@ impl Shares {
         }
     }
 
-    /// Power, processes or networks changed; `awake` are the machines that answer.
+    /// Updates the sessions after a change of power, processes or networks; `awake` are the
+    /// machines that answer.
     pub fn refresh(&mut self, now: Timestamp, awake: NodeSet, networks: &Networks) {
         for server in &mut self.servers {
             let reached = awake.iter().filter(|it| server.reaches(*it, networks));
@@ -67,17 +68,19 @@ impl Shares {
         }
     }
 
-    /// A node's cluster service ended while its machine runs on: its open file is closed.
+    /// Closes a node's open file, after its cluster service has ended while its machine still runs.
     pub fn close(&mut self, node: NodeId) {
         self.servers.iter_mut().for_each(|it| it.close(node));
     }
 
-    /// A node's machine stopped: no server hears of it.
+    /// Starts the session timeout for a node whose machine has stopped without notifying the
+    /// servers.
     pub fn abandon(&mut self, now: Timestamp, node: NodeId) {
         self.servers.iter_mut().for_each(|it| it.abandon(now, node));
     }
 
-    /// The outcome of a request and the server's latency; nothing if the server is not reached.
+    /// Executes a request; returns its outcome and the server's latency, or `None` if the server is
+    /// unreachable.
     pub fn serve(
         &mut self,
         now: Timestamp,
@@ -109,12 +112,13 @@ pub struct Share {
     log: Option<WitnessLog>,
     holder: Option<NodeId>,
     lost_since: Option<Timestamp>,
-    /// The holder's machine stopped: whatever runs there now is not who opened the file.
+    /// Whether the holder's machine has stopped, so that its session is dead even if the machine
+    /// runs again.
     orphaned: bool,
 }
 
 impl Share {
-    /// A new, empty file.
+    /// Creates a server with an empty file.
     fn new(share: &WitnessShare) -> Self {
         Self {
             latency: share.latency,
@@ -127,20 +131,20 @@ impl Share {
         }
     }
 
-    /// The node that has the file open.
+    /// Returns the node that has the file open.
     #[must_use]
     pub fn holder(&self) -> Option<NodeId> {
         self.holder
     }
 
-    /// Whether a node and the server can exchange packets.
+    /// Returns whether a node and the server can exchange packets.
     #[must_use]
     pub fn reaches(&self, node: NodeId, networks: &Networks) -> bool {
         let is_cut_off = self.unreachable.iter().any(|(_, from)| from.contains(node));
         !is_cut_off && networks.exchange(node.into(), self.station)
     }
 
-    /// Power, process or network of some node changed: `alive` tells whether the holder's machine
+    /// Starts, cancels or expires the holder's session timeout. `alive` returns whether a node
     /// answers the server.
     fn refresh(&mut self, now: Timestamp, alive: impl Fn(NodeId) -> bool) {
         self.break_lost_session(now);
@@ -157,7 +161,7 @@ impl Share {
         }
     }
 
-    /// A node's machine stopped: the server does not hear of it and waits for a while.
+    /// Starts the session timeout if the holder's machine has stopped, which the server cannot see.
     fn abandon(&mut self, now: Timestamp, node: NodeId) {
         if self.holder == Some(node) {
             self.orphaned = true;
@@ -187,7 +191,7 @@ impl Share {
                 self.log = Some(log);
                 ShareOutcome::Done
             }
-            // Through a file that the server has closed.
+            // The node does not have the file open, for example because the server has closed it.
             ShareRequest::Read | ShareRequest::Write(_) => ShareOutcome::Unreachable,
             ShareRequest::Unlock => {
                 self.close(node);

@@ -1,4 +1,4 @@
-//! What may be wrong with shared disks and the paths to them.
+//! Faults of shared disks and of the paths to them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -10,20 +10,20 @@ use plan::Plan;
 use crate::FaultId;
 use crate::net::{Networks, Station};
 
-/// How long an initiator waits for an outcome. Windows Server's own deadline is unsourced: nothing
-/// asserts this one.
+/// The initiator's command timeout. Windows Server's own is unsourced, so no test asserts this
+/// value.
 pub const ANSWER_DEADLINE: Duration = Duration::from_secs(5);
 
-/// One thing that is wrong with the storage.
+/// One fault condition of the storage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
     /// These nodes have no path to the array, through one portal or all.
     PathDown {
-        /// The array, by its place.
+        /// The index of the array.
         array: usize,
-        /// The portal, by its place; absent: all.
+        /// The index of the portal; absent: all.
         portal: Option<usize>,
-        /// Who has lost it.
+        /// The nodes that have lost the path.
         from: NodeSet,
     },
     /// These nodes have no path to one unit.
@@ -50,7 +50,7 @@ impl Rule {
     }
 }
 
-/// Where an array is on the networks.
+/// The network location of an array.
 #[derive(Clone, Debug)]
 pub struct Portals {
     /// Its station.
@@ -59,12 +59,12 @@ pub struct Portals {
     pub networks: Vec<NetworkId>,
 }
 
-/// The paths from nodes to shared disks, and what is wrong with them and with the disks.
+/// The paths from nodes to shared disks, with the faults of both.
 #[derive(Clone, Debug, Default)]
 pub struct DiskPaths {
-    /// By the place of their array.
+    /// The portals, by array index.
     portals: Vec<Portals>,
-    /// The place of each disk's array.
+    /// The index of each disk's array.
     arrays: BTreeMap<DiskId, usize>,
     rules: Vec<(FaultId, Rule)>,
     /// Virtual disks of Storage Spaces Direct that no node can reach.
@@ -72,7 +72,7 @@ pub struct DiskPaths {
 }
 
 impl DiskPaths {
-    /// The paths to arrays with these portals, which hold these disks; all of them work.
+    /// Creates fault-free paths to arrays with these portals, which hold these disks.
     #[must_use]
     pub fn new(portals: Vec<Portals>, arrays: BTreeMap<DiskId, usize>) -> Self {
         Self {
@@ -82,7 +82,7 @@ impl DiskPaths {
         }
     }
 
-    /// Those of a plan.
+    /// Creates the paths of a plan.
     #[must_use]
     pub fn of(plan: &Plan) -> Self {
         let portals = plan
@@ -107,18 +107,18 @@ impl DiskPaths {
         self.rules.retain(|(owner, _)| *owner != fault);
     }
 
-    /// From now on these virtual disks are detached, and no others.
+    /// Replaces the set of detached virtual disks.
     pub fn set_detached(&mut self, disks: BTreeSet<DiskId>) {
         self.detached = disks;
     }
 
-    /// Whether a fault has added this rule.
+    /// Returns whether a fault has added this rule.
     #[must_use]
     pub fn has(&self, wanted: Rule) -> bool {
         self.rules.iter().any(|(_, rule)| *rule == wanted)
     }
 
-    /// Whether a disk answers the commands that reach it, and without a hardware error.
+    /// Returns whether a disk answers the commands that reach it, without a hardware error.
     #[must_use]
     pub fn is_healthy(&self, disk: DiskId) -> bool {
         let failures = [
@@ -138,7 +138,7 @@ impl DiskPaths {
         })
     }
 
-    /// How much later than usual a disk answers.
+    /// Returns the latency that faults add to a disk.
     #[must_use]
     pub fn latency(&self, disk: DiskId) -> Duration {
         let delays = self.rules.iter().filter_map(|(_, rule)| match *rule {
@@ -148,7 +148,7 @@ impl DiskPaths {
         delays.sum()
     }
 
-    /// Whether a node's commands get to a disk.
+    /// Returns whether a node's commands reach a disk.
     #[must_use]
     pub fn reaches(&self, node: NodeId, disk: DiskId, networks: &Networks) -> bool {
         let is_cut = self.rules.iter().any(|(_, rule)| match *rule {
@@ -159,7 +159,7 @@ impl DiskPaths {
         !is_cut && !self.detached.contains(&disk) && self.arrays.get(&disk).is_some_and(has_path)
     }
 
-    /// The first portal of an array that a node has a path to, both by their places.
+    /// Returns the index of the first portal of an array that a node has a path to.
     #[must_use]
     pub fn open_portal(&self, node: NodeId, array: usize, networks: &Networks) -> Option<usize> {
         let portals = self.portals.get(array)?;

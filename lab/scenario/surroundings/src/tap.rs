@@ -1,7 +1,7 @@
-//! Frames as somebody on the network would see them who knows the keys: what cases about messaging
-//! and security look at.
+//! Records frames as an observer with the keys would see them, for the conformance cases about
+//! messaging and security.
 //!
-//! Heartbeats are left out, and after a bound the tap is full: it serves short cases.
+//! Heartbeats are omitted, and recording stops at a limit, so it suits only short cases.
 
 use base::{NetworkId, NodeId, Timestamp};
 use bottom::csvfs;
@@ -10,7 +10,7 @@ use middle::{gum, host, membership};
 use node::{Frame, Payload};
 use top::rcm;
 
-/// Frames that are remembered.
+/// The most frames that are recorded.
 const FRAMES_MAX: usize = 200_000;
 
 /// How a frame was protected on its way.
@@ -29,26 +29,26 @@ pub enum Protection {
 pub struct FrameSeen {
     /// The time of sending.
     pub at: Timestamp,
-    /// Over which network.
+    /// The network that carried it.
     pub network: NetworkId,
     /// The sender.
     pub from: NodeId,
     /// The receiver.
     pub to: NodeId,
-    /// By which service: `unicast`, `multicast`, `causal`, `request`, `reply`, `acknowledge`,
-    /// `repair`, `forward`, `membership`, `host` or `security`.
+    /// The service that sent it: `unicast`, `multicast`, `causal`, `request`, `reply`,
+    /// `acknowledge`, `repair`, `forward`, `membership`, `host` or `security`.
     pub service: &'static str,
-    /// What it says: the manager that it is for and the word.
+    /// The message type, after the name of its manager if it has one, such as `gum commit`.
     pub word: String,
-    /// Its number within the view and the sender.
+    /// Its sequence number, per view and sender.
     pub sequence: Option<u64>,
     /// Epoch of the view that it belongs to.
     pub view: Option<u64>,
     /// The id of the round that it belongs to.
     pub request: Option<u64>,
-    /// How many multicasts its time stamp says come first.
+    /// For a causal multicast: the number of multicasts that its vector time stamp puts before it.
     pub after: Option<u64>,
-    /// How it was protected; nothing where frames travel as values.
+    /// Its protection; `None` if frames are passed as values, not bytes.
     pub protection: Option<Protection>,
     /// The sender's node name can be read in it.
     pub is_named: bool,
@@ -56,20 +56,21 @@ pub struct FrameSeen {
     pub has_certificate: bool,
 }
 
-/// Remembers frames.
+/// A recorder of frames.
 #[derive(Clone, Debug, Default)]
 pub struct Tap {
     frames: Vec<FrameSeen>,
 }
 
 impl Tap {
-    /// What was seen, in its order.
+    /// Returns the recorded frames in order.
     #[must_use]
     pub fn frames(&self) -> &[FrameSeen] {
         &self.frames
     }
 
-    /// A frame was sent, as these bytes where frames travel as bytes; `name` is the sender's.
+    /// Records a sent frame. `bytes` is its encoding, if frames are encoded; `name` is the sender's
+    /// node name.
     pub fn see(
         &mut self,
         at: Timestamp,
@@ -102,7 +103,7 @@ impl Tap {
     }
 }
 
-/// The level byte of the header (docs/protocol/wire-format.md).
+/// Reads the level byte of the header (docs/protocol/wire-format.md).
 fn protection(bytes: &[u8]) -> Option<Protection> {
     match bytes.get(5)? {
         1 => Some(Protection::Signed),
@@ -111,8 +112,8 @@ fn protection(bytes: &[u8]) -> Option<Protection> {
     }
 }
 
-/// Whether an X.509 certificate of version 3 begins somewhere (RFC 5280, section 4.1, in DER): two
-/// sequences of more than 255 bytes, then the version.
+/// Returns whether the bytes contain the start of an X.509 v3 certificate (RFC 5280, section 4.1,
+/// in DER): two sequences of more than 255 bytes, then the version.
 fn has_certificate(bytes: &[u8]) -> bool {
     bytes.windows(13).any(|window| match window {
         [0x30, 0x82, _, _, 0x30, 0x82, _, _, rest @ ..] => rest == [0xA0, 0x03, 0x02, 0x01, 0x02],

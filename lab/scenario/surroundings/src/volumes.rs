@@ -1,14 +1,14 @@
-//! What setup writes to the disks of a lab.
+//! The initial contents that setup writes to the disks of a lab.
 
 use base::DiskId;
 use middle::settings::Witness;
 use plan::Plan;
 
-/// The partition tables of disks carry this signature, and the disk's number on top.
+/// The base of disk signatures, to which the disk's id is added.
 const SIGNATURE: u32 = 0x4c41_0000;
 
-/// What setup writes to a disk: its partition table and an empty volume. Nothing for one that is
-/// too small.
+/// Returns the writes that format a disk with a partition table and an empty volume; none if the
+/// disk is too small.
 #[must_use]
 pub fn volume_of(plan: &Plan, disk: &plan::Disk) -> Vec<volume::Piece> {
     let unit = volume::Disk {
@@ -18,7 +18,7 @@ pub fn volume_of(plan: &Plan, disk: &plan::Disk) -> Vec<volume::Piece> {
     };
     let name = plan.names.disks.get(usize::from(disk.id.0));
     let label = name.map_or("", |name| name.lun.as_str());
-    // An administrator can make any disk a shared volume later, and a large one the witness.
+    // Reserve space, since any disk may later become a shared volume, and a large one the witness.
     let reserve = match disk.can_be_witness() {
         _ if disk.mount.is_some() => volume::Reserve::Linux,
         true => volume::Reserve::Both,
@@ -29,8 +29,8 @@ pub fn volume_of(plan: &Plan, disk: &plan::Disk) -> Vec<volume::Piece> {
     pieces.unwrap_or_default()
 }
 
-/// What to write to a disk so that its volume is marked as corrupt, and on the witness the copy of
-/// the cluster database cannot be read.
+/// Returns the writes that mark a disk's volume as corrupt and, on the witness, make the copy of
+/// the cluster database unreadable.
 #[must_use]
 pub fn corruption_of(plan: &Plan, disk: DiskId) -> Vec<volume::Piece> {
     let known = plan.disks.iter().find(|it| it.id == disk);
@@ -44,13 +44,13 @@ pub fn corruption_of(plan: &Plan, disk: DiskId) -> Vec<volume::Piece> {
         .collect()
 }
 
-/// Whether a disk carries a cluster shared volume.
+/// Returns whether a disk carries a cluster shared volume.
 pub fn is_shared(plan: &Plan, disk: DiskId) -> bool {
     let mut resources = plan.model.resources.values();
     resources.any(|it| it.parameters.shared_disk() == Some(disk))
 }
 
-/// Whether a client writes to a share on a disk.
+/// Returns whether a client writes to a share on a disk.
 pub fn is_written(plan: &Plan, disk: DiskId) -> bool {
     plan.written_shares.iter().any(|it| it.disk == disk)
 }

@@ -1,9 +1,9 @@
-//! The computer objects of a cluster's names: who asks the directory for what, and when.
+//! Manages the computer objects of a cluster's names: which account sends which directory request.
 //!
 //! The lifecycle itself is `directory::computer`. Facts: reference section 8. From 2008 on the
-//! cluster's own object (CNO) makes and repairs those of the other names; before, the cluster
-//! service's account did, and only for names with RequireKerberos. Setup makes the CNO with the
-//! rights of whoever creates the cluster.
+//! cluster name object (CNO) creates and repairs the objects of the other names; before, the
+//! cluster service's account did, and only for names with RequireKerberos. Setup creates the CNO
+//! with the rights of the administrator who creates the cluster.
 
 use base::{Feature, Generation, WallTime};
 use directory::Entropy;
@@ -23,37 +23,37 @@ use super::{Clocks, Services, prestaged};
 const SERVICE_ACCOUNT: &str = "clussvc";
 /// userAccountControl of a user whose password does not expire.
 const NORMAL_ACCOUNT: &str = "66048";
-/// What the CNO's own service writes when it has changed a password (event 1636).
+/// The event that is logged when a computer object's password has been changed.
 const PASSWORD_CHANGED: u16 = 1636;
 
-/// The accounts as the cluster uses them.
+/// The cluster's state for managing its computer objects.
 #[derive(Clone, Debug)]
 pub(super) struct Accounts {
     /// The cluster's name.
     pub(super) cluster: String,
     pub(super) domain: String,
     pub(super) generation: Generation,
-    /// What is kept of the object of the cluster's own name: setup makes it, and records of all
-    /// names are registered as it.
+    /// The stored identity and password of the CNO. Setup creates it, and it signs the DNS
+    /// registrations of all names.
     pub(super) cluster_object: Option<Kept>,
-    /// Objects that are there before the cluster.
+    /// Objects that exist before the cluster is created.
     pub(super) prestaged: Vec<Prestaged>,
 }
 
-/// What a lifecycle has led to.
+/// The result of a lifecycle operation on a computer object.
 #[derive(Debug)]
 pub(super) struct Lived {
-    /// What is kept of the object now.
+    /// The updated account data to store in the cluster database.
     pub(super) account: NameAccount,
-    /// Why the object is not in order.
+    /// The failure, if the operation failed.
     pub(super) failed: Option<Event>,
 }
 
-/// Who asks, or why nobody can, and the first step of a lifecycle.
+/// The calling account (or the reason why there is none) and the first step of an operation.
 type Begun = (Result<Caller, Event>, Next);
 
 impl Accounts {
-    /// Who signs the registrations of the cluster's names, if it has a password.
+    /// Returns the CNO's credentials for signing DNS updates, if it has a password.
     pub(super) fn signer(&self) -> Option<Signer> {
         let kept = self.cluster_object.as_ref()?;
         Some(Signer {
@@ -63,14 +63,14 @@ impl Accounts {
         })
     }
 
-    /// The object of the cluster's own name may have changed.
+    /// Updates the stored CNO state, if `computer` is the CNO.
     fn remember(&mut self, computer: &Computer) {
         if computer.settings.role == Role::ClusterName {
             self.cluster_object = Some(computer.kept.clone());
         }
     }
 
-    /// Whether names of these settings have computer objects.
+    /// Returns whether a name with these settings has a computer object.
     pub(super) fn wants(&self, settings: &NameSettings) -> bool {
         self.generation.has(Feature::ClusterNameObject) || settings.require_kerberos
     }
@@ -85,7 +85,7 @@ impl Accounts {
 
     fn computer(&self, store: &Store, name: &str, kept: Kept) -> Computer {
         let role = self.role(name);
-        // Other objects go where the cluster's own is (reference section 8).
+        // Other objects are created in the CNO's container (reference section 8).
         let own = store.by_account(&format!("{}$", self.cluster));
         let own = own.and_then(|it| it.name.parent());
         let settings = Settings {
@@ -93,7 +93,7 @@ impl Accounts {
             suffix: self.domain.clone(),
             role,
             container: own.unwrap_or_else(|| store.domain().computers()),
-            // The CNO is an administrator's to restore.
+            // Only an administrator can restore a deleted CNO.
             recreates: role == Role::VirtualServer
                 && self.generation.has(Feature::RecreatedComputerObjects),
             password_age: PASSWORD_AGE,
@@ -101,7 +101,7 @@ impl Accounts {
         Computer::new(settings, kept)
     }
 
-    /// Brings the object of a name in order, so that the name can come online.
+    /// Creates or verifies a name's computer object, so that the name can come online.
     pub(super) fn online(
         &mut self,
         services: &mut dyn Services,
@@ -117,7 +117,7 @@ impl Accounts {
         lived.unwrap_or_else(|| Lived::unchanged(account))
     }
 
-    /// Runs a lifecycle of a name's object, if `begin` starts one.
+    /// Runs a lifecycle operation on a name's object, if `begin` starts one.
     fn live(
         &mut self,
         services: &mut dyn Services,
@@ -140,7 +140,7 @@ impl Accounts {
         Some(Lived { account, failed })
     }
 
-    /// What is known of the name's object: what the cluster database has, else what setup made.
+    /// Returns the stored state of a name's object: from the cluster database, else from setup.
     fn kept(&self, name: &str, account: &NameAccount) -> Kept {
         match (Guid::parse(&account.object_guid), &self.cluster_object) {
             (None, Some(setup)) if self.role(name) == Role::ClusterName => setup.clone(),
@@ -153,8 +153,8 @@ impl Accounts {
         }
     }
 
-    /// Makes what there is before any name comes online: the CNO, or the service's account. Setup
-    /// does not run on a node, so it calls the store on every backend.
+    /// Creates the CNO, or in 2003 the service account, before the first name comes online. Setup
+    /// does not run on a node, so it calls the store directly on every backend.
     pub(super) fn set_up(&mut self, services: &mut dyn Services, at: &At) {
         if at.is_silent || self.cluster_object.is_some() {
             return;
@@ -164,7 +164,7 @@ impl Accounts {
         let Some((administrator, mut computer)) = staged.flatten() else {
             return;
         };
-        // Setup runs on a computer whose clock is right.
+        // Setup runs on a computer with a correct clock.
         let clocks = Clocks {
             node: now,
             ..at.clocks
@@ -189,7 +189,8 @@ impl Accounts {
         object.name.eq_ignore_ascii_case(&self.cluster)
     }
 
-    /// Makes what an administrator prepares; who then sets up the CNO, if one is to be set up.
+    /// Creates the service account or the prestaged CNO. Returns the administrator and the CNO's
+    /// lifecycle, if the CNO is still to be set up.
     fn stage(
         &self,
         store: &mut Store,
@@ -213,7 +214,7 @@ impl Accounts {
         ))
     }
 
-    /// Whose rights count for a name's object.
+    /// Returns the account whose rights are used for a name's object.
     fn asks_as(&self, store: &Store, computer: &Computer, now: WallTime) -> Result<Caller, Event> {
         let missing = |status| Event::of_cluster_name(status, computer.kept.guid.is_some());
         if computer.settings.role == Role::ClusterName && computer.kept.guid.is_none() {
@@ -224,7 +225,7 @@ impl Accounts {
             false => format!("{}$", self.cluster),
         };
         match store.by_account(&asks) {
-            // What is wrong with the CNO's own object its own lifecycle finds.
+            // The CNO's own lifecycle detects problems with the CNO.
             _ if computer.settings.role == Role::ClusterName => Ok(computer
                 .kept
                 .guid
@@ -237,7 +238,7 @@ impl Accounts {
         }
     }
 
-    /// Does something to the object of a name that an administrator has asked for.
+    /// Performs an operation that an administrator has requested on a name's object.
     pub(super) fn change(
         &mut self,
         services: &mut dyn Services,
@@ -297,18 +298,18 @@ impl Lived {
     }
 }
 
-/// How the directory looks to whoever asks it.
+/// The conditions under which a directory request is made.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct At {
     pub(super) clocks: Clocks,
     /// No domain controller answers.
     pub(super) is_silent: bool,
-    /// Another system answers to the name, which keeps the cluster from repairing a password.
+    /// Another system uses the name, which prevents the cluster from repairing a password.
     pub(super) in_use: bool,
 }
 
 impl At {
-    /// Sends the requests of a lifecycle until it has come to its end; why it has failed.
+    /// Sends the requests of a lifecycle operation until it ends; returns its failure, if any.
     fn play(
         &self,
         services: &mut dyn Services,
@@ -348,7 +349,7 @@ fn keep(store: &Store, kept: Kept) -> NameAccount {
     }
 }
 
-/// Whoever creates the cluster.
+/// Returns the administrator account, which creates the cluster.
 fn administrator(store: &Store) -> Option<Caller> {
     let object = store.by_account("administrator")?;
     Some(Caller::Account(object.guid))
@@ -365,11 +366,11 @@ fn add_service_account(store: &mut Store, now: WallTime, entropy: &mut dyn Entro
             ("userAccountControl".into(), value(NORMAL_ACCOUNT)),
         ],
     };
-    // Without it names have nobody to ask as, and say so.
+    // If this fails, names report the missing account when they come online.
     let _named_when_it_is_missed = store.create(&new, &mut Call::new(Caller::System, now, entropy));
 }
 
-/// An event of the lifecycle as the cluster reports it.
+/// Converts a lifecycle event to the event that the cluster reports.
 pub(super) fn event(event: Event) -> NameEvent {
     NameEvent {
         number: u16::try_from(event.number).unwrap_or(u16::MAX),
@@ -377,7 +378,7 @@ pub(super) fn event(event: Event) -> NameEvent {
     }
 }
 
-/// The event of a password that was renewed.
+/// Returns the event for a renewed password.
 pub(super) fn renewed() -> NameEvent {
     NameEvent {
         number: PASSWORD_CHANGED,

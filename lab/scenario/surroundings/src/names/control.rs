@@ -1,8 +1,8 @@
-//! Control codes of network names that touch the directory: what an administrator's Repair, and the
-//! cluster's own tools, ask for.
+//! Handles the control codes of network names that use the directory, such as an administrator's
+//! Repair.
 //!
-//! Facts: MS-CMRP 3.1.4.3.1 (codes), reference section 8. Answers are bytes as Windows Server's API
-//! gives them. Deliberately not done here: codes that only ask for what the cluster database has.
+//! Facts: MS-CMRP 3.1.4.3.1 (codes), reference section 8. Outputs are bytes in the format of
+//! Windows Server's API. Codes that only read the cluster database are not handled here.
 
 use base::{Feature, code};
 use directory::computer::{Event, status};
@@ -21,22 +21,23 @@ const GET_DNS_NAME: u32 = 0x0100_0175;
 const DELETE_OBJECT: u32 = 0x0100_017e;
 /// A new password for the computer object.
 const RESET_OBJECT: u32 = 0x0100_0185;
-/// Bring the computer object back in order, or make it anew.
+/// Repair the computer object, or create it again.
 pub const REPAIR_OBJECT: u32 = 0x0100_018d;
 
-/// What can be done to a computer object beside bringing its name online.
+/// An operation on a computer object other than bringing its name online.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AccountOperation {
-    /// As an administrator does it, with the rights that has.
+    /// Repairs the object, with an administrator's rights for the CNO.
     Repair,
-    /// As the cluster does it.
+    /// Resets the password, with the cluster's rights.
     Reset,
     Delete,
     Disable,
 }
 
 impl Names {
-    /// Carries out a control code of a network name; its answer, and what its host reports.
+    /// Executes a control code of a network name; returns its output and the resource host's
+    /// report.
     pub fn control(
         &mut self,
         asker: &Asker,
@@ -60,7 +61,7 @@ impl Names {
                 let outcome = self.again(asker, parameters);
                 Ok((Vec::new(), outcome))
             }
-            // Repair came with the accounts of the names themselves.
+            // Repair and reset exist only in releases with a CNO.
             REPAIR_OBJECT | RESET_OBJECT if !self.generation.has(Feature::ClusterNameObject) => {
                 Err(code::INVALID_FUNCTION)
             }
@@ -80,7 +81,7 @@ impl Names {
         }
     }
 
-    /// A name that is online has other addresses now.
+    /// Registers an online name in DNS again, after its addresses have changed.
     pub(crate) fn republish(&mut self, asker: &Asker, parameters: &ResourceParameters) -> Outcome {
         let mut outcome = Outcome::default();
         if let ResourceParameters::NetworkName {
@@ -94,8 +95,8 @@ impl Names {
         outcome
     }
 
-    /// The resource is deleted: the records that it has published go, and its computer object is
-    /// disabled or deleted. What fails only warns (events 1149 to 1151, 1192, 1197).
+    /// Cleans up after a deleted resource: removes its DNS records, and disables or deletes its
+    /// computer object. Failures only cause warnings (events 1149 to 1151, 1192, 1197).
     fn delete(&mut self, asker: &Asker, name: &str, settings: &NameSettings) -> NameReport {
         let mut report = NameReport::default();
         if self.published.contains_key(&asker.resource) {
@@ -142,7 +143,7 @@ impl Names {
     }
 }
 
-/// Text of the API: UTF-16 with a zero at its end, or plain.
+/// Decodes an API string: zero-terminated UTF-16, or one byte per character.
 fn text(input: &[u8]) -> String {
     let pairs = input.chunks_exact(2);
     let is_wide = input.get(1) == Some(&0);

@@ -1,6 +1,6 @@
-//! The machines that the directory runs on, and who reaches it from where.
+//! The machines that the directory runs on, and which machines can reach them.
 //!
-//! Controllers know the same at once: a domain of one controller on several machines.
+//! Replication is instant: all domain controllers share one state.
 
 use std::collections::BTreeMap;
 
@@ -13,15 +13,15 @@ use crate::net::{Networks, Station};
 /// The machines of a directory.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Controllers {
-    /// None where the directory is everywhere.
+    /// The domain controllers; if empty, the directory is reachable from everywhere.
     all: Vec<Station>,
     /// Those that are NetBIOS name servers as well.
     wins: Vec<Station>,
-    /// Machines that ask only some of them.
+    /// For machines that use only some controllers: those controllers.
     asked: BTreeMap<Station, Vec<Station>>,
 }
 
-/// What of the directory packets of a machine get to and back.
+/// The directory services that a machine can exchange packets with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reach {
     /// A domain controller, with its name server.
@@ -31,7 +31,7 @@ pub struct Reach {
 }
 
 impl Reach {
-    /// Everything, or nothing.
+    /// Creates a value with all services reachable, or none.
     #[must_use]
     pub fn all(reaches: bool) -> Self {
         Self {
@@ -65,7 +65,7 @@ impl Controllers {
         self.all.is_empty() || self.all.iter().any(|it| networks.is_running(*it))
     }
 
-    /// What a machine reaches.
+    /// Returns the directory services that a machine reaches.
     pub(super) fn reached(&self, from: Station, networks: &Networks) -> Reach {
         if self.all.is_empty() {
             return Reach::all(true);
@@ -80,20 +80,20 @@ impl Controllers {
 }
 
 impl Names {
-    /// Whether one of the directory's machines runs, or it needs none.
+    /// Returns whether a domain controller runs, or the directory needs none.
     #[must_use]
     pub fn is_running(&self, networks: &Networks) -> bool {
         self.controllers.is_any_running(networks)
     }
 
-    /// Whether the lab has a domain, and none of its controllers answers this machine.
+    /// Returns whether the lab has a domain, and none of its controllers answers this machine.
     #[must_use]
     pub fn lacks_controller(&self, from: Station, networks: &Networks) -> bool {
         self.accounts.is_some() && (self.is_silent() || !self.reached(from, networks).directory)
     }
 
     /// Returns the resource of the cluster's name if a controller refuses the logon of its computer
-    /// object. Without an answer nothing is known, because tickets are cached.
+    /// object. Returns `None` if no controller answers, because cached tickets may still work.
     pub(crate) fn name_without_logon(
         &mut self,
         from: Station,
@@ -108,7 +108,7 @@ impl Names {
         ticket.is_none().then_some(*own)
     }
 
-    /// What of the directory a machine gets packets to and back from.
+    /// Returns the directory services that a machine can exchange packets with.
     #[must_use]
     pub fn reached(&self, from: Station, networks: &Networks) -> Reach {
         self.controllers.reached(from, networks)

@@ -1,4 +1,4 @@
-//! What goes wrong with the directory of a lab.
+//! Injects and heals faults of a lab's directory services.
 
 use std::time::Duration;
 
@@ -13,34 +13,34 @@ use super::netbios::Owner;
 use super::{Clocks, Names};
 use crate::FaultId;
 
-/// Something that goes wrong with the directory.
+/// A fault of the directory services.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DirectoryFault {
-    /// With the name server.
+    /// A fault of the DNS server.
     Dns(dns::Fault),
-    /// The name server answers so much later.
+    /// The DNS server's answers are delayed by this time.
     DnsSlow(Duration),
     /// No domain controller answers.
     ControllerDown,
-    /// The clock of the domain is so far ahead of the right time.
+    /// The domain's clock is ahead by this time.
     Skew(Duration),
-    /// Whoever has no right to create computer objects may have so many.
+    /// Limits the computer objects that an account without the create permission may own.
     Quota(u32),
-    /// With the computer object of a network name.
+    /// A fault of a network name's computer object.
     Account(ResourceId, AccountFault),
     /// The NetBIOS name server answers nothing.
     WinsDown,
-    /// A stranger takes a network name's NetBIOS names.
+    /// Another host registers a network name's NetBIOS names.
     NameTaken(ResourceId),
 }
 
-/// The quota of a domain that nobody has touched (reference section 8).
+/// The default machine account quota (reference section 8).
 const QUOTA: u32 = 10;
-/// Where a stranger with a virtual server's name is.
+/// The address of the foreign host that takes a virtual server's name.
 const STRANGER: std::net::Ipv4Addr = std::net::Ipv4Addr::new(192, 0, 2, 66);
 
 impl Names {
-    /// Something goes wrong until it is healed.
+    /// Injects a fault, which lasts until it is healed.
     pub fn add_fault(&mut self, id: FaultId, fault: DirectoryFault, clocks: Clocks) {
         self.faults.push((id, fault));
         self.make(id, fault, clocks);
@@ -59,8 +59,8 @@ impl Names {
         }
     }
 
-    /// What was made under this number is over. What the cluster or an administrator has repaired
-    /// since stays as it is.
+    /// Heals the faults with this id. Repairs that the cluster or an administrator has made since
+    /// are kept.
     pub fn heal(&mut self, id: FaultId, clocks: Clocks) {
         let faults = std::mem::take(&mut self.faults);
         let (healed, kept): (Vec<_>, Vec<_>) = faults.into_iter().partition(|(it, _)| *it == id);
@@ -74,7 +74,7 @@ impl Names {
                 store.heal(&mut self.damage, |it| *it == id, &mut call);
             });
         }
-        // Another fault may still stand for what has just been undone.
+        // Reapply remaining faults whose effect was just undone along with the healed ones.
         let was_undone = |fault: DirectoryFault| {
             healed.iter().any(|(_, other)| {
                 *other == fault
@@ -110,8 +110,8 @@ impl Names {
         }
     }
 
-    /// Faults that last stand as long as one of their kind does. Those of the name server all
-    /// apply, the latest first.
+    /// Passes the active DNS and WINS faults to the services. All DNS faults apply, the latest
+    /// first.
     fn apply_faults(&mut self) {
         let faults = || self.faults.iter().rev().map(|(_, fault)| *fault);
         let dns = faults().filter_map(|fault| match fault {
@@ -123,7 +123,7 @@ impl Names {
         self.services.set_netbios_down(wins_down);
     }
 
-    /// How much later the name server answers.
+    /// Returns the delay that faults add to DNS answers.
     pub(super) fn dns_latency(&self) -> Duration {
         let slow = self.faults.iter().rev().find_map(|(_, fault)| match fault {
             DirectoryFault::DnsSlow(by) => Some(*by),
@@ -132,7 +132,7 @@ impl Names {
         slow.unwrap_or_default()
     }
 
-    /// How far the domain's clock is ahead.
+    /// Returns how far the domain's clock is ahead.
     pub fn skew(&self) -> Duration {
         let skew = self.faults.iter().rev().find_map(|(_, fault)| match fault {
             DirectoryFault::Skew(by) => Some(*by),
@@ -141,19 +141,19 @@ impl Names {
         skew.unwrap_or_default()
     }
 
-    /// Whether no domain controller answers.
+    /// Returns whether a fault keeps all domain controllers from answering.
     pub(super) fn is_silent(&self) -> bool {
         let down = |it: &(FaultId, DirectoryFault)| it.1 == DirectoryFault::ControllerDown;
         self.faults.iter().any(down)
     }
 
-    /// Whether the lab has NetBIOS names.
+    /// Returns whether the lab has NetBIOS names.
     #[must_use]
     pub fn has_netbios(&self) -> bool {
         self.netbios.is_some()
     }
 
-    /// Whether the domain has the computer object of a network name now.
+    /// Returns whether a network name's computer object exists in the domain.
     #[must_use]
     pub fn has_account(&self, resource: ResourceId) -> bool {
         let (account, mut exists) = (self.account_of(resource), false);
@@ -170,7 +170,8 @@ impl Names {
         Some(format!("{}$", label.to_uppercase()))
     }
 
-    /// Something happens to a computer object; what that changed, if there is one.
+    /// Applies a fault to a name's computer object; returns the changes, so that healing can undo
+    /// them.
     fn fail_account(
         &mut self,
         resource: ResourceId,
@@ -190,7 +191,7 @@ impl Names {
             let done = store.damage(&account, |store| match &fault {
                 Some(fault) => {
                     let mut call = Call::new(Caller::System, clocks.directory, entropy);
-                    // An account that is not there cannot be broken either.
+                    // A fault on a missing account has no effect.
                     let _missing = store.fail(fault, &mut call);
                 }
                 None => take_account(store, entropy, &account, clocks),
@@ -208,13 +209,13 @@ impl Names {
     fn fail_store(&mut self, fault: &StoreFault, clocks: Clocks) {
         self.services.accounts(&mut |store, entropy| {
             let mut call = Call::new(Caller::System, clocks.directory, entropy);
-            // An account that is not there cannot be broken either.
+            // A fault on a missing account has no effect.
             let _missing = store.fail(fault, &mut call);
         });
     }
 
-    /// Somebody tells the node of a virtual server that its NetBIOS names are another's; whether it
-    /// has any.
+    /// Sends a NetBIOS name conflict demand to a virtual server's node. Returns false if the
+    /// resource is not a network name or the lab has no NetBIOS.
     pub fn contest_netbios(&mut self, resource: ResourceId, clocks: Clocks) -> bool {
         let (Some(label), Some(netbios)) = (self.labels.get(&resource), &mut self.netbios) else {
             return false;
@@ -233,7 +234,7 @@ impl Names {
     }
 }
 
-/// A computer of that name joins the domain before the cluster makes its object.
+/// Creates an unrelated computer object with this name, as if another computer had joined first.
 fn take_account(store: &mut Store, entropy: &mut dyn Entropy, account: &str, clocks: Clocks) {
     let label = account.trim_end_matches('$');
     let ask = Ask::Create {

@@ -1,9 +1,8 @@
-//! What a look at a name that is online finds: its computer object, and what clients are told of
-//! its addresses.
+//! The health check of an online network name: its computer object and its DNS records.
 //!
-//! Facts: MS-CMRP (CHECK_AD_STATE), reference sections 2 and 9 (checks
-//! of computer objects from 2016 on, events 1683 to 1688). Nothing of this fails the resource.
-//! Which event of each pair is about the cluster's own name is inferred: `docs/network-names.md`.
+//! Facts: MS-CMRP (CHECK_AD_STATE), reference sections 2 and 9 (checks of computer objects from
+//! 2016 on, events 1683 to 1688). No finding fails the resource. Which event of each pair is about
+//! the cluster's own name is inferred: `docs/network-names.md`.
 
 use base::Feature;
 use directory::computer::status;
@@ -18,13 +17,13 @@ use super::{Asker, Names};
 const NO_CONTROLLER: u16 = 1683;
 /// The object of a virtual server, or of the cluster's own name, is missing.
 const MISSING: [u16; 2] = [1684, 1685];
-/// It is disabled.
+/// The object of a virtual server, or of the cluster's own name, is disabled.
 const DISABLED: [u16; 2] = [1686, 1687];
 /// The name resolves to addresses that are not its own.
 const FOREIGN_ADDRESSES: u16 = 1589;
 
 impl Names {
-    /// What is to be reported of a name that is online: findings that the last look did not have.
+    /// Checks an online name, and returns the findings that the previous check did not have.
     pub fn examine(&mut self, asker: &Asker, parameters: &ResourceParameters) -> NameReport {
         let ResourceParameters::NetworkName {
             name,

@@ -1,4 +1,4 @@
-//! What a network name does in the directory, as a job for another thread.
+//! Runs a network name's directory operations as a job on another thread.
 //!
 //! Real packets take time, and a lab must not wait for them. A job runs the same code as the
 //! simulator on a copy of the state, with services that send packets. Its result is then handed to
@@ -11,13 +11,13 @@ use top::rcm::ResourceParameters;
 use super::netbios::Owner;
 use super::{Asker, DirectoryFault, Names, Outcome, Services};
 
-/// Numbers of DNS messages that are set aside for one job.
+/// The number of DNS message ids that are reserved for one job.
 const MESSAGE_IDS: u16 = 12;
 
-/// The output of a control code and what the host reports, or the error.
+/// The output of a control code and the resource host's report, or the error.
 pub(super) type Finished = Result<(Vec<u8>, Outcome), u32>;
 
-/// What a job does.
+/// The operation that a job performs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Task {
     /// The name comes online.
@@ -44,13 +44,13 @@ pub struct Job {
 pub struct Done {
     names: Names,
     resource: ResourceId,
-    /// The cluster's own object before the job.
+    /// The state of the cluster's computer object before the job.
     cluster_object: Option<Kept>,
     result: Finished,
 }
 
 impl Job {
-    /// Runs it to its end.
+    /// Runs the job to completion.
     #[must_use]
     pub fn run(mut self) -> Done {
         let (names, asker, name) = (&mut self.names, &self.asker, &self.parameters);
@@ -74,8 +74,9 @@ impl Job {
 }
 
 impl Names {
-    /// Whether NetBIOS packets for a name would get the answer that faults call for. The stranger
-    /// of `take-name` has no adapter to defend it with, and a server that is down costs no time.
+    /// Returns whether real NetBIOS packets would get the answers that the active faults call for.
+    /// They would not under `take-name`, whose foreign host has no adapter, or with WINS down,
+    /// which must cost no time.
     #[must_use]
     pub fn answers_netbios(&self, name: &str) -> bool {
         let is_down = self
@@ -85,7 +86,7 @@ impl Names {
         !is_down && !self.netbios.as_ref().is_some_and(|it| it.is_taken(name))
     }
 
-    /// A job that reaches the directory through `services`.
+    /// Creates a job that reaches the directory through `services`.
     pub(crate) fn job(
         &mut self,
         asker: Asker,
@@ -95,7 +96,7 @@ impl Names {
         if let (Task::Online, ResourceParameters::NetworkName { name, settings, .. }) =
             (&task, &parameters)
         {
-            // Once for all names, not by several jobs at a time.
+            // Run setup here, once for all names, so that concurrent jobs do not each run it.
             let at = self.at(&asker, name, settings);
             if let Some(accounts) = self.accounts.as_mut().filter(|it| it.wants(settings)) {
                 accounts.set_up(self.services.as_mut(), &at);
@@ -122,8 +123,8 @@ impl Names {
         }
     }
 
-    /// Takes over what a job has changed. Until [`Self::discard_result`], the next call for its
-    /// task returns its result.
+    /// Merges a job's changes. Until [`Self::discard_result`], the next call for its task returns
+    /// its result.
     pub fn finish(&mut self, done: Done) {
         self.abandon(&done);
         let Done {
@@ -144,7 +145,8 @@ impl Names {
         self.finished = Some(done.result);
     }
 
-    /// The host of a job is gone. A new password of the cluster's own object still counts.
+    /// Handles a job whose resource host has ended: keeps only its changes to the cluster's
+    /// computer object, such as a new password.
     pub fn abandon(&mut self, done: &Done) {
         let now = done.names.cluster_object();
         if let Some(accounts) = &mut self.accounts
@@ -154,12 +156,12 @@ impl Names {
         }
     }
 
-    /// The result of a job is of no more use.
+    /// Discards the result of the last job.
     pub fn discard_result(&mut self) {
         self.finished = None;
     }
 
-    /// The outcome of a job that has just finished.
+    /// Takes the outcome of a job that has just finished.
     pub(super) fn take_outcome(&mut self) -> Option<Outcome> {
         Some(self.finished.take()?.ok()?.1)
     }

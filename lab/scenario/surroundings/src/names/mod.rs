@@ -1,9 +1,9 @@
-//! The directory of the world: network names live there by their computer objects, DNS records and
-//! NetBIOS names, and clients ask it.
+//! The lab's directory services, as network names use them: computer objects, DNS records and
+//! NetBIOS names.
 //!
-//! Duty: what the hosts of a Network Name resource do in the directory when it comes online, once a
-//! day, when it is looked at and when it goes offline. The handlers are those that `looksalive
-//! directory` runs. Facts: reference section 8; decision 0039.
+//! This module performs the directory operations of a Network Name resource's host: at Online, once
+//! a day, at health checks and at Offline. The handlers are those that `looksalive directory` runs.
+//! Facts: reference section 8; decision 0039.
 
 mod account;
 mod control;
@@ -58,26 +58,26 @@ pub const REGISTRATION_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 /// When a registration that DNS refused is tried again (reference section 16).
 const RETRY_INTERVAL: Duration = Duration::from_secs(15 * 60);
 
-/// How long an answer of the name server is waited for; unsourced.
+/// The timeout for an answer of the DNS server; unsourced.
 const DNS_TIMEOUT: Duration = Duration::from_secs(15);
-/// The NetBIOS name is another system's.
+/// The event for a NetBIOS name that belongs to another system.
 const NETBIOS_TAKEN: u16 = 1214;
-/// The name server of NetBIOS was not told.
+/// The event for a failed registration with the WINS server.
 const WINS_FAILED: u16 = 1078;
 
-/// What clocks show when somebody does something in the directory.
+/// The clock readings at the time of a directory operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Clocks {
-    /// The clock of whoever asks.
+    /// The wall clock of the requesting node.
     pub node: WallTime,
-    /// The right time, which the domain goes by.
+    /// The correct wall time, which the domain uses.
     pub directory: WallTime,
-    /// Time that only goes forward.
+    /// The monotonic time.
     pub mono: Timestamp,
 }
 
 impl Clocks {
-    /// What all clocks of a simulated world show that are right.
+    /// Returns the readings of correct clocks at the simulated time `now`.
     #[must_use]
     pub fn right(now: Timestamp) -> Self {
         let right = Clock::default().read(now);
@@ -89,31 +89,31 @@ impl Clocks {
     }
 }
 
-/// Whose name it is, and from where the directory is asked.
+/// The context of a directory request: the network name, and its node's connectivity and clocks.
 #[derive(Clone, Copy, Debug)]
 pub struct Asker {
     /// The Network Name resource.
     pub resource: ResourceId,
     /// The first of its addresses that the node serves.
     pub address: Option<Ipv4Addr>,
-    /// What of the directory packets of its node get to and back.
+    /// The directory services that its node can reach.
     pub reaches: Reach,
-    /// What the clocks show.
+    /// The clock readings.
     pub clocks: Clocks,
 }
 
-/// What coming online has led to.
+/// The result of a network name's directory operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outcome {
-    /// Why the name does not come online; the Windows number.
+    /// The Windows error number, if the operation failed so that the name cannot come online.
     pub refused: Option<u32>,
-    /// What its host reports.
+    /// The report of its resource host.
     pub report: NameReport,
-    /// How much later it can report.
+    /// The delay before the host can report.
     pub delay: Duration,
 }
 
-/// The directory of the world.
+/// The lab's directory services, with the state of the cluster's network names in them.
 #[derive(Clone, Debug)]
 pub struct Names {
     services: Box<dyn Services>,
@@ -121,24 +121,24 @@ pub struct Names {
     generation: Generation,
     /// The computer objects, where the lab has a domain.
     accounts: Option<Accounts>,
-    /// The machines that it runs on, where the lab has some for that.
+    /// The machines that the directory runs on, if the lab has any.
     controllers: Controllers,
     /// The NetBIOS names, where the generation has them.
     netbios: Option<Netbios>,
-    /// What the network names of the lab are called.
+    /// The name of each Network Name resource.
     labels: BTreeMap<ResourceId, String>,
-    /// Under which name resources have records.
+    /// The name under which each resource has DNS records.
     published: BTreeMap<ResourceId, String>,
-    /// What the last look at a name found wrong.
+    /// The findings of each name's last health check.
     seen: BTreeMap<ResourceId, Vec<NameEvent>>,
     next_id: u16,
-    /// What is wrong with the directory now, the latest last.
+    /// The active faults, oldest first.
     faults: Vec<(FaultId, DirectoryFault)>,
-    /// What faults have done to computer objects.
+    /// The changes that faults have made to computer objects.
     damage: Vec<(FaultId, AccountDamage)>,
-    /// The lab has a directory that it may look at for days.
+    /// Whether the lab file declares a directory. Only then are names checked and registered again.
     is_declared: bool,
-    /// The result of a job, for the call that asks for it.
+    /// The result of a finished job, until the call for its task takes it.
     finished: Option<job::Finished>,
 }
 
@@ -169,8 +169,8 @@ impl Names {
         }
     }
 
-    /// The directory that a lab file describes, in memory; one that takes everything if it
-    /// describes none.
+    /// Creates the in-memory directory that a lab file describes, or a DNS server that accepts all
+    /// updates if it describes none.
     #[must_use]
     pub fn of(plan: &Plan) -> Self {
         match &plan.directory {
@@ -182,7 +182,7 @@ impl Names {
         }
     }
 
-    /// The directory of a lab whose services run elsewhere.
+    /// Creates the directory of a lab on top of the given services, which may run elsewhere.
     #[must_use]
     pub fn behind(plan: &Plan, directory: &Directory, services: Box<dyn Services>) -> Self {
         let cluster = &plan.settings.cluster_name;
@@ -195,7 +195,7 @@ impl Names {
         }
     }
 
-    /// The directory of a cluster of this name.
+    /// Creates the directory for a cluster with this name.
     fn with(
         directory: &Directory,
         cluster: &str,
@@ -218,15 +218,15 @@ impl Names {
         }
     }
 
-    /// The directory of a cluster of 2022 that is described by its domain alone.
+    /// Creates a default directory with this domain, for a 2022 cluster named CLU1.
     #[must_use]
     pub fn of_domain(domain: &str) -> Self {
         let directory = Directory::of_domain(domain);
         Self::with(&directory, "CLU1", Generation::V2022, in_memory(&directory))
     }
 
-    /// What the cluster does with its names is that of its functional level, from the moment when
-    /// that rises.
+    /// Adopts the functional level in the cluster database if it has risen, since the handling of
+    /// names depends on it.
     pub fn follow(&mut self, hive: &Hive) {
         let level = functional_level(hive).filter(|level| *level > self.generation);
         if let Some(level) = level.filter(|_| self.is_declared) {
@@ -237,7 +237,7 @@ impl Names {
         }
     }
 
-    /// When a name is registered again, after a registration with this outcome.
+    /// Returns the delay until a name is registered again, after a registration with this outcome.
     pub(super) fn registered_again_after(&self, last: Option<&Outcome>) -> Option<Duration> {
         let has_failed = last.is_some_and(|it| it.report.dns.is_some_and(|status| status != 0));
         let interval = if has_failed {
@@ -248,8 +248,8 @@ impl Names {
         self.is_declared.then_some(interval)
     }
 
-    /// What a name does in the directory when it comes online: its computer object, its NetBIOS
-    /// names, its records (reference section 8).
+    /// Brings a name online in the directory: its computer object, its NetBIOS names and its DNS
+    /// records (reference section 8).
     pub(super) fn online(&mut self, asker: &Asker, parameters: &ResourceParameters) -> Outcome {
         let ResourceParameters::NetworkName {
             name,
@@ -262,7 +262,7 @@ impl Names {
         if let Some(outcome) = self.take_outcome() {
             return outcome;
         }
-        // It may have been made, or renamed, since the lab was planned.
+        // The resource may have been created or renamed since the lab was planned.
         self.labels.insert(asker.resource, name.clone());
         let mut outcome = Outcome::default();
         self.enter_domain(asker, name, settings, &mut outcome);
@@ -275,8 +275,8 @@ impl Names {
         outcome
     }
 
-    /// What a name that is online does once a day: its records again, and a new password when the
-    /// old one is due.
+    /// Performs an online name's daily tasks: registers its records again, and renews its password
+    /// if that is due.
     pub(super) fn again(&mut self, asker: &Asker, parameters: &ResourceParameters) -> Outcome {
         if let Some(outcome) = self.take_outcome() {
             return outcome;
@@ -294,8 +294,8 @@ impl Names {
         outcome
     }
 
-    /// A name goes offline gracefully: its NetBIOS names are released, its records and its computer
-    /// object stay.
+    /// Takes a name offline gracefully: releases its NetBIOS names, and keeps its records and its
+    /// computer object.
     pub(super) fn offline(&mut self, asker: &Asker, parameters: &ResourceParameters) {
         if let (ResourceParameters::NetworkName { name, .. }, Some(netbios)) =
             (parameters, &mut self.netbios)
@@ -308,7 +308,7 @@ impl Names {
         }
     }
 
-    /// The node of a name is gone silently.
+    /// Drops a name's NetBIOS host without releasing its names, as when its node fails.
     pub(super) fn forget(&mut self, resource: ResourceId) {
         if let Some(netbios) = &mut self.netbios {
             netbios.forget(Owner::Resource(resource));
@@ -417,7 +417,7 @@ impl Names {
             self.published.insert(asker.resource, name.to_owned());
         }
         let report = &mut outcome.report;
-        // Without a directory in the lab file nothing but trouble is worth an update.
+        // Without a directory in the lab file, only failures are worth a cluster database update.
         if self.is_declared || made.status != 0 {
             report.dns = Some(made.status);
             report.updated = (made.status == 0).then_some(asker.clocks.node);
@@ -440,15 +440,15 @@ impl Names {
         }
     }
 
-    /// Whether NetBT of the owner's node still has a name registered, where the health of names
-    /// rests on that: in 2003.
+    /// Returns whether NetBT on the owner still has a name registered. Only 2003 checks this, so it
+    /// is always true for later releases.
     pub(super) fn is_kept(&self, resource: ResourceId, name: &str) -> bool {
         let netbios = self.netbios.as_ref();
         let netbios = netbios.filter(|_| self.generation.has(Feature::MscsResources));
         netbios.is_none_or(|it| it.has(Owner::Resource(resource), name))
     }
 
-    /// The account on which a service principal name is registered.
+    /// Returns the account on which a service principal name is registered.
     #[must_use]
     pub fn account_with_service(&self, service: &str) -> Option<String> {
         let mut found = None;
@@ -459,7 +459,8 @@ impl Names {
         found
     }
 
-    /// What a client of the domain gets for a name; nothing when there is none, or no answer.
+    /// Resolves a name as a domain client would; empty if it has no records or the server does not
+    /// answer.
     #[must_use]
     pub fn resolve(&self, label: &str) -> Vec<String> {
         record::resolve(self.services.as_ref(), label, &self.domain)

@@ -1,9 +1,9 @@
-//! The NetBIOS names of virtual servers: registered at the provider addresses of whoever owns the
-//! name, defended there, and released when it goes offline.
+//! The NetBIOS names of virtual servers: registered at the owner's provider address, defended
+//! there, and released when the name goes offline.
 //!
-//! Facts: RFC 1001 section 15, KB 195462. Packets go to and fro between the hosts' own handlers
-//! and the name server until nobody says anything more; the time that a silent server is waited
-//! for does not pass for anybody else. Suffixes beyond <00> and <20> are not confirmed.
+//! Facts: RFC 1001 section 15, KB 195462. Packets are exchanged between the hosts' handlers and the
+//! name server until none is left. Waiting for a silent server advances only the local time of the
+//! exchange. Suffixes beyond <00> and <20> are not confirmed.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -16,26 +16,26 @@ use nameservice::netbios::{
 
 use super::Services;
 
-/// Workstation and file server.
+/// The NetBIOS suffixes of the workstation and file server services.
 const SUFFIXES: [u8; 2] = [0x00, 0x20];
-/// More packets than any registration of ours takes.
+/// A bound on the packets of one exchange; no registration needs that many.
 const PACKETS_MAX: usize = 256;
-/// More often than a host asks, a server makes it wait and an owner is challenged.
+/// A bound on a host's timer rounds, enough for its retries, the server's waits and a challenge.
 const TURNS_MAX: usize = 32;
 
-/// Somebody who has NetBIOS names.
+/// The holder of NetBIOS names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Owner {
     /// A network name of the cluster.
     Resource(ResourceId),
-    /// A machine that has nothing to do with the cluster and took a name on purpose.
+    /// A host outside the cluster that a fault has made take a name.
     Stranger(Ipv4Addr),
 }
 
-/// What became of the names of a virtual server.
+/// The result of registering a virtual server's names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Registered {
-    /// They are its own.
+    /// All names are registered.
     Fully,
     /// The name server is silent; the names are used all the same.
     ServerSilent,
@@ -43,8 +43,8 @@ pub(super) enum Registered {
     Taken,
 }
 
-/// The hosts that have names, each at one address: names of several addresses are registered at the
-/// first that is online.
+/// The hosts that have NetBIOS names, each at one address. A name with several addresses is
+/// registered at the first that is online.
 #[derive(Clone, Debug)]
 pub(super) struct Netbios {
     node_type: fn(Ipv4Addr) -> NodeType,
@@ -52,14 +52,14 @@ pub(super) struct Netbios {
     generation: u16,
 }
 
-/// Packets that go to and fro.
+/// The state of one packet exchange.
 struct Exchange<'a> {
     services: &'a mut dyn Services,
     at: Timestamp,
-    /// Whose registration it is.
+    /// The host whose registration or release this is.
     owner: Owner,
     under_way: VecDeque<(Ipv4Addr, Outgoing)>,
-    /// What the owner has heard.
+    /// The results that the owner's host has produced.
     outcomes: Vec<Outcome>,
 }
 
@@ -70,7 +70,8 @@ impl Exchange<'_> {
 }
 
 impl Netbios {
-    /// Nobody has a name yet. Hosts make names known as this tells for the address of the server.
+    /// Creates an empty state. `node_type` gives the hosts' node type from the WINS server's
+    /// address.
     pub(super) fn new(node_type: fn(Ipv4Addr) -> NodeType) -> Self {
         Self {
             node_type,
@@ -111,7 +112,7 @@ impl Netbios {
         registration_result(&exchange.outcomes)
     }
 
-    /// Gives the names of a virtual server back.
+    /// Releases the names of a virtual server.
     pub(super) fn release(
         &mut self,
         services: &mut dyn Services,
@@ -136,20 +137,20 @@ impl Netbios {
         self.settle(&mut exchange);
     }
 
-    /// Takes over what a copy has made of one owner's names.
+    /// Replaces one owner's state by that in `copy`, which a job has worked on.
     pub(super) fn adopt(&mut self, owner: Owner, mut copy: Self) {
         self.hosts.remove(&owner);
         self.hosts.extend(copy.hosts.remove_entry(&owner));
         self.generation = copy.generation;
     }
 
-    /// A host is gone silently.
+    /// Removes a host without releasing its names.
     pub(super) fn forget(&mut self, owner: Owner) {
         self.hosts.remove(&owner);
     }
 
-    /// Whether nobody has contested the names of a virtual server since they were registered; one
-    /// without any has none to lose.
+    /// Returns whether a virtual server's names are still registered without conflict; true if it
+    /// has none.
     pub(super) fn has(&self, owner: Owner, label: &str) -> bool {
         let Some((host, address)) = self.hosts.get(&owner) else {
             return true;
@@ -159,7 +160,8 @@ impl Netbios {
         states.all(|state| state == Some(NameState::Registered))
     }
 
-    /// Somebody tells the owner of a label that the name is another's, which takes it from NetBT.
+    /// Sends the owner of a label a name conflict demand, after which NetBT no longer uses the
+    /// name.
     pub(super) fn contest(&mut self, at: Timestamp, owner: Owner, label: &str) {
         if let Some((host, address)) = self.hosts.get_mut(&owner) {
             let from = SocketAddrV4::new(*address, PORT);
@@ -170,7 +172,7 @@ impl Netbios {
         }
     }
 
-    /// Whether a stranger has this label.
+    /// Returns whether a host outside the cluster has registered this label.
     pub(super) fn is_taken(&self, label: &str) -> bool {
         let name = NetbiosName::new(label, SUFFIXES[0]);
         self.hosts.iter().any(|(owner, (host, address))| {
@@ -179,7 +181,7 @@ impl Netbios {
         })
     }
 
-    /// Lets the host ask again as often as it does, until all its names have come to an end.
+    /// Runs the host's retry timers until all its registrations have finished.
     fn wait(&mut self, exchange: &mut Exchange<'_>) {
         for _ in 0..TURNS_MAX {
             let Some((host, address)) = self.hosts.get_mut(&exchange.owner) else {
@@ -197,7 +199,7 @@ impl Netbios {
         }
     }
 
-    /// Carries packets until nobody answers any more.
+    /// Delivers packets until none is left.
     fn settle(&mut self, exchange: &mut Exchange<'_>) {
         let wins = exchange.services.wins();
         for _ in 0..PACKETS_MAX {

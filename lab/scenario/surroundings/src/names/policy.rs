@@ -1,4 +1,4 @@
-//! From the lab file to the domain's policy.
+//! Converts a lab file's directory settings to those of the services.
 
 use std::net::Ipv4Addr;
 
@@ -7,7 +7,7 @@ use file::model::{Directory, NetbiosMode};
 use nameservice::dns::Updates;
 use nameservice::netbios::NodeType;
 
-/// What the domain of a lab allows, as the lab file describes it.
+/// Returns the policy of a lab's domain.
 #[must_use]
 pub fn policy_of(directory: &Directory) -> Policy {
     let usual = Policy::default();
@@ -22,7 +22,7 @@ pub fn policy_of(directory: &Directory) -> Policy {
     }
 }
 
-/// Who may register names with the name server of a lab.
+/// Returns the dynamic update policy of a lab's DNS server.
 #[must_use]
 pub fn updates_of(directory: &Directory) -> Updates {
     match directory.updates {
@@ -32,7 +32,8 @@ pub fn updates_of(directory: &Directory) -> Updates {
     }
 }
 
-/// How hosts make NetBIOS names known, if at all.
+/// Returns a constructor of the hosts' NetBIOS node type from the WINS address; `None` without
+/// NetBIOS.
 #[must_use]
 pub fn node_type(mode: NetbiosMode) -> Option<fn(Ipv4Addr) -> NodeType> {
     match mode {

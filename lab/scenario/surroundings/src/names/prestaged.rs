@@ -1,7 +1,7 @@
-//! Computer objects that an administrator has made before the cluster.
+//! Creates prestaged computer objects, which an administrator prepares before the cluster exists.
 //!
-//! Facts (reference section 8, rights): that of the cluster is disabled, and the cluster may
-//! create computers where it is; on those of other names the cluster has Full Control.
+//! Facts (reference section 8, rights): the cluster's object is disabled, and may create computers
+//! in its container. On the objects of other names the cluster has Full Control.
 
 use base::WallTime;
 use directory::Entropy;
@@ -9,7 +9,7 @@ use directory::computer::{Answer, Ask, execute};
 use directory::store::{Call, Caller, Grant, Guid, Name, NewObject, Rights, Store};
 use file::model::Prestaged;
 
-/// The object of the cluster's own name.
+/// Creates the disabled object for the cluster's own name.
 pub(super) fn of_cluster(
     store: &mut Store,
     wanted: &Prestaged,
@@ -22,7 +22,7 @@ pub(super) fn of_cluster(
     }
 }
 
-/// The objects of other names, once the cluster has its own.
+/// Creates the objects of other names, and grants the cluster's object full rights on them.
 pub(super) fn of_others<'a>(
     store: &mut Store,
     cluster: Guid,
@@ -37,7 +37,7 @@ pub(super) fn of_others<'a>(
     }
 }
 
-/// The cluster may make computers beside its own object.
+/// Grants the cluster the right to create computers in the container of its own object.
 pub(super) fn let_create(store: &mut Store, cluster: Guid) {
     let place = store.object(cluster).and_then(|it| it.name.parent());
     let place = place.and_then(|place| store.by_name(&place));
@@ -50,7 +50,7 @@ fn grant(store: &mut Store, trustee: Guid, object: Guid, rights: Rights) {
     store.grant(object, Grant { trustee, rights });
 }
 
-/// Nothing where an object of that name is there already.
+/// Creates a computer object and its unit; returns `None` if the object exists already.
 fn make(
     store: &mut Store,
     wanted: &Prestaged,
@@ -72,12 +72,12 @@ fn make(
     }
 }
 
-/// Makes a unit and those above it, as far as they are missing.
+/// Creates an organizational unit and its missing parents.
 fn make_unit(store: &mut Store, unit: &Name, now: WallTime, entropy: &mut dyn Entropy) {
     if store.by_name(unit).is_some() {
         return;
     }
-    // A domain has few levels; the root is always there.
+    // The recursion ends at the domain root, which always exists.
     if let Some(above) = unit.parent() {
         make_unit(store, &above, now, entropy);
     }
@@ -88,6 +88,6 @@ fn make_unit(store: &mut Store, unit: &Name, now: WallTime, entropy: &mut dyn En
             vec![b"organizationalUnit".to_vec()],
         )],
     };
-    // The lab file's rules have looked at its name.
+    // Lab file validation has already checked the name.
     let _made = store.create(&new, &mut Call::new(Caller::System, now, entropy));
 }

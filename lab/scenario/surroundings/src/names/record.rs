@@ -1,9 +1,9 @@
-//! A name's records in DNS, and what the log says when they are not taken.
+//! Registers a name's DNS records, and chooses the event to log when that fails.
 //!
-//! Facts: RFC 2136, reference sections 8 and 9. An update goes unsigned first; where that is
-//! refused it is signed as the cluster's own name, which records then belong to. Which of 1195 and
-//! 1196, 1260 and 1261 Windows Server writes depends on how the status is put into words, so one of
-//! each pair is used.
+//! Facts: RFC 2136, reference sections 8 and 9. An update is sent unsigned first. If it is refused,
+//! it is signed as the cluster's computer object, which then owns the records. Windows Server
+//! chooses between 1195 and 1196, and between 1260 and 1261, by how the status is formatted; one of
+//! each pair is used here.
 
 use std::net::IpAddr;
 
@@ -25,35 +25,35 @@ const DENIED: u16 = 1257;
 const NOT_REACHED: u16 = 1258;
 /// Records that were there could not be changed.
 const NOT_CHANGED: u16 = 1261;
-/// The names of addresses could not be published.
+/// The PTR records could not be published.
 const POINTER_FAILED: u16 = 1262;
-/// The records of a name that is deleted could not be removed: none of them, those of its
-/// addresses, that of the name.
+/// The records of a deleted name could not be removed: both kinds, only the PTR records, or only
+/// the address records.
 const NOT_REMOVED: [u16; 3] = [1149, 1150, 1151];
-/// The records of the name before could not be removed.
+/// The records of the previous name could not be removed after a rename.
 const NOT_CLEANED: u16 = 1259;
 /// The cluster cannot log on to sign, or a first registration fails for any other reason.
 const FAILED: u16 = 1196;
 
-/// What became of a registration.
+/// The result of a registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Registered {
     /// StatusDNS.
     pub(super) status: u32,
-    /// What the event log is told.
+    /// The event to log.
     pub(super) event: Option<NameEvent>,
 }
 
-/// One registration: what is sent, and to whom.
+/// The context of one DNS registration.
 #[derive(Debug)]
 pub(super) struct Registration<'a> {
     pub(super) services: &'a mut dyn Services,
     pub(super) now: WallTime,
-    /// No packet gets to the server and back.
+    /// Whether the server is unreachable.
     pub(super) is_cut: bool,
-    /// Numbers the messages from here on.
+    /// The first DNS message id to use.
     pub(super) id: u16,
-    /// Who signs, if anybody can.
+    /// The account that signs updates, if there is one.
     pub(super) signer: Option<Signer>,
     /// The signer got no ticket.
     pub(super) lacks_logon: bool,
@@ -83,7 +83,7 @@ impl std::fmt::Debug for Signer {
     }
 }
 
-/// The initiator's context as the name services take it.
+/// The initiator's GSS context, adapted to the name service's trait.
 #[derive(Clone, Debug)]
 struct Context(Initiator);
 
@@ -92,14 +92,14 @@ impl GssContext for Context {
         Some(self.0.mic(message))
     }
 
-    /// Answers are not looked at: whoever could change them could as well keep them back.
+    /// Never verifies responses: an attacker who could alter them could drop them anyway.
     fn verify(&mut self, _message: &[u8], _mic: &[u8]) -> bool {
         false
     }
 }
 
 impl Registration<'_> {
-    /// Publishes a name with these addresses; `again` where it was published before.
+    /// Publishes a name with these addresses. `again` is true if it was published before.
     pub(super) fn publish(
         &mut self,
         label: &str,
@@ -136,8 +136,7 @@ impl Registration<'_> {
         }
     }
 
-    /// Puts the records of these addresses in place of those that a name has; goes on signed where
-    /// that is refused.
+    /// Replaces a name's address records. If the unsigned update is refused, retries it signed.
     fn replace(&mut self, name: &Name, ttl: u32, addresses: &[IpAddr]) -> (u32, Option<Signature>) {
         let id = self.id;
         let mut send = |bytes: &[u8]| self.send(bytes);
@@ -154,7 +153,7 @@ impl Registration<'_> {
         (outcome, Some(signature))
     }
 
-    /// Removes the records of a name that is deleted, and with `pointers` those of its addresses.
+    /// Removes the records of a deleted name, and with `pointers` also its PTR records.
     pub(super) fn withdraw(
         &mut self,
         label: &str,
@@ -194,7 +193,7 @@ impl Registration<'_> {
         Some(NameEvent { number, ..failed })
     }
 
-    /// The status of the first pointer that was not taken.
+    /// Publishes the PTR records of the addresses; returns the first failure's status, or success.
     fn publish_pointers(
         &mut self,
         addresses: &[IpAddr],
@@ -215,7 +214,7 @@ impl Registration<'_> {
         first
     }
 
-    /// Agrees on a key with the name server: a ticket for it, then its token.
+    /// Negotiates a signing key with the DNS server: gets a ticket for it, then sends the token.
     fn agree(&mut self) -> Option<Signature> {
         let signer = self.signer.take().filter(|_| !self.is_cut)?;
         let now = self.now;
@@ -244,7 +243,7 @@ fn failed(status: u32, number: u16) -> Registered {
     }
 }
 
-/// The event of a registration that failed with this status.
+/// Returns the event for a registration that failed with this status.
 fn event_of(status: u32, again: bool) -> u16 {
     match status {
         code::DNS_NOT_IMPLEMENTED => NOT_DYNAMIC,
@@ -255,7 +254,8 @@ fn event_of(status: u32, again: bool) -> u16 {
     }
 }
 
-/// What a client of the domain gets for a name; nothing when there is none, or no answer.
+/// Resolves a name as a domain client would; empty if it has no records or the server does not
+/// answer.
 pub(super) fn resolve(services: &dyn Services, label: &str, domain: &str) -> Vec<String> {
     let Ok(name) = name(&format!("{label}.{domain}")) else {
         return Vec::new();

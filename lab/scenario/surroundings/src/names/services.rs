@@ -1,5 +1,5 @@
-//! What answers the cluster's requests to its directory: in a simulated lab the handlers
-//! themselves, elsewhere whatever runs them behind sockets.
+//! The interface to the directory services, with an in-memory implementation for the simulator.
+//! Real-time labs implement it over sockets.
 
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
@@ -21,7 +21,7 @@ use crate::clock::WALL_START;
 
 dyn_clone::clone_trait_object!(Services);
 
-/// The services of a simulated lab with this directory.
+/// Creates the in-memory services of a simulated lab.
 pub(super) fn in_memory(directory: &Directory) -> Box<dyn Services> {
     let updates = updates_of(directory);
     let netbios = directory.has_accounts.then(|| directory.netbios_domain());
@@ -34,26 +34,26 @@ pub(super) fn in_memory(directory: &Directory) -> Box<dyn Services> {
 /// The services of one domain. A clone of those in memory is independent; a clone of real ones
 /// talks to the same servers.
 pub trait Services: fmt::Debug + Send + dyn_clone::DynClone {
-    /// Carries a message to the name server and brings its answer, if there is one.
+    /// Sends a message to the DNS server and returns its answer, if any.
     fn dns(&mut self, now: WallTime, message: &[u8]) -> Option<Vec<u8>>;
-    /// What the name server answers a client's question.
+    /// Returns the DNS server's answer to a client's query.
     fn look_up(&self, question: &[u8]) -> Option<Vec<u8>>;
-    /// Something goes wrong with the name server, or all is well again.
+    /// Replaces the DNS server's active faults.
     fn set_dns_faults(&mut self, faults: &[dns::Fault]);
-    /// Carries a packet to the NetBIOS name server and brings what it sends.
+    /// Sends a packet to the NetBIOS name server and returns the packets that it sends.
     fn netbios(&mut self, now: Timestamp, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing>;
-    /// The NetBIOS name server answers nothing from now on, or does again.
+    /// Sets whether the NetBIOS name server is down.
     fn set_netbios_down(&mut self, is_down: bool);
-    /// Where the NetBIOS name server listens.
+    /// Returns the address of the NetBIOS name server.
     fn wins(&self) -> SocketAddrV4;
-    /// Lets somebody act on the accounts; what that has changed is kept when this returns. Does
-    /// nothing where the domain has no accounts.
+    /// Calls `act` on the account store, and persists its changes before returning. Does nothing if
+    /// the domain has no accounts.
     fn accounts(&self, act: &mut dyn FnMut(&mut Store, &mut dyn Entropy));
     /// Carries out a request about a computer object with the rights of `caller`.
     fn ask(&mut self, caller: Caller, ask: &Ask, clocks: Clocks) -> Answer {
         ask_store(self, caller, ask, clocks)
     }
-    /// Gets a computer a ticket for the name server; the context that it begins, and its token.
+    /// Gets a ticket to the DNS server for a computer; returns the new GSS context and its token.
     fn dns_context(&mut self, host: Host<'_>, now: WallTime) -> Option<(Initiator, Vec<u8>)> {
         with_store(self, |store, entropy| {
             let server = store.domain().controller();
@@ -66,11 +66,11 @@ pub trait Services: fmt::Debug + Send + dyn_clone::DynClone {
             Some(Initiator::begin(&ticket.ok()?, now, entropy))
         })?
     }
-    /// A host broadcasts a NetBIOS packet. Only services on real networks have to know.
+    /// Broadcasts a host's NetBIOS packet. Only services on real networks need to implement this.
     fn broadcast(&mut self, _from: SocketAddrV4, _packet: &[u8]) {}
 }
 
-/// Acts on the accounts; nothing where the domain has none.
+/// Calls `act` on the account store; returns `None` if the domain has none.
 pub fn with_store<T>(
     services: &(impl Services + ?Sized),
     act: impl FnOnce(&mut Store, &mut dyn Entropy) -> T,
@@ -80,7 +80,7 @@ pub fn with_store<T>(
     result
 }
 
-/// Has the account store itself answer a request.
+/// Executes a request directly on the account store.
 pub(super) fn ask_store(
     services: &(impl Services + ?Sized),
     caller: Caller,
@@ -96,15 +96,15 @@ pub(super) fn ask_store(
 
 /// Where the domain controller of a simulated lab listens.
 const CONTROLLER: Ipv4Addr = Ipv4Addr::LOCALHOST;
-/// The stream of random numbers from which a simulated domain draws its identifiers and keys.
+/// The seed from which a simulated domain generates its identifiers and keys.
 const SEED: u64 = 0x6469_7265_6374;
 
-/// The handlers themselves, without sockets or files.
+/// The service handlers in memory, without sockets or files.
 #[derive(Debug)]
 pub(super) struct InMemory {
     dns: dns::Server,
     netbios: netbios::Server,
-    /// The name server asks them as well.
+    /// The account store, shared with the DNS server's GSS acceptor.
     accounts: Option<Arc<Mutex<Accounts>>>,
 }
 
@@ -130,7 +130,7 @@ struct Accounts {
 }
 
 impl InMemory {
-    /// The services of a domain; `netbios` is its other name, given where it has accounts.
+    /// Creates the services of a domain. `netbios` is its NetBIOS name, given if it has accounts.
     pub(super) fn new(
         domain: &str,
         netbios: Option<&str>,
@@ -166,7 +166,7 @@ fn zones(domain: &str, updates: Updates) -> Vec<dns::Zone> {
         controller_guid: "00000000-0000-0000-0000-000000000002".to_owned(),
         ports: Ports::default(),
     };
-    // Whoever wrote the lab file has been told when the domain is no name.
+    // Lab file validation has already reported an invalid domain name.
     let zones = dns::domain_zone(&described, updates).and_then(|zone| {
         let mut zones = vec![zone];
         zones.extend(dns::reverse_zones(&described, updates)?);
@@ -217,7 +217,7 @@ impl Services for InMemory {
             let mut accounts = accounts.lock().unwrap_or_else(PoisonError::into_inner);
             let Accounts { store, rng } = &mut *accounts;
             act(store, rng);
-            // Nothing outlives the run.
+            // A simulated domain is not persisted.
             drop(store.take_journal());
         }
     }
@@ -241,7 +241,7 @@ impl GssAcceptor for Tokens {
                 token: established.token.unwrap_or_default(),
                 context: Box::new(Signing(established.context)),
             },
-            // Hosts of a lab come with the right token at once.
+            // The lab's hosts send a valid token in the first step, so none needs a second one.
             _ => GssStep::Rejected,
         }
     }

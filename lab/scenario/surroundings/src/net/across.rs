@@ -1,5 +1,5 @@
-//! Ways through routers: machines without a common segment reach each other between two segments
-//! that a router joins.
+//! Routing: machines without a common segment reach each other through a router that joins their
+//! segments.
 
 use base::{NetworkId, NodeId, NodeSet};
 
@@ -7,7 +7,8 @@ use super::lines::Line;
 use super::{Arrival, Impairment, Load, Networks, Router, Station, Stations, Way};
 
 impl Networks {
-    /// Everybody with whom a machine's traffic crosses a network when nothing is wrong.
+    /// Returns the stations whose traffic with `station` crosses `network` when there are no
+    /// faults.
     #[must_use]
     pub fn wired(&self, station: Station, network: NetworkId) -> Stations {
         let far = self.beyond(network).into_iter().map(|it| self.attached(it));
@@ -23,13 +24,13 @@ impl Networks {
         Stations(all.0 & !Stations::one(station).0)
     }
 
-    /// Whether a machine reaches another one from this segment through a router.
+    /// Returns whether a machine reaches another one from this segment through a router.
     pub(super) fn is_across(&self, network: NetworkId, from: Station, to: Station) -> bool {
         let there = self.segments[usize::from(network.0)].attached.contains(to);
         !there && self.reaches(network, from, to)
     }
 
-    /// The segments at the far ends of the routers that a segment is joined by, in ascending order.
+    /// Returns the segments that routers join to this one, in ascending order.
     fn beyond(&self, network: NetworkId) -> Vec<NetworkId> {
         let joins = |router: &&Router| router.joins.contains(&network);
         let joined = self.routers.iter().filter(joins).flat_map(|it| &it.joins);
@@ -39,7 +40,7 @@ impl Networks {
         beyond
     }
 
-    /// What the router between two segments does to packets.
+    /// Returns the impairment of the router between two segments.
     fn router_link(&self, one: NetworkId, other: NetworkId) -> Impairment {
         let joins = |it: &&Router| it.joins.contains(&one) && it.joins.contains(&other);
         self.routers
@@ -49,7 +50,8 @@ impl Networks {
             .unwrap_or_default()
     }
 
-    /// Whom a machine reaches from a segment through routers, those on the segment left out.
+    /// Returns the stations that a machine reaches from a segment through routers, excluding those
+    /// on the segment itself.
     pub(super) fn reach_across(&self, network: NetworkId, me: Station) -> Stations {
         let mut reach = Stations::default();
         for far in self.beyond(network) {
@@ -82,8 +84,8 @@ impl Networks {
         }
     }
 
-    /// After how long a packet that a machine sends to another one beyond a router arrives; twice
-    /// where the network repeats it, never where there is no way.
+    /// Returns the deliveries of a packet to a machine beyond a router: two if it is duplicated,
+    /// none if it is lost or there is no path.
     pub fn switch_across(
         &mut self,
         (near, far): (NetworkId, NetworkId),

@@ -1,20 +1,20 @@
-//! Ethernet frames between machines with adapters of their own: what a switch does, machine by
-//! machine, members of the cluster or not.
+//! Switches Ethernet frames between machines with virtual NICs, whether or not they are cluster
+//! members.
 
 use base::NetworkId;
 
 use super::{Load, Networks, Station, Stations, Way};
 
 impl Networks {
-    /// Machines with an adapter on a network, whether or not it has a link.
+    /// Returns the machines with an adapter on a network, whether or not it has a link.
     #[must_use]
     pub fn attached(&self, network: NetworkId) -> Stations {
         let segment = self.segments.get(usize::from(network.0));
         segment.map_or(Stations::default(), |it| it.attached)
     }
 
-    /// At which of the machines on the sender's own segment a frame arrives, and after how long;
-    /// twice where the network repeats it.
+    /// Returns the deliveries of a frame to machines on the sender's segment. A machine appears
+    /// twice if the frame is duplicated.
     pub fn switch(
         &mut self,
         network: NetworkId,

@@ -1,4 +1,4 @@
-//! What happens to datagrams on a bad way, in the style of netem.
+//! Delay, loss and other damage to datagrams, in the style of netem.
 
 use std::fmt;
 use std::num::NonZeroU64;
@@ -9,56 +9,56 @@ use base::Rng;
 /// Losses that come in bursts: two states, good and bad (Gilbert's model).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Burst {
-    /// Chance in a million, per datagram, that a bad time begins.
+    /// The chance in a million, per datagram, of entering the bad state.
     pub begins: u32,
-    /// Chance in a million, per datagram, that it ends.
+    /// The chance in a million, per datagram, of leaving the bad state.
     pub ends: u32,
-    /// Loss in a million during it.
+    /// The chance in a million of a loss in the bad state.
     pub loss: u32,
 }
 
-/// What happens to datagrams. Zero changes nothing; chances are in a million.
+/// Delay, loss and other damage to datagrams. Zero has no effect; chances are in a million.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Impairment {
-    /// Added to the way of every datagram.
+    /// The delay added to every datagram.
     pub delay: Duration,
-    /// Up to so much more, drawn for each.
+    /// The maximum random extra delay per datagram.
     pub jitter: Duration,
-    /// Lost.
+    /// The chance of a loss.
     pub loss: u32,
-    /// Delivered twice.
+    /// The chance of being delivered twice.
     pub duplicate: u32,
-    /// Held back so that later ones overtake it.
+    /// The chance of being held back, so that later datagrams overtake it.
     pub reorder: u32,
-    /// One bit of it is turned over on the way.
+    /// The chance that one bit is flipped.
     pub corrupt: u32,
-    /// Bits that get through in a second; what has to wait too long is lost.
+    /// The bandwidth in bits per second; datagrams that would be queued too long are lost.
     pub rate: Option<NonZeroU64>,
-    /// Lost in bursts; one state for a whole network.
+    /// Burst losses; a whole network shares one burst state.
     pub burst: Option<Burst>,
 }
 
-/// How far a datagram is held back to be overtaken.
+/// The longest delay of a datagram that is reordered.
 const HELD_BACK_MAX: Duration = Duration::from_millis(20);
 
-/// What a datagram suffers on its way.
+/// One delivery of a datagram: its delay and its damage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Way {
-    /// It arrives after so long.
+    /// The delay until it arrives.
     pub after: Duration,
-    /// What decides which of its bits arrives turned over, if one does.
+    /// If it is corrupted: a random number that selects the flipped bit.
     pub damage: Option<u32>,
 }
 
 impl Way {
-    /// A way on which nothing happens.
+    /// Creates an undamaged delivery with this delay.
     #[must_use]
     pub fn clean(after: Duration) -> Self {
         let damage = None;
         Self { after, damage }
     }
 
-    /// The bytes as they arrive.
+    /// Flips the selected bit in `bytes`, if the delivery is corrupted.
     pub fn wear(self, bytes: &mut [u8]) {
         let Some(draw) = self.damage else { return };
         let place = usize::try_from(draw / 8).unwrap_or_default();
@@ -74,13 +74,13 @@ impl Way {
 }
 
 impl Impairment {
-    /// Whether no datagram gets through.
+    /// Returns whether no datagram gets through.
     #[must_use]
     pub fn loses_all(&self) -> bool {
         self.loss >= 1_000_000
     }
 
-    /// Both, one after the other.
+    /// Combines two impairments that apply in sequence.
     #[must_use]
     pub fn and(self, other: Self) -> Self {
         Self {
@@ -95,7 +95,7 @@ impl Impairment {
         }
     }
 
-    /// What becomes of one datagram: no copy, one, or two.
+    /// Draws the deliveries of one datagram: none, one or two.
     pub(super) fn draw(self, bad_time: &mut bool, rng: &mut Rng) -> impl Iterator<Item = Way> {
         let copies = match self.loses(bad_time, rng) {
             true => 0,

@@ -1,4 +1,4 @@
-//! Lines that carry only so much: what is sent waits until what was sent before it has gone.
+//! Bandwidth limits: a datagram is queued until earlier ones on its line have been sent.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU64;
@@ -8,31 +8,31 @@ use base::{NetworkId, Timestamp};
 
 use super::Station;
 
-/// Longest wait for a line; what would wait longer is lost, as in a full queue.
+/// The longest queueing delay; a datagram that would wait longer is lost, as in a full queue.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// A line: of a machine on a network, or the one between two networks, which all share.
+/// A bandwidth-limited line: a machine's own on a network, or the shared one between two networks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Line {
     Of(Station, NetworkId),
     Between(NetworkId, NetworkId),
 }
 
-/// What is sent, as far as the time that it takes depends on it.
+/// The send time and size of a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Load {
     /// The time of sending.
     pub at: Timestamp,
-    /// Its length in bytes; nothing where it travels as a value, and then it takes no time.
+    /// Its length in bytes; zero if it is passed as a value, and then it uses no bandwidth.
     pub bytes: usize,
 }
 
-/// Until when each line is busy.
+/// The time until which each line is busy.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Lines(BTreeMap<Line, Timestamp>);
 
 impl Lines {
-    /// After how long a datagram has gone through; `None` when it is lost.
+    /// Queues a datagram; returns the delay until it is transmitted, or `None` if it is lost.
     pub(super) fn carry(
         &mut self,
         line: Line,

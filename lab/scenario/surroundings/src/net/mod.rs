@@ -1,8 +1,8 @@
-//! The networks: segments, what is wrong with them, and how long a datagram takes.
+//! The lab's networks: segments, their faults, and the delivery of datagrams.
 //!
-//! Faults are a list of rules, each under the number of the fault that made it, so that healing
-//! takes exactly its own rules away. What the rules amount to is worked out when they change and
-//! never while datagrams flow.
+//! Faults are a list of rules, each tagged with the id of its fault, so that healing removes
+//! exactly that fault's rules. Reachability is recomputed when the rules change, never per
+//! datagram.
 
 mod across;
 mod frames;
@@ -35,7 +35,7 @@ impl From<NodeId> for Station {
 }
 
 impl Station {
-    /// The station of this number in a plan, which has at most 128 with adapters.
+    /// Returns the station with this number. A plan has at most 128 stations with adapters.
     #[must_use]
     pub fn at(number: usize) -> Self {
         Self(u8::try_from(number).unwrap_or(u8::MAX))
@@ -50,7 +50,7 @@ impl Stations {
     /// Every machine.
     pub const ALL: Self = Self(u128::MAX);
 
-    /// The machines in ascending order.
+    /// Returns the machines in ascending order.
     pub fn iter(self) -> impl Iterator<Item = Station> {
         let mut left = self.0;
         std::iter::from_fn(move || {
@@ -60,19 +60,19 @@ impl Stations {
         })
     }
 
-    /// Just this one.
+    /// Creates a set with one station.
     #[must_use]
     pub fn one(station: Station) -> Self {
         Self(1 << station.0)
     }
 
-    /// Whether it is in the set.
+    /// Returns whether a station is in the set.
     #[must_use]
     pub fn contains(self, station: Station) -> bool {
         self.0 & (1 << station.0) != 0
     }
 
-    /// Those in either.
+    /// Returns the union of two sets.
     #[must_use]
     pub fn union(self, other: Self) -> Self {
         Self(self.0 | other.0)
@@ -97,19 +97,18 @@ impl FromIterator<Station> for Stations {
     }
 }
 
-/// One thing that is wrong with a network.
+/// One fault condition of the networks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
-    /// The segment is dead; every adapter on it sees that.
+    /// The segment is down; every adapter on it loses its link.
     NetworkDown(NetworkId),
     /// An adapter has no link.
     NicDown(Station, NetworkId),
-    /// A machine that is no cluster node has no power, so none of its adapters has a link.
+    /// A machine outside the cluster has no power, so none of its adapters has a link.
     Off(Station),
-    /// A machine that is no cluster node is paused. Nobody else sees its links, so on the networks
-    /// it is as if it were off.
+    /// A machine outside the cluster is paused. To other machines this looks the same as `Off`.
     Paused(Station),
-    /// Nothing gets from here to there; nobody sees it but by silence.
+    /// All datagrams from the senders to the receivers are dropped; links stay up.
     Cut {
         /// Senders.
         from: Stations,
@@ -118,7 +117,7 @@ pub enum Rule {
         /// The network that is cut.
         network: NetworkId,
     },
-    /// What gets from here to there suffers.
+    /// Datagrams from the senders to the receivers are impaired.
     Impair {
         /// Senders.
         from: Stations,
@@ -132,7 +131,7 @@ pub enum Rule {
 }
 
 impl Rule {
-    /// Senders, receivers and network, if the rule lets nothing at all get from those to these.
+    /// Returns the senders, receivers and network if the rule drops all traffic between them.
     #[must_use]
     pub fn cut(&self) -> Option<(Stations, Stations, NetworkId)> {
         match *self {
@@ -148,7 +147,7 @@ impl Rule {
     }
 }
 
-/// A network segment when nothing is wrong.
+/// A network segment without faults.
 #[derive(Clone, Debug)]
 pub struct Segment {
     /// Machines with an adapter on it.
@@ -157,27 +156,27 @@ pub struct Segment {
     pub delay: Duration,
 }
 
-/// What joins segments of one role.
+/// A router between segments of the same role.
 #[derive(Clone, Debug)]
 pub struct Router {
     /// The segments.
     pub joins: Vec<NetworkId>,
-    /// What always happens to datagrams that cross it.
+    /// The permanent impairment of datagrams that cross it.
     pub link: Impairment,
 }
 
 /// One or more receivers that a datagram reaches after the same time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Arrival {
-    /// The receivers' end.
+    /// The network on which they receive it.
     pub network: NetworkId,
     /// The receivers.
     pub to: NodeSet,
-    /// When, and how well.
+    /// The delay and damage.
     pub way: Way,
 }
 
-/// All networks of the world.
+/// All networks of a lab.
 #[derive(Clone, Debug)]
 pub struct Networks {
     segments: Vec<Segment>,
@@ -185,7 +184,7 @@ pub struct Networks {
     /// The machines that are not nodes of the cluster.
     outside: Stations,
     rules: Vec<(FaultId, Rule)>,
-    /// Whom each machine reaches, by network and sender.
+    /// The stations that each sender reaches, indexed by network and sender.
     reach: Vec<Vec<Stations>>,
     /// Whether some rule impairs the network.
     impaired: Vec<bool>,
@@ -197,13 +196,13 @@ pub struct Networks {
 }
 
 impl Networks {
-    /// Networks without faults; a network's number is its place.
+    /// Creates networks without faults or routers; a network's id is its index in `segments`.
     #[must_use]
     pub fn new(segments: Vec<Segment>, rng: Rng) -> Self {
         Self::routed(segments, Vec::new(), rng)
     }
 
-    /// Networks without faults, with what joins them.
+    /// Creates networks without faults, with routers.
     #[must_use]
     pub fn routed(segments: Vec<Segment>, routers: Vec<Router>, rng: Rng) -> Self {
         let count = segments.len();
@@ -223,13 +222,13 @@ impl Networks {
         networks
     }
 
-    /// How many there are.
+    /// Returns the number of networks.
     #[must_use]
     pub fn count(&self) -> usize {
         self.segments.len()
     }
 
-    /// The networks that a machine has an adapter on.
+    /// Returns the networks that a machine has an adapter on.
     pub fn of(&self, station: Station) -> impl Iterator<Item = NetworkId> + '_ {
         (0_u8..)
             .map(NetworkId)
@@ -250,36 +249,36 @@ impl Networks {
         self.work_out();
     }
 
-    /// Takes all rules of a fault away.
+    /// Removes all rules of a fault.
     pub fn heal(&mut self, fault: FaultId) {
         self.retain(|owner, _| owner != fault);
     }
 
-    /// Keeps only the rules that `keep` says yes to.
+    /// Keeps only the rules for which `keep` returns true.
     pub fn retain(&mut self, mut keep: impl FnMut(FaultId, &Rule) -> bool) {
         self.rules.retain(|(fault, rule)| keep(*fault, rule));
         self.work_out();
     }
 
-    /// The rules in force.
+    /// Returns the rules in force.
     #[must_use]
     pub fn rules(&self) -> &[(FaultId, Rule)] {
         &self.rules
     }
 
-    /// Whether a rule is in force.
+    /// Returns whether a rule is in force.
     #[must_use]
     pub fn has(&self, rule: Rule) -> bool {
         self.rules.iter().any(|(_, it)| *it == rule)
     }
 
-    /// Whether a machine that is no cluster node is neither off nor paused.
+    /// Returns whether a machine outside the cluster is neither off nor paused.
     #[must_use]
     pub fn is_running(&self, station: Station) -> bool {
         !self.has(Rule::Off(station)) && !self.has(Rule::Paused(station))
     }
 
-    /// Those to whom rules let nothing get from a machine on a network.
+    /// Returns the stations that rules cut off from a sender on a network.
     #[must_use]
     pub fn cut_from(&self, sender: Station, network: NetworkId) -> Stations {
         let cuts = self.rules.iter().filter_map(|(_, rule)| rule.cut());
@@ -287,7 +286,7 @@ impl Networks {
         cuts.fold(Stations::default(), |all, (_, to, _)| all.union(to))
     }
 
-    /// Whether an adapter has a link.
+    /// Returns whether an adapter has a link.
     #[must_use]
     pub fn is_linked(&self, station: Station, network: NetworkId) -> bool {
         self.linked
@@ -295,13 +294,13 @@ impl Networks {
             .is_some_and(|linked| linked.contains(station))
     }
 
-    /// Whether a datagram can get from one machine to another.
+    /// Returns whether a datagram can get from one machine to another.
     #[must_use]
     pub fn reaches(&self, network: NetworkId, from: Station, to: Station) -> bool {
         self.reached(network, from).contains(to)
     }
 
-    /// Everybody to whom a datagram can get that a machine sends on a network.
+    /// Returns all stations that a machine's datagrams on a network can reach.
     #[must_use]
     pub fn reached(&self, network: NetworkId, from: Station) -> Stations {
         let senders = self.reach.get(usize::from(network.0));
@@ -309,7 +308,8 @@ impl Networks {
         reach.copied().unwrap_or_default()
     }
 
-    /// Whether two machines can exchange datagrams: on a common segment, or through a router.
+    /// Returns whether two machines can exchange datagrams: on a common segment, or through a
+    /// router.
     #[must_use]
     pub fn exchange(&self, one: Station, other: Station) -> bool {
         let common =
@@ -321,7 +321,7 @@ impl Networks {
         self.of(one).any(common) || (sends(one, other) && sends(other, one))
     }
 
-    /// Whether a machine can exchange datagrams with a server's address on one network.
+    /// Returns whether a machine can exchange datagrams with a server's address on one network.
     #[must_use]
     pub fn exchange_at(&self, client: Station, server: Station, network: NetworkId) -> bool {
         let sends = match self.attached(network).contains(client) {
@@ -331,7 +331,7 @@ impl Networks {
         sends && self.reaches(network, server, client)
     }
 
-    /// Members that can exchange datagrams with `node` on some network, in both directions.
+    /// Returns the members that can exchange datagrams with `node` in both directions.
     #[must_use]
     pub fn peers(&self, node: NodeId) -> NodeSet {
         let me = Station::from(node);
@@ -339,8 +339,8 @@ impl Networks {
         NodeSet(u64::MAX).iter().filter(hears).collect()
     }
 
-    /// How long a datagram takes that reaches all of `to` on its own segment unhindered,
-    /// as nearly all do; nothing where [`Self::route`] has to be asked.
+    /// Returns the delay of a datagram that reaches all of `to` unimpaired on its own segment. This
+    /// is the fast path; on `None`, call [`Self::route`].
     #[inline]
     #[must_use]
     pub fn clear_way(&self, network: NetworkId, from: NodeId, to: NodeSet) -> Option<Duration> {
@@ -351,7 +351,7 @@ impl Networks {
         is_clear.then(|| self.segments[number].delay)
     }
 
-    /// Where a datagram arrives, and when. Appends to `arrivals`.
+    /// Appends the deliveries of a datagram to `arrivals`.
     pub fn route(
         &mut self,
         network: NetworkId,
@@ -384,7 +384,7 @@ impl Networks {
         }
     }
 
-    /// How often a datagram gets to a machine on the sender's own segment, and after how long.
+    /// Draws the deliveries of a datagram to a machine on the sender's segment: none, one or two.
     fn ways(&mut self, network: NetworkId, ends: (Station, Station), load: Load) -> Vec<Way> {
         let number = usize::from(network.0);
         let impairment = self.impairment(network, ends.0, ends.1);
@@ -397,7 +397,7 @@ impl Networks {
         ways.map(|way| way.longer(least)).collect()
     }
 
-    /// What all rules together do to datagrams between two machines.
+    /// Returns the combined impairment of all rules on datagrams between two machines.
     fn impairment(&self, on: NetworkId, sender: Station, receiver: Station) -> Impairment {
         self.rules
             .iter()

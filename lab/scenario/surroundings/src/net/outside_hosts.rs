@@ -1,4 +1,4 @@
-//! Pings to routers and machines outside the cluster, by which a node tells whether its own
+//! Pings to routers and machines outside the cluster, by which a node determines whether its own
 //! interface is broken (reference section 13).
 
 use base::{NetworkId, NodeSet};
@@ -6,21 +6,21 @@ use base::{NetworkId, NodeSet};
 use super::{Networks, Station, Stations};
 
 impl Networks {
-    /// The same networks, where all but the cluster's nodes answer pings.
+    /// Marks all stations except `nodes` as outside hosts that can be pinged.
     #[must_use]
     pub fn around(mut self, nodes: NodeSet) -> Self {
         self.outside = Stations(!Stations::from(nodes).0);
         self
     }
 
-    /// Whether a node's adapter has a link and hosts to ping, and none of them answers.
+    /// Returns whether a node's adapter has a link and hosts to ping, and none of them answers.
     #[must_use]
     pub fn hears_no_outside_host(&self, station: Station, network: NetworkId) -> bool {
         let segment = self.segments.get(usize::from(network.0));
         let attached = segment.map_or(Stations(0), |it| it.attached);
         let machines = attached.iter().filter(|it| self.outside.contains(*it));
         let machines = machines.filter(|it| self.is_linked(*it, network));
-        // A router is no station: only a rule about everybody covers it.
+        // A router is not a station, so only a rule that covers all stations blocks it.
         let has_router = self.routers.iter().any(|it| it.joins.contains(&network));
         let router = has_router.then_some(Stations(Stations::ALL.0 & !Stations::one(station).0));
         let mut hosts = machines.map(Stations::one).chain(router).peekable();
@@ -29,7 +29,8 @@ impl Networks {
         pings && hosts.peek().is_some() && hosts.all(is_silent)
     }
 
-    /// Whether one rule loses everything between two sets of machines, in either direction.
+    /// Returns whether a single rule drops all traffic between two sets of machines, in either
+    /// direction.
     fn blocks(&self, on: NetworkId, one: Stations, other: Stations) -> bool {
         let covers = |all: Stations, some: Stations| all.union(some) == all;
         let cuts = self.rules.iter().filter_map(|(_, rule)| rule.cut());

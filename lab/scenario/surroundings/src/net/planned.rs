@@ -1,4 +1,4 @@
-//! The networks of a lab, with its routers and everything that is attached.
+//! Builds the networks of a lab from its plan, with routers and attached stations.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use plan::Plan;
 use super::{Networks, Router, Segment, Station};
 
 impl Networks {
-    /// The networks of a plan, without faults; a datagram takes `delay` on each.
+    /// Creates the networks of a plan, without faults; a datagram takes `delay` on each.
     #[must_use]
     pub fn planned(plan: &Plan, delay: Duration, rng: Rng) -> Self {
         let segment = |network: &NetworkId| {
@@ -22,7 +22,8 @@ impl Networks {
     }
 }
 
-/// Routers carry traffic between networks of one role.
+/// Splits each router of the plan by network role, since it routes only between networks of one
+/// role.
 fn routers(plan: &Plan) -> Vec<Router> {
     let mut routers = Vec::new();
     for router in &plan.routers {

@@ -1,5 +1,5 @@
-//! An address that comes online: the same broadcast finds out whether somebody has it and tells the
-//! neighbours who has it now (reference section 2; Q168567).
+//! The gratuitous ARP of an address that comes online: one broadcast both detects a duplicate and
+//! updates the neighbours' ARP caches (reference section 2; Q168567).
 
 use base::{NetworkId, NodeId, NodeSet, code};
 
@@ -7,13 +7,13 @@ use super::{Outside, Thing};
 use crate::net::{Networks, Station, Stations};
 
 impl Outside {
-    /// The node that a machine has last heard announce an address; none if it never has.
+    /// Returns the node that a machine's ARP cache has for an address, if any.
     #[must_use]
     pub fn neighbour(&self, station: Station, address: &str) -> Option<NodeId> {
         self.neighbours.get(&(station, address.to_owned())).copied()
     }
 
-    /// Whoever is on the segment and hears the node believes it.
+    /// Updates the ARP cache of every running machine on the segment that the node reaches.
     pub(super) fn announce(
         &mut self,
         node: NodeId,
@@ -36,7 +36,8 @@ impl Outside {
         }
     }
 
-    /// Duplicate address detection: whoever can be heard on the network and has the address.
+    /// Detects a duplicate address: fails if the link is down, or a reachable machine has the
+    /// address.
     pub(super) fn check_address(
         &self,
         node: NodeId,

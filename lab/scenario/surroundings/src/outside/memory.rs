@@ -1,4 +1,4 @@
-//! How much of its memory each node has given to resources.
+//! Tracks how much of each node's memory its resources use.
 
 use std::collections::BTreeMap;
 
@@ -6,13 +6,13 @@ use base::{NodeId, ResourceId};
 
 use super::Outside;
 
-/// Memory in bytes.
+/// The memory needs of resources, and the limits and usage of nodes, in bytes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Memory {
     needs: BTreeMap<ResourceId, u64>,
-    /// Of the nodes that have a limit.
+    /// The limits of the nodes that have one.
     limits: BTreeMap<NodeId, u64>,
-    /// What runs on each node needs this together.
+    /// The total need of the resources running on each node.
     used: BTreeMap<NodeId, u128>,
 }
 
@@ -21,7 +21,7 @@ impl Memory {
         self.needs.get(&resource).copied().unwrap_or(0).into()
     }
 
-    /// A resource has begun to run on a node, or has ended there.
+    /// Updates a node's usage when a resource starts or stops on it.
     pub(super) fn set_running(&mut self, node: NodeId, resource: ResourceId, runs: bool) {
         let need = self.need(resource);
         let used = self.used.entry(node).or_default();
@@ -30,7 +30,8 @@ impl Memory {
 }
 
 impl Outside {
-    /// Sets what resources need and what nodes have, in bytes. Nothing may run yet.
+    /// Sets the memory needs of resources and the limits of nodes, in bytes. Call it before
+    /// anything runs.
     #[must_use]
     pub fn with_memory(
         mut self,
@@ -41,8 +42,8 @@ impl Outside {
         self
     }
 
-    /// Returns whether a node lacks the memory for a resource. It keeps some for each guest that
-    /// is on its way to it.
+    /// Returns whether a node lacks the memory for a resource. Guests that are migrating to the
+    /// node count as using memory there.
     #[must_use]
     pub fn is_crowded(&self, node: NodeId, resource: ResourceId) -> bool {
         let memory = &self.memory;

@@ -1,4 +1,4 @@
-//! What a live migration needs of the target, the network and the directory.
+//! Checks the preconditions of a live migration: target memory, network and directory logon.
 
 use base::migration::Migration;
 use base::{NodeId, ProductEvent, ResourceId, code};
@@ -8,7 +8,8 @@ use crate::names::Clocks;
 use crate::net::Networks;
 
 impl Outside {
-    /// Answers whether the guest of a resource on `node` can move; an error is the Windows number.
+    /// Checks whether the guest of a resource on `node` can move; an error is a Windows error
+    /// number.
     pub(super) fn prepare_move(
         &mut self,
         (node, resource): (NodeId, ResourceId),

@@ -1,5 +1,5 @@
-//! The records of a name over several addresses: every address that is online has one, also when it
-//! comes or goes while the name stays (reference section 13).
+//! Keeps the DNS records of a name with several addresses up to date: each online address has a
+//! record, also when it comes or goes while the name stays online (reference section 13).
 
 use std::borrow::Cow;
 
@@ -11,7 +11,7 @@ use crate::names::{Clocks, Job, Services, Task};
 use crate::net::Networks;
 
 impl Outside {
-    /// A task of a name on a node as a job, which reaches the directory through `services`.
+    /// Creates a job for a name's task on a node, which reaches the directory through `services`.
     pub fn job(
         &mut self,
         (node, resource): (NodeId, ResourceId),
@@ -27,14 +27,14 @@ impl Outside {
         self.names.job(asker, (name, task), services)
     }
 
-    /// When a name registers again. Call it before its report is taken.
+    /// Returns the delay until a name registers again. Call it before its report is taken.
     #[must_use]
     pub fn registered_again_after(&self, resource: ResourceId) -> Option<std::time::Duration> {
         self.names
             .registered_again_after(self.reports.get(&resource))
     }
 
-    /// A name has come online.
+    /// Starts tracking the addresses of a name that has come online, if it has alternatives.
     pub(super) fn follow_addresses(
         &mut self,
         node: NodeId,
@@ -46,8 +46,8 @@ impl Outside {
         }
     }
 
-    /// A name with the addresses that its node serves now. Without any it is about to end, and its
-    /// records stay.
+    /// Returns a name's parameters with the addresses that its node currently serves. If there are
+    /// none, the name is about to go offline and is returned unchanged.
     pub(super) fn at_present<'a>(
         &self,
         node: NodeId,
@@ -66,8 +66,8 @@ impl Outside {
         name
     }
 
-    /// Publishes those names of a node again whose addresses have changed. Their hosts tell of
-    /// trouble at the next check.
+    /// Republishes a node's names whose addresses have changed. Their hosts report failures at the
+    /// next check.
     pub(super) fn update_records(&mut self, node: NodeId, networks: &Networks, clocks: Clocks) {
         for (resource, name) in self.outdated(node) {
             let asker = self.asker(node, resource, &name, networks, clocks);

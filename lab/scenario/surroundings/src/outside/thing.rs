@@ -1,14 +1,14 @@
-//! What a client of the cluster could meet.
+//! The objects that resources expose to clients.
 
 use base::{NetworkId, ResourceId};
 use top::rcm::ResourceParameters;
 
-/// Something that a client could meet, by what it is known under.
+/// An object that a resource exposes to clients, identified as clients know it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Thing {
     /// An address on a network.
     Address(NetworkId, String),
-    /// A name that answers.
+    /// A network name.
     Name(String),
     /// A file server under a name.
     Server(String),
@@ -19,8 +19,8 @@ pub enum Thing {
 }
 
 impl Thing {
-    /// What a resource of these parameters puts into the world; none for disks and witnesses,
-    /// which no host runs.
+    /// Returns the object that a resource exposes; `None` for disks and witnesses, which no host
+    /// runs.
     #[must_use]
     pub fn of(resource: ResourceId, parameters: &ResourceParameters) -> Option<Self> {
         Some(match parameters {
@@ -34,7 +34,7 @@ impl Thing {
                 Self::Address(*network, address.clone())
             }
             ResourceParameters::NetworkName { name, .. } => Self::Name(name.clone()),
-            // Servers that depend on no network name have nothing in common.
+            // File servers without a network name must not be mistaken for the same server.
             ResourceParameters::FileServer { name } if name.is_empty() => Self::Program(resource),
             ResourceParameters::FileServer { name } => Self::Server(name.clone()),
             ResourceParameters::FileShare { server, share, .. } => {

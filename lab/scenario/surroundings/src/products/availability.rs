@@ -1,7 +1,7 @@
 //! An availability group: which replica may become primary, and which writes each one has.
 //!
-//! Facts: reference section 16. A replica decides by its own node and by what the replicas that it
-//! reaches tell it. What else the lab knows, such as the acknowledged writes, serves only the
+//! Facts: reference section 16. A replica decides only from its own node's state and that of the
+//! replicas it reaches. Global knowledge, such as the acknowledged writes, is used only by the
 //! checkers.
 
 use std::collections::BTreeMap;
@@ -21,12 +21,13 @@ use super::replica::Replica;
 pub struct AvailabilityGroup {
     replicas: BTreeMap<NodeId, Replica>,
     primaries: BTreeMap<NodeId, Primary>,
-    /// The latest term.
+    /// The latest term: a counter that rises each time a replica becomes primary.
     term: u32,
-    /// The latest one that the cluster has recorded. A node that was frozen can start the resource
-    /// by an outdated database, and gets no further than that.
+    /// The latest term that the cluster has recorded. A node that was frozen can start the resource
+    /// from an outdated database, but its term is never recorded.
     confirmed_term: u32,
-    /// By the forced start that a cluster descends from: each side of a split brain has its own.
+    /// The acknowledged writes, keyed by the ForceQuorum start that a cluster descends from, so
+    /// that each side of a split brain has its own.
     promised: BTreeMap<u64, Promised>,
     pub(super) follower: Follower,
 }
@@ -35,18 +36,19 @@ pub struct AvailabilityGroup {
 #[derive(Clone, Debug, Default)]
 struct Promised {
     log: Log,
-    /// The term of the last forced failover: what older primaries still acknowledge is given up.
+    /// The term of the last forced failover. Writes that older primaries acknowledge are not
+    /// counted.
     since: u32,
 }
 
 impl AvailabilityGroup {
-    /// The nodes that have a replica.
+    /// Returns the nodes that have a replica.
     #[must_use]
     pub fn replicas(&self) -> NodeSet {
         self.replicas.keys().copied().collect()
     }
 
-    /// The replicas that are primary.
+    /// Returns the replicas that are primary.
     #[must_use]
     pub fn primaries(&self) -> NodeSet {
         self.primaries.keys().copied().collect()
@@ -59,21 +61,21 @@ impl AvailabilityGroup {
         all.filter(|it| !it.1.has_host).map(|it| *it.0).collect()
     }
 
-    /// The role of a replica; `Unknown` while its SQL Server does not run.
+    /// Returns the role of a replica; `Unknown` while its SQL Server does not run.
     #[must_use]
     pub fn role(&self, node: NodeId) -> ReplicaRole {
         let role = self.replicas.get(&node).and_then(|it| it.role);
         role.unwrap_or(ReplicaRole::Unknown)
     }
 
-    /// How far a replica follows the primary.
+    /// Returns the synchronization state of a replica.
     #[must_use]
     pub fn state(&self, node: NodeId) -> ReplicaState {
         let state = self.replicas.get(&node).and_then(|it| it.state);
         state.unwrap_or(ReplicaState::NotSynchronizing)
     }
 
-    /// A client's write to a replica; `None` if it is not acknowledged.
+    /// Returns the commit of a client's write to a replica; `None` if it is not acknowledged.
     #[must_use]
     pub fn commit(&self, node: NodeId, at: Timestamp) -> Option<Commit> {
         let term = self
@@ -84,7 +86,7 @@ impl AvailabilityGroup {
         Some(Commit { term, at })
     }
 
-    /// Whether a replica has a write.
+    /// Returns whether a replica has a write.
     #[must_use]
     pub fn has(&self, node: NodeId, commit: Commit) -> bool {
         let is_own = self
@@ -98,7 +100,8 @@ impl AvailabilityGroup {
                 .is_some_and(|it| it.log.has(commit))
     }
 
-    /// The latest primary, if it lacks acknowledged writes that no forced failover has given up.
+    /// Returns the latest primary if it lacks acknowledged writes that no forced failover has given
+    /// up.
     #[must_use]
     pub fn primary_that_lost_writes(&self) -> Option<NodeId> {
         let (node, latest) = self
@@ -193,7 +196,7 @@ impl AvailabilityGroup {
         }
     }
 
-    /// Primaries that commit have done so until now, and their secondaries have followed.
+    /// Extends the logs of committing primaries to `now`, and copies them to their secondaries.
     fn replicate(&mut self, of: &SqlServer, now: Timestamp) {
         for (node, primary) in &self.primaries {
             let Some(mut log) = self.replicas.get(node).map(|it| it.log.clone()) else {
@@ -220,13 +223,14 @@ impl AvailabilityGroup {
         self.share_disks(of);
     }
 
-    /// A term ends with its resource or its lease, and begins when the resource comes online.
+    /// Ends a term when its resource stops or its lease expires, and begins one when the resource
+    /// comes online.
     fn update_role(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &mut Turn<'_>) {
         let Some(replica) = self.replicas.get_mut(&node) else {
             return;
         };
         if let Some(mut primary) = self.primaries.remove(&node) {
-            // Nobody tells SQL Server that the cluster service was killed.
+            // SQL Server is not notified when the cluster service is killed.
             let goes_on = primary.has_host || turn.inputs.killed.contains(node);
             if !goes_on || !turn.is_up(id, node) {
                 replica.has_lost_lease = primary.has_host;
@@ -290,27 +294,27 @@ impl AvailabilityGroup {
         }
     }
 
-    /// The latest primary of its own cluster that a secondary gets its log from.
+    /// Returns the primary that a secondary receives its log from: the latest of its own cluster.
     fn followed_by(&self, node: NodeId, turn: &Turn<'_>) -> Option<NodeId> {
         let secondary = self.replicas.get(&node).filter(|it| it.works)?;
         turn.inputs
             .member(node)
             .filter(|_| !self.primaries.contains_key(&node))?;
         let (at, primary) = self.latest_for(node, |at, _| self.answers(at, node, turn))?;
-        // No writes are dropped for a primary that the cluster may never record.
+        // A secondary must not drop writes to follow a primary that the cluster may never record.
         let is_safe = |it: &&Replica| primary.is_confirmed() || it.log == secondary.log;
         let own = self.replicas.get(&at).filter(is_safe)?;
         let is_suspended = own.record.suspended.contains(node) || own.is_forced_on(at);
         (!is_suspended).then_some(at)
     }
 
-    /// Whether the SQL Server on `other` answers that on `node`.
+    /// Returns whether the SQL Server on `other` responds to the one on `node`.
     fn answers(&self, other: NodeId, node: NodeId, turn: &Turn<'_>) -> bool {
         self.replicas.get(&other).is_some_and(|it| it.works)
             && turn.inputs.are_connected(other, node)
     }
 
-    /// The latest primary that a replica accepts, of those that it `knows` of.
+    /// Returns the latest primary that a replica accepts, among those for which `knows` is true.
     fn latest_for(
         &self,
         node: NodeId,
@@ -323,14 +327,14 @@ impl AvailabilityGroup {
             .max_by_key(|(_, primary)| (primary.is_confirmed(), primary.term))
     }
 
-    /// Whether a secondary gets no answer from its primary, which is still a member and has the
-    /// group online as far as its own node knows.
+    /// Returns whether a secondary gets no answer from its primary, although, as far as its own
+    /// node knows, that primary is still a member and has the group online.
     fn awaits_primary(&self, id: ResourceId, node: NodeId, turn: &Turn<'_>) -> bool {
         let owner = || {
             let group = turn.inputs.plan.model.resources.get(&id)?.group;
             let own = turn.inputs.member(node)?;
             let (owner, (_, members)) = (own.groups.get(&group)?.owner, own.view?);
-            // An owner that is reached reports the state of the resource.
+            // A reachable owner reports the state of the resource.
             let state = (turn.inputs.snapshot)(owner).and_then(|it| it.running.get(&id));
             let has_failed = state == Some(&ResourceState::Failed);
             let is_known = || turn.inputs.are_connected(owner, node);
@@ -342,7 +346,7 @@ impl AvailabilityGroup {
         primary.is_some_and(|at| at != node && owner() == Some(at) && !self.answers(at, node, turn))
     }
 
-    /// The role and the state of a replica whose SQL Server runs.
+    /// Returns the role and the state of a replica whose SQL Server runs.
     fn standing(
         &self,
         id: ResourceId,

@@ -1,4 +1,4 @@
-//! The guest of a virtual machine: what a move, a failure and a lost or full volume do to it.
+//! Models the guest of a virtual machine through moves, failures, and a lost or full volume.
 //!
 //! Facts: reference section 16.
 
@@ -24,7 +24,7 @@ const HANDOVER_TIMEOUT: Duration = Duration::from_secs(60);
 enum Phase {
     #[default]
     Off,
-    /// It is off, and its resource does not know yet.
+    /// The guest is off, and its resource has not detected that yet.
     Failed,
     Saved,
     Running(NodeId),
@@ -33,7 +33,7 @@ enum Phase {
     Migrated(NodeId),
 }
 
-/// A move that the host has agreed to.
+/// A move that the resource host has accepted.
 #[derive(Clone, Copy, Debug)]
 struct Handover {
     kind: Migration,
@@ -48,15 +48,15 @@ pub struct Guest {
     boots: u32,
     refusals: BTreeMap<NodeId, u32>,
     handover: Option<Handover>,
-    /// Offline was announced.
+    /// Whether a graceful Offline was announced.
     stops_gracefully: bool,
-    /// Since when it cannot write to its volume, or is paused for that.
+    /// The time since which it has been unable to write to its volume, or paused for that reason.
     waits_since: Option<Timestamp>,
     unlogged: Vec<(NodeId, ProductEvent)>,
 }
 
 impl Guest {
-    /// Its state in Hyper-V.
+    /// Returns its state in Hyper-V.
     #[must_use]
     pub fn state(&self) -> GuestState {
         match self.phase {
@@ -76,13 +76,13 @@ impl Guest {
         }
     }
 
-    /// How often it has booted.
+    /// Returns how often it has booted.
     #[must_use]
     pub fn boots(&self) -> u32 {
         self.boots
     }
 
-    /// How often it was refused a migration while it ran on `host`.
+    /// Returns how often it was refused a migration while it ran on `host`.
     #[must_use]
     pub fn refusals(&self, host: NodeId) -> u32 {
         self.refusals.get(&host).copied().unwrap_or_default()
@@ -100,18 +100,19 @@ impl Guest {
         self.handover.map(|it| it.to)
     }
 
-    /// Returns whether a timer of it runs, so that it may change while nothing else does.
+    /// Returns whether it has a running timer, so that its state may change without any other
+    /// event.
     pub(super) fn has_timer(&self) -> bool {
         self.handover.is_some() || (self.waits_since.is_some() && self.phase != Phase::Failed)
     }
 
-    /// Its host has agreed to a move.
+    /// Records a move that the resource host has accepted.
     pub(super) fn begin_move(&mut self, kind: Migration, to: NodeId) {
         let until = None;
         self.handover = Some(Handover { kind, to, until });
     }
 
-    /// Its host has refused a move.
+    /// Records a move that the resource host has refused.
     pub(super) fn refuse_move(&mut self) {
         self.handover = None;
         if let Phase::Running(host) | Phase::Paused(host) = self.phase {
@@ -194,8 +195,8 @@ impl Guest {
         }
     }
 
-    /// A guest is paused while its volume is full, for any length of time. That it resumes by
-    /// itself is unsourced.
+    /// Updates a guest whose volume is reachable. It is paused, without a time limit, while the
+    /// volume is full. That it then resumes by itself is unsourced.
     fn use_volume(&mut self, node: NodeId, volume: Volume, turn: &mut Turn<'_>) {
         let is_paused = self.phase == Phase::Paused(node);
         let since = self.waits_since.take().unwrap_or(turn.now);

@@ -1,5 +1,5 @@
-//! All guests of a lab. An update costs time only for those that something has happened to, so that
-//! starting many virtual machines takes time in proportion to their number.
+//! All guests of a lab. An update visits only those that may have changed, so that starting many
+//! virtual machines takes linear time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,12 +13,12 @@ use super::inputs::{Inputs, Turn};
 /// The volume with the files of a guest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Volume {
-    /// The nodes whose I/O gets to it.
+    /// The nodes whose I/O reaches it.
     pub(super) usable_on: NodeSet,
     pub(super) is_full: bool,
 }
 
-/// All that guests share. Every guest is updated when it changes.
+/// The node and volume state that all guests depend on. When it changes, every guest is updated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Hosts {
     powered: NodeSet,
@@ -31,7 +31,7 @@ struct Hosts {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Guests {
     all: BTreeMap<ResourceId, Guest>,
-    /// Those that were changed since the last update, or have a timer.
+    /// The guests that were changed since the last update, or have a timer.
     active: BTreeSet<ResourceId>,
     /// The settings at the last update.
     planned: Arc<plan::products::Products>,
@@ -47,14 +47,14 @@ impl Guests {
         self.all.get(&id)
     }
 
-    /// Returns a guest that is about to change.
+    /// Returns a guest for modification, and marks it for the next update.
     pub(super) fn change(&mut self, id: ResourceId) -> Option<&mut Guest> {
         let guest = self.all.get_mut(&id)?;
         self.active.insert(id);
         Some(guest)
     }
 
-    /// Returns some guests, among them all that migrate or wait for their volume.
+    /// Returns the active guests, which include all that migrate or wait for their volume.
     pub(super) fn active(&self) -> impl Iterator<Item = (ResourceId, &Guest)> {
         let active = self.active.iter();
         active.filter_map(|id| Some((*id, self.all.get(id)?)))
@@ -84,8 +84,8 @@ impl Guests {
         }
     }
 
-    /// Lets a guest begin a move, unless there is an `obstacle` or a live migration finds its
-    /// target without the volume. An error is the Windows number.
+    /// Lets a guest begin a move, unless there is an `obstacle` or the target of a live migration
+    /// cannot use the volume. An error is a Windows error number.
     pub(super) fn prepare_move(
         &mut self,
         id: ResourceId,

@@ -1,7 +1,7 @@
-//! What the resource of SQL Server makes of the server's health reports.
+//! Evaluates SQL Server's health reports, as its cluster resource does.
 //!
 //! Facts: reference section 16. A report comes every third of HealthCheckTimeout, and
-//! FailureConditionLevel says which troubles fail the next health check.
+//! FailureConditionLevel determines which conditions fail the next health check.
 
 use std::time::Duration;
 
@@ -12,13 +12,13 @@ use plan::products::SqlServer;
 use super::ProductFault;
 use super::inputs::Turn;
 
-/// Of one resource on the node where it runs, since it came online.
+/// The health state of one resource on its node, since it came online.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Health {
     started: Option<Timestamp>,
-    /// The last report before the server fell silent.
+    /// The time of the last report before the server stopped reporting.
     silent_after: Option<Timestamp>,
-    /// The last report without an error that counts.
+    /// The time of the last report before an error that FailureConditionLevel covers.
     healthy_until: Option<Timestamp>,
     has_failed: bool,
 }
@@ -54,7 +54,7 @@ impl Health {
     }
 }
 
-/// How long reports may be missing; `None`: for ever.
+/// Returns how long reports may be missing; `None` if there is no limit.
 fn timeout(of: &SqlServer) -> Option<Duration> {
     match of.failure_condition_level {
         2.. => Some(of.health_check_timeout),

@@ -1,4 +1,5 @@
-//! What the models see of a lab in one update, and what they want done after it.
+//! The lab state that the product models read in one update, and the context that collects their
+//! effects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,7 +13,7 @@ use top::api::AdminReply;
 use super::{Effects, ProductFault};
 use crate::net::Networks;
 
-/// A lab at one moment.
+/// The state of a lab at one moment, as the product models need it.
 #[derive(Clone, Copy)]
 pub struct Inputs<'a> {
     /// The time of the lab.
@@ -31,7 +32,7 @@ pub struct Inputs<'a> {
     pub killed: NodeSet,
     /// Active members of a view with quorum, whose service neither hangs nor is frozen.
     pub active: NodeSet,
-    /// What a node's cluster service shows.
+    /// Returns the snapshot of a node's cluster service.
     pub snapshot: &'a dyn Fn(NodeId) -> Option<&'a NodeSnapshot>,
     /// The resources that a fault has named so far; no other one can be broken.
     pub named: &'a BTreeSet<ResourceId>,
@@ -52,7 +53,7 @@ impl std::fmt::Debug for Inputs<'_> {
 }
 
 impl<'a> Inputs<'a> {
-    /// What a node shows while it is a member of a cluster, a regroup included.
+    /// Returns a node's snapshot while it is a member of a cluster, including during a regroup.
     pub(super) fn member(&self, node: NodeId) -> Option<&'a NodeSnapshot> {
         (self.snapshot)(node).filter(|it| it.state != NodeState::Joining)
     }
@@ -62,7 +63,7 @@ impl<'a> Inputs<'a> {
     }
 }
 
-/// One update.
+/// The context of one update: its inputs, and the effects and next deadline that it produces.
 pub(super) struct Turn<'a> {
     pub inputs: Inputs<'a>,
     pub now: Timestamp,
@@ -97,7 +98,7 @@ impl<'a> Turn<'a> {
         self.effects.events.push((node, resource, event));
     }
 
-    /// Whether a time has come. If not, there will be an update at it.
+    /// Returns whether time `at` has come. If not, schedules an update for it.
     pub(super) fn has_reached(&mut self, at: Timestamp) -> bool {
         if at > self.now {
             self.deadline = Some(self.deadline.map_or(at, |it| it.min(at)));
@@ -125,7 +126,7 @@ impl<'a> Turn<'a> {
         server.instances.get(&node).copied()
     }
 
-    /// The latest time until now of those that follow `start` at an interval.
+    /// Returns the latest tick up to now of a timer that began at `start` and has this interval.
     pub(super) fn last_tick(&self, start: Timestamp, interval: Duration) -> Timestamp {
         let past = self.now.since(start).as_nanos() % interval.as_nanos().max(1);
         self.now - Duration::from_nanos(u64::try_from(past).unwrap_or_default())

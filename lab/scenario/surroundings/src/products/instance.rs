@@ -12,10 +12,10 @@ use top::api::AdminCommand;
 use super::inputs::Turn;
 use super::request::Request;
 
-/// How long the cluster gets to carry out a request before the next one.
+/// How long the cluster gets to carry out a request before the next one is sent.
 const PAUSE: Duration = Duration::from_secs(5);
 
-/// Brings the role of an availability group to the node of its primary's instance.
+/// The state for moving an availability group's role to the node of its primary's instance.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Follower {
     request: Request,
@@ -23,7 +23,7 @@ pub(super) struct Follower {
 }
 
 impl Follower {
-    /// Takes the number of its request, if it waits for one.
+    /// Records the id of its request; returns false if it was not waiting for one.
     pub(super) fn called(&mut self, id: RequestId) -> bool {
         self.request.called(id)
     }
@@ -48,7 +48,8 @@ impl Follower {
     }
 }
 
-/// Returns the next request; none while the resource starts, or an administrator keeps it offline.
+/// Returns the next request; `None` while the resource starts, or an administrator keeps it
+/// offline.
 fn command(resource: ResourceId, host: NodeId, turn: &Turn<'_>) -> Option<AdminCommand> {
     let model = &turn.inputs.plan.model;
     let group = model.resources.get(&resource)?.group;

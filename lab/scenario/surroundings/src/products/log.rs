@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use base::Timestamp;
 
-/// Identifies a write.
+/// The identity of a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Commit {
     /// The term of its primary: a number that grows each time a replica takes that role.
@@ -32,7 +32,7 @@ impl Log {
         *end = commit.at.max(*end);
     }
 
-    /// Drops what another log does not have.
+    /// Drops the commits that another log does not have.
     pub(super) fn truncate_to(&mut self, other: &Self) {
         self.0.retain(|term, end| {
             let theirs = other.0.get(term);
@@ -40,7 +40,7 @@ impl Log {
         });
     }
 
-    /// Becomes a copy of another log, of which nothing after `until` has arrived.
+    /// Copies another log, except for its commits after `until`, which have not arrived yet.
     pub(super) fn follow(&mut self, other: &Self, until: Timestamp) {
         self.truncate_to(other);
         for Commit { term, at } in other.ends() {

@@ -1,9 +1,9 @@
-//! Models of what runs on a cluster besides the cluster service: SQL Server, the guests of Hyper-V
-//! and Storage Spaces Direct.
+//! Models of the products that run on a cluster: SQL Server, the guests of Hyper-V and Storage
+//! Spaces Direct.
 //!
 //! They make the decisions that determine availability (reference section 16), and move no data.
-//! Resource hosts reach them through [`Outside`](crate::outside::Outside), which only leaves notes
-//! here or reads what was found last. Everything else happens in [`Products::update`], which a
+//! Resource hosts reach them through [`Outside`](crate::outside::Outside), which only records
+//! changes here or reads the last results. Everything else happens in [`Products::update`], which a
 //! backend calls after every change and at [`Products::deadline`].
 
 mod availability;
@@ -38,32 +38,32 @@ pub use spaces::{Drive, Spaces};
 
 use crate::FaultId;
 
-/// What goes wrong with a product, until it is healed.
+/// A fault of a product, which lasts until it is healed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProductFault {
-    /// With the SQL Server of a resource on a node.
+    /// A fault of a resource's SQL Server on a node.
     Sql(ResourceId, NodeId, SqlFault),
     /// Live migrations of a virtual machine fail.
     Migration(ResourceId),
-    /// So many drives of a node fail, in the pool of an array.
+    /// Drives fail: the index of the pool's array, the node, and the number of drives.
     Drives(usize, NodeId, u32),
 }
 
 /// A request of a product to the cluster service.
 #[derive(Clone, Debug)]
 pub struct Call {
-    /// The node to ask.
+    /// The node that receives the request.
     pub node: NodeId,
-    /// What to ask.
+    /// The command.
     pub command: AdminCommand,
 }
 
-/// What a backend has to do after an update.
+/// The work that a backend must do after an update.
 #[derive(Debug, Default)]
 pub struct Effects {
     /// Events to log, each on its node.
     pub events: Vec<(NodeId, ResourceId, ProductEvent)>,
-    /// Requests to make; their numbers go to [`Products::called`].
+    /// Requests to send; their ids must be passed to [`Products::called`].
     pub calls: Vec<Call>,
     /// If they have changed: the virtual disks that no node can reach.
     pub detached: Option<BTreeSet<DiskId>>,
@@ -74,69 +74,69 @@ pub struct Effects {
 pub struct Products {
     faults: Vec<(FaultId, ProductFault)>,
     groups: BTreeMap<ResourceId, AvailabilityGroup>,
-    /// Of each resource of SQL Server, on each node where it runs.
+    /// The health of each SQL Server resource, on each node where it runs.
     health: BTreeMap<ResourceId, BTreeMap<NodeId, Health>>,
     /// As [`Turn::servers`].
     servers: BTreeMap<ResourceId, NodeId>,
     starts: starts::Starts,
     guests: Guests,
     spaces: Spaces,
-    /// Events of machines that are frozen, and log them when they go on.
+    /// Events that are not logged yet, such as those of frozen machines.
     held: Vec<(NodeId, ResourceId, ProductEvent)>,
     deadline: Option<Timestamp>,
-    /// The backend's count of changes at the last update; `None` if a note was left since.
+    /// The backend's count of changes at the last update; `None` if this state has changed since.
     seen: Option<u64>,
 }
 
 impl Products {
-    /// Whether there is nothing to update.
+    /// Returns whether there is nothing to update.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.health.is_empty() && self.guests.is_empty()
     }
 
-    /// When the next update is due if nothing changes.
+    /// Returns when the next update is due if nothing changes.
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
         self.deadline
     }
 
-    /// Whether an update is due, given the backend's count of changes.
+    /// Returns whether an update is due, given the backend's count of changes.
     #[must_use]
     pub fn is_due(&self, now: Timestamp, changes: u64) -> bool {
         self.seen != Some(changes) || self.deadline.is_some_and(|it| it <= now)
     }
 
-    /// Whether a resource has started or stopped, or a fault has, since the last update.
+    /// Returns whether a resource or a fault has started or stopped since the last update.
     #[must_use]
     pub fn is_outdated(&self) -> bool {
         self.seen.is_none()
     }
 
-    /// The model of an availability group.
+    /// Returns the model of an availability group.
     #[must_use]
     pub fn availability_group(&self, resource: ResourceId) -> Option<&AvailabilityGroup> {
         self.groups.get(&resource)
     }
 
-    /// All availability groups.
+    /// Returns all availability groups.
     pub fn availability_groups(&self) -> impl Iterator<Item = (ResourceId, &AvailabilityGroup)> {
         self.groups.iter().map(|(id, it)| (*id, it))
     }
 
-    /// The guest of a virtual machine.
+    /// Returns the guest of a virtual machine.
     #[must_use]
     pub fn guest(&self, resource: ResourceId) -> Option<&Guest> {
         self.guests.get(resource)
     }
 
-    /// The pools of Storage Spaces Direct.
+    /// Returns the pools of Storage Spaces Direct.
     #[must_use]
     pub fn spaces(&self) -> &Spaces {
         &self.spaces
     }
 
-    /// Whether the next health check of a resource on a node fails.
+    /// Returns whether the next health check of a resource on a node fails.
     #[must_use]
     pub fn is_failing(&self, node: NodeId, resource: ResourceId) -> bool {
         let health = self.health.get(&resource).and_then(|it| it.get(&node));
@@ -180,33 +180,33 @@ impl Products {
         self.guests.active().any(|(_, it)| it.is_waiting())
     }
 
-    /// A fault begins.
+    /// Injects a fault.
     pub fn add_fault(&mut self, id: FaultId, fault: ProductFault) {
         self.faults.push((id, fault));
         self.seen = None;
     }
 
-    /// Ends the faults of this number.
+    /// Heals the faults with this id.
     pub fn heal(&mut self, id: FaultId) {
         self.faults.retain(|it| it.0 != id);
         self.seen = None;
     }
 
-    /// Drives of a pool, by their numbers, enter storage maintenance mode or leave it. See
-    /// [`Spaces::lost_without`] for whether they should.
+    /// Turns storage maintenance mode on or off for the drives with these numbers. Use
+    /// [`Spaces::lost_without`] to check that this is safe.
     pub fn set_maintenance(&mut self, pool: &Pool, drives: &[u32], on: bool) {
         self.spaces.set_maintenance(pool, drives, on);
         self.seen = None;
     }
 
-    /// A resource is about to go offline gracefully, which saves a guest.
+    /// Announces that a resource is about to go offline gracefully, so that its guest is saved.
     pub fn prepare_offline(&mut self, resource: ResourceId) {
         if let Some(guest) = self.guests.change(resource) {
             guest.prepare_offline();
         }
     }
 
-    /// Tells the number of a request in [`Effects::calls`].
+    /// Records the id that the backend gave to a request from [`Effects::calls`].
     pub fn called(&mut self, command: &AdminCommand, request: RequestId) {
         match command {
             AdminCommand::ReportReplicas { resource, .. } => {
@@ -222,7 +222,7 @@ impl Products {
         }
     }
 
-    /// Lets the time since the last update pass, and then acts on what is so now.
+    /// Advances all models to the current time and state of the lab; returns their effects.
     pub fn update(&mut self, inputs: Inputs<'_>) -> Effects {
         let faults: Vec<ProductFault> = self.faults.iter().map(|it| it.1).collect();
         let mut turn = Turn::new(inputs, faults, std::mem::take(&mut self.held));
@@ -257,7 +257,7 @@ impl Products {
         }
     }
 
-    /// Whether a resource may come online on a node; an error is a Windows error number.
+    /// Checks whether a resource may come online on a node; an error is a Windows error number.
     pub(crate) fn admit(
         &mut self,
         node: NodeId,
@@ -290,7 +290,7 @@ impl Products {
         self.seen = None;
     }
 
-    /// A resource has begun to run on a node, or has ended there.
+    /// Records that a resource has started or stopped on a node.
     pub(crate) fn set_running(&mut self, node: NodeId, resource: ResourceId, runs: bool) {
         self.seen = None;
         if let Some(health) = self.health.get_mut(&resource) {
@@ -308,7 +308,8 @@ impl Products {
         }
     }
 
-    /// Answers whether a guest can move; `obstacle` and an error are Windows error numbers.
+    /// Checks whether a guest can move, and begins the move; `obstacle` and an error are Windows
+    /// error numbers.
     pub(crate) fn prepare_move(
         &mut self,
         resource: ResourceId,

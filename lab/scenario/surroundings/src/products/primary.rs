@@ -1,8 +1,8 @@
 //! A replica while it is primary: its lease, its sessions, and whether it acknowledges writes.
 //!
 //! Facts: reference section 16. A commit waits for every secondary that the cluster database may
-//! list as synchronized. The primary therefore goes on without one only after the cluster has
-//! recorded that, which a primary that was replaced cannot get done.
+//! list as synchronized. The primary therefore drops a secondary only after the cluster has
+//! recorded that, which the cluster refuses to a primary that was replaced.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use super::request::Request;
 /// The connection to a secondary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Session {
-    /// It has all commits at this time.
+    /// The secondary is catching up, and will have all commits at this time.
     CatchingUp(Timestamp),
     /// It gets each commit.
     Current,
@@ -29,7 +29,7 @@ pub(super) enum Session {
 #[derive(Clone, Debug)]
 pub(super) struct Primary {
     pub term: u32,
-    /// The forced start that its cluster descends from.
+    /// The ForceQuorum start that its cluster descends from.
     pub authority: u64,
     /// Its resource runs in a resource host.
     pub has_host: bool,
@@ -37,9 +37,10 @@ pub(super) struct Primary {
     /// It has fewer synchronized secondaries than the group requires.
     pub lacks_secondaries: bool,
     pub sessions: BTreeMap<NodeId, Session>,
-    /// What the cluster has confirmed last; `None` before the first time.
+    /// The synchronized secondaries that the cluster last confirmed; `None` before the first
+    /// confirmation.
     pub synchronized: Option<NodeSet>,
-    /// That, and every secondary in a report since.
+    /// The secondaries that commits wait for: `synchronized`, plus all that were reported since.
     awaited: NodeSet,
     reported: NodeSet,
     pub request: Request,
@@ -66,13 +67,13 @@ impl Primary {
         }
     }
 
-    /// Whether the cluster has recorded this term.
+    /// Returns whether the cluster has recorded this term.
     pub(super) fn is_confirmed(&self) -> bool {
         self.synchronized.is_some()
     }
 
-    /// Whether the lease holds. The resource host renews it every quarter of LeaseTimeout, for half
-    /// of it, also while the cluster service hangs.
+    /// Returns whether the lease holds. The resource host renews it every quarter of LeaseTimeout,
+    /// for half of it, even while the cluster service hangs.
     pub(super) fn keeps_lease(&mut self, works: bool, of: &SqlServer, turn: &mut Turn<'_>) -> bool {
         if self.lease_ends.is_some_and(|it| it <= turn.now) {
             return false;
@@ -85,7 +86,8 @@ impl Primary {
         self.lease_ends.is_none_or(|it| !turn.has_reached(it))
     }
 
-    /// `link` is `None` for a secondary that does not answer, or else whether it has all commits.
+    /// Updates the session with a secondary. `link` is `None` if the secondary does not answer, or
+    /// else whether it has all commits.
     pub(super) fn update_session(
         &mut self,
         (node, link): (NodeId, Option<bool>),
@@ -108,7 +110,8 @@ impl Primary {
         self.sessions.insert(node, session);
     }
 
-    /// Keeps the cluster's record up to date, and finds out whether commits go through.
+    /// Reports the synchronized secondaries to the cluster if they have changed, and determines
+    /// whether commits succeed.
     pub(super) fn update_record(
         &mut self,
         (resource, me): (ResourceId, NodeId),
@@ -136,7 +139,8 @@ impl Primary {
             && self.awaited.iter().all(answers);
     }
 
-    /// The secondaries that have every acknowledged write and are to get all further ones.
+    /// Returns the secondaries that have every acknowledged write and must receive all further
+    /// ones.
     fn wanted(&self, me: NodeId, of: &SqlServer) -> NodeSet {
         let sessions = self.sessions.iter();
         let complete = sessions.filter(|(node, session)| match session {

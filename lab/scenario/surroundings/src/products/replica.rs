@@ -12,14 +12,15 @@ use super::log::Log;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Replica {
     pub log: Log,
-    /// Its node's copy, as last seen, and the forced start that the node descends from.
+    /// The group's record as last read from its node's cluster database. `authority` is the
+    /// ForceQuorum start that the node descends from.
     pub record: ReplicaRecord,
     pub authority: u64,
     /// The latest recorded term that it has led or followed. It follows no earlier one.
     pub known_term: u32,
     /// Its SQL Server runs and answers.
     pub works: bool,
-    /// Why it would not come online.
+    /// The reason why it would refuse to come online, if any.
     pub refusal: Option<ProductEvent>,
     /// It is in an instance that runs on no node, so its Online has to wait.
     pub awaits_instance: bool,
@@ -33,7 +34,8 @@ pub(super) struct Replica {
 }
 
 impl Replica {
-    /// Reads the record of its node, and finds out whether it works and may become primary.
+    /// Reads the record from its node's database, and determines whether it works and may become
+    /// primary.
     pub(super) fn look(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &Turn<'_>) {
         if let Some(snapshot) = (turn.inputs.snapshot)(node) {
             self.record = ReplicaRecord::read(&snapshot.hive, id);

@@ -1,4 +1,4 @@
-//! A request of a model to the cluster service, made again until it is done.
+//! Tracks a product model's request to the cluster service, with a timeout and a retry delay.
 
 use std::time::Duration;
 
@@ -12,12 +12,12 @@ use super::inputs::Turn;
 const RETRY: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// At most one request at a time.
+/// The state of a model's single outstanding request.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) enum Request {
     #[default]
     Idle,
-    /// The backend is about to make it.
+    /// The request is queued for the backend, which has not assigned its id yet.
     Unnumbered {
         until: Timestamp,
     },
@@ -42,7 +42,7 @@ impl Request {
         *self = Self::Unnumbered { until };
     }
 
-    /// Takes its number, if it waits for one.
+    /// Records the request's id; returns false if it was not waiting for one.
     pub(super) fn called(&mut self, id: RequestId) -> bool {
         let Self::Unnumbered { until } = *self else {
             return false;
@@ -51,7 +51,7 @@ impl Request {
         true
     }
 
-    /// Whether the cluster has just carried it out.
+    /// Processes a reply or timeout; returns whether the request has just succeeded.
     pub(super) fn poll(&mut self, turn: &mut Turn<'_>) -> bool {
         let reply = match *self {
             Self::Pending { id, .. } => (turn.inputs.reply)(id),

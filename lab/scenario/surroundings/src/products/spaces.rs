@@ -18,18 +18,19 @@ use super::ProductFault;
 use super::inputs::{Inputs, Turn};
 use super::request::Request;
 
-/// A lab begins with a cluster that has been running, so nodes that join this soon missed nothing.
+/// The grace period for first joins. A lab starts as if its cluster had been running, so nodes that
+/// join within this time have missed no writes.
 const FIRST_START: Duration = Duration::from_secs(30);
 
 /// All pools of a lab.
 #[derive(Clone, Debug, Default)]
 pub struct Spaces {
-    /// The members of the cluster, and the nodes that have ever been one.
+    /// The current members; `joined` has all nodes that have ever been members.
     present: NodeSet,
     joined: NodeSet,
     copies: BTreeMap<DiskId, Copies>,
     detached: BTreeSet<DiskId>,
-    /// The drives in maintenance mode: the place of their array, and their number.
+    /// The drives in maintenance mode, as array index and drive number.
     maintenance: BTreeSet<(usize, u32)>,
     shown: States,
     request: Request,
@@ -37,7 +38,7 @@ pub struct Spaces {
 
 #[derive(Clone, Debug, Default)]
 struct States {
-    /// By the place of their arrays.
+    /// The pool states, by array index.
     pools: BTreeMap<usize, PoolState>,
     disks: BTreeMap<DiskId, VirtualDiskState>,
     drives: BTreeMap<usize, Vec<Drive>>,
@@ -46,13 +47,13 @@ struct States {
 /// A drive of a pool.
 #[derive(Clone, Copy, Debug)]
 pub struct Drive {
-    /// Drives are counted from 0, node after node.
+    /// Its number. Drives are counted from 0, node after node.
     pub number: u32,
     /// The node that it is in.
     pub node: NodeId,
     /// Whether that node is a member of the cluster.
     pub is_connected: bool,
-    /// The first drives of a node are those that fail.
+    /// Whether it has failed. A fault fails the first drives of a node.
     pub has_failed: bool,
     /// Whether an administrator has put it into storage maintenance mode.
     pub is_in_maintenance: bool,
@@ -64,7 +65,7 @@ impl Drive {
     }
 }
 
-/// Of one virtual disk.
+/// The state of one virtual disk's copies.
 #[derive(Clone, Debug, Default)]
 struct Copies {
     stale: NodeSet,
@@ -73,27 +74,27 @@ struct Copies {
 }
 
 impl Spaces {
-    /// The state of the pool that an array is.
+    /// Returns the state of the pool with this array index.
     #[must_use]
     pub fn pool(&self, array: usize) -> PoolState {
         let state = self.shown.pools.get(&array).copied();
         state.unwrap_or(PoolState::Unknown)
     }
 
-    /// The state of a virtual disk.
+    /// Returns the state of a virtual disk.
     #[must_use]
     pub fn disk(&self, disk: DiskId) -> VirtualDiskState {
         let state = self.shown.disks.get(&disk).copied();
         state.unwrap_or(VirtualDiskState::Unknown)
     }
 
-    /// The drives of the pool that an array is.
+    /// Returns the drives of the pool with this array index.
     #[must_use]
     pub fn drives(&self, array: usize) -> &[Drive] {
         self.shown.drives.get(&array).map_or(&[], Vec::as_slice)
     }
 
-    /// The virtual disks that would lack a current copy of some data without these drives.
+    /// Returns the virtual disks that would lack a current copy of some data without these drives.
     #[must_use]
     pub fn lost_without(&self, pool: &Pool, drives: &[u32]) -> Vec<DiskId> {
         let is_out = |it: &&Drive| {
@@ -133,14 +134,15 @@ impl Spaces {
             self.update_pool(pool, &mut states, turn);
         }
         self.detach(&states, turn);
-        // Whoever has seen a virtual disk degraded must find the cluster refusing a pause.
+        // Publish a state only once the cluster has recorded it, so that a client that sees a
+        // degraded disk also finds node pauses refused.
         if self.is_recorded(&states, turn) {
             log_changes(&self.shown, &states, turn);
             self.shown = states;
         }
     }
 
-    /// During a regroup the members stay as they were.
+    /// Updates the set of members, which stays unchanged during a regroup.
     fn update_members(&mut self, turn: &mut Turn<'_>) {
         let inputs = turn.inputs;
         let views = inputs
@@ -194,7 +196,8 @@ impl Spaces {
         nodes.iter().flat_map(slots).zip(0..).map(drive).collect()
     }
 
-    /// While there is no cluster nobody asks for the disks, and the next one must find them.
+    /// Publishes the detached disks. None is detached while there is no cluster, so that the next
+    /// cluster to form can find them.
     fn detach(&mut self, states: &States, turn: &mut Turn<'_>) {
         let disks = states.disks.iter().filter(|_| !self.present.is_empty());
         let detached = disks.filter(|it| *it.1 == VirtualDiskState::Detached);
@@ -205,7 +208,8 @@ impl Spaces {
         }
     }
 
-    /// Whether the cluster knows that a disk lacks copies, or that none does; if not, it is told.
+    /// Returns whether the cluster database correctly records if any disk is degraded; reports the
+    /// state to the cluster if not.
     fn is_recorded(&mut self, states: &States, turn: &mut Turn<'_>) -> bool {
         self.request.poll(turn);
         let degraded = states
@@ -263,8 +267,9 @@ fn failed_drives(pool: &Pool, node: NodeId, faults: &[ProductFault]) -> u32 {
     counts.fold(0, u32::saturating_add)
 }
 
-/// Drives vote, and a tie needs a witness: that gives Microsoft's table of outcomes. The racks of a
-/// campus cluster have one vote each, since it outlives the loss of a rack and one more node.
+/// Returns whether a pool has quorum. Drives vote, and a tie needs a witness, which gives
+/// Microsoft's table of outcomes. The racks of a campus cluster have one vote each, since it
+/// survives the loss of a rack and one more node.
 fn has_quorum(pool: &Pool, drives: &[Drive], inputs: &Inputs<'_>) -> bool {
     let working = |nodes: NodeSet| {
         let inside = drives.iter().filter(|it| nodes.contains(it.node));
@@ -277,8 +282,8 @@ fn has_quorum(pool: &Pool, drives: &[Drive], inputs: &Inputs<'_>) -> bool {
     2 * have + u32::from(inputs.plan.settings.witness != Witness::None) > total
 }
 
-/// Whether all data of a disk with so many copies has one outside the `failed` nodes. Data is
-/// spread over all of them, so some of it meets the worst case.
+/// Returns whether all data of a disk with this many copies has a copy outside the `failed` nodes.
+/// Data is spread over all fault domains, so the worst placement is assumed.
 fn survives(pool: &Pool, copies: u32, failed: NodeSet) -> bool {
     let domains = u32::try_from(pool.domains.len()).unwrap_or(u32::MAX).max(1);
     let in_each = (copies / domains).max(1);
@@ -287,7 +292,8 @@ fn survives(pool: &Pool, copies: u32, failed: NodeSet) -> bool {
     u32::try_from(broken).is_ok_and(|it| it < copies.min(domains))
 }
 
-/// The events are about the resources of the disks; the lowest member logs them.
+/// Logs the state changes of virtual disks as events of their resources, on the lowest active
+/// member.
 fn log_changes(old: &States, new: &States, turn: &mut Turn<'_>) {
     let plan = turn.inputs.plan;
     let Some(node) = turn.inputs.active.first().or(turn.inputs.awake.first()) else {

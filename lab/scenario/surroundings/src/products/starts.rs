@@ -1,4 +1,4 @@
-//! The Online calls that wait for a SQL Server that is stalled.
+//! Tracks the Online calls that wait for a stalled SQL Server.
 //!
 //! Facts: reference section 16. In logs of a 2016 cluster the restart succeeded when the server
 //! ran again, and the role failed over 60 s after its failure when the stall lasted minutes.
@@ -10,14 +10,15 @@ use base::{NodeId, ResourceId, Timestamp};
 
 /// How long Online waits.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
-/// A host tries several times a second. After a longer pause its Online was terminated.
+/// The longest gap between retries of one Online. A host retries several times a second, so a
+/// longer gap means that the Online was terminated.
 const RETRY_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Starts {
-    /// Without it Online fails at once.
+    /// Whether Online waits at all; otherwise it fails at once.
     pub(super) is_enabled: bool,
-    /// The first and the latest try of each.
+    /// The times of the first and the latest attempt of each waiting Online.
     tries: BTreeMap<(ResourceId, NodeId), (Timestamp, Timestamp)>,
 }
 
