@@ -1,16 +1,16 @@
-//! The outer shape of DER and BER values, read without copying and before anything is decoded.
+//! Zero-copy access to the tags and lengths of DER and BER values, for use before full decoding.
 
 /// Deepest nesting that is decoded; LDAP filters of real clients stay below 20.
 pub const MAX_DEPTH: usize = 60;
 
-/// One value with its header, cut off from what follows; none while bytes are missing.
+/// Splits off the first value with its header; returns `None` if it is incomplete.
 #[must_use]
 pub fn element(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (header, length) = header(bytes)?;
     bytes.split_at_checked(header.checked_add(length)?)
 }
 
-/// Tag, contents and what follows.
+/// Splits the first value into its tag, its contents and the remaining bytes.
 #[must_use]
 pub fn open(bytes: &[u8]) -> Option<(u8, &[u8], &[u8])> {
     let (header, length) = header(bytes)?;
@@ -18,15 +18,15 @@ pub fn open(bytes: &[u8]) -> Option<(u8, &[u8], &[u8])> {
     Some((*bytes.first()?, value.get(header..)?, rest))
 }
 
-/// The contents, if the tag is the expected one.
+/// Returns the first value's contents and the remaining bytes, if it has this tag.
 #[must_use]
 pub fn expect(bytes: &[u8], tag: u8) -> Option<(&[u8], &[u8])> {
     let (found, contents, rest) = open(bytes)?;
     (found == tag).then_some((contents, rest))
 }
 
-/// Length of the header and of the contents that it announces, for a stream that is still
-/// coming in. Tags above 30 and indefinite lengths have no place in these protocols.
+/// Returns the lengths of the header and of the contents, which need not have arrived yet. Tags
+/// above 30 and indefinite lengths are unsupported, since these protocols do not use them.
 #[must_use]
 pub fn header(bytes: &[u8]) -> Option<(usize, usize)> {
     let first = *bytes.get(1)?;
@@ -44,7 +44,7 @@ pub fn header(bytes: &[u8]) -> Option<(usize, usize)> {
     Some((2 + count, length))
 }
 
-/// A value of these contents.
+/// Encodes a value with this tag and these contents.
 #[must_use]
 pub fn wrap(tag: u8, contents: &[u8]) -> Vec<u8> {
     let mut bytes = vec![tag];
@@ -61,7 +61,7 @@ pub fn wrap(tag: u8, contents: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// True when no value in there is nested deeper than [`MAX_DEPTH`].
+/// Returns whether no value is nested deeper than [`MAX_DEPTH`].
 #[must_use]
 pub fn is_shallow(bytes: &[u8]) -> bool {
     let mut ends: Vec<usize> = Vec::new();

@@ -1,4 +1,4 @@
-//! Where random bytes come from: an argument of every handler that needs some.
+//! The source of random bytes, which is passed as an argument to every handler that needs it.
 
 /// A source of random bytes. The shell gives the operating system's, the simulator a seeded one.
 pub trait Entropy {

@@ -1,10 +1,11 @@
-//! The directory's accounts: the store, Kerberos, GSS-API and LDAP of the emulated domain.
+//! The emulated Active Directory domain: the account store, Kerberos, GSS-API, NTLM and LDAP. Start
+//! at [`store::Store`].
 //!
-//! Every protocol is a pure handler on one [`store::Store`]: bytes, state, time and randomness in,
-//! bytes out. The shell moves the bytes, and writes [`store::Store::take_journal`] down before an
-//! answer leaves. Serves OS-4 by RFC 4120, RFC 4511 and MS-ADTS.
+//! Every protocol is a pure handler on one store: bytes, state, time and randomness in, bytes out.
+//! The shell moves the bytes, and persists [`store::Store::take_journal`] before it sends an
+//! answer. Serves OS-4 by RFC 4120, RFC 4511 and MS-ADTS.
 //!
-//! Deliberately not done here: DNS, NetBIOS and shares, which are the package `directory`'s.
+//! Deliberately not done here: DNS and NetBIOS (the crate `nameservice`) and SMB shares.
 
 pub mod computer;
 pub mod crypto;

@@ -1,8 +1,8 @@
-//! Logging on to a server of the domain that is no domain controller, as a file server is: by a
-//! ticket or by NTLM, whichever the client offers first (RFC 4178).
+//! Authenticates clients at a member server, such as a file server: by Kerberos or NTLM, whichever
+//! the client offers first (RFC 4178).
 //!
-//! Duty: turn a client's tokens into a name and a key. What the server knows of users is behind
-//! [`Authority`]. Deliberately not done here: what the name may do, and what the key is for.
+//! It turns a client's tokens into a user name and a session key. The server's accounts and keys
+//! are behind [`Authority`]. Deliberately not done here: authorization, and any use of the key.
 
 use crate::Entropy;
 use crate::der;
@@ -11,28 +11,28 @@ use crate::gss::{Established, MAX_TOKEN_BYTES, Step};
 use crate::ntlm::{self, Challenge, Names, Proven};
 use base::WallTime;
 
-/// What a server knows of its clients.
+/// A server's means of verifying its clients.
 pub trait Authority {
-    /// What it tells of itself.
+    /// Returns the server's names for an NTLM challenge.
     fn names(&self) -> &Names;
-    /// Whether it has keys, so that clients may come with tickets.
+    /// Returns whether it has keys, so that clients may use Kerberos.
     fn takes_tickets(&self) -> bool;
     /// Verifies a token of the Kerberos mechanism.
     fn ticket(&mut self, token: &[u8], now: WallTime, entropy: &mut dyn Entropy) -> Step;
-    /// The hash of a user's password ([`crate::crypto::nt_hash`]).
+    /// Returns the hash of a user's password ([`crate::crypto::nt_hash`]).
     fn hash_of(&mut self, user: &str) -> Option<Vec<u8>>;
-    /// Whether clients without an account may come.
+    /// Returns whether anonymous clients are allowed.
     fn admits_anybody(&self) -> bool;
 }
 
-/// What one token led to.
+/// The result of processing one token.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Progress {
     /// Send this token and wait for another.
     Continue(Vec<u8>),
-    /// The client is who it says.
+    /// The client is authenticated.
     Done(Client),
-    /// It is not. The token, if there is one, tells it why.
+    /// Authentication failed; with an error token for the client, if there is one.
     Refused(Option<Vec<u8>>),
 }
 
@@ -41,11 +41,11 @@ pub enum Progress {
 pub struct Client {
     /// Last token for the client; empty where it wants none.
     pub token: Vec<u8>,
-    /// Its name without the domain; none for a client without an account.
+    /// Its name without the domain; `None` for an anonymous client.
     pub user: Option<String>,
-    /// The key that both ends know; zero without an account.
+    /// The session key; zero for an anonymous client.
     pub key: [u8; 16],
-    /// What NTLM agreed on, if it was NTLM.
+    /// The result of NTLM, if that was the mechanism.
     pub password: Option<Proven>,
 }
 
@@ -57,13 +57,14 @@ impl std::fmt::Debug for Client {
     }
 }
 
-/// What a server tells clients that it takes, before they have said anything.
+/// Returns the SPNEGO token with which a server announces its mechanisms before the client's first
+/// token.
 #[must_use]
 pub fn hint(takes_tickets: bool) -> Vec<u8> {
     spnego::hint_of_server(takes_tickets)
 }
 
-/// One client on its way in.
+/// The state of one client's logon.
 #[derive(Debug, Default)]
 pub struct Logon {
     offer: Option<Choice>,
@@ -76,18 +77,19 @@ struct Choice {
     list: Vec<u8>,
     mechanism: Vec<u8>,
     is_ntlm: bool,
-    /// The client would have liked another one better: both sides sign the list.
+    /// Whether the mechanism was not the client's first choice, so that both sides must sign the
+    /// list.
     is_signed: bool,
 }
 
-/// What a mechanism has proven, and how it signs a list of mechanisms.
+/// The result of the chosen mechanism, which can sign and verify the mechanism list.
 enum Proof {
     Ticket(Box<Established>),
     Password(Proven),
 }
 
 impl Logon {
-    /// Takes the client's next token.
+    /// Processes the client's next token.
     pub fn accept(
         &mut self,
         authority: &mut dyn Authority,
@@ -201,7 +203,8 @@ impl Logon {
         }
     }
 
-    /// The last token. Whoever was asked to sign the list of mechanisms has to have done so.
+    /// Completes the logon and builds the last token. Fails if the client's signature of the
+    /// mechanism list is wrong, or required and missing.
     fn finish(&self, mut proof: Proof, mic: Option<&[u8]>) -> Progress {
         let mut token = proof.take_token();
         if let Some(choice) = &self.offer {
@@ -239,7 +242,8 @@ impl Proof {
         }
     }
 
-    /// Protocols take sixteen octets of the key (MS-SMB2 3.3.5.5.3).
+    /// Returns the first 16 bytes of the session key, which is what protocols use (MS-SMB2
+    /// 3.3.5.5.3).
     fn key(&self) -> [u8; 16] {
         match self {
             Self::Ticket(established) => {

@@ -1,4 +1,4 @@
-//! What the lifecycle asks of a directory, and a store that answers it.
+//! The directory requests of a computer object's lifecycle, and their execution on a local store.
 
 use super::status;
 use crate::store::object::control;
@@ -9,36 +9,36 @@ use rasn_ldap::ResultCode;
 /// One request to the directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ask {
-    /// The object that was used before.
+    /// Finds an object by its GUID.
     FindByGuid(Guid),
-    /// An object of that logon name.
+    /// Finds an object by its logon name.
     FindByAccount(String),
-    /// A new computer.
+    /// Creates a computer object.
     Create {
         /// The distinguished name of the new object.
         name: Name,
         /// Logon name.
         account: String,
     },
-    /// A password without the old one.
+    /// Resets a password without the old one.
     ResetPassword {
         /// The account whose password is reset.
         guid: Guid,
-        /// The new one.
+        /// The new password.
         password: String,
     },
-    /// A password by who knows the old one.
+    /// Changes a password, given the old one.
     ChangePassword {
         /// The account whose password is changed.
         guid: Guid,
-        /// The one before.
+        /// The old password.
         old: String,
-        /// The new one.
+        /// The new password.
         new: String,
     },
-    /// Host name, service names and, where given, `userAccountControl`.
+    /// Sets the host name, the service principal names and optionally `userAccountControl`.
     Describe {
-        /// Of which object.
+        /// The object to change.
         guid: Guid,
         /// dNSHostName.
         host: String,
@@ -47,20 +47,20 @@ pub enum Ask {
         /// userAccountControl.
         control: Option<u32>,
     },
-    /// A first ticket.
+    /// Logs on, as by requesting a ticket-granting ticket.
     LogOn {
         /// Logon name.
         account: String,
         /// Password.
         password: String,
     },
-    /// Another name for an object that is there.
+    /// Renames an object.
     Rename {
         /// The object to rename.
         guid: Guid,
-        /// What it is called in its container.
+        /// Its new common name.
         label: String,
-        /// Its logon name from now on.
+        /// Its new logon name.
         account: String,
     },
     /// Disable the object.
@@ -69,10 +69,10 @@ pub enum Ask {
     Delete(Guid),
 }
 
-/// What is known of an object that was found.
+/// The attributes of an object that a search has found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
-    /// Identifies it.
+    /// Its GUID.
     pub guid: Guid,
     /// Its `userAccountControl`.
     pub control: u32,
@@ -80,20 +80,20 @@ pub struct Found {
     pub account: String,
 }
 
-/// What the directory answered.
+/// The directory's response to a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// The object, or that there is none.
+    /// The result of a search; `None` if there is no such object.
     Found(Option<Found>),
     /// The new object.
     Created(Guid),
-    /// It is done.
+    /// The request succeeded.
     Done,
-    /// It is not, for this Win32 status.
+    /// The request failed with this Win32 status.
     Refused(u32),
 }
 
-/// What a request comes to in a directory, however that is reached. An error is the refusal.
+/// The primitive directory operations that requests are made of, on a local store or over LDAP.
 pub(super) trait Operations {
     fn find(&mut self, guid: Guid) -> Result<Option<Found>, Refusal>;
     fn find_account(&mut self, account: &str) -> Result<Option<Found>, Refusal>;
@@ -107,7 +107,7 @@ pub(super) trait Operations {
     fn log_on(&mut self, account: &str, password: &str) -> Answer;
 }
 
-/// Lets a store answer. `asked_at` is the time of who asks, which a logon compares with the
+/// Executes a request on a store. `asked_at` is the requester's time; a logon compares it with the
 /// store's, `call.now`.
 pub fn execute(store: &mut Store, ask: &Ask, asked_at: WallTime, call: &mut Call<'_>) -> Answer {
     perform(
@@ -184,8 +184,8 @@ fn description(host: &str, services: &[String], control: Option<u32>) -> Vec<Cha
     changes
 }
 
-/// The logon name first: it is the one that may be taken. Where the object stands it keeps its name
-/// if the cluster has no right to change that, as on an object made by quota.
+/// Renames an object. The logon name is changed first, since it may be taken. The common name stays
+/// if the cluster has no right to change it, as on an object created by quota.
 fn rename(
     directory: &mut dyn Operations,
     guid: Guid,

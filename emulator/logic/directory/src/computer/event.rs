@@ -9,12 +9,12 @@ use std::fmt;
 pub struct Event {
     /// Number in the system log.
     pub number: u32,
-    /// Win32 status; also what StatusKerberos becomes.
+    /// The Win32 status, which also becomes the resource's StatusKerberos.
     pub status: u32,
 }
 
 impl Event {
-    /// The object could not be created or taken over.
+    /// Creates the event for an object that could not be created or taken over.
     pub(super) fn create(status: u32) -> Self {
         Self {
             number: 1_194,
@@ -22,7 +22,7 @@ impl Event {
         }
     }
 
-    /// The object could not be found or brought up to date.
+    /// Creates the event for an object that could not be found or updated.
     pub(super) fn update(status: u32) -> Self {
         Self {
             number: 1_207,
@@ -30,8 +30,8 @@ impl Event {
         }
     }
 
-    /// The cluster's own account (CNO, or the service's) cannot be used to make or repair the
-    /// object.
+    /// Creates the event for a cluster account (CNO or service account) that cannot be used to
+    /// create or repair the object.
     #[must_use]
     pub fn of_cluster_name(status: u32, has_object: bool) -> Self {
         if has_object {
@@ -41,7 +41,7 @@ impl Event {
         }
     }
 
-    /// No writable domain controller answers.
+    /// Creates the event for when no writable domain controller answers.
     pub(super) fn no_controller() -> Self {
         Self {
             number: 1_212,
@@ -49,8 +49,8 @@ impl Event {
         }
     }
 
-    /// The object keeps the name that the resource had before. Which of the events about renaming
-    /// (1213, 1218 to 1221) stands for which trouble is inferred.
+    /// Creates the event for an object that could not be renamed. Which of the events about
+    /// renaming (1213, 1218 to 1221) stands for which failure is inferred.
     pub(super) fn rename(status: u32) -> Self {
         Self {
             number: 1_213,
@@ -58,7 +58,7 @@ impl Event {
         }
     }
 
-    /// The name could not log on.
+    /// Creates the event for a name that could not log on.
     pub(super) fn log_on(status: u32) -> Self {
         Self {
             number: 1_231,
@@ -66,7 +66,7 @@ impl Event {
         }
     }
 
-    /// The object could not be deleted; the resource is deleted all the same.
+    /// Creates the event for an object that could not be deleted; the resource is still deleted.
     pub(super) fn delete(status: u32) -> Self {
         Self {
             number: 1_192,
@@ -74,7 +74,7 @@ impl Event {
         }
     }
 
-    /// The object could be neither deleted nor disabled.
+    /// Creates the event for an object that could be neither deleted nor disabled.
     pub(super) fn disable(status: u32) -> Self {
         Self {
             number: 1_197,

@@ -1,11 +1,10 @@
 //! The lifecycle of a cluster's computer object, as the Network Name resource drives it.
 //!
-//! Duty: say what to ask of the directory next ([`Ask`]), take its answer, and end with the object
-//! in order or with the documented event. It asks through data, so that the simulator lets it run
-//! against a [`crate::store::Store`] ([`execute`]) and a shell against a real directory
-//! ([`Remote`]). Serves
-//! reference sections 8 and 9. Deliberately not done here: DNS and NetBIOS registration, and
-//! finding a domain controller.
+//! It is a state machine: it yields the next directory request ([`Ask`]), takes the response, and
+//! ends in success or with the documented event. Requests are data, so the simulator can run them
+//! on a [`crate::store::Store`] ([`execute`]) and a shell on a real directory ([`Remote`]).
+//! Implements reference sections 8 and 9. Deliberately not done here: DNS and NetBIOS registration,
+//! and finding a domain controller.
 
 mod ask;
 mod event;
@@ -27,7 +26,7 @@ use std::time::Duration;
 /// Age at which a password is renewed, unless the domain's policy says otherwise.
 pub const PASSWORD_AGE: Duration = Duration::from_secs(30 * 24 * 3_600);
 
-/// Which of the cluster's objects it is.
+/// The kind of a cluster's computer object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// The object of the cluster's own name (CNO): its creator's credentials make it.
@@ -36,25 +35,25 @@ pub enum Role {
     VirtualServer,
 }
 
-/// What the object is to be.
+/// The desired settings of a computer object.
 #[derive(Clone, Debug)]
 pub struct Settings {
     /// NetBIOS name, `VS1`.
     pub name: String,
     /// DNS suffix, `corp.example`.
     pub suffix: String,
-    /// Which of the cluster's objects it is.
+    /// Whether it is the CNO or a VCO.
     pub role: Role,
-    /// Where new objects go.
+    /// The container for new objects.
     pub container: Name,
-    /// A deleted object is made anew (Server 2012 and later; reference section 8).
+    /// Whether a deleted object is created again (Server 2012 and later; reference section 8).
     pub recreates: bool,
     /// Age at which the password is renewed.
     pub password_age: Duration,
 }
 
 impl Settings {
-    /// The logon name, `VS1$`.
+    /// Returns the logon name, such as `VS1$`.
     #[must_use]
     pub fn account(&self) -> String {
         format!("{}$", self.name)
@@ -64,7 +63,7 @@ impl Settings {
         format!("{}.{}", self.name.to_lowercase(), self.suffix)
     }
 
-    /// Service principal names, as public scripts list them for clusters.
+    /// Returns the service principal names, as public scripts list them for clusters.
     #[must_use]
     pub fn services(&self) -> Vec<String> {
         let classes: &[&str] = match self.role {
@@ -86,10 +85,10 @@ impl Settings {
     }
 }
 
-/// What the cluster's database keeps of the object (reference section 2.1).
+/// The data about the object that the cluster database stores (reference section 2.1).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Kept {
-    /// Finds the object again.
+    /// Its GUID, by which it is found again.
     pub guid: Option<Guid>,
     /// Its password.
     pub password: Option<String>,
@@ -97,18 +96,18 @@ pub struct Kept {
     pub changed: WallTime,
 }
 
-/// What the resource has to do next.
+/// The resource's next step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// Ask the directory this, and give the answer back.
+    /// Send this request, and pass the response to [`Computer::answered`].
     Ask(Ask),
-    /// The object is in order. What is kept may have changed: write it down.
+    /// The operation succeeded. [`Computer::kept`] may have changed and must be saved.
     Done,
-    /// It is not; StatusKerberos is the status of the event.
+    /// The operation failed; StatusKerberos is the status of the event.
     Failed(Event),
 }
 
-/// Where the lifecycle stands.
+/// The request that the lifecycle is waiting on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     Idle,
@@ -127,20 +126,20 @@ enum Stage {
 /// The lifecycle of one computer object.
 #[derive(Clone, Debug)]
 pub struct Computer {
-    /// What the object is to be.
+    /// The object's desired settings.
     pub settings: Settings,
-    /// What the cluster's database keeps.
+    /// The data that the cluster database stores.
     pub kept: Kept,
     stage: Stage,
-    /// A new password on its way: kept once the directory has it.
+    /// A new password that has been sent; it is stored once the directory accepts it.
     fresh: Option<String>,
     control: u32,
-    /// An administrator wants the object back in order, whatever has become of it.
+    /// Whether an administrator's Repair is running, which enables or recreates the object.
     repairs: bool,
 }
 
 impl Computer {
-    /// An object with what is known of it.
+    /// Creates the lifecycle of an object from its stored data.
     #[must_use]
     pub fn new(settings: Settings, kept: Kept) -> Self {
         Self {
@@ -161,8 +160,8 @@ impl Computer {
         }
     }
 
-    /// Begins a repair: an object that is there is enabled and gets its names and a new password, a
-    /// missing one is made anew. The rights of whoever asks count.
+    /// Begins a repair, with the caller's rights. An existing object is enabled and gets its names
+    /// and a new password; a missing one is created again.
     pub fn repair(&mut self) -> Next {
         self.repairs = true;
         self.online()
@@ -176,7 +175,7 @@ impl Computer {
         }
     }
 
-    /// When the password is due for a new one.
+    /// Returns when the password is due for renewal.
     #[must_use]
     pub fn due(&self) -> Option<WallTime> {
         let age = u64::try_from(self.settings.password_age.as_millis()).unwrap_or(u64::MAX);
@@ -203,8 +202,8 @@ impl Computer {
         }
     }
 
-    /// Takes the directory's answer. `in_use` says that some other system answers to the name,
-    /// which keeps the cluster from repairing a password (KB 2797272).
+    /// Processes the directory's response. `in_use` is true if another system answers to the name,
+    /// which prevents the cluster from repairing a password (KB 2797272).
     pub fn answered(
         &mut self,
         answer: Answer,
@@ -214,7 +213,8 @@ impl Computer {
     ) -> Next {
         let stage = std::mem::replace(&mut self.stage, Stage::Idle);
         match (stage, answer) {
-            // An object that was there is looked for, and missed, by its GUID (KB 950805).
+            // For a known object, a missing controller is reported as a failed GUID lookup (KB
+            // 950805).
             (Stage::Finding, Answer::Refused(status::NO_SUCH_DOMAIN)) => {
                 self.fail(Event::update(status::NO_SUCH_DOMAIN))
             }
@@ -242,7 +242,7 @@ impl Computer {
             }
             (Stage::Creating, Answer::Refused(status)) => self.fail(Event::create(status)),
             (Stage::Renaming, Answer::Refused(status)) => self.fail(Event::rename(status)),
-            // Keys are of the name as well as of the password.
+            // Keys are salted with the name, so a rename needs a new password.
             (Stage::Renaming, Answer::Done) => match self.kept.guid {
                 Some(guid) => self.reset(guid, false, entropy),
                 None => self.find_by_name(),
@@ -264,7 +264,7 @@ impl Computer {
             (Stage::Deleting, Answer::Refused(status)) => self.fail(Event::delete(status)),
             (Stage::Disabling, Answer::Refused(status)) => self.fail(Event::disable(status)),
             (_, Answer::Refused(status)) => self.fail(Event::update(status)),
-            // An answer to something that was not asked changes nothing.
+            // A response that does not match the request fails without changing the stored data.
             _ => Next::Failed(Event::update(status::LOGON_FAILURE)),
         }
     }
@@ -290,7 +290,8 @@ impl Computer {
         self.ask(Stage::Creating, Ask::Create { name, account })
     }
 
-    /// A prestaged CNO has to be disabled, as proof that nobody uses it; a VCO need not be.
+    /// Takes over an existing object. A prestaged CNO must be disabled, as proof that it is unused;
+    /// a VCO need not be.
     fn take_over(&mut self, found: &Found, entropy: &mut dyn Entropy) -> Next {
         let in_use = found.control & control::DISABLED == 0;
         if self.settings.role == Role::ClusterName && in_use {
@@ -344,7 +345,7 @@ impl Computer {
         self.kept.changed = now;
     }
 
-    /// Host name, service names and, last, the bits that enable the object.
+    /// Requests to set the host name, the service names and, last, the bits that enable the object.
     fn describe(&mut self, guid: Guid) -> Next {
         let unset = control::DISABLED | control::PASSWORD_NOT_REQUIRED;
         let bits = self.control & !unset | control::WORKSTATION;
@@ -366,8 +367,8 @@ impl Computer {
         self.ask(Stage::LoggingOn { again }, ask)
     }
 
-    /// The password of a VCO is repaired by the CNO, once; that of the CNO is an administrator's
-    /// task (Repair).
+    /// Handles a failed logon. The CNO resets a VCO's password once; the CNO's own password needs
+    /// an administrator's Repair.
     fn not_logged_on(&mut self, status: u32, last: bool, entropy: &mut dyn Entropy) -> Next {
         let repairs = status == status::LOGON_FAILURE && self.settings.role == Role::VirtualServer;
         match self.kept.guid {
@@ -377,7 +378,7 @@ impl Computer {
     }
 }
 
-/// A password nobody has to type: 32 characters of the four kinds that complexity asks for.
+/// Generates a password of 32 random characters, plus one of each kind that complexity requires.
 fn random_password(entropy: &mut dyn Entropy) -> String {
     let mut bytes = [0_u8; 32];
     entropy.fill(&mut bytes);

@@ -1,4 +1,4 @@
-//! The requests of the lifecycle as messages of Kerberos and LDAP to a domain controller.
+//! Sends the lifecycle's requests to a domain controller over Kerberos and LDAP.
 
 use base::WallTime;
 use rasn::types::{OctetString, SetOf};
@@ -16,13 +16,13 @@ use crate::kerberos::client::{Account, Host, NoTicket};
 use crate::ldap::client::Session;
 use crate::store::{Change, Guid, Name, NewObject, Operation, Refusal};
 
-/// What carries messages to a domain controller. Each method returns nothing when no answer comes.
+/// The transport to a domain controller. Each method returns `None` if no answer comes.
 pub trait Wire {
-    /// Sends a message to the KDC; its answer.
+    /// Sends a message to the KDC and returns its answer.
     fn kerberos(&mut self, request: &[u8]) -> Option<Vec<u8>>;
-    /// Opens a new LDAP connection in place of the one before.
+    /// Opens a new LDAP connection, replacing the previous one.
     fn connect(&mut self) -> Option<()>;
-    /// Sends bytes on it, if there are any; the next ones that arrive.
+    /// Sends bytes, if any, on the LDAP connection, and returns the next bytes received.
     fn ldap(&mut self, bytes: &[u8]) -> Option<Vec<u8>>;
 }
 
@@ -31,12 +31,12 @@ pub trait Wire {
 pub struct Remote {
     domain: String,
     controller: String,
-    /// With the logon name that it is bound as.
+    /// The open session, with the logon name that it is bound as.
     session: Option<(String, Session)>,
 }
 
 impl Remote {
-    /// A client of the controller with this full host name in this domain.
+    /// Creates a client for the controller with this fully qualified name in this domain.
     #[must_use]
     pub fn new(domain: &str, controller: &str) -> Self {
         Self {
@@ -46,8 +46,8 @@ impl Remote {
         }
     }
 
-    /// Sends a request with the rights of `caller`, and answers as [`super::execute`] does. A logon
-    /// is stamped with `asked_at`, everything else with `now`, the controller's time.
+    /// Sends a request with the rights of `caller`, and responds as [`super::execute`] does. A
+    /// logon is stamped with `asked_at`, everything else with `now`, the controller's time.
     pub fn execute(
         &mut self,
         wire: &mut dyn Wire,
@@ -70,7 +70,7 @@ impl Remote {
     }
 }
 
-/// One request under way.
+/// One request in progress.
 struct Request<'a> {
     remote: &'a mut Remote,
     wire: &'a mut dyn Wire,
@@ -106,7 +106,7 @@ impl Request<'_> {
         Some(answers)
     }
 
-    /// Sends an operation; the entries that it has found.
+    /// Sends an operation and returns the entries that it found.
     fn send(&mut self, operation: ProtocolOp) -> Result<Vec<SearchResultEntry>, Refusal> {
         let mut entries = Vec::new();
         for answer in self.exchange(operation).unwrap_or_default() {
@@ -132,7 +132,7 @@ impl Request<'_> {
         ))
     }
 
-    /// The object at `base`, or with a filter the first one below it that matches.
+    /// Finds the object at `base`, or with a filter the first match below it.
     fn search(&mut self, base: String, filter: Option<Filter>) -> Result<Option<Found>, Refusal> {
         let (scope, filter) = match filter {
             Some(filter) => (SearchRequestScope::WholeSubtree, filter),
@@ -207,7 +207,7 @@ impl Operations for Request<'_> {
             .map(drop)
     }
 
-    /// MS-ADTS 3.1.1.3.1.5.1.
+    /// Sets a password by writing `unicodePwd` (MS-ADTS 3.1.1.3.1.5.1).
     fn set_password(&mut self, guid: Guid, old: Option<&str>, new: &str) -> Result<(), Refusal> {
         let change = |operation, password: &str| Change {
             operation,
@@ -264,7 +264,7 @@ impl Operations for Request<'_> {
     }
 }
 
-/// The name that finds an object wherever it is (MS-ADTS 3.1.1.3.1.2.4).
+/// Returns the `<GUID=…>` form that addresses an object wherever it is (MS-ADTS 3.1.1.3.1.2.4).
 fn name_of(guid: Guid) -> String {
     format!("<GUID={guid}>")
 }
@@ -273,7 +273,7 @@ fn values(values: &[Vec<u8>]) -> SetOf<OctetString> {
     SetOf::from_vec(values.iter().cloned().map(Into::into).collect())
 }
 
-/// The text of an error begins with the Win32 status.
+/// Converts a failed LDAP result to a refusal. Its diagnostic message begins with the Win32 status.
 fn refusal(result: &LdapResult) -> Option<Refusal> {
     let text = result.diagnostic_message.as_str();
     let status = text

@@ -5,17 +5,17 @@
 use aes::cipher::{BlockDecrypt, BlockEncrypt, KeyInit};
 use aes::{Aes128, Aes256, Block};
 
-/// Bytes of a block.
+/// The block size in bytes.
 pub(super) const BLOCK: usize = 16;
 
-/// A key schedule of either length.
+/// An AES-128 or AES-256 key schedule.
 pub(super) enum Cipher {
     Short(Box<Aes128>),
     Long(Box<Aes256>),
 }
 
 impl Cipher {
-    /// A schedule for 32 bytes, else for the first 16 (missing ones are zero).
+    /// Creates AES-256 for a 32-byte key, else AES-128 from the first 16 bytes, padded with zeros.
     pub(super) fn new(key: &[u8]) -> Self {
         if let Ok(cipher) = Aes256::new_from_slice(key) {
             return Self::Long(Box::new(cipher));
@@ -45,7 +45,7 @@ impl Cipher {
         *block = cells.into();
     }
 
-    /// Encrypts one block or more; shorter input is filled up to one block.
+    /// Encrypts one block or more; shorter input is padded to one block.
     pub(super) fn encrypt(&self, plain: &[u8]) -> Vec<u8> {
         let mut last = [0; BLOCK];
         let mut blocks = Vec::new();
@@ -62,7 +62,7 @@ impl Cipher {
         sealed
     }
 
-    /// Decrypts what [`Cipher::encrypt`] made; nothing when it is shorter than a block.
+    /// Decrypts the output of [`Cipher::encrypt`]; returns `None` if it is shorter than a block.
     pub(super) fn decrypt(&self, sealed: &[u8]) -> Option<Vec<u8>> {
         if sealed.len() < BLOCK {
             return None;
@@ -81,7 +81,7 @@ impl Cipher {
         Some(plain)
     }
 
-    /// Puts the last two blocks in CBC order, with the stolen bytes given back.
+    /// Puts the last two blocks in CBC order and restores the stolen bytes.
     fn restore_last(&self, blocks: &mut [[u8; BLOCK]], length: usize) {
         let [.., full, short] = blocks else { return };
         let kept = length - (length - 1) / BLOCK * BLOCK;

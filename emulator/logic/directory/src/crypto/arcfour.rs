@@ -52,19 +52,18 @@ pub(super) fn checksum(key: &[u8], usage: Usage, message: &[u8]) -> Vec<u8> {
     digest(&signing, &[&inner])
 }
 
-/// Applies RC4 under a key that is made of another one, and of what the message is known by (RFC
-/// 4757 section 7.3).
+/// Applies RC4 with a key derived from `key` and the per-message value `by` (RFC 4757 section 7.3).
 pub(crate) fn rc4_under(key: &[u8], by: &[u8], message: &mut [u8]) {
     let base = digest(key, &[&[0; 4]]);
     apply(&digest(&base, &[by]), message);
 }
 
-/// Whether this is the MD5 of a message.
+/// Checks that `sum` is the MD5 digest of a message.
 pub(crate) fn verify_md5(message: &[u8], sum: &[u8]) -> Result<(), IntegrityError> {
     same(&Md5::digest(message), sum)
 }
 
-/// Usages that RFC 4757 section 3 maps to others: 3 and 9 to 8, 23 to 13.
+/// Encodes a key usage, mapped as in RFC 4757 section 3: 3 and 9 to 8, 23 to 13.
 fn salt(usage: Usage) -> [u8; 4] {
     let number = match usage.0 {
         3 | 9 => 8,

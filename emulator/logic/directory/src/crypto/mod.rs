@@ -1,8 +1,9 @@
-//! Keys of Kerberos: encryption, checksums and keys from passwords.
+//! Kerberos keys: encryption, checksums and key derivation from passwords.
 //!
-//! Serves RFC 3961 (simplified profile), RFC 3962 (AES with SHA-1) and RFC 4757 (RC4) with the
-//! ciphers and digests of RustCrypto. Crates with the profile on top draw randomness themselves.
-//! Deliberately not done here: DES and triple DES, which no supported generation uses.
+//! Implements RFC 3961 (simplified profile), RFC 3962 (AES with SHA-1) and RFC 4757 (RC4) with the
+//! ciphers and digests of RustCrypto. Existing crates for the profile are not used because they
+//! draw their own randomness. Deliberately not done here: DES and triple DES, which no supported
+//! generation uses.
 
 mod aes_cts;
 pub(crate) mod arcfour;
@@ -26,10 +27,10 @@ pub enum EncryptionType {
 }
 
 impl EncryptionType {
-    /// All that are known, strongest first.
+    /// All supported types, strongest first.
     pub const ALL: [Self; 3] = [Self::Aes256, Self::Aes128, Self::Rc4];
 
-    /// The registered number.
+    /// Returns the registered number.
     #[must_use]
     pub fn number(self) -> i32 {
         match self {
@@ -39,13 +40,13 @@ impl EncryptionType {
         }
     }
 
-    /// The type behind a registered number, if it is one of ours.
+    /// Returns the type with this registered number, if it is supported.
     #[must_use]
     pub fn from_number(number: i32) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
 
-    /// Its bit in `msDS-SupportedEncryptionTypes` (MS-KILE).
+    /// Returns its bit in `msDS-SupportedEncryptionTypes` (MS-KILE).
     #[must_use]
     pub fn support_bit(self) -> u32 {
         match self {
@@ -55,7 +56,7 @@ impl EncryptionType {
         }
     }
 
-    /// Length of a key in bytes.
+    /// Returns the length of a key in bytes.
     #[must_use]
     pub fn key_bytes(self) -> usize {
         match self {
@@ -64,7 +65,7 @@ impl EncryptionType {
         }
     }
 
-    /// Number of the checksum that goes with it.
+    /// Returns the number of the matching checksum type.
     #[must_use]
     pub fn checksum_number(self) -> i32 {
         match self {
@@ -75,7 +76,7 @@ impl EncryptionType {
     }
 }
 
-/// What a key is used for: RFC 4120 section 7.5.1 and RFC 4121 section 2.
+/// A key usage number: RFC 4120 section 7.5.1 and RFC 4121 section 2.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Usage(pub u32);
 
@@ -110,7 +111,7 @@ impl Usage {
     pub const INITIATOR_SIGN: Self = Self(25);
 }
 
-/// A ciphertext or a checksum that this key did not make.
+/// The error for a ciphertext or checksum that fails verification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the bytes were not made with this key, or were changed on the way")]
 pub struct IntegrityError;
@@ -129,7 +130,7 @@ impl std::fmt::Debug for Key {
 }
 
 impl Key {
-    /// A key of these bytes, if their number fits the type.
+    /// Creates a key from bytes; returns `None` if their length does not fit the type.
     #[must_use]
     pub fn new(kind: EncryptionType, bytes: &[u8]) -> Option<Self> {
         (bytes.len() == kind.key_bytes()).then(|| Self {
@@ -138,7 +139,7 @@ impl Key {
         })
     }
 
-    /// A fresh random key.
+    /// Generates a random key.
     #[must_use]
     pub fn random(kind: EncryptionType, entropy: &mut dyn Entropy) -> Self {
         let mut bytes = vec![0; kind.key_bytes()];
@@ -146,9 +147,10 @@ impl Key {
         Self { kind, bytes }
     }
 
-    /// The key of a password, by RFC 3962 with 4096 rounds or by RFC 4757, which takes no salt.
+    /// Derives a key from a password, by RFC 3962 with 4096 rounds or by RFC 4757, which takes no
+    /// salt.
     ///
-    /// The AES types take milliseconds: callers keep what they get.
+    /// The AES types take milliseconds, so callers should cache the result.
     #[must_use]
     pub fn from_password(kind: EncryptionType, password: &str, salt: &[u8]) -> Self {
         Self::from_password_with(kind, password, salt, 4096)
@@ -164,19 +166,19 @@ impl Key {
         Self { kind, bytes }
     }
 
-    /// Its encryption type.
+    /// Returns its encryption type.
     #[must_use]
     pub fn kind(&self) -> EncryptionType {
         self.kind
     }
 
-    /// Its bytes, for tickets and key tables.
+    /// Returns its bytes, for tickets and keytabs.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
     }
 
-    /// Encrypts with a random confounder and appends what proves integrity.
+    /// Encrypts with a random confounder and adds an integrity checksum.
     #[must_use]
     pub fn encrypt(&self, usage: Usage, plain: &[u8], entropy: &mut dyn Entropy) -> Vec<u8> {
         match self.kind {
@@ -190,7 +192,7 @@ impl Key {
     /// Checks integrity and decrypts.
     ///
     /// # Errors
-    /// When another key, another usage or other bytes were at work.
+    /// The key or usage is wrong, or the ciphertext was modified.
     pub fn decrypt(&self, usage: Usage, sealed: &[u8]) -> Result<Vec<u8>, IntegrityError> {
         match self.kind {
             EncryptionType::Rc4 => arcfour::decrypt(&self.bytes, usage, sealed),
@@ -200,7 +202,7 @@ impl Key {
         }
     }
 
-    /// The keyed checksum that goes with the type.
+    /// Computes the keyed checksum of the key's type.
     #[must_use]
     pub fn checksum(&self, usage: Usage, message: &[u8]) -> Vec<u8> {
         match self.kind {
@@ -211,10 +213,10 @@ impl Key {
         }
     }
 
-    /// Compares a checksum without telling where it differs.
+    /// Verifies a checksum in constant time.
     ///
     /// # Errors
-    /// When the checksum is another one.
+    /// The checksum does not match.
     pub fn verify(
         &self,
         usage: Usage,
@@ -225,13 +227,14 @@ impl Key {
     }
 }
 
-/// The MD4 digest of a password in UTF-16: what simple binds compare and RC4 uses as its key.
+/// Returns the NT hash: the MD4 digest of a password in UTF-16. Simple binds compare it, and RC4
+/// uses it as its key.
 #[must_use]
 pub fn nt_hash(password: &str) -> Vec<u8> {
     arcfour::from_password(password)
 }
 
-/// Equal in a time that does not depend on where they differ.
+/// Compares two byte strings in constant time.
 fn same(left: &[u8], right: &[u8]) -> Result<(), IntegrityError> {
     let differs = left.iter().zip(right).fold(0, |sum, (a, b)| sum | (a ^ b));
     if left.len() == right.len() && differs == 0 {

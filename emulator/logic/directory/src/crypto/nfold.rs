@@ -1,6 +1,6 @@
 //! n-fold: stretching or folding a constant to the length of a block (RFC 3961 section 5.1).
 
-/// Folds `input` to `length` bytes. Both must not be empty; an empty input gives zeros.
+/// Folds `input` to `length` bytes. An empty input gives zeros.
 pub(super) fn nfold(input: &[u8], length: usize) -> Vec<u8> {
     if input.is_empty() || length == 0 {
         return vec![0; length];
@@ -13,7 +13,8 @@ pub(super) fn nfold(input: &[u8], length: usize) -> Vec<u8> {
     carry_around(sum)
 }
 
-/// Byte `at` of the copies of `input`, each turned right by 13 bits more than the one before.
+/// Returns byte `at` of the repeated `input`, each copy rotated right by 13 more bits than the
+/// last.
 fn rotated(input: &[u8], at: usize) -> u8 {
     let bits = input.len() * 8;
     let turn = 13 * (at / input.len()) % bits;
@@ -23,7 +24,8 @@ fn rotated(input: &[u8], at: usize) -> u8 {
     (pair << shift).to_be_bytes()[0]
 }
 
-/// Ones' complement addition: a carry out of the first byte comes back into the last.
+/// Propagates carries as in ones' complement addition: a carry out of the first byte is added to
+/// the last.
 fn carry_around(mut sum: Vec<u32>) -> Vec<u8> {
     let mut carry = 0;
     loop {

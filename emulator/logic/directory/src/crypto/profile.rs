@@ -40,7 +40,7 @@ pub(super) fn checksum(key: &[u8], usage: Usage, message: &[u8]) -> Vec<u8> {
     digest(&derived(key, usage, CHECKSUM), message)
 }
 
-/// PBKDF2 with HMAC-SHA-1, then the derivation with the constant `kerberos` (RFC 3962 section 4).
+/// Derives a key by PBKDF2 with HMAC-SHA-1, then with the constant `kerberos` (RFC 3962 section 4).
 pub(super) fn from_password(password: &str, salt: &[u8], rounds: u32, length: usize) -> Vec<u8> {
     let mut seed = vec![0; length];
     pbkdf2::pbkdf2_hmac::<Sha1>(password.as_bytes(), salt, rounds, &mut seed);
@@ -52,7 +52,7 @@ fn derived(key: &[u8], usage: Usage, purpose: u8) -> Vec<u8> {
     derive(key, &[a, b, c, d, purpose])
 }
 
-/// DR and DK: the folded constant encrypted again and again until there are enough bytes.
+/// Computes DR and DK: encrypts the folded constant repeatedly until there are enough bytes.
 fn derive(key: &[u8], constant: &[u8]) -> Vec<u8> {
     let cipher = Cipher::new(key);
     let mut block = [0; BLOCK];

@@ -1,29 +1,29 @@
-//! Tokens of contexts with RC4 keys, which have a form of their own (RFC 4757 section 7, on the
-//! frame of RFC 1964 section 1.2): what clients of the 2003 generation sign and seal with.
+//! The GSS token format for RC4 keys (RFC 4757 section 7, in the frame of RFC 1964 section 1.2),
+//! which clients of the 2003 generation use to sign and seal.
 
 use super::{BadToken, Unwrapped, framed, unframed};
 use crate::Entropy;
 use crate::crypto::{Key, Usage, rc4_under};
 
-/// A number that stands before what is signed, for signatures and for wrapped messages.
+/// The key usages for the checksums of MIC tokens and of wrap tokens.
 const SIGN: Usage = Usage(15);
 const SEAL: Usage = Usage(13);
 
 const MIC: [u8; 2] = [1, 1];
 const WRAP: [u8; 2] = [2, 1];
-/// HMAC for the signature; then RC4, or nothing, for the message.
+/// The algorithm ids in a token's header: HMAC for signing, and RC4 or filler for sealing.
 const BY_HMAC: [u8; 2] = [0x11, 0];
 const BY_RC4: [u8; 2] = [0x10, 0];
 const FILLER: [u8; 2] = [0xff; 2];
 
-/// Header, sequence number, signature and confounder, eight bytes each.
+/// The size of each of a token's header, sequence number, signature and confounder.
 const PART: usize = 8;
 
-/// Who has made a token, as it stands behind its sequence number.
+/// The direction markers that follow a token's sequence number.
 const BY_INITIATOR: [u8; 4] = [0; 4];
 const BY_ACCEPTOR: [u8; 4] = [0xff; 4];
 
-/// The acceptor's signature of a message.
+/// Creates the acceptor's MIC token for a message.
 pub(super) fn mic(key: &Key, sequence: u64, message: &[u8]) -> Vec<u8> {
     let header = [MIC, BY_HMAC, FILLER, FILLER].concat();
     let sum = sum(key, SIGN, &[&header, message]);
@@ -31,7 +31,7 @@ pub(super) fn mic(key: &Key, sequence: u64, message: &[u8]) -> Vec<u8> {
     framed(MIC, &[&header[2..], &number, &sum].concat())
 }
 
-/// Whether this is the initiator's signature of the message.
+/// Verifies the initiator's MIC token for a message.
 pub(super) fn verify(key: &Key, message: &[u8], mic: &[u8]) -> Result<(), BadToken> {
     let token = unframed(mic).ok_or(BadToken)?;
     let (header, rest) = token.split_at_checked(PART).ok_or(BadToken)?;
@@ -42,7 +42,7 @@ pub(super) fn verify(key: &Key, message: &[u8], mic: &[u8]) -> Result<(), BadTok
     is_signed.then_some(()).ok_or(BadToken)
 }
 
-/// A message of the acceptor, sealed or only signed.
+/// Creates the acceptor's wrap token for a message, sealed or only signed.
 pub(super) fn wrap(
     key: &Key,
     sequence: u64,
@@ -54,7 +54,7 @@ pub(super) fn wrap(
     let header = [WRAP, BY_HMAC, cipher, FILLER].concat();
     let mut confounder = [0; PART];
     entropy.fill(&mut confounder);
-    // Padding to whole blocks of one byte: that byte, which says how long it is.
+    // RC4 has a block size of one, so the padding is a single byte with the value 1.
     let mut body = [&confounder[..], message, &[1]].concat();
     let sum = sum(key, SEAL, &[&header, &body]);
     let number = number(key, &sum, sequence, BY_ACCEPTOR);
@@ -64,7 +64,7 @@ pub(super) fn wrap(
     framed(WRAP, &[&header[2..], &number, &sum, &body].concat())
 }
 
-/// A message of the initiator out of its wrapping, with its sequence number.
+/// Unwraps the initiator's token; returns its sequence number and message.
 pub(super) fn unwrap(key: &Key, token: &[u8]) -> Result<(u64, Unwrapped), BadToken> {
     let token = unframed(token).ok_or(BadToken)?;
     let (header, rest) = token.split_at_checked(PART).ok_or(BadToken)?;
@@ -94,7 +94,7 @@ fn sum(key: &Key, usage: Usage, pieces: &[&[u8]]) -> Vec<u8> {
     sum
 }
 
-/// Seals and unseals: the key is the context's with every second nibble turned.
+/// Encrypts or decrypts a body. The key is the context's key with each byte XORed with 0xf0.
 fn seal(key: &Key, sequence: u64, body: &mut [u8]) {
     let turned: Vec<u8> = key.bytes().iter().map(|byte| byte ^ 0xf0).collect();
     rc4_under(&turned, &low(sequence), body);
@@ -106,7 +106,7 @@ fn number(key: &Key, sum: &[u8], sequence: u64, by: [u8; 4]) -> Vec<u8> {
     number
 }
 
-/// The number of a token that the initiator has made.
+/// Decrypts a token's sequence number; returns `None` unless the initiator sent it.
 fn sequence_of(key: &Key, sum: &[u8], number: &[u8]) -> Option<u64> {
     let mut number = number.to_vec();
     rc4_under(key.bytes(), sum, &mut number);
@@ -114,7 +114,7 @@ fn sequence_of(key: &Key, sum: &[u8], number: &[u8]) -> Option<u64> {
     (by == BY_INITIATOR).then(|| u64::from(u32::from_be_bytes(*sequence)))
 }
 
-/// Numbers have 32 bits here.
+/// Returns the low 32 bits of a sequence number, which is all that this format carries.
 fn low(sequence: u64) -> [u8; 4] {
     let [.., a, b, c, d] = sequence.to_be_bytes();
     [a, b, c, d]

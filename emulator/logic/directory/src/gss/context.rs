@@ -17,12 +17,12 @@ pub(super) const WRAP: [u8; 2] = [5, 4];
 pub(super) const BY_ACCEPTOR: u8 = 1;
 pub(super) const SEALED: u8 = 2;
 
-/// A signature or a wrapped message that is not the peer's, or comes a second time.
+/// The error for a token that was not made by the peer, was modified, or is a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the token is not from the other end of this context, or was used before")]
 pub struct BadToken;
 
-/// A message taken out of its wrapping.
+/// An unwrapped message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unwrapped {
     /// The message.
@@ -55,7 +55,8 @@ impl Context {
         }
     }
 
-    /// The acceptor's proof. It names no key of its own, so that the initiator's stays in use.
+    /// Builds the AP-REP for mutual authentication. It has no subkey, so the initiator's stays in
+    /// use.
     pub(super) fn proof(&self, proof: &Proof, entropy: &mut dyn Entropy) -> Vec<u8> {
         let part = ProofPart {
             ctime: proof.authenticator.ctime.clone(),
@@ -70,25 +71,25 @@ impl Context {
         })
     }
 
-    /// The key that both ends know, for protocols that derive theirs from it.
+    /// Returns the session key, for protocols that derive their own keys from it.
     #[must_use]
     pub fn session_key(&self) -> &[u8] {
         self.key.bytes()
     }
 
-    /// What the client asked for.
+    /// Returns the flags that the client requested.
     #[must_use]
     pub fn flags(&self) -> Flags {
         self.flags
     }
 
-    /// When the ticket behind the context ends.
+    /// Returns when the context's ticket expires.
     #[must_use]
     pub fn expires(&self) -> WallTime {
         self.expires
     }
 
-    /// Signs a message that travels beside the signature.
+    /// Returns a detached signature (MIC token) of a message.
     pub fn mic(&mut self, message: &[u8]) -> Vec<u8> {
         let sequence = self.count();
         if self.is_old() {
@@ -101,11 +102,11 @@ impl Context {
         [&header[..], &sum].concat()
     }
 
-    /// Checks the client's signature. Signed datagrams may overtake each other, so order is not
-    /// asked for.
+    /// Verifies the client's detached signature. Sequence is not checked, since signed datagrams
+    /// may be reordered.
     ///
     /// # Errors
-    /// When it is none of this message.
+    /// The signature does not match the message.
     pub fn verify(&self, message: &[u8], mic: &[u8]) -> Result<(), BadToken> {
         if self.is_old() {
             return arcfour::verify(&self.key, message, mic);
@@ -141,10 +142,10 @@ impl Context {
         [&full[..], message, &sum].concat()
     }
 
-    /// Takes a message of the client out of its wrapping.
+    /// Unwraps a message of the client.
     ///
     /// # Errors
-    /// When the token is not the client's, was changed, or comes a second time.
+    /// The token is not the client's, was modified, or is a replay.
     pub fn unwrap(&mut self, token: &[u8]) -> Result<Unwrapped, BadToken> {
         let (sequence, unwrapped) = match self.is_old() {
             true => arcfour::unwrap(&self.key, token),
@@ -157,7 +158,7 @@ impl Context {
         Ok(unwrapped)
     }
 
-    /// Whether tokens have the form that they had before RFC 4121.
+    /// Returns whether the context uses the RC4 token format, which predates RFC 4121.
     fn is_old(&self) -> bool {
         self.key.kind() == EncryptionType::Rc4
     }

@@ -1,4 +1,4 @@
-//! The initiator's end of a context: a host that has a ticket signs with it.
+//! The initiator's side of a GSS context, for a host that has a ticket.
 //!
 //! It sends one token, then signatures for secure updates of DNS (RFC 3645) or sealed messages for
 //! LDAP (RFC 4121 section 4.2.4).
@@ -12,7 +12,7 @@ use crate::kerberos::messages::encode;
 use base::WallTime;
 use rasn_kerberos::Checksum;
 
-/// A context that its acceptor takes as soon as it has the token.
+/// An initiator's context, which is established by a single token.
 #[derive(Clone, Debug)]
 pub struct Initiator {
     key: Key,
@@ -21,12 +21,12 @@ pub struct Initiator {
 }
 
 impl Initiator {
-    /// Begins a context with the service of a ticket; the token is for it.
+    /// Begins a signing context with a ticket's service; returns it with the token to send.
     pub fn begin(held: &Held, now: WallTime, entropy: &mut dyn Entropy) -> (Self, Vec<u8>) {
         Self::begin_with(Flags::INTEGRITY, held, now, entropy)
     }
 
-    /// The same for a context that seals.
+    /// Begins a context that also seals; returns it with the token to send.
     pub fn begin_sealed(held: &Held, now: WallTime, entropy: &mut dyn Entropy) -> (Self, Vec<u8>) {
         Self::begin_with(
             Flags::INTEGRITY | Flags::CONFIDENTIALITY,
@@ -59,7 +59,7 @@ impl Initiator {
         (context, framed([1, 0], &encode(&proof)))
     }
 
-    /// Signs a message that travels beside the signature.
+    /// Returns a detached signature (MIC token) of a message.
     pub fn mic(&mut self, message: &[u8]) -> Vec<u8> {
         let header = header(MIC, 0, [0xff; 4], self.next_sent);
         self.next_sent = self.next_sent.wrapping_add(1);
@@ -77,11 +77,11 @@ impl Initiator {
         [&header[..], &cipher].concat()
     }
 
-    /// Decrypts the acceptor's next message, which has neither filler nor rotation, as ours sends
-    /// them.
+    /// Decrypts the acceptor's next message. It must have neither filler nor rotation, as this
+    /// crate's acceptor sends it.
     ///
     /// # Errors
-    /// When the token is anything else.
+    /// The token has another format, is out of sequence, or fails verification.
     pub fn unseal(&mut self, token: &[u8]) -> Result<Vec<u8>, BadToken> {
         let header = header(WRAP, BY_ACCEPTOR | SEALED, [0; 4], self.next_received);
         let cipher = token.strip_prefix(&header).ok_or(BadToken)?;

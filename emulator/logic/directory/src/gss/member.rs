@@ -1,4 +1,4 @@
-//! A server of the domain that is no domain controller: it knows its own keys and nobody else's.
+//! The GSS acceptor of a member server, which has only its own keys and no access to the store.
 
 use super::{Rejection, Step, established, refused, rejected, request};
 use crate::Entropy;
@@ -8,7 +8,7 @@ use crate::kerberos::ticket::Proof;
 use crate::kerberos::{Code, MAX_SKEW_MILLIS};
 use base::WallTime;
 
-/// The keys of one computer, worked out from its password.
+/// The keys of one computer, derived from its password.
 #[derive(Clone, Debug)]
 pub struct Member {
     realm: String,
@@ -16,8 +16,8 @@ pub struct Member {
 }
 
 impl Member {
-    /// The computer `name` of the domain, by its password (salt: MS-KILE 3.1.1.2). Takes
-    /// milliseconds, as keys from passwords do.
+    /// Derives the keys of the computer `name` from its password (salt: MS-KILE 3.1.1.2). This
+    /// takes milliseconds.
     #[must_use]
     pub fn new(name: &str, domain: &str, password: &str) -> Self {
         let realm = domain.to_uppercase();
@@ -29,8 +29,8 @@ impl Member {
         }
     }
 
-    /// Takes a client's token of the Kerberos mechanism. Whether the client's account is still in
-    /// order only the directory knows, which has seen to it when it made the ticket.
+    /// Accepts a client's Kerberos token. The state of the client's account is not checked; the KDC
+    /// did that when it issued the ticket.
     pub fn accept(&self, token: &[u8], now: WallTime, entropy: &mut dyn Entropy) -> Step {
         let Some(request) = request(token) else {
             return rejected(Rejection::Malformed);

@@ -1,9 +1,9 @@
 //! GSS-API, mostly the acceptor's side: raw Kerberos tokens and SPNEGO around them.
 //!
-//! Duty: turn a client's tokens into a context that signs and seals ([`Context`]), for SASL in LDAP
-//! and for GSS-TSIG in DNS, and for servers that have their own keys ([`Member`]). A host's end of
-//! a context is [`Initiator`]. Serves RFC 4121, RFC 4178. Deliberately not
-//! done here: NTLM, channel bindings and delegated credentials.
+//! It turns a client's tokens into a context that signs and seals ([`Context`]), for SASL in LDAP,
+//! for GSS-TSIG in DNS, and for servers that have their own keys ([`Member`]). The client's side is
+//! [`Initiator`]. Implements RFC 4121, RFC 4178. Deliberately not done here: NTLM, channel bindings
+//! and delegated credentials.
 
 mod arcfour;
 mod context;
@@ -35,48 +35,48 @@ pub const MAX_TOKEN_BYTES: usize = 64 * 1024;
 
 /// The Kerberos mechanism, 1.2.840.113554.1.2.2, as contents of an object identifier.
 const KERBEROS: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02];
-/// The same under the number that Windows Server gave it by mistake, 1.2.840.48018.1.2.2.
+/// The Kerberos mechanism under the OID that Windows gave it by mistake, 1.2.840.48018.1.2.2.
 const KERBEROS_TOO: &[u8] = &[0x2a, 0x86, 0x48, 0x82, 0xf7, 0x12, 0x01, 0x02, 0x02];
 
 /// Tag of an AP-REQ.
 const AP_REQ: u8 = 0x6e;
 
-/// What a client asked of the context (RFC 4121 section 4.1.1.1).
+/// The context flags that a client requested (RFC 4121 section 4.1.1.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Flags(pub u32);
 
 impl Flags {
-    /// Wants the acceptor's proof.
+    /// Mutual authentication.
     pub const MUTUAL: u32 = 2;
-    /// Wants to seal.
+    /// Sealing.
     pub const CONFIDENTIALITY: u32 = 0x10;
-    /// Wants to sign.
+    /// Signing.
     pub const INTEGRITY: u32 = 0x20;
 
-    /// True when the flag is set.
+    /// Returns whether the flag is set.
     #[must_use]
     pub fn has(self, flag: u32) -> bool {
         self.0 & flag != 0
     }
 }
 
-/// What one token led to.
+/// The result of processing one token.
 #[derive(Debug)]
 pub enum Step {
     /// Send this token and wait for another.
     Continue(Vec<u8>),
-    /// The client is who it says.
+    /// The client is authenticated.
     Established(Box<Established>),
-    /// It is not. The token, if there is one, tells it why.
+    /// Authentication failed.
     Rejected {
-        /// Answer for the client.
+        /// An error token for the client, if there is one.
         token: Option<Vec<u8>>,
-        /// What was wrong.
+        /// The reason.
         reason: Rejection,
     },
 }
 
-/// A client that has proven itself.
+/// An authenticated client.
 #[derive(Debug)]
 pub struct Established {
     /// Last token for the client, if it wants one.
@@ -85,20 +85,20 @@ pub struct Established {
     pub account: Option<Guid>,
     /// Its principal, `VS1$@CORP.EXAMPLE`.
     pub principal: String,
-    /// What signs and seals from now on.
+    /// The context for signing and sealing.
     pub context: Context,
 }
 
-/// Why a client was turned away.
+/// The reason why a client was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Rejection {
-    /// The bytes are no token of a mechanism known here.
+    /// The bytes are not a token of a supported mechanism.
     #[error("the token cannot be read")]
     Malformed,
     /// None of the mechanisms offered is known here.
     #[error("no mechanism in common")]
     NoMechanism,
-    /// Kerberos says no.
+    /// Kerberos rejected the ticket with this error.
     #[error("the ticket was refused: {0:?}")]
     Kerberos(Code),
 }
@@ -107,12 +107,12 @@ pub enum Rejection {
 #[derive(Debug)]
 pub struct Acceptor {
     service: Guid,
-    /// SPNEGO: the mechanisms the client listed and the one that was chosen from behind.
+    /// The client's SPNEGO offer, saved while waiting for a token of the chosen mechanism.
     chosen: Option<spnego::Offer>,
 }
 
 impl Acceptor {
-    /// An acceptor that takes tickets for this account's services.
+    /// Creates an acceptor for tickets to this account's services.
     #[must_use]
     pub fn new(service: Guid) -> Self {
         Self {
@@ -121,7 +121,7 @@ impl Acceptor {
         }
     }
 
-    /// Takes the client's next token. An empty one asks what is on offer.
+    /// Processes the client's next token. An empty one requests the list of mechanisms.
     pub fn accept(
         &mut self,
         store: &mut Store,
@@ -209,8 +209,8 @@ fn rejected(reason: Rejection) -> Step {
     }
 }
 
-/// The AP-REQ in a token of the mechanism (RFC 4121 section 4.1), or bare: Windows Server takes
-/// both, and some clients know nothing of the frame.
+/// Parses the AP-REQ in a framed Kerberos token (RFC 4121 section 4.1), or a bare one. Windows
+/// Server accepts both, and some clients omit the frame.
 fn request(token: &[u8]) -> Option<ApReq> {
     if token.starts_with(&[AP_REQ]) {
         return rasn::der::decode(token).ok();
@@ -218,7 +218,7 @@ fn request(token: &[u8]) -> Option<ApReq> {
     rasn::der::decode(unframed(token)?.strip_prefix(&[1, 0])?).ok()
 }
 
-/// What is in a token of the mechanism.
+/// Strips the GSS frame from a Kerberos token.
 fn unframed(token: &[u8]) -> Option<&[u8]> {
     let (contents, _) = der::expect(token, 0x60)?;
     let (mechanism, rest) = der::expect(contents, 0x06)?;
@@ -227,7 +227,7 @@ fn unframed(token: &[u8]) -> Option<&[u8]> {
         .then_some(rest)
 }
 
-/// A token of the mechanism around a message.
+/// Wraps a message in the GSS frame of the Kerberos mechanism.
 fn framed(kind: [u8; 2], message: &[u8]) -> Vec<u8> {
     let mechanism = der::wrap(0x06, KERBEROS);
     der::wrap(0x60, &[&mechanism, &kind[..], message].concat())
@@ -249,7 +249,7 @@ fn established(proof: &Proof, account: Option<Guid>, entropy: &mut dyn Entropy) 
     }))
 }
 
-/// The flags in the authenticator's checksum of type 0x8003; none without it.
+/// Returns the flags in the authenticator's checksum of type 0x8003; zero without it.
 fn flags(proof: &Proof) -> Flags {
     let checksum = proof.authenticator.checksum.as_ref();
     let bytes = checksum.filter(|checksum| checksum.r#type == 0x8003);
@@ -260,7 +260,7 @@ fn flags(proof: &Proof) -> Flags {
     Flags(word.unwrap_or(0))
 }
 
-/// The client is told the Kerberos error, from which it learns the directory's time.
+/// Builds a rejection with a KRB-ERROR token, from which the client also learns the server's time.
 fn refused(realm: &str, code: Code, request: &ApReq, now: WallTime) -> Step {
     use crate::kerberos::messages::{microseconds, text, time};
     let error = rasn_kerberos::KrbError {

@@ -14,13 +14,13 @@ pub(crate) const INCOMPLETE: u8 = 1;
 const REJECTED: u8 = 2;
 pub(crate) const REQUEST_MIC: u8 = 3;
 
-/// What a client's first token offers.
+/// The mechanisms that a client's first token offers.
 #[derive(Debug)]
 pub(crate) struct Offer {
-    /// The list of mechanisms as it came: what the list's signature covers.
+    /// The raw bytes of the mechanism list, which the mechListMIC covers.
     pub(crate) list: Vec<u8>,
     mechanisms: Vec<Vec<u8>>,
-    /// Token of the first mechanism, sent ahead.
+    /// The optimistic token of the first mechanism.
     pub(crate) token: Option<Vec<u8>>,
 }
 
@@ -56,7 +56,7 @@ impl Offer {
         Some(offer)
     }
 
-    /// Whether our mechanism is the client's first; none when it is not on the list.
+    /// Returns whether Kerberos is the client's first choice; `None` if it is not on the list.
     pub(super) fn is_first(&self) -> Option<bool> {
         self.mechanisms
             .iter()
@@ -64,8 +64,8 @@ impl Offer {
             .map(|at| at == 0)
     }
 
-    /// The first mechanism on the list that a server of the domain takes, where it stands, and
-    /// whether it is NTLM. Tickets are for servers that have keys.
+    /// Returns the first mechanism that a server supports: its index, its OID, and whether it is
+    /// NTLM. Kerberos counts only if `takes_tickets`.
     pub(crate) fn first_of(&self, takes_tickets: bool) -> Option<(usize, &[u8], bool)> {
         let listed = self.mechanisms.iter().enumerate();
         let mut known = listed.filter_map(|(at, mechanism)| {
@@ -76,19 +76,19 @@ impl Offer {
         known.next()
     }
 
-    /// The mechanism under the number by which the client offered it.
+    /// Returns the Kerberos OID in the variant that the client offered.
     fn chosen(&self) -> &[u8] {
         let ours = self.mechanisms.iter().find(|mechanism| is_ours(mechanism));
         ours.map_or(KERBEROS, Vec::as_slice)
     }
 
-    /// Asks for a token of the mechanism that was chosen.
+    /// Builds the response that requests a token of the chosen mechanism.
     pub(super) fn ask(&self) -> Vec<u8> {
         envelope(INCOMPLETE, Some(self.chosen()), None, None)
     }
 
-    /// Puts what the mechanism said into its envelope. When the choice was not the client's first,
-    /// `signed`, both sides sign the list, so that nobody can have shortened it.
+    /// Wraps the mechanism's result in a NegTokenResp. `signed` is set if the mechanism was not the
+    /// client's first choice; both sides then sign the list, to prevent a downgrade.
     pub(super) fn answer(&self, step: Step, mic: Option<&[u8]>, signed: bool) -> Step {
         match step {
             Step::Established(established) => self.complete(*established, mic, signed),
@@ -140,7 +140,7 @@ fn mechanisms(list: &[u8]) -> Option<Vec<Vec<u8>>> {
     Some(mechanisms)
 }
 
-/// Mechanism token and signature of a NegTokenResp.
+/// Parses the mechanism token and the mechListMIC of a NegTokenResp.
 pub(crate) fn response(token: &[u8]) -> Option<(Vec<u8>, Option<Vec<u8>>)> {
     let (sequence, _) = der::expect(token, 0xa1)?;
     let (mut fields, _) = der::expect(sequence, 0x30)?;
@@ -181,17 +181,18 @@ pub(crate) fn envelope(
     der::wrap(0xa1, &der::wrap(0x30, &fields))
 }
 
-/// A refusal of everything on the list.
+/// Builds the response that rejects all offered mechanisms.
 pub(crate) fn reject() -> Vec<u8> {
     envelope(REJECTED, None, None, None)
 }
 
-/// What the acceptor offers to a client that sends nothing first (Samba 4.17 does so).
+/// Builds the acceptor's mechanism list for a client that sends an empty first token, as Samba 4.17
+/// does.
 pub(super) fn hint() -> Vec<u8> {
     hint_of(&[KERBEROS_TOO, KERBEROS])
 }
 
-/// What a server of the domain takes.
+/// Builds the mechanism list of a member server: NTLM, and Kerberos if `takes_tickets`.
 pub(crate) fn hint_of_server(takes_tickets: bool) -> Vec<u8> {
     match takes_tickets {
         true => hint_of(&[KERBEROS_TOO, KERBEROS, NTLM]),

@@ -1,4 +1,4 @@
-//! The AS exchange: from a password or a key to a first ticket (RFC 4120 section 3.1).
+//! The AS exchange, which issues an initial ticket for a password or key (RFC 4120 section 3.1).
 
 use super::error::{Code, Failure};
 use super::messages::{
@@ -25,12 +25,12 @@ const PA_ENC_TIMESTAMP: i32 = 2;
 const PA_ETYPE_INFO: i32 = 11;
 const PA_ETYPE_INFO2: i32 = 19;
 
-/// What is known about the client before it has proven anything.
+/// The client's account data, before pre-authentication.
 struct Client {
     account: Guid,
     version: u32,
     salt: String,
-    /// Types that both sides have, in the client's order.
+    /// The encryption types that both sides support, in the client's order.
     types: Vec<EncryptionType>,
 }
 
@@ -120,7 +120,7 @@ fn client(
     })
 }
 
-/// The key of the reply, and whether the client has shown that it knows it.
+/// Checks pre-authentication. Returns the reply key, and whether the client has pre-authenticated.
 fn prove(
     store: &mut Store,
     request: &Request<'_>,
@@ -157,7 +157,7 @@ fn prove(
     Ok((key, true))
 }
 
-/// A refusal that tells the client how to prove itself.
+/// Builds a failure whose e-data tells the client how to pre-authenticate.
 fn hints(client: &Client, code: Code) -> Failure {
     let mut offers = vec![
         PaData {
@@ -170,7 +170,7 @@ fn hints(client: &Client, code: Code) -> Failure {
         },
     ];
     if client.types.iter().all(|kind| *kind == EncryptionType::Rc4) {
-        // Clients that know nothing newer also know nothing newer than this (RFC 4120, 5.2.7.4).
+        // RC4-only clients may not understand ETYPE-INFO2, so add ETYPE-INFO (RFC 4120, 5.2.7.4).
         let entry = EtypeInfoEntry {
             etype: EncryptionType::Rc4.number(),
             salt: None,
@@ -199,7 +199,7 @@ fn info(salt: &str, types: &[EncryptionType]) -> EtypeInfo2 {
     types.iter().map(entry).collect()
 }
 
-/// An old password is good for one thing: the ticket of the password service.
+/// Checks that the password has not expired, unless the ticket is for the password service.
 fn check_password_age(
     store: &Store,
     client: Guid,
@@ -217,8 +217,8 @@ fn check_password_age(
     Ok(store.password_fresh(object, now)?)
 }
 
-/// A session key of the strongest type that the service takes and the client lists: the order of
-/// its list does not matter to Windows Server.
+/// Generates a session key of the strongest type that both the service and the client support.
+/// Windows Server ignores the order of the client's list.
 pub(super) fn session_key(
     store: &Store,
     request: &Request<'_>,
@@ -275,8 +275,8 @@ fn ticket_flags(request: &Request<'_>, validity: &Validity, proven: bool) -> u32
     flags
 }
 
-/// The client's name in the ticket: as it was asked for, or as the directory spells it when the
-/// client wants that.
+/// Returns the client's name for the ticket: as requested, or as stored if the client asks for
+/// canonicalization.
 fn shown_client(
     store: &Store,
     request: &Request<'_>,
@@ -291,7 +291,7 @@ fn shown_client(
     }
 }
 
-/// The part of a reply that the client decrypts.
+/// Builds the encrypted part of a reply.
 pub(super) fn reply_part(store: &Store, request: &Request<'_>, grant: &Grant<'_>) -> ReplyPart {
     let validity = grant.validity;
     ReplyPart {

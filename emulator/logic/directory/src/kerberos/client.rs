@@ -1,8 +1,8 @@
-//! The client's side: a host that knows its password gets a ticket for a service, by messages that
-//! whoever calls carries to the KDC.
+//! The Kerberos client: a host that knows its password gets a ticket for a service. The caller
+//! transports the messages to the KDC.
 //!
-//! Serves RFC 4120 sections 3.1 and 3.3 for computers of the domain, whose salt is known
-//! (MS-KILE 3.1.1.2). Deliberately not done here: renewal, and keeping tickets for later.
+//! Implements RFC 4120 sections 3.1 and 3.3 for computers of the domain, whose salt is known
+//! (MS-KILE 3.1.1.2). Deliberately not done here: renewal and ticket caching.
 
 use super::messages::{
     Authenticator, ReplyPart, RequestBody, encode, flags, key_of, microseconds, principal, seal,
@@ -21,7 +21,7 @@ use rasn_kerberos::{
 
 /// The type of the keys that are used.
 const KIND: EncryptionType = EncryptionType::Aes256;
-/// How long a ticket is asked for, in milliseconds.
+/// The requested ticket lifetime, in milliseconds.
 const LIFETIME_MILLIS: u64 = 3_600_000;
 
 /// A computer of the domain with its password.
@@ -35,7 +35,7 @@ pub struct Host<'a> {
     pub password: &'a str,
 }
 
-/// An account of the domain with its long-term key, as a key table has it.
+/// An account of the domain with its long-term key, as in a keytab.
 #[derive(Clone, Debug)]
 pub struct Account {
     /// Its logon name, `CLU1$`.
@@ -44,7 +44,7 @@ pub struct Account {
     key: Key,
 }
 
-/// Why there is no ticket.
+/// The reason why a ticket request failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoTicket {
     /// The KDC did not answer, or not with a message of Kerberos.
@@ -53,7 +53,7 @@ pub enum NoTicket {
     Refused(i32),
 }
 
-/// A ticket with the key that goes with it.
+/// A ticket with its session key.
 #[derive(Clone, Debug)]
 pub struct Held {
     ticket: Ticket,
@@ -62,17 +62,17 @@ pub struct Held {
     realm: String,
 }
 
-/// The salt of a computer's keys (MS-KILE 3.1.1.2).
+/// Returns the salt of a computer's keys (MS-KILE 3.1.1.2).
 pub(crate) fn salt_of_computer(name: &str, domain: &str) -> String {
     let (realm, name) = (domain.to_uppercase(), name.to_lowercase());
     format!("{realm}host{name}.{domain}")
 }
 
-/// Carries a message to the KDC and brings its answer, if there is one.
+/// A function that sends a message to the KDC and returns its answer, if there is one.
 pub type Ask<'a> = &'a mut dyn FnMut(&[u8], &mut dyn Entropy) -> Option<Vec<u8>>;
 
 impl Host<'_> {
-    /// The computer's account.
+    /// Derives the computer's account and key from its password.
     #[must_use]
     pub fn account(&self) -> Account {
         let salt = salt_of_computer(self.name, self.domain);
@@ -85,7 +85,7 @@ impl Host<'_> {
 }
 
 impl Account {
-    /// An account with the key that the directory has; nothing if it cannot log on.
+    /// Reads an account and its key from the store; returns `None` if it cannot log on.
     pub fn of(store: &mut Store, account: Guid, now: WallTime) -> Option<Self> {
         let object = store.object(account).filter(|it| !it.is_deleted())?;
         store.usable(object, now).ok()?;
@@ -96,13 +96,13 @@ impl Account {
         })
     }
 
-    /// Its logon name.
+    /// Returns its logon name.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// A ticket for a service, by way of a ticket-granting ticket.
+    /// Gets a ticket-granting ticket, and with it a ticket for a service.
     ///
     /// # Errors
     /// When the KDC refuses either, or does not answer.
@@ -132,7 +132,7 @@ impl Account {
         })
     }
 
-    /// A ticket-granting ticket.
+    /// Gets a ticket-granting ticket.
     ///
     /// # Errors
     /// When the KDC refuses it, or does not answer.
@@ -189,12 +189,12 @@ impl Account {
 }
 
 impl Held {
-    /// The key that client and service share.
+    /// Returns the session key.
     pub(crate) fn session(&self) -> &Key {
         &self.session
     }
 
-    /// Presents the ticket, with an authenticator around a checksum.
+    /// Builds an AP-REQ for the ticket, whose authenticator carries `checksum`.
     pub(crate) fn present(
         &self,
         usage: Usage,
@@ -224,7 +224,7 @@ impl Held {
     }
 }
 
-/// The reply in an answer of the KDC.
+/// Decodes the KDC's reply, or its error.
 fn reply<T: rasn::Decode>(answer: Option<Vec<u8>>) -> Result<T, NoTicket> {
     let answer = answer.filter(|it| der::is_shallow(it));
     let answer = answer.ok_or(NoTicket::NoAnswer)?;
@@ -241,7 +241,7 @@ fn data(kind: i32, value: Vec<u8>) -> Vec<PaData> {
     }]
 }
 
-/// An AS-REQ (tag 0x6a) or a TGS-REQ (tag 0x6c) around a body.
+/// Encodes an AS-REQ (tag 0x6a) or a TGS-REQ (tag 0x6c) with this body.
 fn request(tag: u8, padata: &Vec<PaData>, body: &[u8]) -> Vec<u8> {
     let kind = if tag == 0x6a { 10 } else { 12 };
     let fields = [
@@ -253,7 +253,7 @@ fn request(tag: u8, padata: &Vec<PaData>, body: &[u8]) -> Vec<u8> {
     der::wrap(tag, &der::wrap(0x30, &fields.concat()))
 }
 
-/// The key in the part of a reply that only the client can read.
+/// Decrypts a reply's encrypted part and returns the session key in it.
 fn session(reply: &KdcRep, key: &Key, usage: Usage, tag: u8) -> Option<Key> {
     let plain = key.decrypt(usage, &reply.enc_part.cipher).ok()?;
     let (inner, _) = der::expect(&plain, 0x60 | tag)?;

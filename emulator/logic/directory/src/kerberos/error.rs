@@ -1,4 +1,4 @@
-//! What a KDC answers when it gives no ticket (RFC 4120 section 7.5.9).
+//! The KDC's error codes and its KRB-ERROR message (RFC 4120 section 7.5.9).
 
 use super::messages::{encode, microseconds, text, time};
 use crate::store::{LogonFailure, Store};
@@ -17,13 +17,13 @@ pub enum Code {
     NeverValid = 11,
     /// The policy forbids it.
     Policy = 12,
-    /// An option that is not for this request.
+    /// An option is not valid for this request.
     BadOption = 13,
     /// No common encryption type.
     NoEncryptionType = 14,
     /// Pre-authentication data of an unknown kind.
     NoPadata = 16,
-    /// The account is disabled or its time is over.
+    /// The account is disabled or has expired.
     Revoked = 18,
     /// The ticket's account is gone.
     TicketRevoked = 20,
@@ -31,17 +31,17 @@ pub enum Code {
     KeyExpired = 23,
     /// The pre-authentication was wrong.
     PreauthenticationFailed = 24,
-    /// Pre-authentication is wanted.
+    /// Pre-authentication is required.
     PreauthenticationRequired = 25,
-    /// Decryption gave nonsense.
+    /// The integrity check after decryption failed.
     BadIntegrity = 31,
     /// The ticket has expired.
     TicketExpired = 32,
     /// The ticket is not valid yet.
     TicketNotYetValid = 33,
-    /// The ticket is for somebody else.
+    /// The ticket is for another service.
     NotUs = 35,
-    /// Ticket and authenticator name two clients.
+    /// The ticket and the authenticator name different clients.
     BadMatch = 36,
     /// The clocks are too far apart.
     Skew = 37,
@@ -49,20 +49,19 @@ pub enum Code {
     Modified = 41,
     /// The key version is unknown.
     BadKeyVersion = 44,
-    /// The checksum is of a kind that proves nothing.
+    /// The checksum type is not acceptable.
     InappropriateChecksum = 50,
     /// The reply does not fit a datagram.
     TooBig = 52,
-    /// Something else.
+    /// Any other error.
     Generic = 60,
     /// The realm is not ours.
     WrongRealm = 68,
 }
 
-/// A refusal with what helps the client on.
+/// An error code with optional e-data for the client.
 #[derive(Clone, Debug)]
 pub(super) struct Failure {
-    /// The code.
     pub(super) code: Code,
     pub(super) data: Option<Vec<u8>>,
 }
@@ -85,7 +84,7 @@ impl From<LogonFailure> for Failure {
     }
 }
 
-/// The KRB-ERROR message.
+/// Encodes a KRB-ERROR message.
 pub(super) fn message(
     store: &Store,
     failure: Failure,

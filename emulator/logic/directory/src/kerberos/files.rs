@@ -1,10 +1,10 @@
-//! Files that clients of the realm need: a key table and a configuration.
+//! Generates the files that clients of the realm need: a keytab and a `krb5.conf`.
 
 use crate::crypto::{EncryptionType, Key};
 use crate::store::{Guid, Store};
 use std::net::SocketAddr;
 
-/// One line of a key table.
+/// One entry of a keytab.
 #[derive(Clone, Debug)]
 pub struct KeyTableEntry {
     /// Principal without realm, its components divided by `/`.
@@ -16,8 +16,9 @@ pub struct KeyTableEntry {
 }
 
 impl Store {
-    /// The entries of an account's key table: its logon name and service names, every type. Clients
-    /// look for the very letters that they were given, so a user's name is there in small ones too.
+    /// Returns the keytab entries of an account: its logon name and service names, in every
+    /// encryption type. Clients match names case-sensitively, so a user's name is also added in
+    /// lower case.
     pub fn key_table_entries(&mut self, account: Guid) -> Vec<KeyTableEntry> {
         let Some(object) = self.object(account) else {
             return Vec::new();
@@ -44,7 +45,7 @@ impl Store {
     }
 }
 
-/// A key table in the format that MIT and Heimdal read, version 0x0502.
+/// Encodes a keytab in the format that MIT and Heimdal read, version 0x0502.
 #[must_use]
 pub fn key_table(realm: &str, entries: &[KeyTableEntry], written: u32) -> Vec<u8> {
     let mut table = vec![5, 2];
@@ -85,7 +86,7 @@ fn length(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
-/// A `krb5.conf` with which MIT and Heimdal clients find the realm on these sockets.
+/// Returns a `krb5.conf` with which MIT and Heimdal clients find the realm on these sockets.
 #[must_use]
 pub fn configuration(store: &Store, kerberos: SocketAddr, password: SocketAddr) -> String {
     let realm = store.domain().realm();

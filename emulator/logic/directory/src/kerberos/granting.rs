@@ -1,4 +1,5 @@
-//! The TGS exchange: from a first ticket to tickets for services, and renewing (RFC 4120, 3.3).
+//! The TGS exchange, which issues service tickets for a ticket-granting ticket and renews tickets
+//! (RFC 4120, 3.3).
 
 use super::authentication::{reply_part, seal_reply, session_key};
 use super::error::{Code, Failure};
@@ -15,9 +16,9 @@ use rasn::types::Integer;
 use rasn_kerberos::{ApReq, Checksum, KdcRep, PrincipalName, TgsRep};
 
 const PA_TGS_REQ: i32 = 1;
-/// Asking for a ticket in somebody else's name, which is not done here.
+/// The padata type of S4U2Self, which is not supported.
 const PA_FOR_USER: i32 = 129;
-/// Options of delegation and of tickets under a session key.
+/// The unsupported options: delegation, user-to-user, postdating and validation.
 const NOT_HERE: u32 = bits::DELEGATED | bits::IN_SESSION_KEY | bits::POSTDATED | bits::VALIDATE;
 
 /// Answers a TGS-REQ.
@@ -56,7 +57,7 @@ pub(super) fn answer(
     reply(store, request, &presented, &grant, entropy)
 }
 
-/// Opens what the client presents, and checks that the request is its own.
+/// Decrypts and validates the ticket-granting ticket, and checks that the request belongs to it.
 fn opened(store: &mut Store, request: &Request<'_>, now: WallTime) -> Result<Presented, Failure> {
     let proof = request.padata(PA_TGS_REQ).ok_or(Code::NoPadata)?;
     let proof: ApReq = rasn::der::decode(proof).map_err(|_| Code::Generic)?;
@@ -73,11 +74,11 @@ fn opened(store: &mut Store, request: &Request<'_>, now: WallTime) -> Result<Pre
     Ok(presented)
 }
 
-/// The authenticator covers the request's body. Windows Server also takes one that covers nothing,
-/// and there are clients that send no other.
+/// Verifies the authenticator's checksum over the request body. Like Windows Server, it accepts an
+/// authenticator without a checksum, because some clients never send one.
 fn check_body(proof: &Proof, body: &[u8]) -> Result<(), Failure> {
-    /// RSA-MD5 has no key, but stands in what the session key seals. Clients send it with RC4 keys
-    /// (MS-KILE 3.1.5.3).
+    /// RSA-MD5 is unkeyed, but the session key encrypts the authenticator around it. Clients send
+    /// it with RC4 keys (MS-KILE 3.1.5.3).
     const RSA_MD5: i32 = 7;
     let Some(Checksum { r#type, checksum }) = &proof.authenticator.checksum else {
         return Ok(());
@@ -94,7 +95,7 @@ fn check_body(proof: &Proof, body: &[u8]) -> Result<(), Failure> {
 }
 
 impl Store {
-    /// A service that is switched off gets no tickets.
+    /// Refuses a disabled service account, except krbtgt, which is always disabled.
     fn usable_service(&self, service: &crate::store::Object) -> Result<(), Failure> {
         let off = service.control() & crate::store::object::control::DISABLED != 0;
         if off && Some(service.guid) != self.krbtgt() {

@@ -1,8 +1,9 @@
-//! Messages where clients in the field are freer than the module of RFC 4120, and conversions.
+//! Kerberos message types that are more lenient than RFC 4120's ASN.1 module, as real clients need,
+//! and conversion helpers.
 //!
-//! Nonces and sequence numbers are wider than in `rasn-kerberos`, because some clients send them
-//! as negative numbers and want them back unchanged (Heimdal does). The body of a request is
-//! kept as it came, because its checksum covers the very bytes.
+//! Nonces and sequence numbers are wider than in `rasn-kerberos`, because some clients send them as
+//! negative numbers and expect them back unchanged (Heimdal does). The raw body of a request is
+//! kept, because its checksum covers those exact bytes.
 
 use crate::Entropy;
 use crate::crypto::{EncryptionType, Key, Usage};
@@ -16,7 +17,7 @@ use rasn_kerberos::{
     Realm, Ticket, TicketFlags,
 };
 
-/// A request to the KDC, taken apart.
+/// A parsed AS-REQ or TGS-REQ.
 #[derive(Debug)]
 pub(super) struct Request<'a> {
     pub(super) padata: Vec<PaData>,
@@ -52,7 +53,7 @@ pub(super) struct RequestBody {
     pub(super) additional_tickets: Option<SequenceOf<Ticket>>,
 }
 
-/// What only the client can read of a reply.
+/// The encrypted part of a KDC reply (EncKDCRepPart).
 #[derive(AsnType, Clone, Debug, Decode, Encode)]
 pub(super) struct ReplyPart {
     #[rasn(tag(explicit(0)))]
@@ -77,7 +78,7 @@ pub(super) struct ReplyPart {
     pub(super) sname: PrincipalName,
 }
 
-/// What a client proves itself with next to a ticket.
+/// The authenticator, by which a client proves that it owns a ticket.
 #[derive(AsnType, Clone, Debug, Decode, Encode)]
 #[rasn(tag(explicit(application, 2)))]
 pub(crate) struct Authenticator {
@@ -136,7 +137,7 @@ impl<'a> Request<'a> {
         flags_of(&self.body.options.0)
     }
 
-    /// The encryption types the client takes that exist here, in its order.
+    /// Returns the client's encryption types that are supported here, in the client's order.
     pub(super) fn encryption_types(&self) -> Vec<EncryptionType> {
         let known = self
             .body
@@ -147,18 +148,18 @@ impl<'a> Request<'a> {
     }
 }
 
-/// Text as Kerberos spells it; what does not fit its alphabet is left out.
+/// Converts text to a KerberosString; the result is empty if the text has invalid characters.
 pub(crate) fn text(value: &str) -> KerberosString {
     KerberosString::from_bytes(value.as_bytes()).unwrap_or_default()
 }
 
-/// The components of a principal.
+/// Returns the components of a principal name.
 pub(crate) fn components(name: &PrincipalName) -> Vec<String> {
     let lossy = |part: &KerberosString| String::from_utf8_lossy(part.as_bytes()).into_owned();
     name.string.iter().map(lossy).collect()
 }
 
-/// A principal of these components.
+/// Builds a principal name from its type and components.
 pub(crate) fn principal(kind: i32, components: &[&str]) -> PrincipalName {
     let string = components.iter().map(|component| text(component)).collect();
     PrincipalName {
@@ -175,7 +176,7 @@ pub(crate) fn moment_of(time: &KerberosTime) -> WallTime {
     WallTime(u64::try_from(time.0.timestamp_millis()).unwrap_or(0))
 }
 
-/// The microseconds of a moment that its Kerberos time leaves out.
+/// Returns the microsecond part of a time, which KerberosTime omits.
 pub(crate) fn microseconds(at: WallTime) -> Microseconds {
     Microseconds::from(at.0 % 1_000 * 1_000)
 }
@@ -228,7 +229,7 @@ pub(crate) fn unseal<T: Decode>(data: &EncryptedData, key: &Key, usage: Usage) -
     rasn::der::decode(&key.decrypt(usage, &data.cipher).ok()?).ok()
 }
 
-/// The DER form of a message of our own.
+/// Encodes a message in DER.
 pub(crate) fn encode<T: Encode>(value: &T) -> Vec<u8> {
     rasn::der::encode(value).expect("messages of our own hold nothing that DER cannot")
 }

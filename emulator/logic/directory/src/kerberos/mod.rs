@@ -1,10 +1,10 @@
 //! The Kerberos service: bytes of a request in, bytes of the reply out.
 //!
-//! Duty: tickets for passwords and keys (AS), tickets for services and renewals (TGS), password
-//! changes (RFC 3244), key tables and the client's configuration file. Serves RFC 4120 and
-//! MS-KILE. Deliberately not done here: FAST, public keys, user-to-user,
-//! delegation (S4U), other realms, a replay cache, and the privilege attribute certificate, which
-//! the tools of the suites do not need.
+//! It provides initial tickets (AS), service tickets and renewals (TGS), password changes (RFC
+//! 3244), keytabs and the client's configuration file. Implements RFC 4120 and MS-KILE.
+//! Deliberately not done here: FAST, public keys, user-to-user, delegation (S4U), other realms, a
+//! replay cache, and the privilege attribute certificate, which the tools of the suites do not
+//! need.
 
 mod authentication;
 pub mod client;
@@ -31,10 +31,10 @@ use messages::Request;
 
 /// Longest request that is read, on a stream or as a datagram.
 pub const MAX_REQUEST_BYTES: usize = 64 * 1024;
-/// Longest reply in a datagram; longer ones are asked for again over a stream.
+/// The longest reply in a datagram; for longer ones the client must retry over TCP.
 pub const MAX_DATAGRAM_BYTES: usize = 1_465;
 
-/// How a request came.
+/// The transport that a request arrived on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Transport {
     /// UDP.
@@ -43,7 +43,7 @@ pub enum Transport {
     Stream,
 }
 
-/// Answers one request on port 88; nothing for bytes that are none.
+/// Answers one request on port 88; returns `None` if the bytes are not a KDC request.
 pub fn answer(
     store: &mut Store,
     request: &[u8],

@@ -1,4 +1,5 @@
-//! The password service, port 464 (RFC 3244): version 1 changes, version 0xff80 sets.
+//! The password service on port 464 (RFC 3244). Protocol version 1 changes the client's own
+//! password; version 0xff80 sets any account's.
 
 use super::error::{self, Code};
 use super::messages::{components, encode, flags_of, principal, seal, unseal};
@@ -69,8 +70,8 @@ struct PrivatePart {
     recipient: Option<HostAddress>,
 }
 
-/// Answers one request; nothing for bytes that are none. `local` is the address that the request
-/// came to, which clients compare with the reply.
+/// Answers one request; returns `None` if it is malformed. `local` is the address that the request
+/// arrived at, which clients compare with the one in the reply.
 pub fn answer(
     store: &mut Store,
     request: &[u8],
@@ -102,7 +103,7 @@ pub fn answer(
     ))
 }
 
-/// Version, AP-REQ and KRB-PRIV of a request.
+/// Splits a request into its version, AP-REQ and KRB-PRIV.
 fn parts(request: &[u8]) -> Option<(u16, &[u8], &[u8])> {
     let (head, rest) = request.split_at_checked(6)?;
     let number = |at: usize| u16::from_be_bytes([head[at], head[at + 1]]);
@@ -120,7 +121,7 @@ fn opened(store: &mut Store, proof: &[u8], now: WallTime) -> Result<Presented, C
         return Err(Code::NotUs);
     }
     let presented = present(store, &proof, Usage::AP_AUTHENTICATOR, now)?;
-    // Ticket-granting tickets are under the same key, and must not do for this.
+    // Ticket-granting tickets use the same key, and must not be accepted here.
     if !is_for_passwords(&presented.proof.ticket) {
         return Err(Code::NotUs);
     }
@@ -211,7 +212,7 @@ fn result(outcome: Outcome, text: &str) -> Vec<u8> {
     [&code.to_be_bytes(), text.as_bytes()].concat()
 }
 
-/// The AP-REP: our proof, with the client's own sequence number as ours.
+/// Builds the AP-REP, which reuses the client's sequence number.
 fn proof_of_ours(presented: &Presented, entropy: &mut dyn Entropy) -> Vec<u8> {
     let part = ProofPart {
         ctime: presented.proof.authenticator.ctime.clone(),
@@ -265,7 +266,7 @@ fn host_address(address: IpAddr) -> HostAddress {
     }
 }
 
-/// A reply without proof: a Kerberos error that holds the result.
+/// Builds an error reply: no AP-REP, and a KRB-ERROR that holds the result code.
 fn refusal(store: &Store, code: Code, now: WallTime) -> Vec<u8> {
     let outcome = match code {
         Code::Generic => Outcome::Malformed,

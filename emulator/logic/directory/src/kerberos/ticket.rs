@@ -1,4 +1,4 @@
-//! Tickets: issuing them, and opening a request that presents one.
+//! Issues tickets, and decrypts and validates the tickets in an AP-REQ.
 
 use super::error::Code;
 use super::messages::{
@@ -16,7 +16,8 @@ use rasn_kerberos::{
     PrincipalName, Ticket, TicketFlags, TransitedEncoding,
 };
 
-/// Bits of ticket flags and request options, which share their places (RFC 4120 section 5.3).
+/// The bits of ticket flags and request options, which use the same positions (RFC 4120 section
+/// 5.3).
 pub(crate) mod bits {
     pub(crate) const FORWARDABLE: u32 = 0x4000_0000;
     pub(crate) const FORWARDED: u32 = 0x2000_0000;
@@ -35,19 +36,19 @@ pub(crate) mod bits {
     pub(crate) const VALIDATE: u32 = 0x1;
 }
 
-/// How far a client's clock may be off where the domain says nothing else.
+/// The default limit of a client's clock skew.
 pub const MAX_SKEW_MILLIS: u64 = 5 * 60 * 1_000;
 /// Longest lifetime of a ticket.
 pub const MAX_LIFETIME_MILLIS: u64 = 10 * 60 * 60 * 1_000;
 /// Longest time a ticket can be renewed for.
 pub const MAX_RENEW_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
 
-/// True when two moments are further apart than so many milliseconds.
+/// Returns whether two times differ by more than `most` milliseconds.
 pub(crate) fn is_skewed(one: WallTime, other: WallTime, most: u64) -> bool {
     one.0.abs_diff(other.0) > most
 }
 
-/// When a ticket is valid.
+/// The validity times of a ticket.
 #[derive(Clone, Debug)]
 pub(super) struct Validity {
     pub(super) authenticated: WallTime,
@@ -56,7 +57,7 @@ pub(super) struct Validity {
     pub(super) renew_till: Option<WallTime>,
 }
 
-/// What goes into a ticket.
+/// The contents of a ticket to issue.
 #[derive(Debug)]
 pub(super) struct Grant<'a> {
     pub(super) service: Guid,
@@ -67,7 +68,7 @@ pub(super) struct Grant<'a> {
     pub(super) validity: &'a Validity,
 }
 
-/// A ticket under the service's strongest key.
+/// Issues a ticket, encrypted with the service's strongest key.
 pub(super) fn issue(
     store: &mut Store,
     grant: &Grant<'_>,
@@ -103,7 +104,7 @@ pub(super) fn issue(
 /// Lifetime of a ticket for the password service (Samba and Windows Server give two minutes).
 const PASSWORD_LIFETIME_MILLIS: u64 = 2 * 60 * 1_000;
 
-/// The longest that a ticket for this service lives.
+/// Returns the longest lifetime of a ticket for this service, in milliseconds.
 pub(super) fn longest_validity(service: &PrincipalName) -> u64 {
     if names_passwords(service) {
         PASSWORD_LIFETIME_MILLIS
@@ -118,8 +119,8 @@ fn names_passwords(service: &PrincipalName) -> bool {
         .eq_ignore_ascii_case("kadmin/changepw")
 }
 
-/// Marks the tickets of the password service inside, because they are under the same key as those
-/// of the ticket-granting service. The type is below zero: for local use (RFC 4120, 5.2.6).
+/// Returns the authorization data that marks tickets of the password service, which use the same
+/// key as ticket-granting tickets. Its type is negative, i.e. for local use (RFC 4120, 5.2.6).
 fn for_passwords() -> AuthorizationData {
     let mark = AuthorizationDataValue {
         r#type: PASSWORD_MARK,
@@ -134,7 +135,7 @@ fn for_passwords() -> AuthorizationData {
 
 const PASSWORD_MARK: i32 = -464;
 
-/// True for a ticket of the password service.
+/// Returns whether a ticket is for the password service.
 pub(super) fn is_for_passwords(ticket: &EncTicketPart) -> bool {
     ticket.authorization_data.as_ref() == Some(&for_passwords())
 }
@@ -146,7 +147,7 @@ fn service_key(store: &mut Store, service: Guid) -> Option<(Key, u32)> {
     Some((store.key(service, kind)?, version))
 }
 
-/// The encryption types of an account, strongest first; without the attribute all of them.
+/// Returns an account's encryption types, strongest first; all of them if the attribute is unset.
 pub(super) fn supported(store: &Store, object: &Object) -> Vec<EncryptionType> {
     let written = object.number("msDS-SupportedEncryptionTypes").unwrap_or(0);
     let mask = match is_before_2008(object) {
@@ -159,8 +160,9 @@ pub(super) fn supported(store: &Store, object: &Object) -> Vec<EncryptionType> {
     EncryptionType::ALL.into_iter().filter(allows).collect()
 }
 
-/// Windows before 6.0 knows no AES, and cannot say so (MS-KILE 3.3.5.7, note 62). Others count
-/// their versions otherwise, as Samba does, which writes its own.
+/// Returns whether the account is of Windows before 6.0, which lacks AES and cannot declare that
+/// (MS-KILE 3.3.5.7, note 62). The OS name is checked because others, such as Samba, write their
+/// own version numbers.
 fn is_before_2008(object: &Object) -> bool {
     let version = object.text("operatingSystemVersion");
     let major = version.and_then(|version| version.split('.').next()?.parse::<u32>().ok());
@@ -168,11 +170,11 @@ fn is_before_2008(object: &Object) -> bool {
     system.starts_with("Windows") && major.is_some_and(|major| major < 6)
 }
 
-/// The account behind a service's name: a service principal name in any case, its class mapped to
-/// HOST where it is one of those, or a logon name.
+/// Finds the account of a service name: a case-insensitive service principal name, with its class
+/// mapped to HOST where that applies, or a logon name.
 ///
-/// Clients that reach a server by loopback ask for the service of their own machine, whatever they
-/// were told to connect to (libldap does): that is the controller.
+/// Some clients (libldap) that reach a server over loopback request the service of their own host
+/// name, whatever name they were given. That name is treated as the controller's.
 pub(crate) fn find_service<'a>(store: &'a Store, name: &PrincipalName) -> Option<&'a Object> {
     let parts = components(name);
     let joined = parts.join("/");
@@ -194,20 +196,22 @@ pub(crate) fn find_service<'a>(store: &'a Store, name: &PrincipalName) -> Option
     }
 }
 
-/// The controller's name for a service of the machine that it runs on.
+/// Rewrites a service name to the controller's, if its host is the machine that the controller runs
+/// on.
 fn of_controller(store: &Store, parts: &[String]) -> Option<String> {
     let [class, host] = parts else { return None };
     let named = store.is_machine_of_controller(host);
     named.then(|| format!("{class}/{}", store.domain().controller()))
 }
 
-/// A third part that is the domain is for domain controllers alone (Samba's SPN tests).
+/// Returns whether a three-part name is allowed: only domain controllers may have the domain as
+/// third part (Samba's SPN tests).
 fn may_name_domain(store: &Store, object: &Object, parts: &[String]) -> bool {
     let last = parts.last().map(String::as_str).unwrap_or_default();
     object.control() & control::SERVER != 0 || !is_our_realm(store, last)
 }
 
-/// The account behind a client's name.
+/// Finds the account of a client's name.
 pub(super) fn find_client<'a>(store: &'a Store, name: &PrincipalName) -> Option<&'a Object> {
     let joined = components(name).join("/");
     if name.r#type == ENTERPRISE {
@@ -233,23 +237,23 @@ fn account_of<'a>(store: &'a Store, name: &str) -> Option<&'a Object> {
     account.filter(|object| object.secrets().is_some())
 }
 
-/// True for the realm and for the NetBIOS name, which some clients send.
+/// Returns whether a name is the realm or the NetBIOS domain name, which some clients send.
 pub(crate) fn is_our_realm(store: &Store, realm: &str) -> bool {
     let domain = store.domain();
     realm.eq_ignore_ascii_case(&domain.dns) || realm.eq_ignore_ascii_case(&domain.netbios)
 }
 
-/// A request that presented a ticket to an account of the store and proved to own it.
+/// A validated AP-REQ, with the accounts of its service and client.
 #[derive(Debug)]
 pub(crate) struct Presented {
-    /// The account whose key the ticket is under.
+    /// The account whose key encrypts the ticket.
     pub(crate) service: Guid,
     /// The client's account.
     pub(crate) client: Guid,
     pub(crate) proof: Proof,
 }
 
-/// A ticket with the authenticator of whoever owns it, both open.
+/// A decrypted ticket with its decrypted authenticator.
 #[derive(Debug)]
 pub(crate) struct Proof {
     pub(crate) ticket: EncTicketPart,
@@ -258,13 +262,13 @@ pub(crate) struct Proof {
 }
 
 impl Proof {
-    /// The key that the client chose for this exchange, if it did.
+    /// Returns the subkey that the client chose for this exchange, if any.
     pub(crate) fn subkey(&self) -> Option<Key> {
         self.authenticator.subkey.as_ref().and_then(key_of)
     }
 
-    /// Opens the ticket and the authenticator of an AP-REQ with the service's key. The client's
-    /// clock may be off by `skew` milliseconds.
+    /// Decrypts and validates the ticket and the authenticator of an AP-REQ with the service's key.
+    /// The client's clock may be off by `skew` milliseconds.
     pub(crate) fn open(
         request: &ApReq,
         key: &Key,
@@ -289,7 +293,7 @@ impl Proof {
     }
 }
 
-/// Opens an AP-REQ for a service of the store.
+/// Decrypts and validates an AP-REQ for a service of the store.
 pub(crate) fn present(
     store: &mut Store,
     request: &ApReq,
@@ -339,7 +343,8 @@ fn check_times(
     Ok(())
 }
 
-/// The end of a ticket's lifetime that a client asked for; 1970 means "as long as possible".
+/// Returns the requested end time of a ticket, limited to `latest`; 1970 means "as long as
+/// possible".
 pub(super) fn wanted_end(till: &KerberosTime, latest: u64) -> WallTime {
     match moment_of(till) {
         WallTime(0) => WallTime(latest),
@@ -347,13 +352,13 @@ pub(super) fn wanted_end(till: &KerberosTime, latest: u64) -> WallTime {
     }
 }
 
-/// The name of the ticket-granting service.
+/// Returns the name of the ticket-granting service.
 pub(crate) fn granting_service(store: &Store) -> PrincipalName {
     principal(2, &["krbtgt", &store.domain().realm()])
 }
 
-/// Whether both name the same client. Case is no difference to Windows Server, and some clients
-/// write names as they were typed.
+/// Returns whether the authenticator and the ticket name the same client. Case is ignored, as by
+/// Windows Server, because some clients send names as they were typed.
 fn names_same(authenticator: &Authenticator, ticket: &EncTicketPart) -> bool {
     let theirs = authenticator.cname.string.iter();
     let ours = ticket.cname.string.iter();

@@ -1,4 +1,4 @@
-//! Results and entries as messages.
+//! Builds and encodes LDAP responses.
 
 use crate::store::Refusal;
 use rasn::prelude::*;
@@ -6,12 +6,12 @@ use rasn_ldap::{
     BindResponse, Control, ExtendedResponse, LdapMessage, LdapResult, ProtocolOp, ResultCode,
 };
 
-/// A result with its text.
+/// Builds a result with a diagnostic message.
 pub(super) fn result(code: ResultCode, text: impl Into<String>) -> LdapResult {
     LdapResult::new(code, "".into(), text.into().into())
 }
 
-/// Success silently.
+/// Builds a success result without a message.
 pub(super) fn success() -> LdapResult {
     result(ResultCode::Success, "")
 }
@@ -22,7 +22,7 @@ impl From<Refusal> for LdapResult {
     }
 }
 
-/// What a caller without a name gets for anything but the root (measured at Samba 4.17).
+/// Builds the result for an anonymous request outside the root DSE (measured at Samba 4.17).
 pub(super) fn not_bound() -> LdapResult {
     let text = "000004DC: this operation needs a successful bind first";
     result(ResultCode::OperationsError, text)
@@ -44,7 +44,7 @@ pub(super) fn extended(result: LdapResult, value: Option<Vec<u8>>) -> ProtocolOp
     })
 }
 
-/// The notice that a connection ends because of bytes that are no message (RFC 4511, 4.4.1).
+/// Encodes the notice of disconnection for a malformed message (RFC 4511, 4.4.1).
 pub(super) fn disconnection() -> Vec<u8> {
     let text = "the message cannot be read, or is larger or deeper than is allowed";
     let result = result(ResultCode::ProtocolError, text);
@@ -55,8 +55,8 @@ pub(super) fn disconnection() -> Vec<u8> {
     encode(0, notice)
 }
 
-/// What one answer consists of: entries keep the order of their values, which the codec's sets
-/// do not; clients read the class of an object off the last value.
+/// One response message. Entries have their own type to preserve the order of values, which the
+/// codec's sets do not; clients take an object's class from the last value.
 #[derive(Debug)]
 pub(super) enum Answer {
     Entry(Entry),
@@ -84,7 +84,7 @@ struct EntryMessage {
     entry: Entry,
 }
 
-/// An entry with its attributes and their values in order.
+/// Builds an entry, preserving the order of attributes and values.
 pub(super) fn entry(name: &str, attributes: Vec<(String, Vec<Vec<u8>>)>) -> Answer {
     let attribute = |(name, values): (String, Vec<Vec<u8>>)| EntryAttribute {
         name: name.into_bytes().into(),
@@ -96,7 +96,7 @@ pub(super) fn entry(name: &str, attributes: Vec<(String, Vec<Vec<u8>>)>) -> Answ
     })
 }
 
-/// All of an answer, its control on the last message.
+/// Encodes all messages of a response, with the control on the last one.
 pub(super) fn encode_all(id: u32, answers: Vec<Answer>, mut control: Option<Control>) -> Vec<u8> {
     let last = answers.len().saturating_sub(1);
     let mut bytes = Vec::new();

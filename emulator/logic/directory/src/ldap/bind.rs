@@ -1,4 +1,5 @@
-//! Binds: simple, GSSAPI (RFC 4752), GSS-SPNEGO and NTLM, up to the layer that they leave behind.
+//! Handles binds (simple, GSSAPI of RFC 4752, GSS-SPNEGO and NTLM) and negotiates the security
+//! layer.
 
 use super::answer;
 use super::layer::Layer;
@@ -16,30 +17,30 @@ const NO_LAYER: u8 = 1;
 const INTEGRITY: u8 = 2;
 const CONFIDENTIALITY: u8 = 4;
 
-/// Largest wrapped message that the server takes, as it tells clients.
+/// The largest wrapped message, as the server announces it to clients.
 const MAX_WRAPPED: u32 = 0x0001_0000;
 
-/// A bind between its messages.
+/// The state of a bind that takes several messages.
 #[derive(Debug)]
 pub(super) enum Pending {
-    /// Tokens go to and fro; `offers` tells GSSAPI, which then settles the layer.
+    /// Tokens are being exchanged. `offers` is true for GSSAPI, which then negotiates the layer.
     Tokens { acceptor: Acceptor, offers: bool },
-    /// The client's empty answer to our proof is to come.
+    /// Waiting for the client's empty response to the server's AP-REP.
     Proven(Box<Context>, Option<Guid>),
-    /// The client's choice of a layer is to come.
+    /// Waiting for the client's choice of a layer.
     Choice(Box<Context>, Option<Guid>),
-    /// The client's answer to a challenge of NTLM is to come.
+    /// Waiting for the client's response to an NTLM challenge.
     Password(Box<Logon>),
 }
 
-/// Who a bind made the caller, and what protects the connection from now on.
+/// The account and the security layer that a successful bind establishes.
 #[derive(Debug)]
 pub(super) struct Bound {
     pub(super) account: Option<Guid>,
     pub(super) layer: Layer,
 }
 
-/// What a bind request led to.
+/// The result of one bind request.
 pub(super) struct Outcome {
     pub(super) response: BindResponse,
     pub(super) pending: Option<Pending>,
@@ -61,7 +62,8 @@ impl Outcome {
         Self::refused(ResultCode::StrongerAuthRequired, text)
     }
 
-    /// The same, unless it leaves the connection of an account open where the domain forbids that.
+    /// Turns a successful bind without a security layer into a refusal, if the domain requires
+    /// signing.
     fn if_signed(self, store: &Store) -> Self {
         let is_open = |it: &Bound| it.account.is_some() && it.layer.is_none();
         match store.policy.ldap_signing && self.bound.as_ref().is_some_and(is_open) {
@@ -160,13 +162,13 @@ fn negotiate(
     }
 }
 
-/// Whether a client would rather log on by its password than by a ticket, or can do nothing else.
+/// Returns whether a token is NTLM, or an SPNEGO offer that prefers NTLM to Kerberos.
 fn prefers_ntlm(token: &[u8]) -> bool {
     let first = || Offer::parse(token).and_then(|offer| Some(offer.first_of(true)?.2));
     ntlm::is_message(token) || first().unwrap_or(false)
 }
 
-/// The client's next token on its way by NTLM, bare or in SPNEGO.
+/// Processes the client's next NTLM token, bare or in SPNEGO.
 pub(super) fn by_ntlm(
     store: &mut Store,
     mut logon: Box<Logon>,
@@ -210,7 +212,7 @@ impl Authority for Controller<'_> {
         &self.names
     }
 
-    /// Tickets are verified elsewhere.
+    /// Returns false: Kerberos binds go through `Acceptor` instead.
     fn takes_tickets(&self) -> bool {
         false
     }
@@ -251,7 +253,7 @@ fn accept(
     }
 }
 
-/// GSSAPI: our proof first, if it is wanted, then the offer of layers.
+/// Continues a GSSAPI bind: sends the AP-REP if the client wants one, else the offer of layers.
 fn proven(established: Established, entropy: &mut dyn Entropy) -> Outcome {
     let context = Box::new(established.context);
     match established.token {
@@ -289,7 +291,8 @@ fn choose(mut context: Context, account: Option<Guid>, token: &[u8]) -> Outcome 
     Outcome::bound(None, account, layer)
 }
 
-/// GSS-SPNEGO: the flags of the context settle the layer (measured at Samba 4.17).
+/// Completes a GSS-SPNEGO bind, in which the context flags select the layer (measured at Samba
+/// 4.17).
 fn agreed(established: Established) -> Outcome {
     let flags = established.context.flags();
     let context = Box::new(established.context);

@@ -1,5 +1,4 @@
-//! The client's end of a connection: a bind with a ticket (GSS-SPNEGO), then sealed requests, one
-//! at a time.
+//! The LDAP client: binds with a ticket (GSS-SPNEGO), then sends sealed requests, one at a time.
 
 use base::WallTime;
 use rasn_ldap::{
@@ -12,7 +11,7 @@ use crate::gss::Initiator;
 use crate::kerberos::client::Held;
 use crate::{Entropy, der};
 
-/// Sends bytes, if there are any, and returns the next ones that arrive; nothing once the
+/// A function that sends bytes, if any, and returns the next bytes received; `None` once the
 /// connection has ended.
 pub(crate) type Exchange<'a> = &'a mut dyn FnMut(&[u8]) -> Option<Vec<u8>>;
 
@@ -24,14 +23,14 @@ const ENTRIES_MAX: usize = 16;
 pub(crate) struct Session {
     context: Initiator,
     last_id: u32,
-    /// What has arrived and is still sealed.
+    /// Received bytes that are still sealed.
     sealed: Vec<u8>,
-    /// What is unsealed and not yet a whole message.
+    /// Unsealed bytes that are not yet a whole message.
     plain: Vec<u8>,
 }
 
 impl Session {
-    /// Binds a new connection with a ticket for the directory; nothing if that fails.
+    /// Binds a new connection with a ticket for the directory; returns `None` on failure.
     pub(crate) fn bind(
         ticket: &Held,
         exchange: Exchange<'_>,
@@ -56,8 +55,8 @@ impl Session {
         })
     }
 
-    /// Sends a request. Returns the entries that it found and, last, its result; nothing when the
-    /// connection fails. A deletion takes the objects below its target too.
+    /// Sends a request. Returns the entries found, followed by the result; `None` if the connection
+    /// fails. A deletion also removes the objects below its target.
     pub(crate) fn request(
         &mut self,
         operation: ProtocolOp,
@@ -96,7 +95,7 @@ impl Session {
         None
     }
 
-    /// The next sealed token, if all of it has arrived.
+    /// Takes the next sealed token, if it is complete.
     fn take_token(&mut self) -> Option<Vec<u8>> {
         let (length, rest) = self.sealed.split_first_chunk()?;
         let length = usize::try_from(u32::from_be_bytes(*length)).ok()?;
@@ -107,7 +106,7 @@ impl Session {
     }
 }
 
-/// The length of the first message, if all of it is there.
+/// Returns the length of the first message, if it is complete.
 fn whole_length(bytes: &[u8]) -> Option<usize> {
     let (header, length) = der::header(bytes)?;
     header.checked_add(length).filter(|it| *it <= bytes.len())

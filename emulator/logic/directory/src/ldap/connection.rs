@@ -1,4 +1,4 @@
-//! One connection: bytes in, bytes out, and who the caller is in between.
+//! The server side of one LDAP connection: bytes in, bytes out, and the bind state in between.
 
 use super::answer::Answer;
 use super::bind::{self, Bound, Pending};
@@ -12,13 +12,13 @@ use crate::store::{Call, Caller, Object, Store};
 use base::WallTime;
 use rasn_ldap::{ExtendedRequest, LdapMessage, LdapResult, ProtocolOp, ResultCode};
 
-/// Asks who one is (RFC 4532).
+/// The OID of the "Who am I?" operation (RFC 4532).
 pub(super) const WHO_AM_I: &str = "1.3.6.1.4.1.4203.1.11.3";
 
 /// Most bytes that go into one wrapped message.
 const WRAPPED_BYTES: usize = 32 * 1024;
 
-/// What to do after some bytes came in.
+/// The server's reaction to received bytes.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Output {
     /// Bytes for the client.
@@ -30,14 +30,14 @@ pub struct Output {
 /// A client's connection.
 #[derive(Debug)]
 pub struct Connection {
-    /// What came in and is not taken off its layer yet.
+    /// Received bytes that have not been unwrapped yet.
     incoming: Vec<u8>,
-    /// What came in, without layer.
+    /// Unwrapped bytes that have not been parsed yet.
     plain: Vec<u8>,
     layer: Layer,
     pending: Option<Pending>,
     caller: Caller,
-    /// The client has come to the global catalogue.
+    /// Whether the client is connected to the global catalogue.
     of_catalogue: bool,
 }
 
@@ -47,13 +47,13 @@ impl Default for Connection {
     }
 }
 
-/// Bytes that are no message, or that the layer does not accept.
+/// The error for a malformed message, or one that the security layer rejects.
 struct Broken;
 
-/// What a client asks.
+/// A request from the client.
 enum Incoming {
     Message(LdapMessage),
-    /// A bind that the codec does not know.
+    /// An NTLM ("Sicily") bind, which the codec does not support.
     Sicily(sicily::Request),
 }
 
@@ -66,7 +66,7 @@ impl Incoming {
 }
 
 impl Connection {
-    /// A client that has not said who it is.
+    /// Creates an anonymous connection.
     #[must_use]
     pub fn new() -> Self {
         Self {
@@ -79,8 +79,8 @@ impl Connection {
         }
     }
 
-    /// A client of the global catalogue (port 3268): all partitions are one tree to it, of which it
-    /// reads a part of the attributes and writes nothing.
+    /// Creates a connection to the global catalogue (port 3268), which is read-only, has a subset
+    /// of the attributes, and searches all partitions as one tree.
     #[must_use]
     pub fn of_catalogue() -> Self {
         Self {
@@ -89,13 +89,13 @@ impl Connection {
         }
     }
 
-    /// Who the client is.
+    /// Returns the client's identity.
     #[must_use]
     pub fn caller(&self) -> Caller {
         self.caller
     }
 
-    /// Takes bytes as they come and answers every whole message in them.
+    /// Buffers received bytes and answers every complete message in them.
     pub fn receive(
         &mut self,
         store: &mut Store,
@@ -124,7 +124,7 @@ impl Connection {
         output
     }
 
-    /// The next whole message.
+    /// Takes the next complete message, if there is one.
     fn next(&mut self) -> Result<Option<Incoming>, Broken> {
         loop {
             self.take_off()?;
@@ -150,7 +150,7 @@ impl Connection {
         wrapped_length(&self.incoming).is_some_and(|length| self.incoming.len() >= 4 + length)
     }
 
-    /// Moves what came in to the plain side, one wrapped message at a time.
+    /// Moves bytes from `incoming` to `plain`, unwrapping at most one message.
     fn take_off(&mut self) -> Result<(), Broken> {
         if self.layer.is_none() {
             self.plain.append(&mut self.incoming);
@@ -229,8 +229,8 @@ impl Connection {
         self.settle(outcome.pending, outcome.bound);
     }
 
-    /// Follows from a bind once it is answered: the answer still travels as the request did, and
-    /// the new layer starts behind it. A bind that has begun or failed leaves the caller nameless.
+    /// Applies a bind's result. Call it after sending the response, which still uses the old layer.
+    /// A bind that is in progress or has failed leaves the caller anonymous.
     fn settle(&mut self, pending: Option<Pending>, bound: Option<Bound>) {
         self.pending = pending;
         let account = bound.as_ref().and_then(|bound| bound.account);
@@ -306,7 +306,7 @@ fn perform(
         ProtocolOp::DelRequest(request) => write::delete(store, request, controls, call),
         ProtocolOp::ModDnRequest(request) => write::rename(store, request, call),
         ProtocolOp::CompareRequest(request) => write::compare(store, request),
-        // A client that sends what only servers send gets no answer.
+        // Ignore message types that only servers send.
         _ => return Vec::new(),
     };
     answer::encode_all(id, vec![Answer::Other(answer)], None)
@@ -328,7 +328,7 @@ fn extended(store: &Store, request: &ExtendedRequest, caller: Caller) -> Protoco
     answer::extended(answer::success(), Some(name.into_bytes()))
 }
 
-/// The answer that goes with a request, holding this result.
+/// Builds the response of the request's type with this result.
 fn refused(operation: &ProtocolOp, result: LdapResult) -> Vec<Answer> {
     use rasn_ldap as ldap;
     vec![Answer::Other(match operation {

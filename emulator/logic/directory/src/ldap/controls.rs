@@ -14,14 +14,15 @@ const PAST_THE_END: &str = "1.2.840.113556.1.4.1948";
 const SEARCH_OPTIONS: &str = "1.2.840.113556.1.4.1340";
 /// The search option that makes one tree of all partitions (MS-ADTS 3.1.1.3.4.1.12).
 const PHANTOM_ROOT: u32 = 2;
-/// Security descriptors, domain scope, lazy commit: nothing to do for them here.
+/// The controls that are accepted and ignored: security descriptor flags, domain scope, lazy
+/// commit.
 const WITHOUT_EFFECT: &[&str] = &[
     "1.2.840.113556.1.4.801",
     "1.2.840.113556.1.4.1339",
     "1.2.840.113556.1.4.619",
 ];
 
-/// All that the root announces.
+/// The OIDs that the root DSE lists as `supportedControl`.
 pub(super) const SUPPORTED: &[&str] = &[
     PAGING,
     SHOW_DELETED,
@@ -31,14 +32,14 @@ pub(super) const SUPPORTED: &[&str] = &[
     TREE,
     SEARCH_OPTIONS,
     PAST_THE_END,
-    // Announced, though no control: ranges of values.
+    // Range retrieval: listed, although it is not a control.
     "1.2.840.113556.1.4.802",
     "1.2.840.113556.1.4.801",
     "1.2.840.113556.1.4.1339",
     "1.2.840.113556.1.4.619",
 ];
 
-/// Size and place of a page.
+/// The value of the paged results control.
 #[derive(AsnType, Clone, Debug, Decode, Encode, PartialEq, Eq)]
 pub(super) struct Page {
     pub(super) size: u32,
@@ -51,7 +52,7 @@ struct SearchOptions {
     flags: u32,
 }
 
-/// What the controls of a request ask for.
+/// The options that a request's controls select.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Controls {
     pub(super) page: Option<Page>,
@@ -60,14 +61,14 @@ pub(super) struct Controls {
     pub(super) permissive: bool,
     pub(super) tree: bool,
     pub(super) all_partitions: bool,
-    /// A range of values behind the last one is no error.
+    /// Whether a range that starts after the last value is allowed.
     pub(super) past_the_end: bool,
     /// The request came to the global catalogue.
     pub(super) of_catalogue: bool,
 }
 
 impl Controls {
-    /// Reads them; a critical one that is not known refuses the request.
+    /// Parses the controls; an unknown critical one fails the request.
     pub(super) fn read(given: &[Control]) -> Result<Self, LdapResult> {
         let mut controls = Self::default();
         for control in given {
@@ -110,7 +111,7 @@ fn value<T: Decode>(control: &Control, what: &str) -> Result<T, LdapResult> {
     value.ok_or_else(unreadable)
 }
 
-/// The control that tells a client where the next page begins.
+/// Builds the control with the cookie for the next page.
 pub(super) fn next_page(cookie: Vec<u8>) -> Option<Control> {
     let page = Page {
         size: 0,

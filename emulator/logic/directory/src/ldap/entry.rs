@@ -1,4 +1,4 @@
-//! What clients read of an object: stored attributes and those worked out on the way.
+//! Reads an object's attributes for clients, both stored and computed ones.
 
 use super::controls::Controls;
 use super::range;
@@ -7,7 +7,7 @@ use crate::store::{Object, Store};
 use rasn_ldap::LdapResult;
 use std::borrow::Cow;
 
-/// Attributes that are worked out and all the same shown to those who ask for everything.
+/// The computed attributes that are included when a client requests all attributes.
 const SHOWN: [&str; 4] = [
     "distinguishedName",
     "memberOf",
@@ -15,12 +15,11 @@ const SHOWN: [&str; 4] = [
     "directReports",
 ];
 
-/// Set in the type of a group that gives rights, and of one that does so in its own domain alone
-/// (MS-SAMR 2.2.1.11).
+/// The `groupType` bits of security groups and of domain-local groups (MS-SAMR 2.2.1.11).
 const SECURITY_GROUP: i64 = 0x8000_0000;
 const LOCAL_GROUP: i64 = 4;
 
-/// The values of an attribute as they are kept and compared: references are GUIDs.
+/// Returns an attribute's values in the internal form, in which references are GUIDs.
 pub(super) fn kept<'a>(
     store: &Store,
     object: &'a Object,
@@ -50,7 +49,7 @@ pub(super) fn kept<'a>(
     })
 }
 
-/// The values of an attribute as clients see them.
+/// Returns an attribute's values as clients see them.
 pub(super) fn values<'a>(
     store: &Store,
     object: &'a Object,
@@ -69,7 +68,8 @@ fn group_number(object: &Object) -> Option<String> {
         .map(|rid| rid.to_string())
 }
 
-/// The groups that a logon gives rights by (MS-ADTS 3.1.1.4.5.19 and 3.1.1.4.5.20).
+/// Returns the SIDs of an object's security groups, except those with a type bit in `without`
+/// (MS-ADTS 3.1.1.4.5.19 and 3.1.1.4.5.20).
 fn token_groups(store: &Store, object: &Object, without: i64) -> Vec<Vec<u8>> {
     let counts = |group: &&Object| {
         let kind = group.number("groupType").unwrap_or(0);
@@ -81,7 +81,7 @@ fn token_groups(store: &Store, object: &Object, without: i64) -> Vec<Vec<u8>> {
         .collect()
 }
 
-/// `corp.example/Computers/VS1`.
+/// Returns the canonical name, such as `corp.example/Computers/VS1`.
 fn canonical_name(store: &Store, object: &Object) -> String {
     let mut parts = Vec::new();
     let mut name = object.name.clone();
@@ -100,10 +100,10 @@ fn canonical_name(store: &Store, object: &Object) -> String {
     parts.join("/")
 }
 
-/// An attribute's name, in the spelling of whoever asked, and its values.
+/// An attribute's name, as the client spelled it, and its values.
 type Selected = (String, Vec<Vec<u8>>);
 
-/// The attributes that a request selects.
+/// Returns the attributes that a request selects.
 pub(super) fn select(
     store: &Store,
     object: &Object,

@@ -1,4 +1,5 @@
-//! Filters: every kind of RFC 4511 section 4.5.1.7, and the matching rules of bits and chains.
+//! Evaluates search filters: every kind of RFC 4511 section 4.5.1.7, and the bitwise and in-chain
+//! matching rules.
 
 use super::entry::{kept, values};
 use crate::store::schema::{self, Attribute, Syntax};
@@ -14,7 +15,7 @@ const IN_CHAIN: &str = "1.2.840.113556.1.4.1941";
 /// Most objects that a chain is followed through.
 const MAX_CHAIN: usize = 4_096;
 
-/// Whether the filter is true for the object; nothing when it cannot be said.
+/// Evaluates a filter on an object; `None` is Undefined.
 pub(super) fn matches(store: &Store, object: &Object, filter: &Filter) -> Option<bool> {
     match filter {
         Filter::And(all) => all_of(all.iter().map(|one| matches(store, object, one))),
@@ -39,7 +40,8 @@ pub(super) fn matches(store: &Store, object: &Object, filter: &Filter) -> Option
     }
 }
 
-/// False if one is, else unknown if one is, else true (X.511 section 7.8.1).
+/// Computes a three-valued AND: false if any part is, else Undefined if any is (X.511 section
+/// 7.8.1).
 fn all_of(parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
     let mut sum = Some(true);
     for part in parts {
@@ -64,14 +66,14 @@ fn equality(store: &Store, object: &Object, one: &AttributeValueAssertion) -> Op
     Some(has(store, object, attribute, &one.assertion_value))
 }
 
-/// Whether one of the attribute's values is this one, in any form that clients write it in.
+/// Returns whether an attribute has this value, in any form that clients may write it in.
 pub(super) fn has(store: &Store, object: &Object, attribute: &Attribute, wanted: &[u8]) -> bool {
     let wanted = normal(store, attribute, wanted);
     let own = kept(store, object, attribute);
     own.iter().any(|own| equal(attribute.syntax, own, &wanted))
 }
 
-/// Ambiguous names: the beginning of one of the names an object is known by.
+/// Performs ambiguous name resolution: returns whether one of the object's names has this prefix.
 fn resembles(object: &Object, wanted: &[u8]) -> bool {
     let wanted = String::from_utf8_lossy(wanted).to_lowercase();
     let names = [
@@ -86,8 +88,8 @@ fn resembles(object: &Object, wanted: &[u8]) -> bool {
     own.any(|own| own.to_lowercase().starts_with(&wanted))
 }
 
-/// The stored form of a value that filters may give in another: classes for categories, text for
-/// identifiers.
+/// Converts a filter value to the stored form, such as a class name to its category, or a textual
+/// GUID or SID to bytes.
 fn normal(store: &Store, attribute: &Attribute, wanted: &[u8]) -> Vec<u8> {
     let text = std::str::from_utf8(wanted).ok();
     let form = match attribute.name {
@@ -187,7 +189,7 @@ fn extensible(store: &Store, object: &Object, one: &MatchingRuleAssertion) -> Op
     }
 }
 
-/// Whether following the attribute from object to object arrives at `target`.
+/// Returns whether following the attribute from object to object reaches `target`.
 fn leads_to(store: &Store, object: &Object, attribute: &Attribute, target: Guid) -> bool {
     let mut seen = BTreeSet::from([object.guid]);
     let mut open = vec![object];
@@ -204,7 +206,7 @@ fn leads_to(store: &Store, object: &Object, attribute: &Attribute, target: Guid)
     false
 }
 
-/// The only objects that can match, where the filter asks for one of the indexed names.
+/// Looks up the only objects that can match, if the filter tests an indexed attribute.
 pub(super) fn candidates(store: &Store, filter: &Filter) -> Option<Vec<Guid>> {
     match filter {
         Filter::And(all) => all.iter().find_map(|one| candidates(store, one)),

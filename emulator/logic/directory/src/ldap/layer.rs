@@ -1,29 +1,29 @@
-//! What protects the messages of a connection once a bind has settled it.
+//! The SASL security layer that a bind has negotiated for a connection.
 
 use crate::Entropy;
 use crate::gss::{BadToken, Context};
 use crate::ntlm::SessionSecurity;
 
-/// The layer between messages and bytes.
+/// The security layer of a connection.
 #[derive(Debug, Default)]
 pub(super) enum Layer {
     #[default]
     None,
-    /// Signed with the key of a ticket.
+    /// Signed with a Kerberos context.
     Signed(Box<Context>),
-    /// Sealed with it.
+    /// Sealed with a Kerberos context.
     Sealed(Box<Context>),
-    /// What NTLM agreed on.
+    /// Signed or sealed with NTLM session security.
     Password(Box<SessionSecurity>),
 }
 
 impl Layer {
-    /// Whether messages travel as they are.
+    /// Returns whether messages are unprotected.
     pub(super) fn is_none(&self) -> bool {
         matches!(self, Self::None)
     }
 
-    /// Whether nobody else can read them.
+    /// Returns whether messages are encrypted.
     pub(super) fn seals(&self) -> bool {
         match self {
             Self::None | Self::Signed(_) => false,
@@ -32,7 +32,7 @@ impl Layer {
         }
     }
 
-    /// A piece of an answer as it travels, without the length before it.
+    /// Wraps a piece of a response, without the length prefix.
     pub(super) fn wrap(&mut self, piece: &[u8], entropy: &mut dyn Entropy) -> Vec<u8> {
         match self {
             Self::None => piece.to_vec(),
@@ -42,7 +42,7 @@ impl Layer {
         }
     }
 
-    /// What the client has wrapped.
+    /// Unwraps a token from the client.
     pub(super) fn unwrap(&mut self, token: &[u8]) -> Result<Vec<u8>, BadToken> {
         match self {
             Self::None => Ok(token.to_vec()),

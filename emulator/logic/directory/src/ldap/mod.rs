@@ -1,8 +1,8 @@
-//! LDAP: one connection as a pure machine, and the connectionless ping.
+//! LDAP: a connection as a pure state machine, and the connectionless ping.
 //!
-//! Duty: binds, searches and changes on the store, with the layers that SASL puts around them.
-//! Serves RFC 4511, RFC 4513 and MS-ADTS. Deliberately not done here:
-//! TLS, referrals, the schema as data, sorting of results and security descriptors.
+//! It performs binds, searches and changes on the store, with SASL security layers. Implements RFC
+//! 4511, RFC 4513 and MS-ADTS. Deliberately not done here: TLS, referrals, the schema as data,
+//! sorting of results and security descriptors.
 
 mod answer;
 mod bind;
@@ -31,8 +31,8 @@ use rasn_ldap::{LdapMessage, ProtocolOp};
 /// Longest message, encrypted or not, that is read.
 pub const MAX_MESSAGE_BYTES: usize = 1 << 20;
 
-/// Answers a datagram: searches of the root and its `netlogon` ping (MS-ADTS 6.3.3). Nothing for
-/// bytes that are none, and for pings about another domain.
+/// Answers a datagram: a search of the root DSE or its `netlogon` ping (MS-ADTS 6.3.3). Returns
+/// `None` if it is not a search request. A ping about another domain gets no entry.
 #[must_use]
 pub fn datagram(store: &Store, request: &[u8], now: WallTime) -> Option<Vec<u8>> {
     let message = decode(request)?;
@@ -43,7 +43,7 @@ pub fn datagram(store: &Store, request: &[u8], now: WallTime) -> Option<Vec<u8>>
     Some(answer::encode_all(message.message_id, answers, None))
 }
 
-/// One message, unless it is nested too deeply or is none.
+/// Decodes one message; returns `None` if it is too long, nested too deeply or malformed.
 fn decode(bytes: &[u8]) -> Option<LdapMessage> {
     if bytes.len() > MAX_MESSAGE_BYTES || !der::is_shallow(bytes) {
         return None;

@@ -15,7 +15,7 @@ const VERSION_5_EX: u32 = 4;
 const WITH_ADDRESS: u32 = 8;
 const CLOSEST_SITE: u32 = 0x10;
 
-/// What the clauses of the filter say. Without a version it is 5 (smbtorture asks for that).
+/// The parameters in a ping's filter. The version defaults to 5, as smbtorture expects.
 #[derive(Debug, Default)]
 struct Ping {
     domain: Option<String>,
@@ -26,7 +26,7 @@ struct Ping {
     version: u32,
 }
 
-/// The value of `netlogon`; nothing when the ping is about something else or malformed.
+/// Returns the value of `netlogon`; `None` if the ping is malformed or about another domain.
 pub(super) fn answer(store: &Store, root: &[RootAttribute], filter: &Filter) -> Option<Vec<u8>> {
     let mut ping = Ping {
         version: VERSION_5,
@@ -49,7 +49,7 @@ pub(super) fn answer(store: &Store, root: &[RootAttribute], filter: &Filter) -> 
     })
 }
 
-/// Reads the clauses; those that are not the ping's own must be true of the root.
+/// Parses the filter's clauses. Any that is not a ping parameter must match the root DSE.
 fn read(filter: &Filter, root: &[RootAttribute], ping: &mut Ping) -> Option<()> {
     match filter {
         Filter::And(all) => all.iter().try_for_each(|one| read(one, root, ping)),
@@ -77,7 +77,7 @@ fn read(filter: &Filter, root: &[RootAttribute], ping: &mut Ping) -> Option<()> 
     }
 }
 
-/// The domain's name or its GUID has to be ours, where any is given.
+/// Returns whether the ping is about this domain: its name or GUID must match, if either is given.
 fn is_about_us(store: &Store, ping: &Ping) -> bool {
     let domain = store.domain();
     let sid = ping.sid.as_deref().unwrap_or_default();
@@ -99,8 +99,8 @@ fn is_about_us(store: &Store, ping: &Ping) -> bool {
     }
 }
 
-/// Whether an account exists, is in use, and is of a kind that was asked for; the kinds are bits
-/// of the SAM (0x10 user, 0x80 computer, 0x100 domain controller), so that none fits zero.
+/// Returns whether an account exists, is enabled, and is of a requested kind. The kinds are SAM
+/// bits (0x10 user, 0x80 computer, 0x100 domain controller), so zero matches none.
 fn is_known(account: Option<&Object>, kinds: u32) -> bool {
     let Some(account) = account else { return false };
     let bits = account.control();
@@ -180,14 +180,14 @@ fn finish(mut bytes: Vec<u8>, version: u32) -> Vec<u8> {
     bytes
 }
 
-/// A DNS name in labels.
+/// Encodes a DNS name as labels.
 fn labels(name: &str) -> Vec<u8> {
     let mut bytes: Vec<u8> = name.split('.').flat_map(counted).collect();
     bytes.push(0);
     bytes
 }
 
-/// A name that is one label, whatever is in it.
+/// Encodes a name as a single label, even if it contains dots.
 fn label(name: &str) -> Vec<u8> {
     let mut bytes = if name.is_empty() {
         Vec::new()

@@ -1,4 +1,4 @@
-//! Attributes with more values than one answer has: clients fetch them range by range
+//! Range retrieval, by which clients fetch attributes with too many values for one response
 //! (MS-ADTS 3.1.1.3.1.3.3).
 
 use super::answer;
@@ -8,12 +8,12 @@ use rasn_ldap::{LdapResult, ResultCode};
 /// Most values of an attribute in one answer (MaxValRange, MS-ADTS 3.1.1.3.4.6).
 const MOST: usize = 1_500;
 
-/// An attribute as an answer names it, with its values.
+/// An attribute description for a response, with its values.
 type Labelled = (String, Vec<Vec<u8>>);
 
-/// What an answer has of an attribute that was asked for as `member` or `member;range=0-99`: the
-/// values of that range under a label that says which they are, and a star with the last of them.
-/// Nothing where the attribute has no value.
+/// Selects the values for a request such as `member` or `member;range=0-99`. A partial result is
+/// labelled with its range, which ends in `*` if it includes the last value. Empty if the attribute
+/// has no values.
 pub(super) fn cut(
     description: &str,
     values: Vec<Vec<u8>>,
@@ -52,7 +52,7 @@ fn is_range(option: &str) -> bool {
     head.is_some_and(|head| head.eq_ignore_ascii_case("range="))
 }
 
-/// The first value that is wanted, and the first behind them.
+/// Parses a range option into its first index and its exclusive end.
 fn limits(range: &str) -> Option<(usize, usize)> {
     let (low, high) = range.get(6..)?.split_once('-')?;
     let low = low.parse().ok()?;

@@ -1,11 +1,11 @@
-//! The root: what clients read before they bind (MS-ADTS, rootDSE attributes).
+//! The root DSE, which clients read before they bind (MS-ADTS, rootDSE attributes).
 
 use super::controls;
 use crate::moment;
 use crate::store::Store;
 use base::WallTime;
 
-/// Capabilities: Active Directory, of 2003, signing over what is bound, of 2008, of 2008 R2.
+/// The capability OIDs: Active Directory, 2003, LDAP signing and sealing, 2008, and 2008 R2.
 const CAPABILITIES: &[&str] = &[
     "1.2.840.113556.1.4.800",
     "1.2.840.113556.1.4.1670",
@@ -20,7 +20,7 @@ const LEVEL: &str = "7";
 /// An attribute of the root with its values.
 pub(super) type RootAttribute = (String, Vec<Vec<u8>>);
 
-/// All attributes of the root.
+/// Returns all attributes of the root DSE.
 pub(super) fn attributes(store: &Store, now: WallTime) -> Vec<RootAttribute> {
     let domain = store.domain();
     let (base, schema) = (domain.base().to_string(), domain.schema().to_string());

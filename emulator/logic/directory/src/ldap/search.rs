@@ -13,7 +13,7 @@ use rasn_ldap::{
 /// Most entries of one answer or page (Windows Server's MaxPageSize).
 const MAX_ENTRIES: usize = 1_000;
 
-/// What a search found, and where its next page begins.
+/// The responses to a search, and the control for its next page.
 pub(super) struct Found {
     pub(super) operations: Vec<Answer>,
     pub(super) control: Option<Control>,
@@ -32,12 +32,12 @@ pub(super) fn done(result: LdapResult) -> Answer {
     Answer::Other(ProtocolOp::SearchResDone(SearchResultDone(result)))
 }
 
-/// True for the search that everybody may do: of the root alone.
+/// Returns whether a search reads only the root DSE, which needs no bind.
 pub(super) fn is_of_root(request: &SearchRequest) -> bool {
     request.base_object.is_empty() && request.scope == SearchRequestScope::BaseObject
 }
 
-/// Answers a search of the root; the ping is one of its attributes.
+/// Answers a search of the root DSE, including the `netlogon` ping.
 pub(super) fn of_root(store: &Store, request: &SearchRequest, now: WallTime) -> Vec<Answer> {
     if !is_of_root(request) {
         return vec![done(answer::not_bound())];
@@ -70,7 +70,7 @@ fn wanted(request: &SearchRequest) -> Vec<&str> {
 
 /// Answers a search below the root.
 pub(super) fn answer(store: &Store, request: &SearchRequest, controls: &Controls) -> Found {
-    // One tree of all partitions begins above them all.
+    // A search of all partitions with an empty base starts at the domain, which is above them all.
     let base = match controls.all_partitions && request.base_object.is_empty() {
         true => store.by_name(&store.domain().base()),
         false => store.resolve(&request.base_object),
@@ -222,7 +222,8 @@ fn shown_name(object: &Object, controls: &Controls) -> String {
     format!("<GUID={}>;{sid}{}", object.guid, object.name)
 }
 
-/// No such base; the nearest name above that exists is told.
+/// Builds the result for a base that does not exist, with its nearest existing ancestor as matched
+/// DN.
 fn no_base(store: &Store, text: &str) -> LdapResult {
     if !text.starts_with('<') && Name::parse(text).is_none() {
         let text = format!("00002089: {text} is not a valid distinguished name");

@@ -1,19 +1,19 @@
-//! Binds by NTLM in the three choices that Windows Server added to a BindRequest, and that no codec
-//! knows (MS-ADTS 5.1.1.1.3). Old clients and many scripts bind so.
+//! NTLM ("Sicily") binds: three authentication choices that Windows Server added to BindRequest,
+//! and that no codec supports (MS-ADTS 5.1.1.1.3). Old clients and many scripts use them.
 
 use crate::der;
 use rasn_ldap::{BindResponse, ResultCode};
 
-/// One of the choices.
+/// The authentication choice of a Sicily bind.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Choice {
-    /// Which ways to log on there are.
+    /// A request for the supported authentication packages.
     Discovery,
     /// A message of NTLM.
     Token(Vec<u8>),
 }
 
-/// A request, with its number as it came.
+/// A Sicily bind request, with its message id as received.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Request {
     id: Vec<u8>,
@@ -21,7 +21,7 @@ pub(super) struct Request {
 }
 
 impl Request {
-    /// Reads a message, if it is such a bind.
+    /// Parses a message; returns `None` unless it is a Sicily bind.
     pub(super) fn parse(message: &[u8]) -> Option<Self> {
         let (message, _) = der::expect(message, 0x30)?;
         let (id, rest) = der::expect(message, 0x02)?;
@@ -37,7 +37,7 @@ impl Request {
         Some(Self { id, choice })
     }
 
-    /// The answer: a code, what the server says, and text for people.
+    /// Encodes a response with a result code, the server's token and a diagnostic message.
     pub(super) fn answer(&self, code: ResultCode, token: &[u8], text: &[u8]) -> Vec<u8> {
         let code = [u8::try_from(code as isize).unwrap_or(80)];
         let fields = [(0x0a, &code[..]), (0x04, token), (0x04, text)];
@@ -46,7 +46,7 @@ impl Request {
         der::wrap(0x30, &message)
     }
 
-    /// The same from the answer of another kind of bind: a challenge counts as success here.
+    /// Converts a SASL bind response to a Sicily one, in which a challenge is reported as success.
     pub(super) fn answer_as(&self, response: &BindResponse) -> Vec<u8> {
         let code = match response.result_code {
             ResultCode::SaslBindInProgress => ResultCode::Success,

@@ -1,4 +1,4 @@
-//! Changes: add, modify, delete, rename, compare.
+//! Handles the add, modify, delete, rename and compare operations.
 
 use super::answer;
 use super::controls::Controls;
@@ -120,7 +120,7 @@ fn target(store: &Store, text: &str) -> Result<crate::store::Guid, Refusal> {
     found.map(|object| object.guid).ok_or_else(missing)
 }
 
-/// An attribute's name without its options.
+/// Returns an attribute's name without its options.
 fn base(name: &AttributeDescription) -> String {
     name.split(';').next().unwrap_or_default().to_owned()
 }

@@ -1,8 +1,8 @@
-//! NTLM version 2: the server's side, and the answer of a client that knows its password's hash.
+//! NTLM version 2: the server's side, and the response of a client that knows its password's hash.
 //!
-//! Serves MS-NLMP 2.2 (messages) and 3.3.2, 3.4 (computations) for clients that have no ticket:
-//! those that name a server by its address, and those without an account. Deliberately not done
-//! here: version 1, and domains other than the directory's.
+//! Implements MS-NLMP 2.2 (messages) and 3.3.2, 3.4 (computations) for clients that have no ticket:
+//! those that name a server by its address, and anonymous ones. Deliberately not done here: version
+//! 1, and domains other than the directory's.
 
 mod session;
 
@@ -38,10 +38,10 @@ mod flags {
     pub(super) const LONG_KEYS: u32 = 0x2000_0000;
     pub(super) const KEY_EXCHANGE: u32 = 0x4000_0000;
 
-    /// What a client may have.
+    /// The flags that are granted if the client requests them.
     pub(super) const OFFERED: u32 =
         SIGN | SEAL | NTLM | ALWAYS_SIGN | EXTENDED_SECURITY | VERSION | LONG_KEYS | KEY_EXCHANGE;
-    /// What every client gets.
+    /// The flags that are always set.
     pub(super) const ALWAYS: u32 = UNICODE | REQUEST_TARGET | TARGET_INFO;
 }
 
@@ -52,9 +52,9 @@ const DNS_COMPUTER_NAME: u16 = 3;
 const DNS_DOMAIN_NAME: u16 = 4;
 const FLAGS: u16 = 6;
 const TIMESTAMP: u16 = 7;
-/// In the flags: the client's last message is signed.
+/// The bit in the `FLAGS` attribute that says that the AUTHENTICATE message has a MIC.
 const HAS_MIC: u32 = 2;
-/// Where that signature is, behind the version.
+/// The position of the MIC in an AUTHENTICATE message, after the version.
 const MIC: std::ops::Range<usize> = 72..88;
 /// Version 10.0, build 20348, of NTLM's revision 15 (MS-NLMP 2.2.2.10).
 const VERSION: [u8; 8] = [10, 0, 0x7c, 0x4f, 0, 0, 0, 15];
@@ -63,10 +63,10 @@ const VERSION: [u8; 8] = [10, 0, 0x7c, 0x4f, 0, 0, 0, 15];
 const LENGTH: usize = 16;
 type Digest16 = [u8; LENGTH];
 
-/// What a server tells of itself.
+/// The names that a server puts into its challenge.
 #[derive(Clone, Debug)]
 pub struct Names {
-    /// NetBIOS name of its domain; its own again where it speaks for itself alone.
+    /// The NetBIOS name of its domain; for a standalone server, its own name.
     pub domain: String,
     /// Its NetBIOS name.
     pub computer: String,
@@ -75,7 +75,7 @@ pub struct Names {
 }
 
 impl Names {
-    /// Those of a server that speaks for itself alone.
+    /// Returns the names of a standalone server.
     #[must_use]
     pub fn alone(server: &str) -> Self {
         Self {
@@ -86,7 +86,7 @@ impl Names {
     }
 }
 
-/// A challenge that waits for its answer.
+/// A challenge that was sent, kept to verify the client's response.
 #[derive(Debug)]
 pub struct Challenge {
     asked: Vec<u8>,
@@ -94,26 +94,26 @@ pub struct Challenge {
     nonce: [u8; 8],
 }
 
-/// A client whose answer was right.
+/// A client whose response was verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proven {
-    /// Its name as it wrote it; none for a client without an account.
+    /// Its name as it sent it; `None` for an anonymous client.
     pub user: Option<String>,
-    /// The key that both ends know; zero without an account.
+    /// The session key; zero for an anonymous client.
     pub key: Digest16,
     flags: u32,
     /// How many messages were signed.
     signed: u32,
 }
 
-/// True for a message of NTLM.
+/// Returns whether a token is an NTLM message.
 #[must_use]
 pub fn is_message(token: &[u8]) -> bool {
     token.starts_with(SIGNATURE)
 }
 
 impl Challenge {
-    /// The challenge of a server to a client's first message.
+    /// Creates the challenge for a client's NEGOTIATE message; returns `None` if that is malformed.
     #[must_use]
     pub fn new(
         asked: &[u8],
@@ -163,13 +163,14 @@ impl Challenge {
         })
     }
 
-    /// The message for the client.
+    /// Returns the CHALLENGE message for the client.
     #[must_use]
     pub fn message(&self) -> &[u8] {
         &self.sent
     }
 
-    /// Verifies the client's answer. `hash_of` knows users' hashes ([`crate::crypto::nt_hash`]).
+    /// Verifies the client's AUTHENTICATE message. `hash_of` returns a user's hash
+    /// ([`crate::crypto::nt_hash`]).
     pub fn verify(
         &self,
         answer: &[u8],
@@ -214,7 +215,7 @@ impl Challenge {
         (!has_mic(blob) || self.is_signed(answer, &key)).then_some(proven)
     }
 
-    /// The signature over all three messages, so that nobody has changed the first two.
+    /// Verifies the MIC over all three messages, which proves that the first two were not modified.
     fn is_signed(&self, answer: &[u8], key: &Digest16) -> bool {
         let at = place_of_mic(answer);
         let mut bare = answer.to_vec();
@@ -228,31 +229,31 @@ impl Challenge {
 }
 
 impl Proven {
-    /// The server's signature over a list of mechanisms (RFC 4178 section 5).
+    /// Returns the server's signature over a list of mechanisms (RFC 4178 section 5).
     #[must_use]
     pub fn sign(&self, list: &[u8]) -> Vec<u8> {
         Way::new(self, TO_CLIENT, 0).signature(list)
     }
 
-    /// Whether the client has signed a list of mechanisms.
+    /// Verifies the client's signature over a list of mechanisms.
     #[must_use]
     pub fn verify(&self, list: &[u8], signature: &[u8]) -> bool {
         Way::new(self, FROM_CLIENT, 0).signature(list) == signature
     }
 
-    /// What protects messages from now on; nothing where no protection was agreed on.
+    /// Returns the session security for later messages; `None` if none was negotiated.
     #[must_use]
     pub fn session(&self) -> Option<SessionSecurity> {
         SessionSecurity::of(self)
     }
 
-    /// The list of mechanisms was signed, which counts as a message.
+    /// Advances the sequence number for the signed mechanism list, which counts as a message.
     pub fn count_list(&mut self) {
         self.signed = 1;
     }
 }
 
-/// A client's first message.
+/// Builds a client's NEGOTIATE message.
 #[must_use]
 pub fn ask() -> Vec<u8> {
     let mut message = Message::new(NEGOTIATE, 32);
@@ -261,7 +262,7 @@ pub fn ask() -> Vec<u8> {
     message.0
 }
 
-/// A client's answer to a server's challenge, by the hash of its password.
+/// Builds a client's AUTHENTICATE message from the server's challenge and the password's hash.
 #[must_use]
 pub fn answer(
     challenge: &[u8],
@@ -273,7 +274,7 @@ pub fn answer(
     let information = field(challenge, 40).filter(|_| kind(challenge) == Some(CHALLENGE))?;
     let mut own = [0; 8];
     entropy.fill(&mut own);
-    // Version, time and own challenge, then what the server said of itself (MS-NLMP 2.2.2.7).
+    // Version, time and client challenge, then the server's target info (MS-NLMP 2.2.2.7).
     let blob = [
         &[1, 1, 0, 0, 0, 0, 0, 0][..],
         &[0; 8],
@@ -295,7 +296,7 @@ pub fn answer(
 
 const HEADER_OF_CHALLENGE: usize = 56;
 
-/// A message under way: a header of fixed length, then what its fields point to.
+/// A message being built: a header of fixed length, then the payload that its fields point to.
 struct Message(Vec<u8>);
 
 impl Message {
@@ -329,7 +330,7 @@ fn word(message: &[u8], at: usize) -> Option<u32> {
     Some(u32::from_le_bytes(*bytes))
 }
 
-/// What a field points to: length, greatest length, offset.
+/// Returns the payload that the field at `at` (length, maximum length, offset) points to.
 fn field(message: &[u8], at: usize) -> Option<&[u8]> {
     let length = usize::try_from(word(message, at)? & 0xffff).ok()?;
     let offset = usize::try_from(word(message, at + 4)?).ok()?;
@@ -339,8 +340,8 @@ fn field(message: &[u8], at: usize) -> Option<&[u8]> {
     }
 }
 
-/// Some clients leave the version out that stands before the signature, and the fields' values
-/// begin sooner.
+/// Returns the position of the MIC. It is 8 bytes earlier if the client omits the version, which
+/// shows in an earlier start of the payload.
 fn place_of_mic(answer: &[u8]) -> std::ops::Range<usize> {
     let fields = [12, 20, 28, 36, 44, 52];
     let used = fields
@@ -353,7 +354,7 @@ fn place_of_mic(answer: &[u8]) -> std::ops::Range<usize> {
     }
 }
 
-/// Whether the attributes in a client's answer say that its last message is signed.
+/// Returns whether the attributes in a client's response say that its message has a MIC.
 fn has_mic(blob: &[u8]) -> bool {
     let mut rest = blob.get(28..).unwrap_or_default();
     while let Some((head, tail)) = rest.split_first_chunk::<4>() {
@@ -383,7 +384,7 @@ fn narrow(bytes: &[u8]) -> String {
     String::from_utf16_lossy(&units)
 }
 
-/// NTOWFv2.
+/// Computes NTOWFv2.
 fn owner_key(hash: &[u8], user: &str, domain: &str) -> Digest16 {
     digest(hash, &[&wide(&user.to_uppercase()), &wide(domain)])
 }

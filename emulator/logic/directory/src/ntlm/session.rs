@@ -1,5 +1,5 @@
-//! What protects messages after a logon by NTLM: signatures, and ciphers that run on from message
-//! to message (MS-NLMP 3.4).
+//! NTLM session security: signatures, and RC4 streams that continue from message to message
+//! (MS-NLMP 3.4).
 
 use md5::{Digest, Md5};
 use rc4::consts::U16;
@@ -8,10 +8,10 @@ use rc4::{KeyInit, Rc4, StreamCipher};
 use super::{Digest16, Proven, digest, flags};
 use crate::gss::BadToken;
 
-/// Length of a signature, which stands before its message.
+/// The length of a signature, which precedes its message.
 const SIGNATURE: usize = 16;
 
-/// Signs, and seals where both ends want it, what a server and its client say to each other.
+/// The server's state for signing, and if negotiated sealing, the messages of a session.
 pub struct SessionSecurity {
     to_client: Way,
     from_client: Way,
@@ -27,7 +27,7 @@ impl std::fmt::Debug for SessionSecurity {
 }
 
 impl SessionSecurity {
-    /// What the two agreed on; nothing where they agreed on no protection.
+    /// Creates the negotiated session security; returns `None` if there is none.
     pub(super) fn of(proven: &Proven) -> Option<Self> {
         let seals = proven.flags & flags::SEAL != 0;
         let signs = seals || proven.flags & flags::SIGN != 0;
@@ -38,13 +38,13 @@ impl SessionSecurity {
         })
     }
 
-    /// Whether messages are sealed.
+    /// Returns whether messages are sealed.
     #[must_use]
     pub fn seals(&self) -> bool {
         self.seals
     }
 
-    /// A message for the client, behind its signature.
+    /// Wraps a message for the client: its signature, then its body.
     pub fn wrap(&mut self, message: &[u8]) -> Vec<u8> {
         let mut body = message.to_vec();
         if self.seals {
@@ -55,10 +55,10 @@ impl SessionSecurity {
         wrapped
     }
 
-    /// The client's next message.
+    /// Unwraps the client's next message.
     ///
     /// # Errors
-    /// When it is not the client's, or not the next one.
+    /// The signature is wrong, or the message is out of sequence.
     pub fn unwrap(&mut self, wrapped: &[u8]) -> Result<Vec<u8>, BadToken> {
         let (signature, body) = wrapped.split_at_checked(SIGNATURE).ok_or(BadToken)?;
         let mut message = body.to_vec();
@@ -82,10 +82,10 @@ pub(super) struct Way {
 }
 
 impl Way {
-    /// One direction, from message `number` on. Its cipher starts anew: a list of mechanisms that
-    /// was signed before counts, but leaves the cipher as it was (MS-SPNG 3.3.5.1).
+    /// Creates the state of one direction, starting at sequence number `number`. The cipher starts
+    /// fresh: a signed mechanism list advances the number, but not the cipher (MS-SPNG 3.3.5.1).
     pub(super) fn new(proven: &Proven, way: &str, number: u32) -> Self {
-        // Shorter keys are for clients of the last century, which none of these is.
+        // Only 128-bit keys are supported; no current client needs 40 or 56 bits.
         let key = |what| {
             let magic = format!("session key to {way} {what} key magic constant\0");
             Md5::new().chain_update(proven.key).chain_update(magic)
@@ -98,7 +98,7 @@ impl Way {
         }
     }
 
-    /// The signature of the next message (MS-NLMP 3.4.4.2).
+    /// Computes the signature of the next message (MS-NLMP 3.4.4.2).
     pub(super) fn signature(&mut self, message: &[u8]) -> Vec<u8> {
         let number = self.number.to_le_bytes();
         self.number = self.number.wrapping_add(1);

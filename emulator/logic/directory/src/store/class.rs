@@ -1,4 +1,4 @@
-//! The classes of objects: what each builds on, and the category its objects are in (MS-ADSC).
+//! The object classes, each with its superclass and object category (MS-ADSC).
 
 use super::{Domain, Name, Object};
 
@@ -7,7 +7,7 @@ use super::{Domain, Name, Object};
 pub(crate) struct Class {
     /// Its display name in LDAP, as `objectClass` has it.
     pub(crate) name: &'static str,
-    /// The class above; `top` has none.
+    /// The superclass; empty for `top`.
     above: &'static str,
     /// The object of the schema that `objectCategory` names.
     category: &'static str,
@@ -48,27 +48,27 @@ const CLASSES: &[Class] = &[
 ];
 
 impl Class {
-    /// The class of that name, in any case.
+    /// Finds a class by its case-insensitive name.
     pub(crate) fn find(name: &str) -> Option<&'static Self> {
         CLASSES
             .iter()
             .find(|one| one.name.eq_ignore_ascii_case(name))
     }
 
-    /// The class with all that it builds on, from the top.
+    /// Returns the class and its superclasses, starting with `top`.
     pub(super) fn line(&self) -> Vec<&'static str> {
         let above = Self::find(self.above).map_or_else(Vec::new, Self::line);
         [above, vec![self.name]].concat()
     }
 
-    /// The category of its objects.
+    /// Returns the category of its objects.
     pub(crate) fn category(&self, domain: &Domain) -> Name {
         domain.schema().child("CN", self.category)
     }
 }
 
 impl Object {
-    /// Makes the object one of this class.
+    /// Sets the object's `objectClass` and `objectCategory`.
     pub(super) fn classify(&mut self, class: &Class, domain: &Domain) {
         let line = class.line().into_iter();
         self.set(

@@ -1,4 +1,5 @@
-//! Adding objects: defaults, names in use, and the quota of computer objects.
+//! Creates objects: sets defaults, checks for name conflicts, and enforces the machine account
+//! quota.
 
 use super::modify::Operation;
 use super::object::{Object, control};
@@ -7,16 +8,16 @@ use super::{Change, Class, Guid, MAX_OBJECTS, Name, Refusal, Secrets, Store};
 use crate::moment;
 use rasn_ldap::ResultCode;
 
-/// What an add request carries.
+/// The contents of an add request.
 #[derive(Clone, Debug)]
 pub struct NewObject {
-    /// Where it goes.
+    /// The new object's distinguished name.
     pub name: Name,
-    /// Attributes with their values, in any spelling.
+    /// Its attributes, with case-insensitive names, and their values.
     pub attributes: Vec<(String, Vec<Vec<u8>>)>,
 }
 
-/// The classes whose objects can be added, each before those that it builds on.
+/// The classes whose objects can be added, subclasses before their superclasses.
 const ADDED: [&str; 7] = [
     "computer",
     "inetOrgPerson",
@@ -27,7 +28,7 @@ const ADDED: [&str; 7] = [
     "container",
 ];
 
-/// What may be given with a computer that is created by quota (MS-ADTS 3.1.1.5.2).
+/// The attributes that may be given for a computer that is created by quota (MS-ADTS 3.1.1.5.2).
 const BY_QUOTA: &[&str] = &[
     "cn",
     "name",
@@ -61,11 +62,11 @@ impl NewObject {
 }
 
 impl Store {
-    /// Adds an object and answers its GUID.
+    /// Adds an object and returns its GUID.
     ///
     /// # Errors
     /// The refusal that Windows Server gives: name or account in use, no right and no quota left,
-    /// unknown class, or what the attributes break.
+    /// unknown class, or an invalid attribute.
     pub fn create(&mut self, new: &NewObject, call: &mut Call<'_>) -> Result<Guid, Refusal> {
         let class = new.class().ok_or_else(|| unknown_class(new))?;
         let kind = class.name;
@@ -90,13 +91,14 @@ impl Store {
         object.set_text("whenCreated", &stamp);
         object.set_text("whenChanged", &stamp);
         let guid = object.guid;
-        // A number is used up by what is written down alone.
+        // Consume the RID only now, so that a refused request does not use one up.
         self.next_rid += 1;
         self.commit(object);
         Ok(guid)
     }
 
-    /// Checks place and right; true when only the quota allows it.
+    /// Checks the parent, the name and the caller's rights; returns true if only the quota allows
+    /// it.
     fn admit(&self, new: &NewObject, kind: &str, call: &Call<'_>) -> Result<bool, Refusal> {
         let name = &new.name;
         let parent = name.parent().and_then(|parent| self.by_name(&parent));
@@ -149,7 +151,7 @@ impl Store {
         Ok(())
     }
 
-    /// `ms-DS-MachineAccountQuota` of the domain (reference section 8: ten unless set).
+    /// Returns the domain's `ms-DS-MachineAccountQuota` (reference section 8: ten unless set).
     #[must_use]
     pub fn quota(&self) -> usize {
         let domain = self.by_name(&self.domain.base());
@@ -242,7 +244,7 @@ impl Store {
     }
 }
 
-/// A user as the directory makes it: disabled, and without a password.
+/// The initial `userAccountControl` of a new user, which is disabled.
 const FRESH_USER: u32 = control::NORMAL | control::DISABLED;
 
 fn unknown_class(new: &NewObject) -> Refusal {
@@ -250,7 +252,7 @@ fn unknown_class(new: &NewObject) -> Refusal {
     Refusal::new(ResultCode::ObjectClassViolation, 0x207d, text)
 }
 
-/// The given logon name, else the object's own with the computer's `$`.
+/// Returns the given logon name, or else the object's own name, with `$` for a computer.
 fn account_name(new: &NewObject, kind: &str) -> String {
     let own = new.name.relative().map_or("", |(_, value)| value);
     let dollar = if kind == "computer" { "$" } else { "" };
@@ -259,7 +261,7 @@ fn account_name(new: &NewObject, kind: &str) -> String {
         .map_or_else(default, str::to_owned)
 }
 
-/// The given attributes as changes; class, name and account name are set already.
+/// Converts the given attributes to changes, except class and names, which are already set.
 fn given(new: &NewObject) -> Vec<Change> {
     let set = [
         "objectclass",

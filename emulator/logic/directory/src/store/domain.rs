@@ -8,7 +8,7 @@ use crate::kerberos::MAX_SKEW_MILLIS;
 use crate::ntlm::Names;
 use std::net::Ipv4Addr;
 
-/// Names and numbers of a domain with one domain controller.
+/// The names and identifiers of a domain with one domain controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Domain {
     /// DNS name in lower case, `corp.example`.
@@ -19,16 +19,16 @@ pub struct Domain {
     pub host: String,
     /// Site of the domain controller and of all clients.
     pub site: String,
-    /// Identifies the domain.
+    /// The domain's GUID.
     pub guid: Guid,
-    /// Identifies the domain in security identifiers.
+    /// The domain's SID.
     pub sid: Sid,
-    /// Identifies the directory service on the domain controller.
+    /// The GUID of the directory service on the domain controller.
     pub service: Guid,
 }
 
 impl Domain {
-    /// A new domain with random identifiers.
+    /// Creates a domain with random identifiers.
     #[must_use]
     pub fn new(dns: &str, netbios: &str, host: &str, entropy: &mut dyn Entropy) -> Self {
         Self {
@@ -42,19 +42,19 @@ impl Domain {
         }
     }
 
-    /// The Kerberos realm, `CORP.EXAMPLE`.
+    /// Returns the Kerberos realm, such as `CORP.EXAMPLE`.
     #[must_use]
     pub fn realm(&self) -> String {
         self.dns.to_uppercase()
     }
 
-    /// The domain controller's full name, `dc1.corp.example`.
+    /// Returns the domain controller's full name, such as `dc1.corp.example`.
     #[must_use]
     pub fn controller(&self) -> String {
         format!("{}.{}", self.host, self.dns)
     }
 
-    /// What a server of the domain tells of itself.
+    /// Returns the names that a server of the domain puts into its NTLM challenge.
     #[must_use]
     pub fn names_of(&self, server: &str) -> Names {
         Names {
@@ -64,37 +64,37 @@ impl Domain {
         }
     }
 
-    /// The name of the domain object, `DC=corp,DC=example`.
+    /// Returns the name of the domain object, such as `DC=corp,DC=example`.
     #[must_use]
     pub fn base(&self) -> Name {
         Name::of_domain(&self.dns)
     }
 
-    /// The configuration partition.
+    /// Returns the name of the configuration partition.
     #[must_use]
     pub fn configuration(&self) -> Name {
         self.base().child("CN", "Configuration")
     }
 
-    /// The schema partition.
+    /// Returns the name of the schema partition.
     #[must_use]
     pub fn schema(&self) -> Name {
         self.configuration().child("CN", "Schema")
     }
 
-    /// The container of deleted objects.
+    /// Returns the name of the container of deleted objects.
     #[must_use]
     pub fn deleted(&self) -> Name {
         self.base().child("CN", "Deleted Objects")
     }
 
-    /// The container of computers that are given no other place.
+    /// Returns the name of the default container of computers.
     #[must_use]
     pub fn computers(&self) -> Name {
         self.base().child("CN", "Computers")
     }
 
-    /// The server object of the domain controller in its site.
+    /// Returns the name of the domain controller's server object in its site.
     #[must_use]
     pub fn server(&self) -> Name {
         let sites = self
@@ -107,26 +107,27 @@ impl Domain {
     }
 }
 
-/// What the emulated domain allows. Settings, because sources differ or are silent.
+/// The configurable rules of the emulated domain, for behaviour on which sources differ or are
+/// silent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Policy {
     /// RC4 keys are issued and accepted.
     pub rc4: bool,
-    /// Clients of LDAP have to sign or seal: binds that leave the connection open fail, as with
-    /// Windows Server's "Domain controller: LDAP server signing requirements".
+    /// LDAP clients must sign or seal: binds without a security layer fail, as with Windows
+    /// Server's "Domain controller: LDAP server signing requirements".
     pub ldap_signing: bool,
-    /// Address of the domain controller, as the netlogon ping tells it.
+    /// The address of the domain controller, as the netlogon ping reports it.
     pub address: Ipv4Addr,
     /// How far a client's clock may be off, in milliseconds.
     pub clock_skew_millis: u64,
-    /// Functional level of the forest, as its root tells it: 7 is 2016.
+    /// The forest's functional level, as the root DSE reports it: 7 is 2016.
     pub forest_level: u8,
     /// A computer may write its own msDS-SupportedEncryptionTypes (unsourced: a setting).
     pub own_encryption_types: bool,
 }
 
 impl Policy {
-    /// Whether keys of this type are issued and accepted.
+    /// Returns whether keys of this type are issued and accepted.
     #[must_use]
     pub fn allows(&self, kind: EncryptionType) -> bool {
         self.rc4 || kind != EncryptionType::Rc4

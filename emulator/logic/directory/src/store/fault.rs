@@ -1,4 +1,4 @@
-//! What can go wrong with accounts, as lab files and the control socket ask for it.
+//! Injects and heals faults of accounts, for lab files and the control socket.
 
 use std::collections::BTreeSet;
 
@@ -10,22 +10,22 @@ use super::{Guid, Refusal, Secrets, Store};
 /// A fault of the directory's accounts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// Somebody disabled the account.
+    /// The account is disabled.
     Disabled(String),
-    /// Somebody enabled it again.
+    /// The account is enabled again.
     Enabled(String),
-    /// Somebody deleted the account.
+    /// The account is deleted.
     Deleted(String),
-    /// Nobody but administrators has rights on the account any more.
+    /// Only administrators have rights on the account.
     WithoutRights(String),
-    /// The directory has another password than who uses the account.
+    /// The account's password is changed without its user's knowledge.
     PasswordOutOfStep(String),
-    /// The quota of computer objects is this from now on.
+    /// The machine account quota is set to this.
     Quota(usize),
 }
 
 impl Fault {
-    /// The account that it does harm to.
+    /// Returns the account that the fault damages, if any.
     #[must_use]
     pub fn victim(&self) -> Option<&str> {
         match self {
@@ -38,7 +38,7 @@ impl Fault {
     }
 }
 
-/// An account before and after something went wrong with it, for whoever heals that.
+/// The state of an account before and after a fault, for healing it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AccountDamage {
     account: String,
@@ -47,7 +47,7 @@ pub struct AccountDamage {
 }
 
 impl Store {
-    /// Lets something happen to an account, and remembers what that changed.
+    /// Runs `act`, and records how it changed an account.
     pub fn damage(&mut self, account: &str, act: impl FnOnce(&mut Self)) -> AccountDamage {
         let before = self.named(account).ok().cloned();
         let account = before
@@ -63,11 +63,11 @@ impl Store {
         }
     }
 
-    /// Undoes the damage that `is_over` picks of all that stands, which is in the order in which it
-    /// was done. What somebody has changed since then stays.
+    /// Undoes the entries of `standing`, oldest first, that `is_over` selects. Changes that others
+    /// have made since are kept.
     ///
-    /// Later damage is lifted for that and then done again: the copy that it has of an account
-    /// would bring back what is healed now.
+    /// Later damage is undone first and reapplied afterwards. Otherwise its saved copy of the
+    /// account would later restore the damage that is healed now.
     pub fn heal<K>(
         &mut self,
         standing: &mut Vec<(K, AccountDamage)>,
@@ -85,7 +85,7 @@ impl Store {
         standing.extend(stays.map(|(key, it)| (key, self.invert(it, call))));
     }
 
-    /// Undoes a change; what that has changed.
+    /// Undoes a change, and returns the record that redoes it.
     fn invert(&mut self, damage: AccountDamage, call: &mut Call<'_>) -> AccountDamage {
         let account = damage.account.clone();
         self.damage(&account, |store| store.undo(damage, call))
@@ -96,7 +96,7 @@ impl Store {
         match (damage.before, damage.after, now) {
             (Some(before), None, None) => self.commit(before),
             (None, Some(after), Some(now)) if now.guid == after.guid => {
-                // One that the directory needs stays.
+                // Deletion fails, and is ignored, for an object that the directory needs.
                 let _needed = self.delete(now.guid, true, call);
             }
             (Some(before), Some(after), Some(mut now)) if now.guid == after.guid => {
@@ -107,7 +107,7 @@ impl Store {
         }
     }
 
-    /// Makes a fault happen.
+    /// Injects a fault.
     ///
     /// # Errors
     /// When there is no such account, or the directory needs it.
@@ -165,7 +165,7 @@ impl Store {
 }
 
 impl Object {
-    /// Whatever is still as it was `after` becomes as it was `before`.
+    /// Reverts every value that still equals `after` to its value in `before`.
     fn take_back(&mut self, before: Self, after: &Self) {
         if self.secrets == after.secrets {
             self.secrets = before.secrets;

@@ -1,4 +1,4 @@
-//! What identifies an object for good: GUID and SID.
+//! The permanent identifiers of objects: GUID and SID.
 
 use crate::Entropy;
 use std::fmt;
@@ -8,7 +8,7 @@ use std::fmt;
 pub struct Guid(pub [u8; 16]);
 
 impl Guid {
-    /// A random GUID, version 4.
+    /// Generates a random GUID, version 4.
     #[must_use]
     pub fn random(entropy: &mut dyn Entropy) -> Self {
         let mut bytes = [0; 16];
@@ -39,7 +39,7 @@ impl Guid {
         bytes.try_into().ok().map(Self)
     }
 
-    /// 32 hex digits in storage order, as the cluster's log prints them (KB 950805).
+    /// Returns 32 hex digits in storage order, as the cluster's log prints them (KB 950805).
     #[must_use]
     pub fn digits(&self) -> String {
         hex::encode(self.0)
@@ -84,7 +84,7 @@ pub struct Sid {
 }
 
 impl Sid {
-    /// A fresh domain.
+    /// Generates a random domain SID.
     #[must_use]
     pub fn random(entropy: &mut dyn Entropy) -> Self {
         let mut number = || {
@@ -96,7 +96,7 @@ impl Sid {
         Self { domain, rid: None }
     }
 
-    /// An account of the same domain.
+    /// Returns the SID of the account with this RID in the same domain.
     #[must_use]
     pub fn account(self, rid: u32) -> Self {
         let rid = Some(rid);
@@ -108,7 +108,7 @@ impl Sid {
         head.chain(self.rid).collect()
     }
 
-    /// The binary form (MS-DTYP 2.4.2.2).
+    /// Returns the binary form (MS-DTYP 2.4.2.2).
     #[must_use]
     pub fn bytes(&self) -> Vec<u8> {
         let parts = self.parts();

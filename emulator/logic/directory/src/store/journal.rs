@@ -1,8 +1,8 @@
-//! What must be written down so that a directory comes back as it was.
+//! The journal from which a store is restored after a restart.
 //!
-//! A journal is a row of records, each a DER value that says its own length. A record holds an
-//! object whole; the last record of an object wins. A tail that was cut off is left out, as after
-//! a loss of power; anything else that cannot be read is damage.
+//! It is a sequence of DER records. Each holds a whole object, and the last record of an object
+//! wins. A truncated tail, as after a power loss, is ignored; anything else that cannot be read is
+//! an error.
 
 use super::object::Object;
 use super::rights::{Grant, Rights};
@@ -13,13 +13,13 @@ use crate::crypto::{EncryptionType, Key};
 use crate::der;
 use rasn::prelude::*;
 
-/// The format that is written. 1 kept references as names; everything else was the same.
+/// The current format version. Format 1 differed only in storing references as names.
 const FORMAT: u32 = 2;
 
-/// A journal that cannot be read.
+/// The reason why a journal cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Damage {
-    /// A whole record makes no sense.
+    /// A complete record is invalid.
     #[error("the journal makes no sense from byte {offset} on: restore or delete the file")]
     Unreadable {
         /// Where the record begins.
@@ -48,7 +48,7 @@ struct DomainRecord {
     guid: OctetString,
     sid: OctetString,
     service: OctetString,
-    /// Format of all records; without it 1.
+    /// The format of all records; absent means 1.
     #[rasn(tag(explicit(0)))]
     format: Option<u32>,
 }
@@ -96,13 +96,14 @@ struct KeyRecord {
 }
 
 impl Store {
-    /// What has to be appended to the journal before the answer to a request goes out.
+    /// Takes the bytes that must be appended to the journal before the response to a request is
+    /// sent.
     #[must_use]
     pub fn take_journal(&mut self) -> Vec<u8> {
         std::mem::take(&mut self.journal)
     }
 
-    /// A journal of the present state alone, to write in place of a long one.
+    /// Returns a compacted journal with only the current state.
     #[must_use]
     pub fn snapshot(&self) -> Vec<u8> {
         let mut store = Self::empty(self.domain.clone());
@@ -115,10 +116,10 @@ impl Store {
         store.journal
     }
 
-    /// The directory that a journal describes.
+    /// Restores a store from its journal.
     ///
     /// # Errors
-    /// When a whole record makes no sense, or there is none.
+    /// A complete record is invalid, there is no record, or the format is newer than this release.
     pub fn replay(journal: &[u8]) -> Result<Self, Damage> {
         let mut rest = journal;
         let mut store: Option<Self> = None;

@@ -1,8 +1,8 @@
 //! The account store: users, computers, groups and containers of one domain.
 //!
-//! Duty: keep objects with their rules (names, service principal names, quota, rights, passwords,
-//! tombstones) and say what must be written down so that they come back ([`Store::take_journal`]).
-//! Serves MS-ADTS 3.1.1.5 and MS-KILE 3.1.1.2. Deliberately not done here: replication, more
+//! It holds the objects, enforces their rules (names, service principal names, quota, rights,
+//! passwords, tombstones) and produces the journal that persists them ([`Store::take_journal`]).
+//! Implements MS-ADTS 3.1.1.5 and MS-KILE 3.1.1.2. Deliberately not done here: replication, more
 //! than one domain, security descriptors.
 
 mod class;
@@ -50,20 +50,21 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Most objects a store holds.
 pub const MAX_OBJECTS: usize = 50_000;
 
-/// The objects of a domain and the ways to find them.
+/// The objects of a domain, with their indexes.
 #[derive(Clone, Debug)]
 pub struct Store {
     domain: Domain,
-    /// What the domain allows.
+    /// The domain's policy.
     pub policy: Policy,
-    /// Other names of the machine that the controller runs on, where clients come by loopback.
+    /// The host names of the machine that the controller runs on, which clients on loopback may
+    /// use.
     pub machine: Vec<String>,
     objects: BTreeMap<Guid, Object>,
     names: BTreeMap<String, Guid>,
     accounts: BTreeMap<String, Guid>,
     services: BTreeMap<String, Guid>,
     sids: BTreeMap<Sid, Guid>,
-    /// Who refers to an object.
+    /// For each object, the objects that refer to it.
     referrers: BTreeMap<Guid, BTreeSet<Guid>>,
     next_rid: u32,
     sequence: u64,
@@ -88,33 +89,33 @@ impl Store {
         }
     }
 
-    /// The domain it serves.
+    /// Returns the domain that it serves.
     #[must_use]
     pub fn domain(&self) -> &Domain {
         &self.domain
     }
 
-    /// Number of the last change (`highestCommittedUSN`).
+    /// Returns the number of the last change (`highestCommittedUSN`).
     #[must_use]
     pub fn sequence(&self) -> u64 {
         self.sequence
     }
 
-    /// Whether this is another name of the machine that the controller runs on, with or without its
-    /// domain.
+    /// Returns whether a host name, with or without its domain, is one of the machine that the
+    /// controller runs on.
     #[must_use]
     pub fn is_machine_of_controller(&self, host: &str) -> bool {
         let first = host.split('.').next().unwrap_or(host);
         self.machine.iter().any(|it| it.eq_ignore_ascii_case(first))
     }
 
-    /// The object with that GUID, tombstones too.
+    /// Returns the object with this GUID, even if it is a tombstone.
     #[must_use]
     pub fn object(&self, guid: Guid) -> Option<&Object> {
         self.objects.get(&guid)
     }
 
-    /// All objects in the order of their GUIDs, from behind `after` on.
+    /// Returns the objects in GUID order, starting after `after`.
     pub fn objects(&self, after: Option<Guid>) -> impl Iterator<Item = &Object> {
         use std::ops::Bound::{Excluded, Unbounded};
         let start = after.map_or(Unbounded, Excluded);
@@ -123,26 +124,26 @@ impl Store {
             .map(|(_, object)| object)
     }
 
-    /// The object of that distinguished name; `<GUID=…>`, `<SID=…>` and `<WKGUID=…>` go through
-    /// [`Store::resolve`].
+    /// Returns the object with this distinguished name. Use [`Store::resolve`] for `<GUID=…>`,
+    /// `<SID=…>` and `<WKGUID=…>`.
     #[must_use]
     pub fn by_name(&self, name: &Name) -> Option<&Object> {
         self.object(*self.names.get(&name.key())?)
     }
 
-    /// The live account of that logon name, in any case.
+    /// Finds a live account by its case-insensitive logon name.
     #[must_use]
     pub fn by_account(&self, account: &str) -> Option<&Object> {
         self.object(*self.accounts.get(&account.to_lowercase())?)
     }
 
-    /// The live account that has exactly this service principal name, in any case.
+    /// Finds a live account by a case-insensitive service principal name, without HOST mapping.
     #[must_use]
     pub fn by_service(&self, service: &str) -> Option<&Object> {
         self.object(*self.services.get(&service.to_lowercase())?)
     }
 
-    /// The account with that user principal name, in any case; implicit ones count.
+    /// Finds an account by its case-insensitive user principal name, explicit or implicit.
     #[must_use]
     pub fn by_user_principal(&self, text: &str) -> Option<&Object> {
         let named = self
@@ -160,7 +161,8 @@ impl Store {
         named.or_else(|| self.by_account(account).filter(|_| ours))
     }
 
-    /// The object that a base of a search or the target of a change names.
+    /// Finds an object by its distinguished name, or by the `<GUID=…>`, `<SID=…>` or `<WKGUID=…>`
+    /// form.
     #[must_use]
     pub fn resolve(&self, text: &str) -> Option<&Object> {
         let Some(inner) = text
@@ -189,14 +191,14 @@ impl Store {
         self.by_name(&found??)
     }
 
-    /// True when an object lies directly below.
+    /// Returns whether any object lies below this name.
     #[must_use]
     pub fn has_children(&self, name: &Name) -> bool {
         let tail = format!(",{}", name.key());
         self.names.keys().any(|key| key.ends_with(&tail))
     }
 
-    /// The objects whose names end in `base`: `base` itself and everything below.
+    /// Returns the object `base` and all objects below it.
     pub fn within<'a>(&'a self, base: &Name) -> impl Iterator<Item = &'a Object> {
         let key = base.key();
         let tail = format!(",{key}");
@@ -207,7 +209,7 @@ impl Store {
             .filter_map(|(_, guid)| self.object(*guid))
     }
 
-    /// The key of an account, worked out once and then kept.
+    /// Returns an account's key, deriving and storing it on first use.
     pub fn key(&mut self, account: Guid, kind: EncryptionType) -> Option<Key> {
         let object = self.objects.get_mut(&account)?;
         let (key, fresh) = object.secrets.as_mut()?.key(kind)?;
@@ -218,7 +220,7 @@ impl Store {
         Some(key)
     }
 
-    /// Puts a changed object in place of the old one, with its new change number.
+    /// Stores a new or changed object with a new change number, and journals it.
     fn commit(&mut self, mut object: Object) {
         self.sequence += 1;
         if object.values("uSNCreated").is_empty() {

@@ -1,4 +1,4 @@
-//! Changing attributes: syntax, rights, validated writes, uniqueness. All of a request or nothing.
+//! Modifies attributes atomically, checking syntax, rights, validated writes and uniqueness.
 
 use super::object::Object;
 use super::rights::{Call, Caller, Rights};
@@ -13,30 +13,30 @@ const MAX_VALUES: usize = 2_000;
 /// Most bytes of one value.
 const MAX_VALUE_BYTES: usize = 64 * 1024;
 
-/// What a change does with its values.
+/// The operation of a change on an attribute's values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Operation {
     /// Adds them.
     Add,
     /// Removes them, or all when none are given.
     Delete,
-    /// Puts them in place of all.
+    /// Replaces all values with them.
     Replace,
 }
 
 /// One change of one attribute.
 #[derive(Clone, Debug)]
 pub struct Change {
-    /// What is done.
+    /// The operation.
     pub operation: Operation,
-    /// Attribute in any spelling.
+    /// The attribute's case-insensitive name.
     pub attribute: String,
     /// Values.
     pub values: Vec<Vec<u8>>,
 }
 
 impl Change {
-    /// Replaces all values by texts.
+    /// Creates a change that replaces all values with these texts.
     #[must_use]
     pub fn replace(attribute: &str, values: &[&str]) -> Self {
         Self {
@@ -56,7 +56,7 @@ impl Change {
 }
 
 impl Store {
-    /// Makes all changes or none.
+    /// Applies all changes or none.
     ///
     /// # Errors
     /// The first rule that one of them breaks.
@@ -127,8 +127,8 @@ impl Store {
         Ok(())
     }
 
-    /// Writes what follows from the values that a request leaves behind. On the way there an
-    /// attribute may have none: clients delete the old one and add another.
+    /// Updates the attributes that depend on changed ones. It runs after all changes, because
+    /// clients may delete a value before they add its replacement.
     fn settle(&self, object: &mut Object, changes: &[Change]) {
         let is_changed = |name: &str| {
             let mut all = changes.iter();
@@ -137,13 +137,13 @@ impl Store {
         if is_changed("userAccountControl") {
             self.set_control(object, object.control());
         }
-        // An account that is unlocked begins to count anew (MS-SAMR 3.1.1.8.3).
+        // Unlocking an account resets its bad password count (MS-SAMR 3.1.1.8.3).
         if is_changed("lockoutTime") && object.number("lockoutTime") == Some(0) {
             object.set_text("badPwdCount", 0);
         }
     }
 
-    /// A value in the form in which it is kept.
+    /// Validates a value and converts it to its stored form.
     fn kept(
         &self,
         attribute: &Attribute,
@@ -153,7 +153,7 @@ impl Store {
     ) -> Result<Vec<u8>, Refusal> {
         fits(attribute, value)?;
         match attribute.name {
-            // "Now": how a password that must be changed becomes a fresh one.
+            // -1 means now; it clears "must change password".
             "pwdLastSet" if value == b"-1" => Ok(moment::file_time(now).to_string().into_bytes()),
             _ if attribute.syntax != Syntax::Reference => Ok(value.to_vec()),
             name => match (self.refer(value), operation) {
@@ -167,7 +167,8 @@ impl Store {
         }
     }
 
-    /// Logon names stay unique; host names fit the object where only that may be written.
+    /// Checks that the logon name is unique, and that a validated write of the host name matches
+    /// the object.
     fn check_names(&self, before: &Object, object: &Object, rights: Rights) -> Result<(), Refusal> {
         let account = object.account_name().unwrap_or_default();
         let taken = self
@@ -216,8 +217,8 @@ impl Store {
     }
 }
 
-/// The validated write: two parts, and the host is one of the object's names
-/// (MS-ADTS 3.1.1.5.3.1.1.4).
+/// Returns whether a service principal name passes the validated write: it has two parts, and its
+/// host is one of the object's names (MS-ADTS 3.1.1.5.3.1.1.4).
 fn own_service(object: &Object, text: &str) -> bool {
     let Some(name) = ServiceName::parse(text) else {
         return false;
@@ -329,7 +330,7 @@ fn absent(name: &str) -> Refusal {
     )
 }
 
-/// Equal in the eyes of the syntax.
+/// Returns whether two values are equal under the syntax's matching rule.
 pub(crate) fn equal(syntax: Syntax, left: &[u8], right: &[u8]) -> bool {
     if left == right {
         return true;

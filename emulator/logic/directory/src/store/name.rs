@@ -1,4 +1,4 @@
-//! Distinguished names (RFC 4514): reading, comparing, walking up.
+//! Parses, compares and navigates distinguished names (RFC 4514).
 
 use std::fmt;
 
@@ -23,7 +23,7 @@ impl Name {
         Some(Self { parts })
     }
 
-    /// The name of a child.
+    /// Returns the name of a child.
     #[must_use]
     pub fn child(&self, attribute: &str, value: &str) -> Self {
         let mut parts = vec![(attribute.to_owned(), value.to_owned())];
@@ -31,7 +31,7 @@ impl Name {
         Self { parts }
     }
 
-    /// The name of a DNS domain, `DC=corp,DC=example`.
+    /// Returns the name of a DNS domain, such as `DC=corp,DC=example`.
     #[must_use]
     pub fn of_domain(domain: &str) -> Self {
         let labels = domain.split('.').filter(|label| !label.is_empty());
@@ -41,7 +41,7 @@ impl Name {
         Self { parts }
     }
 
-    /// The name above; none for the root.
+    /// Returns the parent's name; `None` for the root.
     #[must_use]
     pub fn parent(&self) -> Option<Self> {
         let (_, above) = self.parts.split_first()?;
@@ -50,7 +50,7 @@ impl Name {
         })
     }
 
-    /// Attribute and value of the object itself.
+    /// Returns the attribute and value of the first component (the RDN).
     #[must_use]
     pub fn relative(&self) -> Option<(&str, &str)> {
         self.parts
@@ -58,13 +58,13 @@ impl Name {
             .map(|(attribute, value)| (attribute.as_str(), value.as_str()))
     }
 
-    /// True for the root.
+    /// Returns whether it is the root.
     #[must_use]
     pub fn is_root(&self) -> bool {
         self.parts.is_empty()
     }
 
-    /// True for `base` itself and all below.
+    /// Returns whether it is `base` or below it.
     #[must_use]
     pub fn is_within(&self, base: &Self) -> bool {
         let Some(above) = self.parts.len().checked_sub(base.parts.len()) else {
@@ -75,7 +75,7 @@ impl Name {
             .all(|(ours, theirs)| key_of(ours) == key_of(theirs))
     }
 
-    /// The same place below `new` that this name has below `old`.
+    /// Returns the name with its suffix `old` replaced by `new`.
     #[must_use]
     pub(super) fn moved(&self, old: &Self, new: &Self) -> Self {
         let own = self.parts.len().saturating_sub(old.parts.len());
@@ -84,7 +84,7 @@ impl Name {
         Self { parts }
     }
 
-    /// The form that names are compared in.
+    /// Returns the normalized form that names are compared in.
     #[must_use]
     pub fn key(&self) -> String {
         let keys: Vec<String> = self.parts.iter().map(key_of).collect();
@@ -118,7 +118,7 @@ fn key_of((attribute, value): &(String, String)) -> String {
     )
 }
 
-/// Cuts at commas that are not escaped; none when a part would be empty.
+/// Splits at unescaped commas; returns `None` if a part would be empty.
 fn split(text: &str) -> Option<Vec<String>> {
     let mut parts = vec![String::new()];
     let mut letters = text.chars();
@@ -149,7 +149,7 @@ fn parse_part(part: &str) -> Option<(String, String)> {
     Some((attribute.to_owned(), unescape(&trimmed(value))?))
 }
 
-/// Without the spaces around, but with a last one that is escaped.
+/// Trims surrounding spaces, but keeps an escaped trailing space.
 fn trimmed(value: &str) -> String {
     let text = value.trim();
     let escapes = text

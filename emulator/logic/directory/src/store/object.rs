@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 /// Bits of `userAccountControl` (MS-ADTS).
 pub mod control {
-    /// Nobody can log on.
+    /// The account is disabled.
     pub const DISABLED: u32 = 0x2;
     /// An empty password is allowed.
     pub const PASSWORD_NOT_REQUIRED: u32 = 0x20;
@@ -24,17 +24,18 @@ pub mod control {
     pub const NO_PREAUTHENTICATION: u32 = 0x40_0000;
 }
 
-/// An object: what identifies it, its attributes, and what is never shown.
+/// A directory object: its identity, its attributes, and its hidden secrets and permissions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Object {
-    /// Identifies the object for good.
+    /// Its permanent GUID.
     pub guid: Guid,
-    /// Where it is.
+    /// Its distinguished name.
     pub name: Name,
     pub(super) attributes: BTreeMap<&'static str, Vec<Vec<u8>>>,
     pub(super) secrets: Option<Secrets>,
     pub(super) grants: Vec<Grant>,
-    /// Who created it with a right of its own on the container, and so may do everything with it.
+    /// The account that created it with rights on the container (not by quota), and so has full
+    /// control.
     pub(super) owner: Option<Guid>,
 }
 
@@ -52,7 +53,7 @@ impl Object {
         object
     }
 
-    /// The stored values of an attribute, by its schema spelling.
+    /// Returns the stored values of an attribute, whose name must be spelled as in the schema.
     #[must_use]
     pub fn values(&self, attribute: &str) -> &[Vec<u8>] {
         self.attributes
@@ -61,78 +62,78 @@ impl Object {
             .unwrap_or_default()
     }
 
-    /// All stored attributes.
+    /// Returns all stored attributes.
     pub fn attributes(&self) -> impl Iterator<Item = (&'static str, &[Vec<u8>])> {
         self.attributes
             .iter()
             .map(|(name, values)| (*name, values.as_slice()))
     }
 
-    /// The first value as text.
+    /// Returns the first value as text.
     #[must_use]
     pub fn text(&self, attribute: &str) -> Option<&str> {
         std::str::from_utf8(self.values(attribute).first()?).ok()
     }
 
-    /// All values that are text.
+    /// Returns all values that are text.
     pub fn texts(&self, attribute: &str) -> impl Iterator<Item = &str> {
         self.values(attribute)
             .iter()
             .filter_map(|value| std::str::from_utf8(value).ok())
     }
 
-    /// The first value as a number.
+    /// Returns the first value as a number.
     #[must_use]
     pub fn number(&self, attribute: &str) -> Option<i64> {
         self.text(attribute)?.parse().ok()
     }
 
-    /// True when `class` is one of its object classes.
+    /// Returns whether `class` is one of its object classes.
     #[must_use]
     pub fn is(&self, class: &str) -> bool {
         self.texts("objectClass")
             .any(|own| own.eq_ignore_ascii_case(class))
     }
 
-    /// True for a tombstone.
+    /// Returns whether it is a tombstone.
     #[must_use]
     pub fn is_deleted(&self) -> bool {
         self.text("isDeleted") == Some("TRUE")
     }
 
-    /// The logon name, `VS1$`.
+    /// Returns the logon name, such as `VS1$`.
     #[must_use]
     pub fn account_name(&self) -> Option<&str> {
         self.text("sAMAccountName")
     }
 
-    /// The logon name without the computer's `$`.
+    /// Returns the logon name without a computer's `$`.
     #[must_use]
     pub fn short_name(&self) -> Option<&str> {
         self.account_name()
             .map(|name| name.strip_suffix('$').unwrap_or(name))
     }
 
-    /// `userAccountControl`, zero when it has none.
+    /// Returns `userAccountControl`, or zero if it has none.
     #[must_use]
     pub fn control(&self) -> u32 {
         let number = self.number("userAccountControl").unwrap_or(0);
         u32::try_from(number).unwrap_or(0)
     }
 
-    /// The security identifier.
+    /// Returns the security identifier.
     #[must_use]
     pub fn sid(&self) -> Option<Sid> {
         Sid::from_bytes(self.values("objectSid").first()?)
     }
 
-    /// The keys, where the object is an account.
+    /// Returns the keys, if the object is an account.
     #[must_use]
     pub fn secrets(&self) -> Option<&Secrets> {
         self.secrets.as_ref()
     }
 
-    /// Replaces all values; no values remove the attribute.
+    /// Replaces all values; an empty list removes the attribute.
     pub(super) fn set(&mut self, attribute: &'static str, values: Vec<Vec<u8>>) {
         if values.is_empty() {
             self.attributes.remove(attribute);
@@ -145,7 +146,7 @@ impl Object {
         self.set(attribute, vec![value.to_string().into_bytes()]);
     }
 
-    /// Writes the attributes that say what the object is called in its container.
+    /// Sets `name` and `cn`, `ou` or `dc` from the object's RDN.
     pub(super) fn label(&mut self) {
         let Some((kind, value)) = self.name.relative() else {
             return;

@@ -1,4 +1,4 @@
-//! Passwords: logging on, setting, changing, and what an account's state says about it.
+//! Passwords: authentication, resets and changes, and the expiry of accounts and passwords.
 
 use super::modify::Operation;
 use super::object::{Object, control};
@@ -27,7 +27,7 @@ pub enum LogonFailure {
     /// The password is too old.
     #[error("the password has expired")]
     PasswordExpired,
-    /// The account's time is over.
+    /// The account has expired.
     #[error("the account has expired")]
     AccountExpired,
     /// The password must be changed first.
@@ -36,7 +36,7 @@ pub enum LogonFailure {
 }
 
 impl LogonFailure {
-    /// The number after `data` in the text of a refused bind, a Win32 status.
+    /// Returns the Win32 status that follows `data` in the message of a refused bind.
     #[must_use]
     pub fn status(self) -> u32 {
         match self {
@@ -51,11 +51,11 @@ impl LogonFailure {
 }
 
 impl Store {
-    /// Who `name` and `password` are. The name is a logon name, a principal name, `DOMAIN\name`
-    /// or a distinguished name.
+    /// Verifies a password and returns the account. The name is a logon name, a principal name,
+    /// `DOMAIN\name` or a distinguished name.
     ///
     /// # Errors
-    /// What is wrong with the name, the password or the account.
+    /// The name or password is wrong, or the account cannot be used.
     pub fn authenticate(
         &self,
         name: &str,
@@ -72,8 +72,7 @@ impl Store {
         Ok(object.guid)
     }
 
-    /// The hash of a user's password, for those that prove by NTLM to know it; none where the
-    /// account may not be used.
+    /// Returns the hash of a user's password for NTLM; `None` if the account cannot be used.
     pub fn nt_hash_of(&mut self, user: &str, now: WallTime) -> Option<Vec<u8>> {
         let object = self.by_any_name(user)?;
         self.usable(object, now).ok()?;
@@ -84,9 +83,9 @@ impl Store {
         Some(key.bytes().to_vec())
     }
 
-    /// The object of a name in any form that a bind may have, in Windows Server's order (MS-ADTS
+    /// Finds an object by any name form that a bind accepts, in Windows Server's order (MS-ADTS
     /// 5.1.1.1.1): distinguished name, principal name, `CORP\anna`, GUID in braces, display name,
-    /// service principal name, security identifier. Canonical names are not looked for.
+    /// service principal name, security identifier. Canonical names are not supported.
     pub(crate) fn by_any_name(&self, name: &str) -> Option<&Object> {
         let account = || {
             let own = [&self.domain.netbios, &self.domain.dns];
@@ -106,7 +105,7 @@ impl Store {
         object.filter(|object| !object.is_deleted())
     }
 
-    /// The only account that is shown by this name.
+    /// Finds the account with this display name, if exactly one has it.
     fn by_display_name(&self, name: &str) -> Option<&Object> {
         let accounts = self.accounts.values().filter_map(|guid| self.object(*guid));
         let is_it = |it: &&Object| {
@@ -118,10 +117,10 @@ impl Store {
         first.filter(|_| found.next().is_none())
     }
 
-    /// Whether the account may be used at all.
+    /// Checks that an account may be used.
     ///
     /// # Errors
-    /// When it is disabled or its time is over.
+    /// It is disabled or has expired.
     pub fn usable(&self, object: &Object, now: WallTime) -> Result<(), LogonFailure> {
         if object.control() & control::DISABLED != 0 {
             return Err(LogonFailure::Disabled);
@@ -137,10 +136,10 @@ impl Store {
         }
     }
 
-    /// Whether the password may still be used.
+    /// Checks that an account's password may still be used.
     ///
     /// # Errors
-    /// When it has to be changed, because it is too old or was set for one use.
+    /// It has expired, or must be changed at the next logon.
     pub fn password_fresh(&self, object: &Object, now: WallTime) -> Result<(), LogonFailure> {
         let exempt = control::NO_EXPIRY | control::WORKSTATION | control::SERVER;
         if object.control() & exempt != 0 {
@@ -159,7 +158,7 @@ impl Store {
         }
     }
 
-    /// File time at which the password gets too old (`maxPwdAge` of the domain).
+    /// Returns the file time at which the password expires (`maxPwdAge` of the domain).
     fn password_end(&self, object: &Object) -> Option<u64> {
         let age = self.by_name(&self.domain.base())?.number("maxPwdAge")?;
         let age = age.checked_neg().and_then(|age| u64::try_from(age).ok())?;
@@ -170,7 +169,7 @@ impl Store {
     /// Sets a password without the old one.
     ///
     /// # Errors
-    /// When the caller may not, or the domain's rules forbid the password.
+    /// The caller lacks the right, or the domain's rules forbid the password.
     pub fn set_password(
         &mut self,
         target: Guid,
@@ -193,7 +192,7 @@ impl Store {
         Ok(())
     }
 
-    /// Changes a password as its owner, who knows the old one.
+    /// Changes a password. `old` may be omitted if the caller is the account itself.
     ///
     /// # Errors
     /// When the old one is wrong or the domain's rules forbid the new one.
@@ -237,8 +236,8 @@ impl Store {
         Ok(())
     }
 
-    /// The salt of an account's AES keys (MS-KILE 3.1.1.2). A user's principal name, where it has
-    /// one of its own, stands for the logon name, as Samba's salt tests want it.
+    /// Returns the salt of an account's AES keys (MS-KILE 3.1.1.2). A user's explicit principal
+    /// name replaces the logon name, as Samba's salt tests expect.
     pub(super) fn salt(&self, object: &Object) -> String {
         let realm = self.domain.realm();
         if object.is("computer") {
@@ -251,7 +250,8 @@ impl Store {
         format!("{realm}{}", name.replace('/', ""))
     }
 
-    /// The changes of `unicodePwd` in a request: one replace resets, delete and add change.
+    /// Applies a request's password changes: a single replace is a reset, and a delete plus an add
+    /// is a change.
     pub(super) fn apply_password(
         &self,
         object: &mut Object,
@@ -294,7 +294,7 @@ impl Store {
         }
     }
 
-    /// Writes `userAccountControl` with what follows from it: account type and primary group.
+    /// Sets `userAccountControl`, and the account type and primary group that follow from it.
     pub(super) fn set_control(&self, object: &mut Object, bits: u32) {
         let kinds = control::NORMAL | control::WORKSTATION | control::SERVER;
         let default = if object.is("computer") {
@@ -322,7 +322,7 @@ impl Store {
     }
 }
 
-/// The password in a value of `unicodePwd`: UTF-16 in double quotes; `userPassword` is UTF-8.
+/// Decodes a password value: UTF-16 in double quotes for `unicodePwd`, UTF-8 for `userPassword`.
 fn quoted(change: &Change) -> Result<String, Refusal> {
     let wrong = || {
         let text = "a password is UTF-16 text in double quotes";

@@ -1,6 +1,6 @@
-//! Service principal names: their parts, and the classes that stand for HOST.
+//! Parses service principal names, and maps service classes to HOST.
 
-/// Classes whose tickets are those of HOST (sPNMappings of the configuration; MS-ADTS).
+/// The service classes that map to HOST (sPNMappings of the configuration; MS-ADTS).
 const HOST_CLASSES: &[&str] = &[
     "alerter",
     "appmgmt",
@@ -68,7 +68,7 @@ pub struct ServiceName<'a> {
 }
 
 impl<'a> ServiceName<'a> {
-    /// Takes the text apart; none unless it has two or three parts that are not empty.
+    /// Parses a name; returns `None` unless it has two or three non-empty parts.
     #[must_use]
     pub fn parse(text: &'a str) -> Option<Self> {
         let parts: Vec<&str> = text.split('/').collect();
@@ -82,7 +82,7 @@ impl<'a> ServiceName<'a> {
         (!empty).then_some(Self { class, host, name })
     }
 
-    /// True when tickets for this class are tickets for HOST.
+    /// Returns whether its class maps to HOST.
     #[must_use]
     pub fn is_host_class(&self) -> bool {
         HOST_CLASSES
@@ -91,7 +91,7 @@ impl<'a> ServiceName<'a> {
     }
 }
 
-/// The HOST name that stands for `text`, if its class is one of those.
+/// Returns the name with its class replaced by HOST, if the class maps to HOST.
 #[must_use]
 pub fn mapped_to_host(text: &str) -> Option<String> {
     let name = ServiceName::parse(text)?;

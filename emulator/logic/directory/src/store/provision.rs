@@ -1,4 +1,5 @@
-//! A new domain: containers, the built-in accounts and groups, the domain controller.
+//! Provisions a new domain: containers, the built-in accounts and groups, and the domain
+//! controller.
 
 use super::object::{Object, control};
 use super::rights::DOMAIN_ADMINS;
@@ -7,7 +8,7 @@ use crate::Entropy;
 use crate::moment;
 use base::WallTime;
 
-/// 100-nanosecond steps of 42 days: Windows Server's default age of passwords.
+/// Windows Server's default maximum password age: 42 days, in negative 100-nanosecond steps.
 const MAX_PASSWORD_AGE: i64 = -36_288_000_000_000;
 
 /// Containers that clients find by a fixed GUID (MS-ADTS 6.1.1.4), with their names.
@@ -35,7 +36,7 @@ const GROUPS: &[(u32, &str)] = &[
 ];
 
 impl Store {
-    /// A new domain, in which nobody has a password yet.
+    /// Creates a domain whose built-in accounts have random keys and no passwords.
     #[must_use]
     pub fn provision(domain: Domain, now: WallTime, entropy: &mut dyn Entropy) -> Self {
         let mut store = Self::empty(domain);
@@ -62,8 +63,8 @@ impl Store {
         store
     }
 
-    /// What the directory's own objects have, whichever release has made them: clients find the
-    /// containers by name and by GUID, so those stay where they are.
+    /// Marks the well-known containers as critical, so that they cannot be moved, and adds
+    /// Administrator to Domain Admins. It also runs on stores from earlier releases.
     pub(super) fn furnish(&mut self) {
         let base = self.domain.base();
         for (_, kind, name) in WELL_KNOWN {
@@ -82,13 +83,13 @@ impl Store {
         }
     }
 
-    /// The account that ticket-granting tickets are for.
+    /// Returns the krbtgt account, whose key encrypts ticket-granting tickets.
     #[must_use]
     pub fn krbtgt(&self) -> Option<Guid> {
         self.by_account("krbtgt").map(|object| object.guid)
     }
 
-    /// The domain controller's account.
+    /// Returns the domain controller's account.
     #[must_use]
     pub fn controller(&self) -> Option<Guid> {
         self.by_account(&format!("{}$", self.domain.host))
@@ -123,7 +124,7 @@ impl Store {
         self.add_configuration(now, entropy);
     }
 
-    /// The container of deleted objects is only shown to those who ask for such.
+    /// Marks the container of deleted objects as deleted, so that only searches for those show it.
     fn hide_deleted(&mut self) {
         let name = self.domain.deleted();
         if let Some(mut container) = self.by_name(&name).cloned() {
@@ -209,7 +210,7 @@ impl Store {
         self.commit(user);
     }
 
-    /// krbtgt has key version 2 on a fresh domain and stands for the password service too.
+    /// Gives krbtgt the password service's name, and key version 2 as on a fresh domain.
     fn add_krbtgt_names(&mut self, entropy: &mut dyn Entropy) {
         let Some(mut krbtgt) = self.by_account("krbtgt").cloned() else {
             return;
@@ -247,7 +248,7 @@ impl Store {
         self.commit(object);
     }
 
-    /// Service principal names of the domain controller (MS-ADTS).
+    /// Returns the service principal names of the domain controller (MS-ADTS).
     fn controller_services(&self) -> Vec<String> {
         let domain = &self.domain;
         let (host, short) = (domain.controller(), domain.host.to_uppercase());

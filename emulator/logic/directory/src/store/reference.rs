@@ -1,4 +1,4 @@
-//! References between objects: kept as GUIDs, shown as names, and followed from both ends.
+//! References between objects: stored as GUIDs, shown as names, and indexed in both directions.
 
 use super::object::Object;
 use super::schema;
@@ -6,7 +6,7 @@ use super::{Guid, Sid, Store};
 use std::collections::BTreeSet;
 
 impl Object {
-    /// Everything that the object refers to.
+    /// Returns the GUIDs of all objects that it refers to.
     pub(super) fn references(&self) -> impl Iterator<Item = Guid> {
         let values = schema::references().flat_map(move |attribute| self.values(attribute));
         values.filter_map(|value| Guid::from_bytes(value))
@@ -18,16 +18,16 @@ impl Object {
 }
 
 impl Store {
-    /// The reference that a client writes as a distinguished name, `<GUID=…>` or `<SID=…>`; none
-    /// where there is no such object (MS-ADTS 3.1.1.1.6).
+    /// Converts a distinguished name, `<GUID=…>` or `<SID=…>` to a stored reference; returns `None`
+    /// if there is no such object (MS-ADTS 3.1.1.1.6).
     #[must_use]
     pub fn refer(&self, text: &[u8]) -> Option<Vec<u8>> {
         let object = self.resolve(std::str::from_utf8(text).ok()?)?;
         (!object.is_deleted()).then(|| object.guid.0.to_vec())
     }
 
-    /// What clients read where this is kept: the present name of the object. A reference that leads
-    /// nowhere, as only folders of earlier releases have them, is shown as it was written.
+    /// Converts a stored reference to the object's current name. A dangling reference, which only
+    /// stores from earlier releases have, is returned unchanged.
     #[must_use]
     pub fn shown(&self, reference: &[u8]) -> Vec<u8> {
         let object = Guid::from_bytes(reference).and_then(|guid| self.object(guid));
@@ -37,7 +37,7 @@ impl Store {
         )
     }
 
-    /// The objects that refer to this one by `attribute`.
+    /// Returns the objects that refer to this one by `attribute`.
     pub fn referrers<'a>(
         &'a self,
         to: Guid,
@@ -48,8 +48,8 @@ impl Store {
             .filter(move |object| object.refers(attribute, to))
     }
 
-    /// Every group that the object is in, directly or through others, the primary one first
-    /// (MS-DRSR 4.1.8.3).
+    /// Returns every group that the object is in, directly or not, the primary one first (MS-DRSR
+    /// 4.1.8.3).
     #[must_use]
     pub fn groups_of<'a>(&'a self, object: &'a Object) -> Vec<&'a Object> {
         let mut seen = BTreeSet::from([object.guid]);
@@ -72,7 +72,7 @@ impl Store {
         self.by_sid(self.domain.sid.account(rid))
     }
 
-    /// Takes every reference to an object away, as when it is deleted.
+    /// Removes all references to an object that is being deleted.
     pub(super) fn forget(&mut self, gone: Guid) {
         let referrers = self.referrers.get(&gone).cloned().unwrap_or_default();
         for guid in referrers {
@@ -88,7 +88,7 @@ impl Store {
         }
     }
 
-    /// The account or group with that security identifier, deleted ones too.
+    /// Returns the account or group with this security identifier, even if it is deleted.
     #[must_use]
     pub fn by_sid(&self, sid: Sid) -> Option<&Object> {
         self.object(*self.sids.get(&sid)?)

@@ -1,8 +1,8 @@
-//! Why the directory did not do what it was asked.
+//! The error type of directory operations.
 
 use rasn_ldap::ResultCode;
 
-/// A typed refusal: the LDAP result, the Win32 status that clients look for, and a sentence.
+/// A failed operation: the LDAP result code, the Win32 status that clients look for, and a message.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{status:08X}: {what}")]
 pub struct Refusal {
@@ -10,12 +10,11 @@ pub struct Refusal {
     pub result: ResultCode,
     /// Win32 status, printed as eight hex digits in front (`winerror.h`).
     pub status: u32,
-    /// What happened and to which object.
+    /// The description of the failure, naming the object.
     pub what: String,
 }
 
 impl Refusal {
-    /// A refusal with all its parts.
     pub(crate) fn new(result: ResultCode, status: u32, what: impl Into<String>) -> Self {
         let what = what.into();
         Self {
@@ -25,22 +24,22 @@ impl Refusal {
         }
     }
 
-    /// The caller lacks a right.
+    /// Creates a refusal for a missing right.
     pub(crate) fn access(what: impl Into<String>) -> Self {
         Self::new(ResultCode::InsufficientAccessRights, 5, what)
     }
 
-    /// No object of that name.
+    /// Creates a refusal for an object that does not exist.
     pub(crate) fn no_object(what: impl Into<String>) -> Self {
         Self::new(ResultCode::NoSuchObject, 0x208d, what)
     }
 
-    /// A value that breaks a rule of the schema or of accounts.
+    /// Creates a refusal for a value that breaks a rule of the schema or of accounts.
     pub(crate) fn constraint(status: u32, what: impl Into<String>) -> Self {
         Self::new(ResultCode::ConstraintViolation, status, what)
     }
 
-    /// Something the directory does not do.
+    /// Creates an `unwillingToPerform` refusal.
     pub(crate) fn unwilling(status: u32, what: impl Into<String>) -> Self {
         Self::new(ResultCode::UnwillingToPerform, status, what)
     }

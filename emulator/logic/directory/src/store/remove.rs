@@ -6,7 +6,7 @@ use super::{Guid, Name, Refusal, Store};
 use crate::moment;
 use rasn_ldap::ResultCode;
 
-/// What a tombstone keeps besides the marks of its deletion.
+/// The attributes that a tombstone keeps.
 const KEPT: &[&str] = &[
     "objectClass",
     "objectGUID",
@@ -23,7 +23,7 @@ impl Store {
     /// Deletes an object and, if `tree`, all below it.
     ///
     /// # Errors
-    /// When the caller may not, the object holds others, or the directory needs it.
+    /// The caller lacks the right, the object has children, or the directory needs it.
     pub fn delete(&mut self, target: Guid, tree: bool, call: &Call<'_>) -> Result<(), Refusal> {
         let gone = || Refusal::no_object(format!("no object {target}"));
         let object = self
@@ -81,10 +81,10 @@ impl Store {
         self.commit(object);
     }
 
-    /// Gives an object, with all below it, another name or place.
+    /// Renames or moves an object with its subtree.
     ///
     /// # Errors
-    /// When the caller may not, the place does not exist, or the name is in use.
+    /// The caller lacks the right, the new parent does not exist, or the name is in use.
     pub fn rename(&mut self, target: Guid, name: &Name, call: &Call<'_>) -> Result<(), Refusal> {
         let object = self.object(target);
         let object = object.ok_or_else(|| Refusal::no_object(format!("no object {target}")))?;

@@ -1,4 +1,4 @@
-//! Who asks, and what they may do with which object.
+//! Callers, and their rights on objects.
 //!
 //! A small model of Windows Server's access control: administrators, the object itself, its
 //! creator, and grants on an object and all below it. Deliberately not done here: security
@@ -14,33 +14,34 @@ use base::WallTime;
 /// Relative identifier of the group that may do everything.
 pub(super) const DOMAIN_ADMINS: u32 = 512;
 
-/// Who asks.
+/// The identity of a request's sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Caller {
-    /// Somebody who has not said who they are.
+    /// An unauthenticated client.
     Anonymous,
-    /// An account that has proven itself.
+    /// An authenticated account.
     Account(Guid),
     /// The lab itself: provisioning and faults.
     System,
 }
 
-/// One request: who asks, when, how it is protected, and where random bytes come from.
+/// The context of one request: its caller, time, protection and source of randomness.
 pub struct Call<'a> {
-    /// Who asks.
+    /// The caller.
     pub caller: Caller,
     /// The directory's time.
     pub now: WallTime,
     /// The request came encrypted, as passwords must (MS-ADTS 3.1.1.3.1.5.1).
     pub sealed: bool,
-    /// Adding what is there and deleting what is not are no errors (control …1413).
+    /// Whether adding an existing value or deleting a missing one succeeds (permissive modify,
+    /// control 1.2.840.113556.1.4.1413).
     pub permissive: bool,
     /// Random bytes for keys and identifiers.
     pub entropy: &'a mut dyn Entropy,
 }
 
 impl<'a> Call<'a> {
-    /// A request that came encrypted.
+    /// Creates the context of an encrypted request.
     pub fn new(caller: Caller, now: WallTime, entropy: &'a mut dyn Entropy) -> Self {
         Self {
             caller,
@@ -63,7 +64,7 @@ impl std::fmt::Debug for Call<'_> {
 pub struct Rights(pub u32);
 
 impl Rights {
-    /// Create computer objects below.
+    /// Create computer objects in the container.
     pub const CREATE_COMPUTER: Self = Self(1);
     /// Delete.
     pub const DELETE: Self = Self(2);
@@ -85,10 +86,10 @@ impl Rights {
     pub const ACCOUNT_NAME: Self = Self(512);
     /// Everything: Full Control.
     pub const ALL: Self = Self(1023);
-    /// What a request that creates by quota may set.
+    /// The rights for the attributes of a computer that is being created by quota.
     pub(super) const BY_QUOTA: Self = Self(8 | 16 | 32 | 128);
 
-    /// True when all of `needed` are in here.
+    /// Returns whether the set contains all of `needed`.
     #[must_use]
     pub fn include(self, needed: Self) -> bool {
         self.0 & needed.0 == needed.0
@@ -98,14 +99,14 @@ impl Rights {
 /// Rights of one account on an object and all below it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Grant {
-    /// Whose rights they are.
+    /// The account that has the rights.
     pub trustee: Guid,
     /// The rights that are granted.
     pub rights: Rights,
 }
 
 impl Store {
-    /// Everything `caller` may do with `object`.
+    /// Returns the rights of `caller` on `object`.
     #[must_use]
     pub fn rights(&self, caller: Caller, object: &Object) -> Rights {
         let account = match caller {
@@ -132,9 +133,9 @@ impl Store {
         Rights::OWN_SERVICE_NAMES.0 | Rights::OWN_HOST_NAME.0 | types
     }
 
-    /// What the quota leaves to whom created the object by it (4.4). That the logon name is among
-    /// it is inferred; so is userAccountControl, which Samba withholds: clusters disable what they
-    /// have created (section 2).
+    /// Returns the rights of an account that created the object by quota (4.4). The right to the
+    /// logon name is inferred. So is the right to userAccountControl, which Samba withholds,
+    /// because clusters disable the objects that they have created (section 2).
     fn rights_of_creator(&self, account: Guid, object: &Object) -> u32 {
         let creator = object.values("mS-DS-CreatorSID").first();
         let asks = self
@@ -163,7 +164,8 @@ impl Store {
         rights
     }
 
-    /// True for the built-in administrator and the members of Domain Admins, groups in it included.
+    /// Returns whether an account is the built-in administrator or a direct or nested member of
+    /// Domain Admins.
     #[must_use]
     pub fn is_administrator(&self, account: Guid) -> bool {
         let Some(object) = self.object(account) else {
@@ -174,7 +176,7 @@ impl Store {
         is(object, ADMINISTRATOR) || groups().iter().any(|group| is(group, DOMAIN_ADMINS))
     }
 
-    /// Gives an account rights on an object and all below it; none take all away again.
+    /// Replaces an account's rights on an object and all below it; empty rights remove the grant.
     pub fn grant(&mut self, object: Guid, grant: Grant) {
         let Some(mut object) = self.object(object).cloned() else {
             return;
@@ -186,7 +188,7 @@ impl Store {
         self.commit(object);
     }
 
-    /// Takes every right from everybody who is not an administrator (fault "without rights").
+    /// Removes the object's grants, owner and creator, for the fault "without rights".
     pub fn strip_rights(&mut self, object: Guid) {
         let Some(mut object) = self.object(object).cloned() else {
             return;

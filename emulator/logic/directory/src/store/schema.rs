@@ -1,8 +1,8 @@
-//! The attributes the directory knows: their spelling, syntax and who may write them.
+//! The attributes that the directory supports: their spelling, syntax and who may write them.
 //!
-//! What users, computers, groups, contacts and containers may have by Windows Server's schema
-//! (MS-ADA1 to MS-ADA3, MS-ADSC). Deliberately not done here: reading the schema through LDAP,
-//! security descriptors, and what replication, licences and message queues keep.
+//! They are those that Windows Server's schema allows on users, computers, groups, contacts and
+//! containers (MS-ADA1 to MS-ADA3, MS-ADSC). Deliberately not done here: reading the schema through
+//! LDAP, security descriptors, and the attributes of replication, licensing and message queues.
 
 use std::sync::LazyLock;
 
@@ -19,8 +19,8 @@ pub enum Syntax {
     Bytes,
     /// A distinguished name, kept as it was written.
     Name,
-    /// Another object. Clients read and write its distinguished name; kept is its GUID, so that
-    /// the value follows the object wherever it goes (MS-ADTS 3.1.1.1.6).
+    /// A reference to another object. Clients read and write its distinguished name, but its GUID
+    /// is stored, so that the value survives renames (MS-ADTS 3.1.1.1.6).
     Reference,
     /// Generalized time.
     Time,
@@ -31,11 +31,11 @@ pub enum Syntax {
 /// Who may write an attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Writer {
-    /// Whoever has the right.
+    /// Any caller with the necessary right.
     Caller,
     /// The directory alone.
     Directory,
-    /// Nobody: the value is worked out when it is read.
+    /// Nobody: the value is computed when it is read.
     Nobody,
 }
 
@@ -54,14 +54,14 @@ pub struct Attribute {
     pub in_catalogue: bool,
 }
 
-/// The attribute of that name, in any case.
+/// Finds an attribute by its case-insensitive name.
 #[must_use]
 pub fn find(name: &str) -> Option<&'static Attribute> {
     let at = ATTRIBUTES.binary_search_by(|one| folded(one.name).cmp(folded(name)));
     ATTRIBUTES.get(at.ok()?)
 }
 
-/// The attributes that refer to other objects and are kept.
+/// Returns the stored attributes that refer to other objects.
 pub(super) fn references() -> impl Iterator<Item = &'static str> {
     let refers = |one: &&Attribute| one.syntax == Syntax::Reference && one.writer != Writer::Nobody;
     ATTRIBUTES.iter().filter(refers).map(|one| one.name)
@@ -71,7 +71,7 @@ fn folded(name: &str) -> impl Iterator<Item = u8> {
     name.bytes().map(|letter| letter.to_ascii_lowercase())
 }
 
-/// All attributes in the order of their names, small letters and capitals alike.
+/// All attributes, sorted by name without regard to case.
 static ATTRIBUTES: LazyLock<Vec<Attribute>> = LazyLock::new(|| {
     let of_kind = |&(syntax, count, writer, names): &Kind| {
         names.split_ascii_whitespace().map(move |name| Attribute {
@@ -93,8 +93,7 @@ enum Count {
     Many,
 }
 
-/// Attributes that have everything but their names in common. Those with a star are in the global
-/// catalogue.
+/// A group of attributes that differ only in name. A star marks those in the global catalogue.
 type Kind = (Syntax, Count, Writer, &'static str);
 
 const KINDS: &[Kind] = &[

@@ -1,24 +1,25 @@
-//! The keys of one account, worked out from its password when they are first needed.
+//! The keys of one account, derived from its password when they are first needed.
 
 use crate::Entropy;
 use crate::crypto::{EncryptionType, Key, nt_hash};
 use std::collections::BTreeMap;
 
-/// What an account proves itself with.
+/// The credentials of an account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Secrets {
     /// Key version, raised by each change of the password.
     pub version: u32,
-    /// Salt of the AES keys, told to clients.
+    /// The salt of the AES keys, which is sent to clients.
     pub salt: String,
     pub(super) hash: Vec<u8>,
     pub(super) keys: BTreeMap<EncryptionType, Key>,
-    /// The password, kept only until the slow keys have been worked out from it.
+    /// The password, kept only until the slow AES keys have been derived from it.
     pub(super) pending: Option<String>,
 }
 
 impl Secrets {
-    /// Secrets of a password. Quick: the AES keys follow when somebody asks for them.
+    /// Creates the secrets for a password. This is fast, because the AES keys are derived on first
+    /// use.
     #[must_use]
     pub fn of_password(version: u32, password: &str, salt: String) -> Self {
         let hash = nt_hash(password);
@@ -37,7 +38,7 @@ impl Secrets {
         }
     }
 
-    /// Random keys that no password stands behind, as krbtgt has.
+    /// Creates random keys without a password, as krbtgt has.
     #[must_use]
     pub fn random(version: u32, salt: String, entropy: &mut dyn Entropy) -> Self {
         let keys: BTreeMap<_, _> = EncryptionType::ALL
@@ -57,7 +58,7 @@ impl Secrets {
         }
     }
 
-    /// The key of that type, and whether it had to be worked out now.
+    /// Returns the key of this type, and whether it was derived by this call.
     pub fn key(&mut self, kind: EncryptionType) -> Option<(Key, bool)> {
         if let Some(key) = self.keys.get(&kind) {
             return Some((key.clone(), false));
@@ -74,7 +75,7 @@ impl Secrets {
         Some((key, true))
     }
 
-    /// True when `password` is the account's.
+    /// Returns whether `password` is the account's.
     #[must_use]
     pub fn matches(&self, password: &str) -> bool {
         !self.hash.is_empty() && self.hash == nt_hash(password)

@@ -1,10 +1,10 @@
-//! Which passwords the domain's rules allow: length and complexity (MS-SAMR 3.1.1.7.2).
+//! The domain's password rules: length and complexity (MS-SAMR 3.1.1.7.2).
 
 use super::object::{Object, control};
 use super::{Refusal, Store};
 
 impl Store {
-    /// Whether the domain's rules allow a password (MS-SAMR 3.1.1.7.2).
+    /// Checks a password against the domain's rules (MS-SAMR 3.1.1.7.2).
     pub(super) fn check(&self, object: &Object, password: &str) -> Result<(), Refusal> {
         if !is_checked(object) {
             return Ok(());
@@ -29,15 +29,15 @@ impl Store {
     }
 }
 
-/// The domain's rules are for people: not for computers, nor where no password is needed
-/// (MS-SAMR 3.1.1.7.2).
+/// Returns whether the rules apply: only to user accounts that require a password (MS-SAMR
+/// 3.1.1.7.2).
 fn is_checked(object: &Object) -> bool {
     let bits = object.control();
     bits & control::NORMAL != 0 && bits & control::PASSWORD_NOT_REQUIRED == 0
 }
 
-/// The logon name, or a part of the shown one, that a password contains; those of one or two
-/// letters do not count.
+/// Returns the logon name, or a part of the display name, that a password contains. Names of one or
+/// two characters are ignored.
 fn names_in(object: &Object, password: &str) -> Option<String> {
     let shown = object.text("displayName").unwrap_or_default();
     let parts = shown.split([' ', ',', '.', '\t', '-', '_', '#']);
@@ -47,7 +47,7 @@ fn names_in(object: &Object, password: &str) -> Option<String> {
     names.find(is_in).map(str::to_owned)
 }
 
-/// How many of the five kinds of characters there are.
+/// Counts how many of the five character classes a password uses.
 fn kinds_of_letters(password: &str) -> usize {
     let kinds: [fn(char) -> bool; 5] = [
         char::is_uppercase,

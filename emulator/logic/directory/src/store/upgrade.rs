@@ -1,10 +1,10 @@
-//! Brings up to date what an earlier release has kept.
+//! Upgrades a store that an earlier release has written.
 
 use super::{Class, Guid, Store, schema};
 
 impl Store {
-    /// From format 1, in which references were names and classes lacked those they build on. A name
-    /// that leads nowhere by now stays as it was written.
+    /// Upgrades from format 1, which stored references as names and omitted superclasses. A name
+    /// that does not resolve is kept unchanged.
     pub(super) fn upgrade(&mut self) {
         let all: Vec<Guid> = self.objects.keys().copied().collect();
         for object in all {
