@@ -1,5 +1,5 @@
 //! Checks of a cluster's settings against published advice. `looksalive audit` and `Test-Cluster`
-//! both report them. A check whose data the snapshot lacks says nothing.
+//! both report them. A check finds nothing if the snapshot lacks its data.
 
 mod sql;
 
@@ -36,7 +36,7 @@ const BOOK: &str = "https://issuhub.com/view/index?id=6089&pageIndex=441";
 const ICINGA: &str = "https://github.com/Icinga/icinga-powershell-cluster";
 const BLOG: &str = "https://github.com/jadarnel27/joshthecoder.com";
 
-/// The objects that a check is true of: `None` if it finds nothing, empty for the cluster itself.
+/// The objects that a check reports: `None` if it finds nothing, empty for the whole cluster.
 type Found = Option<Vec<String>>;
 
 /// Name, whether it is an error, text, source, and the check.
@@ -235,7 +235,7 @@ const CHECKS: [Check; 23] = [
     ),
 ];
 
-/// What the checks find, errors first.
+/// Runs all checks and returns their findings, errors first.
 #[must_use]
 pub fn advice(snapshot: &Snapshot) -> Vec<Advice> {
     let run = |(check, error, text, source, run): Check| {
@@ -424,7 +424,8 @@ fn unwell_volumes(snapshot: &Snapshot) -> Found {
     )
 }
 
-/// The upper half of NodeHighestVersion is the functional level that a node could have.
+/// Checks whether every node supports a higher functional level than the cluster has. The upper 16
+/// bits of NodeHighestVersion are the highest level that a node supports.
 fn low_functional_level(snapshot: &Snapshot) -> Found {
     let level = number(&snapshot.cluster.properties, "ClusterFunctionalLevel")?;
     when(

@@ -1,11 +1,11 @@
-//! The administration API of a lab: [`Request`], [`Response`] and [`Snapshot`].
+//! The administration API of a lab. Start reading at [`Request`], [`Response`] and [`Snapshot`].
 //!
 //! The command line, lab files, the page, conformance cases and PowerShell all express what an
 //! administrator does as an [`Operation`]. This crate only has the types: `play` translates an
 //! operation for the cluster, which decides, and `lab` serves requests on a socket. The JSON Schema
 //! and the C# types are generated from here by `tests/schema`.
 
-/// Derives what every type of the API has.
+/// Adds the derives that all types of the API share.
 macro_rules! api {
     ($($item:item)+) => {$(
         #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
@@ -49,7 +49,7 @@ api! {
     }
 }
 
-/// The JSON Schema of requests and responses, with a line end.
+/// Returns the JSON Schema of requests and responses, with a final newline.
 #[must_use]
 pub fn json_schema() -> String {
     format!("{:#}\n", schemars::schema_for!(Exchange).as_value())

@@ -1,4 +1,4 @@
-//! What an administrator does, by the names of things.
+//! Administrative operations, which refer to cluster objects by name.
 
 use crate::Value;
 
@@ -250,7 +250,7 @@ api! {
 }
 
 impl Kind {
-    /// Its spelling in JSON and on the command line.
+    /// Returns the kind's spelling in JSON and on the command line.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -266,8 +266,8 @@ impl Kind {
 }
 
 impl Operation {
-    /// The operations that do the same to these nodes, or networks, in place of those that it
-    /// names: one for each where it takes a single one. A move goes to the first.
+    /// Returns this operation with its nodes, or networks, replaced by `names`. An operation that
+    /// takes a single name is repeated for each. A move goes to the first name.
     #[must_use]
     pub fn applied_to(&self, names: &[String]) -> Vec<Self> {
         let mut whole = self.clone();
@@ -298,7 +298,8 @@ impl Operation {
         one
     }
 
-    /// Whether it only reads the configuration, which leaves no entry in the timeline.
+    /// Returns whether the operation only reads the configuration, and so leaves no entry in the
+    /// timeline.
     #[must_use]
     pub fn is_read(&self) -> bool {
         matches!(

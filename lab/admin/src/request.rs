@@ -1,4 +1,4 @@
-//! What a client asks of a running lab.
+//! Requests of a client to a running lab.
 
 use crate::Operation;
 

@@ -1,4 +1,4 @@
-//! What a running lab answers.
+//! Responses of a running lab.
 
 use std::collections::BTreeMap;
 
@@ -167,7 +167,7 @@ impl From<String> for Refusal {
 }
 
 impl Refusal {
-    /// As a sentence about an operation that was accepted and then failed.
+    /// Formats the refusal as a sentence about an operation that was accepted and then failed.
     #[must_use]
     pub fn as_failure(&self) -> String {
         match self.code {
@@ -187,7 +187,7 @@ impl std::fmt::Display for Refusal {
 }
 
 impl Response {
-    /// A refusal by the lab itself, without an error number.
+    /// Returns a refusal by the lab itself, without an error number.
     #[must_use]
     pub fn refused(reason: impl Into<String>) -> Self {
         let refusal = reason.into().into();

@@ -1,4 +1,4 @@
-//! The cluster as its members report it: what `looksalive cluster snapshot` prints.
+//! The cluster as its members report it, in the form that `looksalive cluster snapshot` prints.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::{
     VirtualDiskState, VolumeState,
 };
 
-/// Version of the snapshot. It only gains keys.
+/// Version of the snapshot format. Later versions only add keys.
 pub const VERSION: u32 = 1;
 
 api! {
@@ -344,27 +344,27 @@ api! {
 }
 
 impl Snapshot {
-    /// The node of this name.
+    /// Returns the node of this name.
     #[must_use]
     pub fn node(&self, name: &str) -> Option<&NodeInfo> {
         self.nodes.iter().find(|it| it.name == name)
     }
 
-    /// The group of this name.
+    /// Returns the group of this name.
     #[must_use]
     pub fn group(&self, name: &str) -> Option<&GroupInfo> {
         self.groups.iter().find(|it| it.name == name)
     }
 
-    /// The witness: the resource that the property QuorumResource names, or else a share or cloud
-    /// account of the core group, or else its disk.
+    /// Returns the witness: the resource that the property QuorumResource names, or else a share or
+    /// cloud witness in the core group, or else that group's disk.
     #[must_use]
     pub fn witness(&self) -> Option<&ResourceInfo> {
         let mut core = self.resources.iter().filter(|it| it.core);
         if let Some(name) = self.cluster.properties.get("QuorumResource") {
             return core.find(|it| it.name == name.to_string());
         }
-        // Storage Spaces Direct keeps a disk of its own there.
+        // Storage Spaces Direct keeps its performance history disk in the core group.
         let is_disk =
             |it: &&ResourceInfo| it.disk.is_some() && !it.name.contains("PerformanceHistory");
         core.clone()
@@ -372,7 +372,7 @@ impl Snapshot {
             .or_else(|| core.find(is_disk))
     }
 
-    /// Whether the witness disk alone decides about quorum, by either spelling of QuorumType.
+    /// Returns whether the quorum model is disk-only, in either spelling of QuorumType.
     #[must_use]
     pub fn is_disk_only(&self) -> bool {
         let model = self
@@ -383,15 +383,16 @@ impl Snapshot {
         model.is_some_and(|it| it == "DiskOnly" || it.starts_with("No Majority"))
     }
 
-    /// The node, clustered name or virtual machine that serves the witness share, if it is one of
-    /// this cluster.
+    /// Returns the node or role that serves the witness share, if the server belongs to this
+    /// cluster.
     #[must_use]
     pub fn witness_server(&self) -> Option<&str> {
         let path = self.witness()?.private.get("SharePath")?.to_string();
         Some(self.own_server(server_of(&path)?)?.0)
     }
 
-    /// The node or role of this cluster that has a name or an address, and the node that it is on.
+    /// Returns the node or role of this cluster that has the name or address `server`, and the node
+    /// that hosts it.
     #[must_use]
     pub fn own_server(&self, server: &str) -> Option<(&str, Option<&str>)> {
         let is_address = server.parse::<std::net::Ipv4Addr>().is_ok();
@@ -404,7 +405,7 @@ impl Snapshot {
         if let Some(node) = nodes.chain(adapters.map(|it| &it.node)).next() {
             return Some((node, Some(node)));
         }
-        // A network name is called after its computer, and so are most virtual machines.
+        // Network names and most virtual machines are named after their computer name.
         let answers = |it: &&ResourceInfo| {
             let listed = ["Name", "DnsName", "Address"].map(|name| it.private.get(name));
             // The setup of SQL Server calls the resource `SQL Network Name (NAME)`.
@@ -423,13 +424,13 @@ impl Snapshot {
     }
 }
 
-/// The virtual machine that Windows has named a resource after.
+/// Returns the name of the virtual machine in a resource name that Windows has generated.
 #[must_use]
 pub fn machine_name(resource: &str) -> &str {
     resource.trim_start_matches("Virtual Machine ")
 }
 
-/// The server in a UNC path.
+/// Returns the server in a UNC path.
 #[must_use]
 pub fn server_of(path: &str) -> Option<&str> {
     let (server, _share) = path.strip_prefix(r"\\")?.split_once('\\')?;
@@ -440,7 +441,7 @@ fn host_name(name: &str) -> &str {
     name.split('.').next().unwrap_or(name)
 }
 
-/// What a DependencyExpression asks for: of each list one at least.
+/// Parses a DependencyExpression into lists of alternatives. One resource of each list is required.
 #[must_use]
 pub fn providers(expression: &str) -> Vec<Vec<String>> {
     let mut all: Vec<Vec<String>> = Vec::new();

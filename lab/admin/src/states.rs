@@ -16,7 +16,7 @@ macro_rules! states {
         }
 
         impl $name {
-            /// Its spelling in JSON and in tables.
+            /// Returns the state's spelling in JSON and in tables.
             #[must_use]
             pub fn label(self) -> &'static str {
                 match self {
@@ -25,7 +25,7 @@ macro_rules! states {
                 }
             }
 
-            /// The state that is spelled so.
+            /// Parses a label; returns `Unknown` for any other text.
             #[must_use]
             pub fn from_label(label: &str) -> Self {
                 match label {
@@ -101,7 +101,7 @@ states! {
 }
 
 impl NodeState {
-    /// Whether the node is an active member.
+    /// Returns whether the node is an active member.
     #[must_use]
     pub fn is_member(self) -> bool {
         matches!(self, Self::Up | Self::Paused)

@@ -1,8 +1,8 @@
-//! A lab as seen from outside: what `looksalive ps` and `inspect` print.
+//! The status of a lab as seen from outside, which `looksalive ps` and `inspect` print.
 
 use crate::{GroupState, MachineState, NodeState, ResourceState};
 
-/// Version of the status. It only gains keys.
+/// Version of the status format. Later versions only add keys.
 pub const VERSION: u32 = 1;
 
 api! {

@@ -25,7 +25,7 @@ api! {
 }
 
 impl Value {
-    /// The number, if it is one.
+    /// Returns the number, if the value is one.
     #[must_use]
     pub fn number(&self) -> Option<u64> {
         match self {
@@ -35,7 +35,7 @@ impl Value {
     }
 }
 
-/// As people type it: a multi-string with commas.
+/// Formats the value as users type it: a multi-string is joined with commas.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -40,7 +40,8 @@ pub(super) const CHECKS: [Check; 3] = [
     ),
 ];
 
-/// A disk that another program of the role depends on, such as MSDTC, is not meant for databases.
+/// Finds the disks in a SQL Server role that no resource of the role depends on. A disk that
+/// another resource depends on, such as MSDTC, is not meant for databases.
 fn disks_without_dependency(snapshot: &Snapshot) -> Found {
     let instances = sql_servers(snapshot).filter(|it| it.resource_type.ends_with("Server"));
     let is_listed = |it: &&ResourceInfo| it.properties.contains_key("DependencyExpression");
@@ -71,7 +72,7 @@ fn listeners_without_subnet(snapshot: &Snapshot) -> Found {
         let is_address =
             |it: &&ResourceInfo| it.group == group.group && it.resource_type.ends_with(" Address");
         let addresses = || snapshot.resources.iter().filter(is_address);
-        // An address that is not listed is in a subnet of the owner if it is online.
+        // If the snapshot lacks the address of an online resource, it is in a subnet of the owner.
         let may_serve = |address: &ResourceInfo, network: &NetworkInfo| {
             is_in(address, network).unwrap_or_else(|| {
                 address.state != ResourceState::Online || owner.is_none_or(|it| is_on(it, network))
@@ -91,7 +92,7 @@ fn listeners_without_subnet(snapshot: &Snapshot) -> Found {
     some(sql_servers(snapshot).filter(lacks).map(|it| &it.group))
 }
 
-/// Returns whether an address resource belongs to a network; `None` if that is not listed.
+/// Returns whether an address resource belongs to a network; `None` if the snapshot lacks the data.
 fn is_in(address: &ResourceInfo, network: &NetworkInfo) -> Option<bool> {
     let by_name = address
         .private
@@ -105,7 +106,8 @@ fn is_in(address: &ResourceInfo, network: &NetworkInfo) -> Option<bool> {
     })
 }
 
-/// Without a listed domain, a name of two labels such as `corp.example` is taken for one.
+/// Checks whether the server in the witness share's path is the domain name. If the snapshot has no
+/// domain, any name of two labels, such as `corp.example`, counts as one.
 fn witness_on_dfs(snapshot: &Snapshot) -> Found {
     let path = snapshot.witness()?.private.get("SharePath")?.to_string();
     let server = server_of(&path)?;
