@@ -14,13 +14,13 @@ api! {
     pub struct Advice {
         /// The name of the check, such as `no-witness`.
         pub check: String,
-        /// Whether the cluster is at risk now, as opposed to set up unwisely.
+        /// Whether the cluster is at risk now, and not just configured against advice.
         pub error: bool,
-        /// What was found.
+        /// The description of the finding.
         pub text: String,
-        /// The objects that it is true of; none if it is true of the cluster.
+        /// The names of the affected objects; empty if the finding is about the whole cluster.
         pub objects: Vec<String>,
-        /// Where the advice is published.
+        /// The URL of the published advice.
         pub source: String,
     }
 }

@@ -66,7 +66,7 @@ api! {
         /// Deletes a group that is offline (Remove-ClusterGroup).
         DeleteGroup {
             group: String,
-            /// Delete its resources too, but for disks, which return to Available Storage.
+            /// Also delete its resources, except disks, which return to Available Storage.
             #[serde(default)]
             with_resources: bool,
         },
@@ -160,11 +160,11 @@ api! {
         },
         /// Creates a site, rack or chassis (New-ClusterFaultDomain).
         CreateFaultDomain { domain: FaultDomain },
-        /// Changes what is given of a fault domain or node (Set-ClusterFaultDomain).
+        /// Changes the given fields of a fault domain or node (Set-ClusterFaultDomain).
         SetFaultDomain {
             name: String,
             new_name: Option<String>,
-            /// The fault domain that it is in; empty for none.
+            /// The parent fault domain; empty for none.
             parent: Option<String>,
             description: Option<String>,
             location: Option<String>,
@@ -175,18 +175,18 @@ api! {
         ReplaceFaultDomains { domains: Vec<FaultDomain> },
     }
 
-    /// How a virtual machine moves: running, saved and restored, or with a boot on the target.
+    /// The kind of VM migration: running, saved and restored, or with a boot on the target.
     #[derive(Copy, Eq)]
     #[serde(rename_all = "kebab-case")]
     pub enum MigrationType { Live, Quick, Shutdown, TurnOff }
 
-    /// A fault domain as it is to be.
+    /// The definition of a fault domain.
     pub struct FaultDomain {
         /// Its name.
         pub name: String,
         /// Its level.
         pub kind: FaultDomainKind,
-        /// The fault domain that it is in.
+        /// The parent fault domain.
         pub parent: Option<String>,
         /// Free text.
         pub description: Option<String>,
@@ -213,7 +213,7 @@ api! {
     #[serde(rename_all = "kebab-case")]
     pub enum Kind { Cluster, Node, Network, Interface, Group, Resource, Type }
 
-    /// What votes beside the nodes. An `endpoint` is one that the lab file declares.
+    /// The quorum witness. An `endpoint` is one that the lab file declares.
     #[serde(tag = "kind", rename_all = "kebab-case")]
     pub enum Witness {
         /// No witness.
@@ -226,7 +226,7 @@ api! {
         Cloud { endpoint: String },
     }
 
-    /// How the cluster service is started.
+    /// An option for starting the cluster service.
     #[derive(Copy, Eq)]
     #[serde(rename_all = "kebab-case")]
     pub enum StartOption {

@@ -27,7 +27,7 @@ api! {
             /// A YAML mapping, as under `fault:` in a lab file.
             fault: String,
         },
-        /// Checks expectations, and waits as long as they say. Answered by `verdict`.
+        /// Checks expectations, and waits up to their time limits. Answered by `verdict`.
         Expect {
             /// A YAML mapping or a list of them, as under `expect:` in a lab file.
             expectation: String,
@@ -40,20 +40,20 @@ api! {
             node: String,
         },
         /// Begins or ends storage maintenance mode for drives of Storage Spaces Direct. It is
-        /// refused if it would take the last copy of a virtual disk away.
+        /// refused if it would make the last copy of a virtual disk unavailable.
         StorageMaintenance {
             /// The pool.
             pool: String,
             /// The drives, each by its `number`.
             drives: Vec<u32>,
-            /// Whether it begins.
+            /// True to begin maintenance mode, false to end it.
             on: bool,
-            /// Virtual disks that are detached already are no reason to refuse.
+            /// Do not refuse because of virtual disks that are already detached.
             #[serde(default)]
             ignore_detached: bool,
         },
-        /// Begins to measure how long each role is not served. Answered by `downtime`, with the
-        /// result of the measurement that the previous such request has begun.
+        /// Starts to measure the downtime of each role. Answered by `downtime`, with the result of
+        /// the measurement that the previous such request started.
         Downtime,
         /// The addresses of the lab's machines and network names. Answered by `hosts`.
         Hosts,
@@ -67,7 +67,7 @@ api! {
         },
         /// Cluster events in the Windows event log. Answered by `event-log`.
         EventLog {
-            /// Whose log; absent: the events of all nodes.
+            /// The node whose log is read; absent for all nodes.
             node: Option<String>,
             /// Also the events that Windows logs of the cluster service and of restarts.
             #[serde(default)]
@@ -75,15 +75,15 @@ api! {
         },
         /// The cluster log. Answered by `cluster-log`.
         ClusterLog {
-            /// Whose log; absent: those of all nodes.
+            /// The node whose log is read; absent for all nodes.
             node: Option<String>,
-            /// Only the last minutes.
+            /// Only the entries of this many recent minutes.
             minutes: Option<u32>,
             /// With the head and the sections that Get-ClusterLog writes before the rows.
             #[serde(default)]
             sections: bool,
         },
-        /// What the live page draws. Answered by `recording`.
+        /// The frames that the live page draws. Answered by `recording`.
         Recording {
             /// Only frames after this many milliseconds since the lab started.
             since: f64,

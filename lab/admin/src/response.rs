@@ -8,7 +8,7 @@ api! {
     /// One line of a lab's answer. Any request may be answered by `refused`.
     #[serde(tag = "reply", rename_all = "kebab-case")]
     pub enum Response {
-        /// Carried out, or under way where it takes time.
+        /// The request was carried out, or started if it takes time.
         Done,
         /// Not carried out.
         Refused { refusal: Refusal },
@@ -36,11 +36,11 @@ api! {
         EventLog { events: Vec<LoggedEvent> },
         /// The text of the cluster log, by node.
         ClusterLog { logs: BTreeMap<String, String> },
-        /// How long each role was not served.
+        /// The downtime of each role.
         Downtime { roles: Vec<RoleDowntime> },
-        /// What names resolve to in the lab.
+        /// The addresses of the names in the lab.
         Hosts {
-            /// The addresses of each name, which is without its domain.
+            /// The addresses by host name, without the domain.
             hosts: BTreeMap<String, Vec<String>>,
             /// The DNS domain of all names, if the lab has one.
             domain: Option<String>,
@@ -49,9 +49,9 @@ api! {
         Processes { processes: Vec<ProcessInfo> },
         /// The result of `expect`.
         Verdict {
-            /// The worst of the expectations; `failed` if there are violations.
+            /// The worst outcome of the expectations; `failed` if there are violations.
             verdict: Outcome,
-            /// In the order in which they were given.
+            /// The result of each expectation, in the order of the request.
             expectations: Vec<ExpectationResult>,
             /// The invariants that were violated since the lab started.
             violations: Vec<String>,
@@ -60,7 +60,7 @@ api! {
         Recording { recording: serde_json::Value },
     }
 
-    /// How a check ended.
+    /// The outcome of a check.
     #[derive(Copy, Eq)]
     #[serde(rename_all = "kebab-case")]
     pub enum Outcome {
@@ -76,15 +76,15 @@ api! {
     pub struct ExpectationResult {
         /// The expectation in one line.
         pub text: String,
-        /// How it ended.
+        /// Its outcome.
         pub verdict: Outcome,
-        /// What was found instead; absent if it passed.
+        /// The state that was found instead; absent if it passed.
         pub detail: Option<String>,
         /// Milliseconds until it was decided.
         pub took_ms: f64,
     }
 
-    /// Why a request was not carried out, or has failed.
+    /// The reason why a request was not carried out, or has failed.
     pub struct Refusal {
         /// The reason, for people.
         pub reason: String,
@@ -112,7 +112,7 @@ api! {
         pub arguments: Vec<String>,
         /// Its node.
         pub node: String,
-        /// The resource host that it is, or that has started it.
+        /// Its resource host: the process itself, or the host that started it.
         pub host: Option<String>,
     }
 
@@ -126,7 +126,7 @@ api! {
         /// Its id in the Windows event log, if it has one.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub id: Option<u16>,
-        /// What happened.
+        /// The description of the event.
         pub text: String,
     }
 
@@ -140,7 +140,7 @@ api! {
         pub node: String,
         /// The event id.
         pub id: u16,
-        /// How serious it is.
+        /// Its severity.
         pub level: EventLevel,
         /// The message.
         pub text: String,

@@ -53,7 +53,7 @@ api! {
         /// Its pools of Storage Spaces Direct.
         #[serde(default)]
         pub pools: Vec<PoolInfo>,
-        /// What published advice warns of in all this.
+        /// The findings of the checks against published advice.
         #[serde(default)]
         pub advice: Vec<Advice>,
     }
@@ -61,7 +61,7 @@ api! {
     /// A pool of Storage Spaces Direct.
     #[serde(rename_all = "kebab-case")]
     pub struct PoolInfo {
-        /// Its name, which is that of an array.
+        /// Its name, which is the name of its array in the lab file.
         pub name: String,
         /// Its state.
         pub state: PoolState,
@@ -90,7 +90,7 @@ api! {
     pub struct VirtualDiskInfo {
         /// `ARRAY/LUN`, as among the disks.
         pub disk: String,
-        /// How many copies of its data there are.
+        /// The number of copies of its data.
         pub copies: u32,
         /// Its state.
         pub state: VirtualDiskState,
@@ -109,20 +109,20 @@ api! {
         pub automatic: bool,
         /// Its role.
         pub role: ReplicaRole,
-        /// How far it follows the primary.
+        /// Its synchronization state.
         pub state: ReplicaState,
     }
 
-    /// What runs in a virtual machine.
+    /// The guest of a virtual machine.
     pub struct GuestInfo {
         /// Its state.
         pub state: GuestState,
-        /// How often it has booted.
+        /// The number of times that it has booted.
         pub boots: u32,
         /// `ARRAY/LUN` of the shared volume with its files.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub volume: Option<String>,
-        /// The bytes of memory that it takes, if the lab file says so.
+        /// Its memory in bytes, if the lab file gives it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub memory: Option<u64>,
     }
@@ -135,7 +135,7 @@ api! {
         pub name: String,
         /// Its level.
         pub kind: FaultDomainKind,
-        /// The fault domain that it is in.
+        /// The parent fault domain.
         pub parent: Option<String>,
         /// Free text.
         pub description: String,
@@ -152,7 +152,8 @@ api! {
         pub id: String,
         /// Its DNS domain.
         pub domain: Option<String>,
-        /// Where its name is registered.
+        /// The kind of its administrative access point, which determines where its name is
+        /// registered.
         pub access_point: AccessPoint,
         /// The owner of the core group.
         pub owner: Option<String>,
@@ -221,7 +222,7 @@ api! {
         pub resource_type: String,
         /// Whether it is in the core group.
         pub core: bool,
-        /// Its providers: one of each list has to be online.
+        /// Its dependencies: at least one resource of each list has to be online.
         pub depends: Vec<Vec<String>>,
         /// The nodes that may own it.
         pub possible_owners: Vec<String>,
@@ -232,7 +233,8 @@ api! {
         /// The replicas of an availability group.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub replicas: Option<Vec<ReplicaInfo>>,
-        /// How many synchronized secondaries the primary of an availability group needs to serve.
+        /// The number of synchronized secondaries that the primary of an availability group needs
+        /// to serve.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub required_secondaries: Option<u32>,
         /// The guest of a virtual machine.
@@ -318,11 +320,11 @@ api! {
         pub resource: Option<String>,
         /// The node that holds its reservation.
         pub holder: Option<String>,
-        /// For a Cluster Shared Volume, how each running node reaches it.
+        /// For a Cluster Shared Volume, the access mode of each running node.
         pub volume: Option<BTreeMap<String, VolumeAccess>>,
     }
 
-    /// How one node reaches a Cluster Shared Volume.
+    /// The access of one node to a Cluster Shared Volume.
     pub struct VolumeAccess {
         /// The state on that node.
         pub state: VolumeState,

@@ -69,7 +69,7 @@ states! {
     InterfaceState {
         Up = "Up", Failed = "Failed", Unreachable = "Unreachable", Unavailable = "Unavailable",
     }
-    /// How a node reaches a Cluster Shared Volume.
+    /// Access mode of a node to a Cluster Shared Volume.
     VolumeState {
         Offline = "Offline", Direct = "Direct", FileSystemRedirected = "File System Redirected",
         BlockRedirected = "Block Redirected", Paused = "Paused", Maintenance = "In Maintenance",
@@ -77,7 +77,7 @@ states! {
     }
     /// Role of a replica of an availability group; unknown while its SQL Server does not run.
     ReplicaRole { Primary = "Primary", Secondary = "Secondary", Resolving = "Resolving" }
-    /// How far a replica follows the primary.
+    /// Synchronization state of a replica.
     ReplicaState {
         Synchronized = "Synchronized", Synchronizing = "Synchronizing",
         NotSynchronizing = "Not Synchronizing", Suspended = "Suspended",

@@ -26,11 +26,11 @@ api! {
         pub quorate: bool,
         /// Whether the nodes are agreeing on a new view.
         pub regrouping: bool,
-        /// Absent without quorum.
+        /// The count of votes; absent without quorum.
         pub votes: Option<Votes>,
-        /// Absent without quorum.
+        /// The current voters; absent without quorum.
         pub voters: Option<Voters>,
-        /// Absent without a witness.
+        /// The witness; absent if there is none.
         pub witness: Option<WitnessStatus>,
         /// The nodes.
         pub nodes: Vec<NodeStatus>,
@@ -48,15 +48,15 @@ api! {
         pub have: u32,
         /// Votes that quorum needs.
         pub needed: u32,
-        /// Votes that there are.
+        /// The total number of votes.
         pub total: u32,
     }
 
-    /// Who has a vote now.
+    /// The nodes and the witness that currently have a vote.
     pub struct Voters {
         /// The nodes with a vote.
         pub nodes: Vec<String>,
-        /// Whether the witness has one.
+        /// Whether the witness has a vote.
         pub witness: bool,
     }
 
@@ -64,7 +64,7 @@ api! {
     pub struct WitnessStatus {
         /// Its name.
         pub name: String,
-        /// Absent while no node reports it.
+        /// Its state; absent while no node reports it.
         pub state: Option<ResourceState>,
         /// The node on which it is online.
         pub holder: Option<String>,
@@ -88,7 +88,7 @@ api! {
         pub tag: Option<String>,
         /// Its network adapters.
         pub adapters: Vec<AdapterStatus>,
-        /// Its bytes of memory, if the lab file says so.
+        /// Its memory in bytes, if the lab file gives it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub memory: Option<u64>,
         /// The updates that the lab file gives it, whether or not a script has installed them.
@@ -123,7 +123,7 @@ api! {
     pub struct GroupStatus {
         /// Its name.
         pub name: String,
-        /// Absent while no node reports it.
+        /// Its state; absent while no node reports it.
         pub state: Option<GroupState>,
         /// The node that owns it.
         pub owner: Option<String>,
@@ -138,7 +138,7 @@ api! {
         /// The name of its type.
         #[serde(rename = "type")]
         pub resource_type: String,
-        /// Absent while no node reports it.
+        /// Its state; absent while no node reports it.
         pub state: Option<ResourceState>,
         /// The nodes on which it really runs.
         pub runs_on: Vec<String>,
