@@ -1,4 +1,4 @@
-//! Questions of a lab as a page puts them: by clicking, and graded by what came of the step.
+//! The questions of a lab, for a page that shows them and checks answers against the run's result.
 
 use file::Position;
 use file::model::{Answer, Lab, Question, Step, StepKind};
@@ -11,9 +11,9 @@ use crate::recording::Frame;
 /// A question and its answer.
 #[derive(Debug, Serialize)]
 pub struct Ask {
-    /// When it is put: its step begins at this moment.
+    /// The time at which it is asked and its step begins, in milliseconds.
     at: f64,
-    /// The place of the frame that shows the lab as the question finds it.
+    /// The index of the frame that shows the lab when the question is asked.
     frame: usize,
     /// Its line in the lab file.
     line: u32,
@@ -21,24 +21,24 @@ pub struct Ask {
     step: Option<String>,
     /// The question.
     text: String,
-    /// What the step is about to do, in the lab file's syntax.
+    /// The actions that the step is about to run, in the lab file's syntax.
     ahead: Vec<String>,
-    /// `nodes`: any number of them; `deed`: commands; else one of `options`, or any words where
-    /// there are none.
+    /// The form of the answer. `nodes`: any number of nodes; `deed`: commands; `one`: one of
+    /// `options`, or free text if there are none.
     kind: &'static str,
-    /// What to choose from.
+    /// The possible answers.
     options: Vec<String>,
     /// The right answer.
     answer: String,
-    /// Something to think of.
+    /// A hint at the answer.
     hint: Option<String>,
-    /// Why it went as it did.
+    /// The explanation of the result.
     explain: Option<String>,
-    /// What else could happen at this moment.
+    /// The names of alternative steps that the user can try at this point.
     offers: Vec<String>,
 }
 
-/// All questions of a run that were answered by it, in its order.
+/// Returns the questions whose answers the run has determined, in the order of the run.
 pub(crate) fn all(lab: &Lab, report: &RunReport, frames: &[Frame]) -> Vec<Ask> {
     let rows = report.steps.iter().filter(|row| row.step == StepType::Ask);
     let moments = frames.iter().enumerate().filter(|(_, it)| it.asks);
@@ -74,12 +74,13 @@ fn choice(lab: &Lab, question: &Question) -> (&'static str, Vec<String>) {
     }
 }
 
-/// The question on a line of the lab file.
+/// Returns the question on a line of the lab file.
 pub(crate) fn question(steps: &[Step], line: u32) -> Option<&Question> {
     find(steps, &|it| it.line == line).map(|(_, question, _)| question)
 }
 
-/// A question with the step that it belongs to and what that step does.
+/// Finds the question whose position satisfies `is_at`. Returns its step, the question, and the
+/// steps that run after it is asked.
 pub(crate) fn find<'s>(
     steps: &'s [Step],
     is_at: &dyn Fn(Position) -> bool,

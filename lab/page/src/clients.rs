@@ -1,4 +1,4 @@
-//! Whether the clients of each role are served, as [`play::serving`] defines it.
+//! Tracks whether the clients of each role are served, as [`play::serving`] defines it.
 
 use std::collections::BTreeMap;
 
@@ -6,17 +6,17 @@ use base::GroupId;
 use play::{Backend, CORE_GROUP, serving};
 use serde::Serialize;
 
-/// What the clients of a role get.
+/// The state of a role as its clients see it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Service {
-    /// Answers from this node.
+    /// This node serves the clients.
     By(String),
-    /// No answer, for this reason.
+    /// The clients are not served, for this reason.
     Outage(String),
 }
 
-/// Follows the service of all roles.
+/// The last known service state of each role.
 #[derive(Debug, Default)]
 pub(crate) struct Clients(BTreeMap<GroupId, Service>);
 

@@ -1,8 +1,9 @@
-//! Lines of PowerShell as steps of a lab file, so that a task can be answered as on a real cluster.
+//! Translates PowerShell cmdlets into steps of a lab file, so that users can solve a lesson's task
+//! as on a real cluster.
 
 use file::model::Lab;
 
-/// The cmdlet, its action, and the key of the object that it names first.
+/// The supported cmdlets: the name, the lab file's action, and the key for the first argument.
 const CMDLETS: [(&str, &str, &str); 7] = [
     ("Move-ClusterGroup", "move", "role"),
     ("Start-ClusterGroup", "online", "role"),
@@ -13,7 +14,8 @@ const CMDLETS: [(&str, &str, &str); 7] = [
     ("Resume-ClusterNode", "resume", "node"),
 ];
 
-/// The step that a line stands for, without its braces; `None` if it is no cmdlet.
+/// Returns the step for a line, without its braces; `None` if the line does not start with a
+/// cmdlet.
 ///
 /// # Errors
 /// The cmdlet or one of its parameters is not known here.
@@ -55,7 +57,7 @@ struct Call<'a> {
 }
 
 impl<'a> Call<'a> {
-    /// Takes one argument, with its value from `rest`.
+    /// Parses one argument, and takes its value from `rest`. Returns `None` if it is not supported.
     fn take<'w>(&mut self, word: &str, rest: &mut impl Iterator<Item = &'w str>) -> Option<()> {
         match (word.to_ascii_lowercase().as_str(), self.action) {
             ("-name", _) => self.name(self.object, rest.next()?)?,
@@ -84,7 +86,8 @@ impl<'a> Call<'a> {
         Some(())
     }
 
-    /// PowerShell ignores letter case in names; lab files do not.
+    /// Adds a key with the name of a node or group, spelled as in the lab. PowerShell ignores
+    /// letter case in names; lab files do not.
     fn name(&mut self, key: &'a str, given: &str) -> Option<()> {
         let groups = self.lab.cluster.groups.iter().map(|it| &it.name);
         let mut names = self.lab.nodes.iter().map(|it| &it.name).chain(groups);

@@ -1,5 +1,5 @@
-//! What was done in a run as a lab file that does it again: the lab as it was, and a scenario of
-//! what was broken and done, with its times.
+//! Writes a lab file that repeats a run: the original lab, with a scenario of the run's faults and
+//! operations at their times.
 
 use std::fmt::Write;
 
@@ -10,12 +10,12 @@ use plan::Names;
 use play::observation::Observation;
 use play::report::{RunReport, Step, StepType, Verdict};
 
-/// Whoever copies a run wants to know what must come of it. This is what did.
+/// The comment above the generated expectations, which describe the run's final state.
 const HINT: &str = "  # This is what came of it. Change it to what must be true.\n";
 
-/// The lab file.
+/// Returns the text of the lab file that repeats a run.
 pub(crate) fn lab_file(lab: &Lab, report: &RunReport, end: &Observation, names: &Names) -> String {
-    // The text has been read before, so it is YAML.
+    // The text has already been parsed, so it is valid YAML.
     let mut text = file::edit::without_scenario(&lab.text).unwrap_or_default();
     let _ = writeln!(text, "scenario:");
     let mut now = 0;
@@ -77,7 +77,7 @@ fn state_word(state: GroupState) -> Option<&'static str> {
     })
 }
 
-/// Whose property an action sets: its row does not say.
+/// Returns the key that names the object whose property an action sets. The report's row omits it.
 fn owner(action: &Action) -> Option<String> {
     let Operation::SetProperty { target, .. } = action.operation()? else {
         return None;
@@ -89,8 +89,8 @@ fn owner(action: &Action) -> Option<String> {
     })
 }
 
-/// The key that makes a step wait as it did in the run. What was done by hand, and so has no
-/// `ending`, did not wait; nor did the step during which somebody took over.
+/// Returns the `wait` key that makes a step wait as it did in the run. A manual action, which has
+/// no `ending`, did not wait; nor did a step that a manual action interrupted.
 fn wait_key(lab: &Lab, row: &Step, ending: Option<Ending>) -> &'static str {
     let is_operation = !["heal", "exec"].iter().any(|it| row.text.starts_with(it));
     match ending.unwrap_or(Ending::Accepted) {
@@ -107,7 +107,7 @@ fn wait_key(lab: &Lab, row: &Step, ending: Option<Ending>) -> &'static str {
     }
 }
 
-/// The action of the scenario that a row is about.
+/// Finds the scenario's action that a row of the report belongs to.
 fn action_of<'s>(steps: &'s [LabStep], row: &Step) -> Option<(&'s Action, Ending)> {
     let is_it =
         |step: &LabStep| (step.position.line, step.position.column) == (row.line, row.column);
@@ -122,7 +122,7 @@ fn action_of<'s>(steps: &'s [LabStep], row: &Step) -> Option<(&'s Action, Ending
     })
 }
 
-/// Lets time pass until a moment, in microseconds.
+/// Appends a `run` step that advances `now` to `until`, both in microseconds.
 fn wait(text: &mut String, now: &mut u64, until: u64) {
     if let Some(span @ 1..) = until.checked_sub(*now) {
         let (millis, micros) = (span / 1_000, span % 1_000);
@@ -143,14 +143,14 @@ fn micros(millis: f64) -> u64 {
     (millis * 1e3).round() as u64
 }
 
-/// What a row of the report broke, as it goes on after `fault:`.
+/// Returns the fault of a report's row as the YAML that follows `fault:`.
 fn words(file: &str, row: &Step) -> String {
     let is_whole = row.text.starts_with('{') && row.text.ends_with('}');
     let written = written(file, row.line, row.column).filter(|_| !is_whole);
     written.unwrap_or_else(|| format!(" {}", row.text))
 }
 
-/// The mapping that begins at a place of the file: between braces, or as a block of lines.
+/// Returns the text of the mapping that begins at a line and column, in braces or as a block.
 fn written(file: &str, line: u32, column: u32) -> Option<String> {
     let (line, column) = (usize::try_from(line).ok()?, usize::try_from(column).ok()?);
     let (line, column) = (line.checked_sub(1)?, column.checked_sub(1)?);
@@ -166,7 +166,7 @@ fn written(file: &str, line: u32, column: u32) -> Option<String> {
     Some(block.map(|line| format!("\n      {line}")).collect())
 }
 
-/// A text up to the brace that closes its first one.
+/// Returns a text up to the brace that closes its first opening brace.
 fn braced(text: &str) -> Option<String> {
     let mut depth = 0;
     let end = text.char_indices().find(|(_, one)| {

@@ -13,7 +13,7 @@ macro_rules! lessons {
     };
 }
 
-/// Their lab files.
+/// The lab files of the lessons.
 pub const LESSONS: [&str; 12] = lessons![
     "01-what-is-a-cluster",
     "02-a-program-fails",
@@ -29,9 +29,10 @@ pub const LESSONS: [&str; 12] = lessons![
     "12-patching-hyper-v",
 ];
 
-/// Lesson, line and text of each question in format 1 of links and hand-ins, in their order.
-/// Hand-ins of that release have the text, and its links the line. So a lesson may be reworded, but
-/// it keeps the numbers of its questions. Further columns are later wordings with the same answer.
+/// The lesson, line and text of each question in format 1 of links and handed-in answers, in order.
+/// Answers in that format identify a question by its text, and links by its line. So a lesson may
+/// be reworded, but must keep the numbering of its questions. Further columns are later wordings
+/// with the same answer.
 const RELEASED: &str = include_str!("released-questions.tsv");
 
 /// A question of a lesson, for links and stored answers.
@@ -43,7 +44,7 @@ pub struct Question {
     released: Option<(u32, Vec<&'static str>)>,
 }
 
-/// The line that a question had in format 1, and its former texts; `number` counts from one.
+/// Returns the line that a question had in format 1, and its former texts. `number` starts at 1.
 #[must_use]
 pub fn released_question(lesson: &str, number: usize) -> Option<(u32, Vec<&'static str>)> {
     let rows = RELEASED.lines().filter_map(|it| it.split_once('\t'));
@@ -54,7 +55,7 @@ pub fn released_question(lesson: &str, number: usize) -> Option<(u32, Vec<&'stat
     Some((line.parse().ok()?, texts.split('\t').collect()))
 }
 
-/// The questions of each lesson, by its name.
+/// Returns the questions of each lesson, by the lesson's name.
 #[must_use]
 pub fn questions() -> BTreeMap<String, Vec<Question>> {
     let of_lab = |lab: Lab| {
@@ -72,20 +73,20 @@ pub fn questions() -> BTreeMap<String, Vec<Question>> {
     labs().map(of_lab).collect()
 }
 
-/// All of them, read.
+/// Returns all lessons, parsed.
 pub fn labs() -> impl Iterator<Item = Lab> {
-    // A test sees to it that each of them is good.
+    // A test checks that every lesson is valid.
     let lab = |text: &&str| file::check("a lesson", text.as_bytes()).lab;
     LESSONS.iter().filter_map(lab)
 }
 
-/// What they say of themselves.
+/// Returns the description of each lesson.
 #[must_use]
 pub fn cards() -> Vec<Card> {
     labs().map(|lab| Card::of(&lab)).collect()
 }
 
-/// The lesson of this number, counted from one, or of this name.
+/// Returns the lesson of this name or number. Numbers start at 1.
 #[must_use]
 pub fn lesson(which: &str) -> Option<Lab> {
     let number = which.parse::<usize>().ok();

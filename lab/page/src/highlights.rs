@@ -1,4 +1,4 @@
-//! The summary of a run, with the place of each line among the frames of its recording.
+//! The summary of a run, with each line linked to a frame of the recording.
 
 use play::Backend;
 use play::report::RunReport;
@@ -12,14 +12,14 @@ use crate::recording::Frame;
 pub(crate) struct Highlight {
     #[serde(flatten)]
     line: Line,
-    /// The last frame before it, or with it.
+    /// The index of the last frame at or before the line.
     frame: usize,
-    /// The place in that frame of the event whose sentence it stands for, if it stands for one.
+    /// The index in that frame of the event whose sentence the line repeats, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     event: Option<usize>,
 }
 
-/// Summarises the sentences that the frames have. What follows a recording that was cut short is
+/// Summarises the story sentences of the frames. If the recording was cut short, later lines are
 /// left out.
 pub(crate) fn all(
     frames: &[Frame],
@@ -40,7 +40,7 @@ pub(crate) fn all(
     let placed = |line: Line| {
         let heard = events.partition_point(|it| it.2.entry < line.heard);
         let (frame, event, _) = events.get(heard.checked_sub(1)?)?;
-        // Frames without events may follow, until the time of the line.
+        // Frames without events may lie between that event and the time of the line.
         let reached = frames.partition_point(|it| it.at < line.at.0);
         Some(Highlight {
             frame: reached.saturating_sub(1).max(*frame),

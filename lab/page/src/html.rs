@@ -1,4 +1,4 @@
-//! The page itself: one file with everything inside.
+//! Writes the page as one self-contained HTML file.
 
 use std::collections::BTreeMap;
 
@@ -45,47 +45,47 @@ macro_rules! vendored {
     };
 }
 
-/// Libraries by the names that they are imported with. Their licences go along in every page.
+/// Libraries by the names that they are imported with. Every page includes their licences.
 const LIBRARIES: [(&str, &str); 3] = [
     ("preact", vendored!("preact", "preact")),
     ("preact/hooks", vendored!("hooks", "preact")),
     ("htm", vendored!("htm", "htm")),
 ];
 
-/// What a page has and can do.
+/// The content and capabilities of a page.
 #[derive(Debug, Default, Serialize)]
 pub struct Contents<'f> {
-    /// A run that it shows at once.
+    /// A run that the page shows when it opens.
     #[serde(rename = "film")]
     pub recording: Option<&'f Recording>,
     /// Labs that can be opened.
     pub labs: Vec<Card>,
-    /// The one that is opened first, by name.
+    /// The name of the lab that is opened first.
     pub open: Option<String>,
-    /// Questions are asked before their step is shown.
+    /// Whether questions are asked before their step is shown.
     pub teach: bool,
-    /// The program that serves the page plays what is requested.
+    /// Whether the page's server runs simulations for it.
     pub api: bool,
-    /// It shows a lab that is up, which the program that serves it talks to.
+    /// Whether the page shows a running lab, through its server.
     pub live: bool,
-    /// The simulator's module, packed with gzip, to be put into the page.
+    /// The simulator's WebAssembly module, compressed with gzip, to embed in the page.
     #[serde(skip)]
     pub inside: Option<&'f [u8]>,
 }
 
-/// What the scripts of a page read.
+/// The JSON data that the page's scripts read.
 #[derive(Serialize)]
 struct Data<'c> {
     #[serde(flatten)]
     contents: &'c Contents<'c>,
-    /// The questions of the lessons, if it has any.
+    /// The questions of the lessons; empty if the page offers no labs.
     questions: BTreeMap<String, Vec<Question>>,
-    /// The script of `import --commands`, for those who have no program to print it.
+    /// The script that `import --commands` prints, for users who only have the page.
     collector: &'static str,
 }
 
-/// The source of every module, by the name that it is imported with. A `data:` URL has no folder,
-/// so `./name.mjs` becomes `page/name.mjs`.
+/// Returns the source of every module, by the name that it is imported with. A `data:` URL has no
+/// folder, so `./name.mjs` becomes `page/name.mjs`.
 pub fn modules() -> impl Iterator<Item = (String, String)> {
     let own = MODULES.iter().map(|(name, source)| {
         let source = source.replace("from \"./", "from \"page/");
@@ -95,8 +95,8 @@ pub fn modules() -> impl Iterator<Item = (String, String)> {
     own.chain(libraries)
 }
 
-/// An import map that holds the modules themselves: a page that is opened as a file cannot load
-/// others.
+/// Returns an import map with the modules inlined, because a page that is opened as a file cannot
+/// load other files.
 fn import_map() -> String {
     let entry = |(name, source): (String, String)| {
         let code = STANDARD.encode(format!("{source}\n//# sourceURL={name}\n"));
@@ -106,23 +106,23 @@ fn import_map() -> String {
     serde_json::json!({ "imports": imports }).to_string()
 }
 
-/// Writes a page.
+/// Returns the HTML of a page.
 ///
 /// # Errors
-/// A recording that is no JSON; none is.
+/// The contents cannot be serialized as JSON, which should never happen.
 pub fn page(contents: &Contents<'_>) -> serde_json::Result<String> {
     let questions = match contents.labs.is_empty() {
         true => BTreeMap::new(),
         false => course::questions(),
     };
-    // Nothing in it can end the element that it stands in.
+    // `<` is escaped so that the data cannot close its script element.
     let data = serde_json::to_string(&Data {
         contents,
         questions,
         collector: import::COLLECTOR,
     })?
     .replace('<', "\\u003c");
-    // Without a program behind it, the browser itself sees to it that nothing is sent anywhere.
+    // For a page without a server, the content security policy forbids all connections.
     let hosts = if contents.api || contents.live {
         "'self'"
     } else {
@@ -139,7 +139,7 @@ pub fn page(contents: &Contents<'_>) -> serde_json::Result<String> {
         ("/*DATA*/", data),
         ("/*SCRIPT*/", import_map()),
     ];
-    // One after the other from the top, so that no part is looked for in what users wrote.
+    // Fill the placeholders in one pass from the top, so that user text is never searched for one.
     let mut page = String::new();
     let mut rest = PAGE;
     for (place, part) in parts {

@@ -1,4 +1,4 @@
-//! Logs of a real cluster, pasted or dropped on the page: their incidents.
+//! Finds the incidents in logs of a real cluster that are pasted or dropped on the page.
 
 use std::io::Cursor;
 
@@ -8,7 +8,7 @@ use why::Report;
 
 use crate::listing::File;
 
-/// What is to be read.
+/// A request to explain logs.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Request {
@@ -23,7 +23,7 @@ pub struct Explained {
     report: Report,
     /// The heading of each incident, and its outages as sentences.
     headings: Vec<(String, Vec<String>)>,
-    /// What `why` prints.
+    /// The text that `why` prints.
     text: String,
 }
 

@@ -1,10 +1,10 @@
-//! The limit on the virtual time that a page plays.
+//! The limit on the virtual time of a run on a page.
 
 use std::time::Duration;
 
 use file::model::{BackendKind, Lab, Step, StepKind};
 
-/// Virtual time after which a run ends, whatever its lab has still to do.
+/// The virtual time after which a run ends, even if steps remain.
 pub(crate) const LENGTH_MAX: Duration = Duration::from_secs(24 * 3_600);
 
 /// Refuses a lab whose scenario cannot end within the limit.
@@ -19,12 +19,12 @@ pub(crate) fn check(lab: &Lab) -> Result<(), String> {
     }
 }
 
-/// The least time that a scenario takes if it passes.
+/// Returns the minimum duration of a scenario that passes.
 pub(crate) fn at_least(lab: &Lab) -> Duration {
     ends(lab).last().map_or(Duration::ZERO, |(_, end)| end)
 }
 
-/// Each step with the earliest time at which it can have passed.
+/// Returns each step with the earliest time at which it can end.
 fn ends(lab: &Lab) -> impl Iterator<Item = (&Step, Duration)> {
     lab.scenario.iter().scan(Duration::ZERO, |total, step| {
         *total = total.saturating_add(shortest(step));
@@ -32,7 +32,7 @@ fn ends(lab: &Lab) -> impl Iterator<Item = (&Step, Duration)> {
     })
 }
 
-/// The least time that a step takes in the simulator if it passes.
+/// Returns the minimum duration of a step that passes in the simulator.
 fn shortest(step: &Step) -> Duration {
     if !step.backends.includes(BackendKind::Sim.label()) {
         return Duration::ZERO;
@@ -49,7 +49,7 @@ fn shortest(step: &Step) -> Duration {
         StepKind::Parallel(_) => inner.max().unwrap_or_default(),
         StepKind::Repeat { times, .. } => in_turn(inner).saturating_mul(*times),
         StepKind::Serial(_) | StepKind::Ask { .. } => in_turn(inner),
-        // The steps of a condition may be left out.
+        // Conditional steps may be skipped.
         StepKind::When { .. } | StepKind::Fault(_) | StepKind::Do(..) | StepKind::Drill(_) => {
             Duration::ZERO
         }

@@ -1,8 +1,8 @@
-//! Labs on a web page: a lab goes in as text, the recording of its run comes out, and the page
-//! around it.
+//! Runs labs for a web page: takes a lab file as text, returns the recording of its run, and writes
+//! the page that shows it. Start reading at [`Route`], then [`RunRequest`] and [`Recording`].
 //!
-//! Everything here is the same in the program and in the module that pages carry inside them, so a
-//! recording has one JSON for both. Serving pages and writing them to files is for others.
+//! The same code runs in the program and in the WebAssembly module that pages embed, so both
+//! produce the same JSON. Other crates serve pages and write them to files.
 
 pub mod ask;
 pub mod builder;
@@ -34,7 +34,7 @@ use serde::de::DeserializeOwned;
 pub use recording::Recording;
 pub use run_request::{RUN_REQUEST_BYTES_MAX, RunRequest};
 
-/// What a page can request. Requests and answers are JSON; an answer may be `{ "error": … }`.
+/// The kind of a page's request. Requests and answers are JSON; an answer may be `{ "error": … }`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Route {
     /// A [`RunRequest`], answered with a [`Recording`].
@@ -48,7 +48,7 @@ pub enum Route {
 }
 
 impl Route {
-    /// The route of a path of the HTTP API.
+    /// Returns the route for a path of the HTTP API.
     #[must_use]
     pub fn of(path: &str) -> Option<Self> {
         match path {
@@ -60,7 +60,7 @@ impl Route {
         }
     }
 
-    /// The longest request, in bytes.
+    /// Returns the maximum size of a request, in bytes.
     #[must_use]
     pub fn bytes_max(self) -> usize {
         match self {
@@ -69,7 +69,8 @@ impl Route {
         }
     }
 
-    /// Answers a request. A run is given up when `is_awaited` says that nobody waits any more.
+    /// Answers a request. A run is aborted when `is_awaited` returns false, as after a client
+    /// disconnects.
     #[must_use]
     pub fn answer(self, request: &[u8], is_awaited: &dyn Fn() -> bool) -> Vec<u8> {
         match self {

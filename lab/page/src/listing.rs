@@ -1,4 +1,4 @@
-//! Listings of a real cluster, pasted or dropped on the page: their lab and its audit.
+//! Imports and audits listings of a real cluster that are pasted or dropped on the page.
 
 use audit::{Audit, Options, Report, Subject};
 use base64::Engine;
@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use import::Input;
 use serde::{Deserialize, Serialize};
 
-/// What is to be audited.
+/// A request to audit a cluster.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Request {
@@ -20,11 +20,11 @@ pub struct Request {
 #[serde(deny_unknown_fields)]
 pub(crate) struct File {
     name: String,
-    /// Its bytes, because PowerShell writes UTF-16 and code pages as well as UTF-8.
+    /// The file's raw bytes, because PowerShell writes UTF-16 and code pages as well as UTF-8.
     base64: String,
 }
 
-/// A cluster as it was listed, and what takes it down.
+/// The lab and the audit of a listed cluster.
 #[derive(Debug, Serialize)]
 pub struct Audited {
     /// A lab file whose scenario leads to the listed state.
@@ -33,13 +33,13 @@ pub struct Audited {
     report: Report,
     /// The verdict as a sentence.
     summary: String,
-    /// For each finding what happens, and when.
+    /// The headline of each finding, and the failures that cause it.
     headlines: Vec<(String, String)>,
     /// The heading of the findings that do not decide the verdict.
     others: &'static str,
-    /// What limits the verdict.
+    /// The closing lines, which state the limits of the verdict.
     closing: Vec<String>,
-    /// What `audit` prints.
+    /// The text that `audit` prints.
     text: String,
 }
 
@@ -47,7 +47,7 @@ impl Request {
     /// Audits single failures, as `looksalive audit` does by default.
     ///
     /// # Errors
-    /// Why the listings give no lab, ready to print.
+    /// No lab can be made from the listings; the text is ready to print.
     pub fn audit(&self) -> Result<Audited, String> {
         let inputs = self.files.iter().map(File::input);
         let listed = import::read(&inputs.collect::<Result<Vec<_>, _>>()?).map_err(text)?;

@@ -1,4 +1,4 @@
-//! The recording of a lab that is up: it has no end, and a page gets it piece by piece.
+//! Records a running lab. The recording has no end, and a page fetches it incrementally.
 
 use play::{Backend, Session};
 use serde::Serialize;
@@ -6,16 +6,16 @@ use serde::Serialize;
 use crate::recording::{Card, Frame, Recorder, millis};
 use crate::topology::Topology;
 
-/// Moments that are kept; those before them become one.
+/// The maximum number of frames that are kept. Older ones are merged into the first.
 const FRAMES_MAX: usize = 2_000;
-/// Lines of the timeline that the first moment has, of all that was said until then.
+/// The maximum number of timeline lines in the first frame, into which old frames are merged.
 const PAST_MAX: usize = 1_000;
 
-/// The latest moments of a lab.
+/// The most recent frames of a running lab.
 #[derive(Debug, Default)]
 pub struct Reel(Recorder);
 
-/// What a page has not seen of them.
+/// The frames that a page has not fetched yet, with the lab's description.
 #[derive(Debug, Serialize)]
 pub struct News<'r> {
     lab: Card,
@@ -28,14 +28,14 @@ pub struct News<'r> {
 }
 
 impl Reel {
-    /// Looks at the world after something may have changed.
+    /// Records the changes in the world since the last call.
     pub fn look(&mut self, world: &dyn Backend) {
         self.0.is_live = true;
         self.0.look(world);
         shorten(&mut self.0.frames, FRAMES_MAX);
     }
 
-    /// The moments after a time in milliseconds. The first one that is kept has all that there is.
+    /// Returns the frames after a time in milliseconds. The oldest frame holds the complete state.
     #[must_use]
     pub fn since(&self, time: f64, session: &Session) -> News<'_> {
         let (lab, world, frames) = (session.lab(), session.world(), &self.0.frames);

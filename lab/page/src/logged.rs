@@ -1,4 +1,5 @@
-//! What the log says and the nodes' snapshots lack, so that a sentence and its picture agree.
+//! Tracks state that the log already shows and the nodes' snapshots lack, so that the picture of a
+//! frame agrees with its sentences.
 
 use std::collections::BTreeMap;
 
@@ -16,15 +17,15 @@ pub(crate) struct Votes {
     pub(crate) total: u32,
 }
 
-/// How a node's last count of votes ended.
+/// The result of a node's last count of votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Count {
     Held,
-    /// Its view tries for the witness.
+    /// The node's view is arbitrating for the witness.
     Open,
-    /// The cluster database records this only a moment later.
+    /// Quorum is forced. The cluster database records this slightly later.
     Forced,
-    /// The service may stop before anybody can look at it.
+    /// There is no quorum. The service may stop before a snapshot shows these votes.
     Failed(Votes),
 }
 
@@ -32,14 +33,14 @@ enum Count {
 pub(crate) struct Logged {
     views: BTreeMap<NodeId, NodeSet>,
     counts: BTreeMap<NodeId, Count>,
-    /// New owners that not every member has in its table yet.
+    /// New owners that are not yet in the group table of every member.
     moves: BTreeMap<GroupId, NodeId>,
-    /// The same for isolation and quarantine, with the member that has logged it.
+    /// Isolations and quarantines that are not yet in the table, with the member that logged each.
     standings: BTreeMap<NodeId, (NodeStanding, NodeId)>,
 }
 
 impl Logged {
-    /// Takes note of an entry; returns the nodes whose count of votes it changes.
+    /// Processes a log entry. Returns the nodes whose count of votes it changes.
     pub(crate) fn hear(&mut self, entry: &Entry) -> Option<NodeSet> {
         match entry.what {
             What::Notice(node, Notice::ViewInstalled { members, .. }) => {
@@ -57,7 +58,7 @@ impl Logged {
             _ => {}
         }
         let (node, count) = count_of(entry)?;
-        // One node asks the witness for its whole view.
+        // One node arbitrates for the witness on behalf of its whole view.
         let view = self.views.get(&node).filter(|_| count == Some(Count::Open));
         let nodes = view.copied().unwrap_or_default().with(node);
         for node in nodes.iter() {
@@ -69,7 +70,7 @@ impl Logged {
         Some(nodes)
     }
 
-    /// The votes and the view with which a node found that it has no quorum.
+    /// Returns the votes and the view with which a node found that it has no quorum.
     pub(crate) fn failed_count(&self, node: NodeId) -> Option<(Votes, NodeSet)> {
         match self.counts.get(&node)? {
             Count::Failed(votes) => Some((*votes, *self.views.get(&node)?)),
@@ -77,7 +78,7 @@ impl Logged {
         }
     }
 
-    /// Whether a node's quorum is forced, if it has counted its votes.
+    /// Returns whether a node's quorum is forced; `None` if it has not counted its votes.
     pub(crate) fn is_forced(&self, node: NodeId) -> Option<bool> {
         Some(*self.counts.get(&node)? == Count::Forced)
     }
@@ -86,7 +87,8 @@ impl Logged {
         self.counts.get(&node) == Some(&Count::Open)
     }
 
-    /// Applies the owners and standings that were announced, until the table has them too.
+    /// Applies the logged owners and standings to an observation, until the cluster's table has
+    /// them too.
     pub(crate) fn complete(&mut self, seen: &mut Observation) {
         let (nodes, groups) = (&mut seen.nodes, &mut seen.groups);
         self.moves.retain(|group, to| {
@@ -102,7 +104,7 @@ impl Logged {
     }
 }
 
-/// The node whose count an entry is about, and its count from then on.
+/// Returns the node whose count of votes an entry changes, and the new count.
 fn count_of(entry: &Entry) -> Option<(NodeId, Option<Count>)> {
     Some(match entry.what {
         What::Notice(node, Notice::WitnessNeeded { .. }) => (node, Some(Count::Open)),
@@ -136,11 +138,11 @@ fn count_of(entry: &Entry) -> Option<(NodeId, Option<Count>)> {
     })
 }
 
-/// What an entry says of a node, as far as the next one can make that untrue.
+/// A logged change of a node that a later entry can supersede.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum News {
     Counted(NodeId),
-    /// Its cluster service has stopped; for lack of votes, or not.
+    /// The node's cluster service has stopped; true if for lack of votes.
     Stopped(NodeId, bool),
     Started(NodeId),
 }
@@ -166,7 +168,8 @@ impl News {
     }
 }
 
-/// Whether an entry says that a group is online which a fault has stopped, unnoticed by its node.
+/// Returns whether an entry reports a group as online that a fault has already stopped, which its
+/// node has not detected yet.
 pub(crate) fn is_outdated(entry: &Entry, world: &dyn Backend) -> bool {
     let What::Notice(_, Notice::GroupState { group, state }) = entry.what else {
         return false;

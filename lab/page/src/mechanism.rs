@@ -1,4 +1,4 @@
-//! What the cluster does while nothing is logged: heartbeats that are missed, waits, and polls.
+//! Records cluster activity that the timeline does not show: missed heartbeats, waits, and polls.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,32 +13,33 @@ use surroundings::{Fault, MachineFault, RunState};
 
 use crate::recording::millis;
 
-/// Polls that a recording has; later ones are left out.
+/// The maximum number of polls in a recording; later ones are left out.
 const POLLS_MAX: usize = 50_000;
 
 /// Members whose heartbeats do not arrive, and that have not been declared down yet.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct Silence {
-    /// Whose heartbeats are missed.
+    /// The nodes whose heartbeats are missed.
     of: Vec<String>,
-    /// Who misses them.
+    /// The nodes that miss them.
     at: Vec<String>,
-    /// Since when, in milliseconds. The last heartbeat came up to one `delay` earlier.
+    /// The start of the silence, in milliseconds. The last heartbeat came up to one `delay`
+    /// earlier.
     since: f64,
     /// Milliseconds between two heartbeats.
     delay: f64,
-    /// How many may be missed.
+    /// The number of heartbeats that may be missed.
     threshold: u32,
-    /// The cluster property that says so.
+    /// The name of the cluster property that sets `threshold`.
     property: &'static str,
 }
 
-/// Follows who hears whom.
+/// A tracker of the heartbeats that are being missed.
 #[derive(Debug, Default)]
 pub(crate) struct Heartbeats {
     /// Nodes whose cluster service hangs: their network driver still answers heartbeats.
     hung: NodeSet,
-    /// By the node that listens and the one that is silent.
+    /// The start of each silence, by the receiving node and the silent node.
     since: BTreeMap<(NodeId, NodeId), Timestamp>,
 }
 
@@ -55,7 +56,7 @@ impl Heartbeats {
         };
     }
 
-    /// The silences, if they are not those of the last call.
+    /// Returns all silences if they have changed since the last call.
     pub(crate) fn changes(&mut self, world: &dyn Backend) -> Option<Vec<Silence>> {
         let pairs = self.silent_pairs(world).into_iter();
         let since = |pair| (pair, *self.since.get(&pair).unwrap_or(&world.now()));
@@ -81,7 +82,7 @@ impl Heartbeats {
             .collect()
     }
 
-    /// One for all nodes that miss the same peers since the same time.
+    /// Returns one silence for each set of nodes that miss the same peers since the same time.
     fn silences(&self, world: &dyn Backend) -> Vec<Silence> {
         let first = self.since.keys().next().and_then(|it| world.snapshot(it.0));
         let Some(settings) = first.map(|it| Settings::read(&it.hive)) else {
@@ -110,7 +111,7 @@ impl Heartbeats {
     }
 }
 
-/// The heartbeat between two nodes, and the property that has its threshold.
+/// Returns the name of the threshold property and the heartbeat settings between two nodes.
 fn heartbeat(settings: &Settings, one: NodeId, other: NodeId) -> (&'static str, Heartbeat) {
     let property = match settings.distance(one, other) {
         Distance::SameSubnet => "SameSubnetThreshold",
@@ -123,11 +124,12 @@ fn heartbeat(settings: &Settings, one: NodeId, other: NodeId) -> (&'static str, 
 /// A wait that begins with an event.
 #[derive(Debug, Serialize)]
 pub(crate) struct Wait {
-    /// `challenge` of a disk, or `lost-owner` of a group, which is ours and not one of Windows.
+    /// `challenge` for a disk, or `lost-owner` for a group. The latter is specific to this
+    /// emulator; Windows has no such wait.
     kind: &'static str,
     /// The disk or the group.
     of: String,
-    /// Milliseconds.
+    /// The duration in milliseconds.
     length: f64,
 }
 
@@ -148,7 +150,7 @@ impl Wait {
     }
 }
 
-/// When a resource was polled, in whole milliseconds.
+/// The times at which a resource was polled, in whole milliseconds.
 #[derive(Debug, Default, Serialize)]
 pub(crate) struct Polls {
     looks_alive: Vec<u64>,
@@ -156,7 +158,7 @@ pub(crate) struct Polls {
 }
 
 impl Polls {
-    /// Those of a run, by `group/resource`.
+    /// Returns the polls of a run, by `group/resource`.
     pub(crate) fn all(world: &dyn Backend) -> BTreeMap<String, Self> {
         let polls = world
             .log

@@ -1,7 +1,8 @@
-//! What the WebAssembly module exports: no more than a place for bytes and a call.
+//! The exports of the WebAssembly module: a buffer, and one function for each route.
 //!
-//! The page writes a request into `room`, calls its route, and finds the answer at `answer_at`. A
-//! panic traps; its message lies at the same place then, and the instance must not be used again.
+//! The page writes a request into the buffer from `room`, calls the route's function, and reads the
+//! answer at `answer_at`. A panic traps; the buffer then holds its message, and the instance must
+//! not be used again.
 
 #![allow(unsafe_code, reason = "exports have names that nothing else may have")]
 
@@ -10,14 +11,14 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::Route;
 
-/// What goes in and what comes out.
+/// The buffer for the request, and then for the answer.
 static BYTES: Mutex<Vec<u8>> = Mutex::new(Vec::new());
 
 fn bytes() -> MutexGuard<'static, Vec<u8>> {
     BYTES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Makes room for a request of so many bytes; where to write it.
+/// Allocates the buffer for a request of `length` bytes, and returns its address.
 #[unsafe(no_mangle)]
 pub extern "C" fn room(length: usize) -> *mut u8 {
     let mut bytes = bytes();
@@ -56,13 +57,13 @@ pub extern "C" fn why() {
     answer(Route::Why);
 }
 
-/// Where the answer begins.
+/// Returns the address of the answer.
 #[unsafe(no_mangle)]
 pub extern "C" fn answer_at() -> *const u8 {
     bytes().as_ptr()
 }
 
-/// How long the answer is.
+/// Returns the length of the answer in bytes.
 #[unsafe(no_mangle)]
 pub extern "C" fn answer_bytes() -> usize {
     bytes().len()

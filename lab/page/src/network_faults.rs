@@ -1,4 +1,4 @@
-//! What is wrong with the networks of a lab, for a drawing of it.
+//! Describes the network faults of a lab, for the page's map.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,16 +7,17 @@ use play::Backend;
 use serde::Serialize;
 use surroundings::net::{Networks, Rule, Station, Stations};
 
-/// What is wrong with the networks of a lab.
+/// The current faults of all networks of a lab.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) struct NetworkFaults {
-    /// Machines that can exchange packets, if that is not all of them.
+    /// The sets of machines that can exchange packets; empty if all machines can.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     islands: Vec<Vec<String>>,
-    /// The networks that something is wrong with.
+    /// The faults of each affected network.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     networks: BTreeMap<String, NetworkFault>,
-    /// By the place of each router that is cut: its networks that still reach each other.
+    /// For each router that is cut, by its index: the sets of its networks that still reach each
+    /// other.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     routers: BTreeMap<usize, Vec<Vec<String>>>,
     /// Machines outside the cluster that are `off` or `frozen`.
@@ -32,7 +33,7 @@ struct NetworkFault {
     /// Packets on it are late or get lost.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     slow: bool,
-    /// Some links on it are cut, though that may leave no machines apart.
+    /// Some links on it are cut, which need not partition it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     cut: bool,
     /// The two ends of each of those links.
@@ -41,13 +42,13 @@ struct NetworkFault {
     /// Machines whose adapter on it is down.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unplugged: Vec<String>,
-    /// Machines that reach each other on it, if that is not all of them.
+    /// The sets of machines that reach each other on it; empty if all do.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     islands: Vec<Vec<String>>,
 }
 
 impl NetworkFaults {
-    /// Those of now.
+    /// Returns the current faults.
     pub(crate) fn of(world: &dyn Backend) -> Self {
         let networks = &world.networks;
         let names = &world.plan.names;
@@ -124,8 +125,8 @@ fn cut_links(networks: &Networks, network: NetworkId, all: &[Station]) -> Vec<[V
     links.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
-/// Returns the parts into which each router's networks fall. Where a witness or a client still
-/// reaches both sides, a cut between the cluster's nodes counts.
+/// Returns the parts into which each router's networks are partitioned. A partition between the
+/// cluster's nodes counts even if a witness or a client still reaches both sides.
 fn cut_routers(world: &dyn Backend) -> BTreeMap<usize, Vec<Vec<String>>> {
     let nodes = world.plan.members.len();
     let mut cuts = cuts_among(world, &|it| usize::from(it.0) < nodes);
@@ -133,8 +134,8 @@ fn cut_routers(world: &dyn Backend) -> BTreeMap<usize, Vec<Vec<String>>> {
     cuts
 }
 
-/// As [`cut_routers`], for the machines that `counts`. A network on which none of them has a link
-/// is in no part.
+/// As [`cut_routers`], but only for the machines that `counts` selects. A network on which none of
+/// them has a link is in no part.
 fn cuts_among(
     world: &dyn Backend,
     counts: &dyn Fn(Station) -> bool,
@@ -165,7 +166,7 @@ fn cuts_among(
     parts.filter(|it| !it.1.is_empty()).collect()
 }
 
-/// Parts of `stations` that `linked` ties together; nothing if that is one part.
+/// Returns the connected components of `stations` under `linked`; empty if there is only one.
 fn islands<T: Copy + Ord>(stations: &[T], linked: impl Fn(T, T) -> bool) -> Vec<Vec<T>> {
     let mut islands: Vec<Vec<T>> = Vec::new();
     for station in stations {

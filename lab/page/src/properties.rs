@@ -15,18 +15,18 @@ use top::api::{Object, private};
 /// The values of one object, by the names of their properties.
 pub(crate) type Values = BTreeMap<&'static str, String>;
 
-/// Follows the cluster database.
+/// A tracker of the property values in the cluster database.
 #[derive(Debug, Default)]
 pub(crate) struct Properties {
     hive: Option<Arc<Hive>>,
-    /// By their keys in the database.
+    /// The objects, by their keys in the database.
     objects: BTreeMap<String, Object>,
     known: BTreeMap<String, Values>,
 }
 
 impl Properties {
-    /// The objects whose values have changed since the last call, as `cluster`, `node NAME`,
-    /// `network NAME`, `group NAME` and `resource GROUP/NAME`.
+    /// Returns the objects whose values have changed since the last call, labelled `cluster`, `node
+    /// NAME`, `network NAME`, `group NAME` and `resource GROUP/NAME`.
     pub(crate) fn changes(&mut self, world: &dyn Backend) -> BTreeMap<String, Values> {
         let plan = &world.plan;
         let current = authority(world).map(|it| Arc::clone(&it.hive));
@@ -35,7 +35,8 @@ impl Properties {
         let before = self.hive.replace(Arc::clone(&hive));
         let touched = before.iter().flat_map(|it| it.keys().diff(hive.keys()));
         let touched: BTreeSet<&str> = touched.map(|(key, ..)| object_key(key)).collect();
-        // A new resource, or a type, whose values resources inherit.
+        // Read all objects again for a new resource or a changed type, whose values resources
+        // inherit.
         let is_new = |key: &&str| key.starts_with("Resource") && !self.objects.contains_key(*key);
         let due: Vec<&Object> = if self.objects.len() != count(plan) || touched.iter().any(is_new) {
             self.objects = objects(plan).map(|it| (it.key(), it)).collect();
@@ -62,7 +63,7 @@ impl Properties {
     }
 }
 
-/// The key of the object that a key of the database belongs to: its first two parts.
+/// Returns the key of the object that a database key belongs to: its first two parts.
 fn object_key(key: &str) -> &str {
     let end = key.match_indices('\\').nth(1);
     end.and_then(|(at, _)| key.get(..at)).unwrap_or(key)
@@ -83,7 +84,7 @@ fn objects(plan: &Plan) -> impl Iterator<Item = Object> {
         )
 }
 
-/// How many [`objects`] there are.
+/// Returns the number of [`objects`].
 fn count(plan: &Plan) -> usize {
     let model = &plan.model;
     1 + plan.settings.nodes.len()
@@ -162,7 +163,7 @@ impl Source<'_> {
         }
     }
 
-    /// The database has nodes by their numbers.
+    /// Returns the names of the nodes in a property, which the database stores as node numbers.
     fn node_names(&self, key: &str, property: &str) -> String {
         let numbers = self.hive.texts(key, property).iter();
         let name = |number: &String| {
@@ -174,7 +175,7 @@ impl Source<'_> {
     }
 }
 
-/// Replaces 0xFFFFFFFF with what it stands for.
+/// Replaces the value 0xFFFFFFFF, which means "use the default", with `inherited`.
 fn inherit(values: &mut Values, property: &str, inherited: &str) {
     if let Some(value) = values.get_mut(property)
         && *value == NONE.to_string()

@@ -1,4 +1,5 @@
-//! A run as a recording: what there is, what was said at every moment, and what was not as before.
+//! Records a run for the page: the topology, and a frame for each moment with log events or
+//! changes.
 
 use std::collections::BTreeMap;
 
@@ -23,19 +24,20 @@ use crate::{copy, length};
 
 /// Version of the document.
 const VERSION: u32 = 1;
-/// A recording with more moments than this ends early: nobody watches them, and a page has to hold
-/// them.
+/// The maximum number of frames. A longer recording is cut short, to limit the page's memory.
 const FRAMES_MAX: usize = 20_000;
-/// More nodes than this would fill a recording while they form their cluster.
+/// The most nodes for which frames are kept at full time resolution. More nodes would fill a
+/// recording while they form their cluster.
 const FINE_NODES_MAX: usize = 16;
-/// What they say within this time is one moment.
+/// The interval within which frames are merged in a larger cluster.
 const GRAIN_MILLIS: f64 = 50.0;
 
-/// Resources times seconds of a run beyond which polls would outweigh all the rest of its log.
+/// The maximum of resources times seconds for which polls are traced. Beyond it, polls would be
+/// most of the log.
 const POLLED_MAX: u64 = 500_000;
 
-/// The simulator's options for a run that is recorded, and lasts for its scenario or else `until`:
-/// those of any run, and it notes polls.
+/// Returns the simulator's options for a recorded run, which lasts for its scenario and at least to
+/// `until`. They are the default options, plus tracing of polls.
 #[must_use]
 pub fn sim_options(lab: &Lab, seed: u64, until: Timestamp) -> sim::Options {
     let resources: usize = lab.cluster.groups.iter().map(|it| it.resources.len()).sum();
@@ -53,15 +55,15 @@ pub fn sim_options(lab: &Lab, seed: u64, until: Timestamp) -> sim::Options {
 pub struct Recording {
     /// Version of this document.
     pub version: u32,
-    /// Version of the program that played it.
+    /// Version of the program that ran the lab.
     pub program: &'static str,
-    /// What was played.
+    /// The lab that was run.
     pub lab: Card,
-    /// What decided every draw, as text.
+    /// The random seed, as text.
     pub seed: String,
-    /// Everything that there is.
+    /// The machines, networks, disks and groups.
     pub topology: Topology,
-    /// Every moment at which something was said or changed, in order.
+    /// Every moment with a log event or a change, in order.
     pub frames: Vec<Frame>,
     /// The lines that `looksalive run` prints, none of them folded.
     pub(crate) summary: Vec<Highlight>,
@@ -69,37 +71,37 @@ pub struct Recording {
     pub(crate) polls: BTreeMap<String, Polls>,
     /// Questions of the lab, with their answers.
     pub asks: Vec<Ask>,
-    /// A lab file that does what was done here.
+    /// A lab file that repeats this run.
     pub copy: String,
-    /// Steps, failovers and what did not hold.
+    /// Steps, failovers and failed checks.
     pub report: RunReport,
-    /// What the lab file says of the steps of its scenario.
+    /// The names and explanations of the scenario's steps.
     pub chapters: Vec<Chapter>,
-    /// The run was longer than a recording can be.
+    /// Whether the run was longer than a recording can be.
     pub cut_short: bool,
-    /// What came of the commands that were given for a task.
+    /// The result of the commands that the user gave for a task.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "deed")]
     pub task: Option<Outcome>,
 }
 
-/// What a lab file says of itself.
+/// The description of a lab, from its file.
 #[derive(Debug, Serialize)]
 pub struct Card {
     /// Its name.
     pub name: String,
-    /// What it shows, in one line.
+    /// Its subject, in one line.
     pub title: Option<String>,
     /// The level of the intended reader.
     pub level: Option<&'static str>,
-    /// What a person learns from it.
+    /// Its learning objectives.
     pub objectives: Vec<String>,
-    /// The lab file, which can be played again anywhere.
+    /// The text of the lab file, from which the run can be repeated.
     pub text: String,
 }
 
 impl Card {
-    /// That of a lab.
+    /// Returns the description of a lab.
     #[must_use]
     pub fn of(lab: &Lab) -> Self {
         Self {
@@ -112,7 +114,7 @@ impl Card {
     }
 }
 
-/// A step of the scenario's own list, as the lab file explains it.
+/// A top-level step of the scenario, with its explanation from the lab file.
 #[derive(Debug, Serialize)]
 pub struct Chapter {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -135,38 +137,41 @@ impl Chapter {
     }
 }
 
-/// One moment.
+/// The events and changes of one moment.
 #[derive(Debug, Serialize)]
 pub struct Frame {
-    /// When, in milliseconds with decimals down to the nanosecond.
+    /// The time in milliseconds, with decimals down to the nanosecond.
     pub at: f64,
-    /// What was said.
+    /// The timeline's events.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<TimelineLine>,
-    /// What is not as it was at the moment before.
+    /// The changes since the previous frame.
     #[serde(flatten)]
     pub changes: Changes,
-    /// The properties of each object that has other values than before.
+    /// The properties of each object whose values have changed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     properties: BTreeMap<String, Values>,
-    /// The roles whose clients fare differently than before.
+    /// The roles whose service to clients has changed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     served: BTreeMap<String, Service>,
-    /// Nothing else has changed. Links of version 2 do not count such a frame.
+    /// Whether only `served` has changed. Links of version 2 do not count such a frame.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     only_served: bool,
-    /// It ends with a question, whose step begins in the next frame at the same time.
+    /// Whether the frame ends with a question, whose step begins in the next frame at the same
+    /// time.
     #[serde(skip)]
     pub(crate) asks: bool,
 }
 
 impl Frame {
-    /// Whether the next frame is this moment once more. A fault keeps its very time.
+    /// Returns whether `next` is to be merged into this frame. A frame with a fault keeps its exact
+    /// time.
     fn takes(&self, next: &Self, is_coarse: bool) -> bool {
         let breaks = |frame: &Self| frame.events.iter().any(|it| it.fault.is_some());
         let grain = |frame: &Self| (frame.at / GRAIN_MILLIS).floor().to_bits();
         let is_near = is_coarse && grain(self) == grain(next) && !breaks(self) && !breaks(next);
-        // A scenario acts the moment that its expectation holds, and that moment is to be seen.
+        // A step starts as soon as the expectation before it holds. Keep that state as a separate
+        // frame.
         let is_step = |it: &TimelineLine| {
             it.fault.is_some() || it.told.iter().any(|it| it.topic == Topic::Order)
         };
@@ -175,7 +180,7 @@ impl Frame {
         !self.asks && (is_near || is_same)
     }
 
-    /// Takes back the sentences that a later event of this frame has made untrue.
+    /// Removes the sentences that a later event of this frame supersedes.
     fn drop_outdated(&mut self) {
         let mut later: Vec<News> = Vec::new();
         for event in self.events.iter_mut().rev() {
@@ -187,7 +192,7 @@ impl Frame {
         }
     }
 
-    /// Becomes one with the frame after it.
+    /// Merges the next frame into this one.
     pub(crate) fn extend(&mut self, next: Self) {
         (self.at, self.asks) = (next.at, next.asks);
         self.events.extend(next.events);
@@ -198,14 +203,14 @@ impl Frame {
     }
 }
 
-/// One thing that was said: a line of the timeline, and its sentence in the story if it has one.
+/// A line of the timeline, with its sentence in the story if it has one.
 #[derive(Debug, Serialize)]
 pub struct TimelineLine {
     #[serde(flatten)]
     pub(crate) event: Event,
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
     pub(crate) told: Option<Sentence>,
-    /// A fault that begins with it, by number, or with a sign before it one that ends.
+    /// The number of the fault that begins with this line; negative for a fault that ends.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fault: Option<i64>,
     /// A wait that begins with it.
@@ -213,7 +218,7 @@ pub struct TimelineLine {
     wait: Option<Wait>,
     #[serde(skip)]
     news: Option<News>,
-    /// The place of its entry in the log.
+    /// The index of its entry in the log.
     #[serde(skip)]
     pub(crate) entry: usize,
 }
@@ -244,11 +249,11 @@ impl Recording {
     }
 }
 
-/// Films a world that somebody else plays.
+/// A recorder of frames, for a world that the caller runs.
 #[derive(Debug, Default)]
 pub struct Recorder {
     pub(crate) frames: Vec<Frame>,
-    /// Frames are handed out while it films, so they have to stay as they are.
+    /// Whether frames are handed out during the run, so that they must not be merged afterwards.
     pub(crate) is_live: bool,
     heard: usize,
     seen: Option<u64>,
@@ -259,14 +264,14 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Whether the recording may go on.
+    /// Returns whether the recording can take more frames.
     #[must_use]
     pub fn has_room(&self) -> bool {
         self.frames.len() < FRAMES_MAX
     }
 
-    /// Looks at the world after something may have changed. A recording that is full stays as it
-    /// is, however long the run goes on.
+    /// Records the changes in the world since the last call. Does nothing once the recording is
+    /// full.
     pub fn look(&mut self, world: &dyn Backend) {
         if !self.has_room() {
             return;
@@ -289,7 +294,7 @@ impl Recorder {
             at,
             events,
             changes,
-            // They make no frame of their own: links refer to frames by number.
+            // Property changes alone create no frame, because links refer to frames by number.
             properties: self.properties.changes(world),
             served,
             only_served,
@@ -305,7 +310,7 @@ impl Recorder {
         }
     }
 
-    /// The recording of a run that is over.
+    /// Finishes the recording after the run has ended.
     #[must_use]
     pub fn end(mut self, session: &Session, report: RunReport) -> Recording {
         let (lab, world) = (session.lab(), session.world());
@@ -346,7 +351,7 @@ fn is_question(entry: &Entry) -> bool {
     matches!(&entry.what, What::World(WorldEvent::Step(text)) if text.starts_with(word))
 }
 
-/// The number of the fault that begins with an entry; below zero where it ends.
+/// Returns the number of the fault that begins with an entry; negative for a fault that ends.
 fn fault_of(entry: &Entry) -> Option<i64> {
     match &entry.what {
         What::World(WorldEvent::Fault(id, _)) => i64::try_from(id.0).ok(),

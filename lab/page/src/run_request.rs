@@ -1,4 +1,4 @@
-//! What a page asks for: a lab, a seed, and what somebody does while it is played.
+//! A page's request for a run: a lab, a seed, and the user's actions during the run.
 
 use std::time::Duration;
 
@@ -16,52 +16,53 @@ use crate::task::{self, Outcome};
 pub const RUN_REQUEST_BYTES_MAX: usize = 2 << 20;
 /// Most acts in one run request.
 const ACTS_MAX: usize = 100;
-/// How long a run goes on after the last act, unless the run request says more.
+/// The time that a run continues after the last act, unless `until` is later.
 const AFTER_ACTS: Duration = Duration::from_secs(90);
-/// Changes of the world after which it is asked again whether anybody waits.
+/// The number of world changes between two checks that the client still waits.
 const ASKED_EVERY: u64 = 1_024;
-/// The same in virtual time, for runs in which little changes.
+/// The longest virtual time between two such checks, for runs with few changes.
 const ASKED_AFTER: Duration = Duration::from_secs(10);
 
-/// What a page asks for.
+/// A page's request to run a lab.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RunRequest {
     /// The text of a lab file, which includes no other.
     pub lab: String,
-    /// Decides every draw; beats the lab file. As text, because scripts round large numbers.
+    /// The random seed, which overrides that of the lab file. It is text, because JavaScript rounds
+    /// large numbers.
     pub seed: Option<String>,
-    /// What somebody does beside the scenario, in any order.
+    /// The user's faults and steps in addition to the scenario, in any order.
     pub acts: Vec<RequestedAct>,
-    /// The run does not end before, in milliseconds of virtual time.
+    /// The earliest end of the run, in milliseconds of virtual time.
     pub until: f64,
-    /// The line of a question that asks for a task, and the commands that are tried on it.
+    /// The line of a question that sets a task, and the user's commands for it.
     #[serde(rename = "deed")]
     pub task: Option<(u32, String)>,
 }
 
-/// One thing that somebody does.
+/// A fault or step that the user adds to a run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RequestedAct {
-    /// When, in milliseconds of virtual time.
+    /// The time, in milliseconds of virtual time.
     pub at: f64,
-    /// As after `fault:` in a lab file.
+    /// A fault, written as after `fault:` in a lab file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fault: Option<String>,
-    /// As a step with `do:`.
+    /// An operation, written as a step with `do:`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step: Option<String>,
-    /// What a question offers: the line of the question, and the place in its list.
+    /// A step that a question offers: the line of the question, and the index in its `try` list.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub offer: Option<(u32, usize)>,
 }
 
 impl RunRequest {
-    /// Reads one from JSON.
+    /// Parses a run request from JSON.
     ///
     /// # Errors
-    /// It is too long, or no run request.
+    /// The request is too long or invalid.
     pub fn read(bytes: &[u8]) -> Result<Self, String> {
         if bytes.len() > RUN_REQUEST_BYTES_MAX {
             return Err(format!(
@@ -71,10 +72,11 @@ impl RunRequest {
         serde_json::from_slice(bytes).map_err(|why| format!("invalid run request: {why}"))
     }
 
-    /// Plays the lab in the simulator and films it, for as long as that is awaited.
+    /// Runs the lab in the simulator and records it, while `is_awaited` returns true.
     ///
     /// # Errors
-    /// What is wrong with the lab file or with an act, ready to print; or nobody waits any more.
+    /// The lab file or an act is invalid, or the client has disconnected. The text is ready to
+    /// print.
     pub fn play(&self, is_awaited: &dyn Fn() -> bool) -> Result<Recording, String> {
         let checked = file::check("the lab", self.lab.as_bytes());
         let Some(lab) = checked.lab else {
@@ -146,12 +148,12 @@ impl RunRequest {
 }
 
 impl RequestedAct {
-    /// What it is in a lab.
+    /// Resolves the act against a lab.
     ///
     /// # Errors
-    /// What is wrong with its words, ready to print.
+    /// The act is invalid; the text is ready to print.
     pub fn read(&self, lab: &Lab) -> Result<Act, String> {
-        // Groups and resources that were made by hand before are not in the file.
+        // Groups and resources that earlier acts have created are not in the file.
         let known = &[];
         let at = moment(self.at)?;
         let (kind, text) = match (&self.fault, &self.step, self.offer) {
@@ -180,11 +182,11 @@ impl RequestedAct {
     }
 }
 
-/// A time of the page. Its milliseconds have decimals down to the nanosecond.
+/// Converts a page's time, in milliseconds with decimals down to the nanosecond, to a timestamp.
 fn moment(millis: f64) -> Result<Timestamp, String> {
     let span = Duration::try_from_secs_f64(millis / 1e3);
     match span {
-        // A quotient may lie a hair beside the whole nanosecond that is meant.
+        // The quotient may differ slightly from a whole nanosecond; the conversion rounds it.
         Ok(span) if span <= LENGTH_MAX => Ok(Timestamp::ZERO + span),
         _ => Err(format!("{millis} ms is outside the time of a run")),
     }

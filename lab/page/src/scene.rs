@@ -1,4 +1,4 @@
-//! What there is to see at one moment, and what of it is not as it was before.
+//! The state that the page draws at one moment, and its changes since the previous moment.
 
 use std::collections::BTreeMap;
 
@@ -37,25 +37,25 @@ pub struct NodeScene {
     /// `off`, `stopped` (without a cluster service), `frozen` or `running`.
     #[serde(rename = "life")]
     run_state: &'static str,
-    /// As the cluster has it, as Windows prints it.
+    /// Its state in the cluster, as Windows prints it.
     state: &'static str,
-    /// `held`, `asking` while it tries for the witness, or `none`.
+    /// `held`, `asking` while it arbitrates for the witness, or `none`.
     quorum: &'static str,
-    /// With whom it believes to be the cluster.
+    /// The members of its current view.
     view: Vec<String>,
     /// The votes as it counts them.
     votes: Option<Votes>,
-    /// Who has a vote, as it believes; the witness by the word `witness`.
+    /// The voters according to this node; `witness` stands for the witness.
     voters: Vec<String>,
-    /// It believes to have the vote of the witness.
+    /// Whether the node counts the witness's vote as held.
     witness: bool,
-    /// Its cluster runs with forced quorum.
+    /// Whether its cluster runs with forced quorum.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     forced: bool,
     /// Members of its view that it has declared down; it has not counted votes without them yet.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     lost: Vec<String>,
-    /// Why its cluster service has stopped, if it was for lack of votes.
+    /// The last count of votes, if its cluster service has stopped for lack of votes.
     #[serde(skip_serializing_if = "Option::is_none")]
     failed_count: Option<FailedCount>,
 }
@@ -63,17 +63,17 @@ pub struct NodeScene {
 /// A group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct GroupScene {
-    /// As Windows prints it; nothing while several nodes run it.
+    /// Its state as Windows prints it; `None` while several nodes run it.
     state: Option<&'static str>,
-    /// By what runs, or else by the cluster's table if that names a member.
+    /// The node that runs it, or else the owner in the cluster's table if that is a member.
     owner: Option<String>,
-    /// The nodes that have it, if there are several.
+    /// The nodes that own it, if there are several.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     owners: Vec<String>,
-    /// One of its resources really runs on several nodes.
+    /// Whether one of its resources actually runs on several nodes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     split_brain: bool,
-    /// Its resources, as Windows prints it.
+    /// The state of each resource, as Windows prints it.
     resources: BTreeMap<String, &'static str>,
     /// Of an availability group: the role of each node's replica, with the state of a secondary.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -81,25 +81,25 @@ pub struct GroupScene {
     /// Of a virtual machine: the state of its guest.
     #[serde(skip_serializing_if = "Option::is_none")]
     guest: Option<&'static str>,
-    /// Its virtual machine is left to its owner, which is isolated.
+    /// Whether its virtual machine is unmonitored, because its owner is isolated.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     unmonitored: bool,
 }
 
-/// What is not as it was. A group that is gone is nothing.
+/// The changes between two frames. A deleted group is `None`.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Changes {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     nodes: BTreeMap<String, NodeScene>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     groups: BTreeMap<String, Option<GroupScene>>,
-    /// Who holds each disk, and the witness share under the word `witness`.
+    /// The holder of each disk, and that of the witness share under the key `witness`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     disks: BTreeMap<String, Option<String>>,
-    /// Whether each disk serves no node.
+    /// Whether each disk is unreachable from all nodes.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     dead: BTreeMap<String, bool>,
-    /// What is wrong with networks.
+    /// The network faults.
     #[serde(rename = "wounds", skip_serializing_if = "Option::is_none")]
     network_faults: Option<NetworkFaults>,
     /// Members, witness and the states of networks.
@@ -130,7 +130,7 @@ impl Changes {
             && silences.is_none()
     }
 
-    /// Adds what has changed since.
+    /// Merges later changes into these.
     pub(crate) fn extend(&mut self, later: Self) {
         self.nodes.extend(later.nodes);
         self.groups.extend(later.groups);
@@ -142,20 +142,23 @@ impl Changes {
     }
 }
 
-/// A node as it is seen, with the replica, quorum, witness and peers of its snapshot.
+/// The inputs of a node's scene: its observation, and the database version, quorum state, witness
+/// ownership and reachable peers from its snapshot.
 type Source = (NodeSeen, Option<(PaxosTag, QuorumState, bool, NodeSet)>);
 
-/// What was seen last.
+/// The last observed state, from which changes are computed.
 #[derive(Debug, Default)]
 pub(crate) struct Scenery {
     nodes: BTreeMap<String, NodeScene>,
     groups: BTreeMap<String, Option<GroupScene>>,
     disks: BTreeMap<String, Option<String>>,
     dead: BTreeMap<String, bool>,
-    /// What the scene of each node was made from: most changes are of one node among many.
+    /// The inputs of each node's last scene. Most changes affect one node, so the others are
+    /// skipped.
     sources: BTreeMap<NodeId, Source>,
     rules: Vec<(FaultId, Rule)>,
-    /// Who has a vote and whether quorum is forced, by the version of the database that says so.
+    /// A cache of the voters and of whether quorum is forced, by the version of the cluster
+    /// database.
     voters: BTreeMap<PaxosTag, (Vec<String>, bool)>,
     cluster: Option<Configuration>,
     heartbeats: Heartbeats,
@@ -163,7 +166,7 @@ pub(crate) struct Scenery {
 }
 
 impl Scenery {
-    /// Takes note of an entry of the log; call this before [`Self::look`].
+    /// Processes an entry of the log; call this before [`Self::look`].
     pub(crate) fn hear(&mut self, entry: &Entry) {
         self.heartbeats.hear(entry);
         if let Some(nodes) = self.logged.hear(entry) {
@@ -185,7 +188,7 @@ impl Scenery {
         })
     }
 
-    /// Looks at the world; what is not as it was at the last look.
+    /// Returns the changes in the world since the last call.
     pub(crate) fn look(&mut self, world: &dyn Backend) -> Changes {
         let mut seen = Observation::of(world);
         let lost = forget_lost_owners(world, &mut seen);
@@ -283,8 +286,9 @@ impl Scenery {
     }
 }
 
-/// The table of a new view names the lost owner of a role until the role is placed. A node outside
-/// the view owns only what it really runs. Returns the owners that are forgotten.
+/// Clears the table's owner of each group whose owner is outside the view, and returns those
+/// owners. The table names a lost owner until the role is placed again, but such a node should show
+/// only the roles that it actually runs.
 fn forget_lost_owners(world: &dyn Backend, seen: &mut Observation) -> BTreeMap<GroupId, NodeId> {
     let view = authority(world).and_then(|snapshot| snapshot.view);
     let members = view.map_or(NodeSet::EMPTY, |(_, members)| members);
@@ -295,7 +299,8 @@ fn forget_lost_owners(world: &dyn Backend, seen: &mut Observation) -> BTreeMap<G
     lost.collect()
 }
 
-/// Who holds each disk and the witness share, and whether each disk serves no node.
+/// Returns the holder of each disk and of the witness share, and whether each disk is unreachable
+/// from all nodes.
 fn disks(
     world: &dyn Backend,
     seen: &Observation,
@@ -305,7 +310,7 @@ fn disks(
     let (mut holders, mut dead) = (BTreeMap::new(), BTreeMap::new());
     for (disk, holder) in &seen.holders {
         let serves = seen.nodes.keys().any(|node| world.serves(*node, *disk));
-        // A disk that nobody reaches may remember a reservation, which is of no use to its holder.
+        // An unreachable disk may still have a reservation, but its holder cannot use it.
         holders.insert(names.of_disk(*disk), holder.filter(|_| serves).map(name));
         dead.insert(names.of_disk(*disk), !serves);
     }
@@ -315,7 +320,7 @@ fn disks(
     (holders, dead)
 }
 
-/// Who has a vote: whoever counts for something alone.
+/// Returns the names of the nodes that have a vote, and `witness` if the witness has one.
 fn voters(settings: &Settings, names: &Names) -> Vec<String> {
     let votes = quorum::Configuration::of(settings);
     let has_vote = |node: &&NodeId| votes.tally(NodeSet::one(**node), false).have > 0;
@@ -325,7 +330,7 @@ fn voters(settings: &Settings, names: &Names) -> Vec<String> {
     nodes.chain(witness.then(|| "witness".to_owned())).collect()
 }
 
-/// Takes over what is there now, and gives back what is not as it was.
+/// Updates `before` with `now`, and returns the entries that have changed.
 fn news<T: Clone + PartialEq>(
     before: &mut BTreeMap<String, T>,
     mut now: BTreeMap<String, T>,
@@ -387,7 +392,8 @@ fn group_scene(
     }
 }
 
-/// The replicas of a resource that is an availability group, as SQL Server spells their states.
+/// Returns the replicas of an availability group resource, with their states in SQL Server's
+/// spelling.
 fn replicas(world: &dyn Backend, resource: ResourceId) -> Vec<(String, String)> {
     let Some(group) = world.outside.products().availability_group(resource) else {
         return Vec::new();

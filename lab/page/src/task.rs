@@ -1,5 +1,6 @@
-//! Tasks that a lab asks for: the lab is played up to its question, and somebody's commands stand
-//! in place of all that follows. After each order the goal is waited for, as long as it says.
+//! Checks a user's solution to a task in a lab. The lab runs up to the question, and the user's
+//! commands replace the rest of the scenario. After each command the run waits for the task's goal,
+//! up to the goal's timeout.
 
 use file::Position;
 use file::model::{Action, Answer, Backends, Ending, Expectation, Lab, Step, StepKind};
@@ -12,19 +13,20 @@ use crate::{ask, cmdlets};
 /// Most commands of one task.
 const COMMANDS_MAX: usize = 20;
 
-/// What came of somebody's commands.
+/// The result of a user's commands.
 #[derive(Debug, Serialize)]
 pub struct Outcome {
-    /// What was asked for holds after the last of them.
+    /// Whether the goal holds after the last command.
     pub is_done: bool,
-    /// Why the last one was refused, and what was found in place of the goal.
+    /// The reason why the last command was refused, and the state that was found instead of the
+    /// goal.
     pub why_not: Vec<String>,
-    /// Nodes with what they own, and the votes, at the end.
+    /// Lines with the final state: the nodes with their roles, and the votes.
     pub picture: Vec<String>,
 }
 
 impl Outcome {
-    /// That of a run of the lab that [`with_commands`] has made.
+    /// Returns the result of running a lab that [`with_commands`] has made.
     pub(crate) fn of(report: &RunReport, session: &sim::Session) -> Self {
         let own = report.steps.iter().rev().filter(|row| row.line == 0);
         let mut last: Vec<_> = own.take(2).collect();
@@ -38,10 +40,10 @@ impl Outcome {
     }
 }
 
-/// Tries commands, with `;` between them, on the task that is asked for at a place of the file.
+/// Tries commands, separated by `;`, on the task at the position `question` of the lab file.
 ///
 /// # Errors
-/// What is wrong with the commands, ready to print.
+/// The commands are invalid; the text is ready to print.
 pub fn attempt(
     lab: &Lab,
     seed: u64,
@@ -54,7 +56,7 @@ pub fn attempt(
     Ok(Outcome::of(&report, &session))
 }
 
-/// The lab whose scenario ends with these commands in place of a question's step.
+/// Returns a copy of the lab whose scenario ends with these commands in place of a question's step.
 pub(crate) fn with_commands(lab: &Lab, question: Position, commands: &str) -> Result<Lab, String> {
     let found = ask::find(&lab.scenario, &|it| it == question);
     let Some((Answer::Task(goal), shown)) = found.map(|(_, it, steps)| (&it.answer, steps)) else {
@@ -73,7 +75,7 @@ pub(crate) fn with_commands(lab: &Lab, question: Position, commands: &str) -> Re
         .flat_map(|it| [StepKind::Do(it, Ending::Accepted), goal.clone()]);
     let steps: Vec<Step> = kinds.map(|kind| by_hand(kind, "")).collect();
     let mut lab = lab.clone();
-    // The goal is checked after each order, and need not hold before the last.
+    // The goal is checked after each command, but only has to hold after the last.
     lab.stops_at_failure = false;
     end_with(&mut lab.scenario, question, &steps);
     Ok(lab)
@@ -95,7 +97,7 @@ fn actions(lab: &Lab, commands: &str) -> Result<Vec<Action>, String> {
     commands.map(read).collect()
 }
 
-/// A mapping of a lab file, for who has left its braces out.
+/// Adds braces around a YAML mapping if the user has left them out.
 #[must_use]
 pub fn braced(words: &str) -> String {
     match words.starts_with('{') {
@@ -104,7 +106,7 @@ pub fn braced(words: &str) -> String {
     }
 }
 
-/// A step that no file has.
+/// Returns a step for a manual action, which has no position in a lab file.
 pub(crate) fn by_hand(kind: StepKind, text: &str) -> Step {
     Step {
         name: None,
@@ -116,7 +118,8 @@ pub(crate) fn by_hand(kind: StepKind, text: &str) -> Step {
     }
 }
 
-/// Lets `steps` end with `last` where a question is first put; whether it is among them.
+/// Replaces the steps of a question with `last`, and drops all later steps. Returns whether the
+/// question was found.
 fn end_with(steps: &mut Vec<Step>, question: Position, last: &[Step]) -> bool {
     let place = steps.iter_mut().position(|it| replace(it, question, last));
     place.inspect(|place| steps.truncate(place + 1)).is_some()

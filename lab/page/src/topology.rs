@@ -1,4 +1,4 @@
-//! Everything that there is in a lab, for a drawing of it.
+//! Describes the sites, networks, machines, disks and groups of a lab, for the page's map.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use play::{Backend, CORE_GROUP};
 use serde::Serialize;
 use top::rcm::ResourceParameters;
 
-/// Everything that there is.
+/// The objects of a lab that the page draws.
 #[derive(Debug, Serialize)]
 pub struct Topology {
     sites: Vec<Site>,
@@ -19,7 +19,7 @@ pub struct Topology {
     routers: Vec<Router>,
     machines: Vec<Machine>,
     witness: Option<WitnessPlace>,
-    /// Disks as `array/lun`, but for that of the witness.
+    /// Disks as `array/lun`, except the witness disk.
     disks: Vec<String>,
     arrays: Vec<Array>,
     groups: Vec<Group>,
@@ -37,7 +37,7 @@ struct Site {
 struct Network {
     name: String,
     subnet: String,
-    /// What the cluster uses it for: `clients`, `cluster`, or `none`.
+    /// Its role in the cluster: `clients`, `cluster`, or `none`.
     role: &'static str,
     site: Option<String>,
 }
@@ -46,7 +46,7 @@ struct Network {
 struct Router {
     name: String,
     joins: Vec<String>,
-    /// What a packet takes to cross it, in milliseconds.
+    /// The latency of the router, in milliseconds.
     delay: f64,
 }
 
@@ -55,7 +55,7 @@ struct Machine {
     name: String,
     site: Option<String>,
     networks: Vec<String>,
-    /// It is a node of the cluster.
+    /// Whether it is a node of the cluster.
     member: bool,
     /// `member`, `client` or `controller`.
     kind: &'static str,
@@ -71,7 +71,7 @@ struct Machine {
 #[derive(Debug, Serialize)]
 struct Array {
     name: String,
-    /// Those of its portals; without any, every node has a path that crosses no network.
+    /// The networks of its portals. If there are none, every node has a direct path to it.
     networks: Vec<String>,
 }
 
@@ -81,9 +81,9 @@ struct WitnessPlace {
     kind: &'static str,
     /// The disk or the endpoint.
     name: String,
-    /// The machine that a share is on, if it is one of the lab.
+    /// The machine that serves the share, if it is a machine of the lab.
     machine: Option<String>,
-    /// The networks of any other server of a share or cloud witness.
+    /// The networks of the share's or cloud witness's server, if that is not a machine of the lab.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     networks: Vec<String>,
 }
@@ -91,7 +91,7 @@ struct WitnessPlace {
 #[derive(Debug, Serialize)]
 struct Group {
     name: String,
-    /// It is the cluster's own.
+    /// Whether it is the core group.
     core: bool,
     /// The property Priority.
     priority: u32,
@@ -110,7 +110,7 @@ struct Resource {
     disk: Option<String>,
 }
 
-/// What a scenario can change of the cluster as a whole.
+/// The cluster-wide configuration and state that a scenario can change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Configuration {
     members: Vec<String>,
@@ -181,7 +181,7 @@ fn current_witness(plan: &Plan) -> Option<WitnessPlace> {
 }
 
 impl Topology {
-    /// That of a lab.
+    /// Returns the topology of a lab.
     #[must_use]
     pub fn of(lab: &Lab, world: &dyn Backend) -> Self {
         let witness = witness(lab);
@@ -244,7 +244,7 @@ fn router(router: &file::model::Router) -> Router {
     }
 }
 
-/// Members and spare servers in the order of their numbers, then all others.
+/// Returns the members and spare servers in the order of their numbers, then all other machines.
 fn machines(lab: &Lab) -> Vec<Machine> {
     let is_member = |node: &file::model::Node| lab.cluster.members.contains(&node.name);
     let members = lab.cluster.members.iter().filter_map(|name| lab.node(name));
@@ -291,7 +291,7 @@ fn witness(lab: &Lab) -> Option<WitnessPlace> {
     })
 }
 
-/// Those that are there at the end of a run: some may have been made meanwhile.
+/// Returns the groups that exist now, including those created during the run.
 fn groups(world: &dyn Backend) -> Vec<Group> {
     let model = &world.plan.model;
     let resources = |id| {

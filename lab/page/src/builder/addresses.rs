@@ -1,4 +1,5 @@
-//! Subnets and addresses: the cluster and its roles get one on each subnet that has nodes.
+//! Assigns subnets and addresses. The cluster and each role get an address on every client subnet
+//! that has nodes.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -9,14 +10,14 @@ use super::{Done, Draft, Kind};
 
 const ADDRESS: &[&str] = &["cluster", "address"];
 const ANY_OF: &[&str] = &["cluster", "addresses", "any-of"];
-/// Lower host numbers are left to the nodes, which get theirs from the subnet.
+/// The first host number that is assigned. Lower ones are reserved for the nodes.
 const FIRST_HOST: u32 = 100;
 
 /// The addresses of a subnet, as numbers.
 type Subnet = RangeInclusive<u32>;
 
 impl Draft {
-    /// The first network for clients of each member.
+    /// Returns the networks that are the first client network of some member.
     pub(super) fn client_networks(&self) -> Vec<String> {
         let first = |it: &String| {
             self.networks_of(it)
@@ -86,7 +87,7 @@ impl Draft {
         [self.0.names(ADDRESS), self.0.names(ANY_OF)].concat()
     }
 
-    /// The IP address resources of a role, with their addresses.
+    /// Returns the IP address resources of a role, with their addresses.
     fn addresses_of(&self, role: &str) -> Vec<(String, String)> {
         let address = |name: String| {
             let address = self
@@ -100,8 +101,8 @@ impl Draft {
             .collect()
     }
 
-    /// Adds addresses on the networks that have got their first node, and removes those on networks
-    /// without one.
+    /// Adds addresses on the client networks that are not in `before`, and removes the addresses on
+    /// networks without nodes.
     pub(super) fn follow_networks(&mut self, before: &[String]) -> Done {
         let now = self.client_networks();
         if now == before || now.is_empty() {

@@ -64,7 +64,7 @@ impl Draft {
         self.0.set(&["nodes", &name], &node)
     }
 
-    /// The networks of a new node: those of its site, and those that span the sites.
+    /// Returns the networks for a new node: those of its site, and those that span the sites.
     fn networks_at(&self, site: Option<&str>) -> Result<Vec<String>, String> {
         site.map_or(Ok(()), |it| self.require(Kind::Site, it))?;
         let is_first = self.members().is_empty();
@@ -118,7 +118,8 @@ impl Draft {
         Ok(())
     }
 
-    /// A site goes with its nodes and networks; those of the only site stay, without a site.
+    /// Removes a site with its nodes and networks. If it is the only site, they stay, without a
+    /// site.
     pub(super) fn remove_site(&mut self, site: &str) -> Done {
         self.remove_pruning(&["sites", site], 1);
         for kind in [Kind::Node, Kind::Network] {
@@ -154,7 +155,7 @@ impl Draft {
         self.0.set(&["nodes", node, "networks"], &list(networks))
     }
 
-    /// Creates a network on a free subnet; `keys` follow that in its mapping.
+    /// Creates a network on a free subnet. `keys` is appended to its YAML mapping.
     pub(super) fn create_network(&mut self, name: &str, keys: &str) -> Done {
         let network = format!("{{ subnet: {}{keys} }}", self.free_subnet()?);
         self.0.set(&["networks", name], &network)
@@ -188,7 +189,7 @@ impl Draft {
         Ok(())
     }
 
-    /// Lets one router join all networks that serve clients.
+    /// Connects all client networks to one router.
     pub(super) fn route(&mut self) -> Done {
         let router = self.0.names(&["routers"]).into_iter().next();
         let path = ["routers", router.as_deref().unwrap_or("wan"), "joins"];

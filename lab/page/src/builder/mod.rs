@@ -1,4 +1,4 @@
-//! Building a cluster by clicks: each change is made to the text of its lab file.
+//! The page's cluster builder, which applies each click as an edit to the text of the lab file.
 
 mod addresses;
 mod machines;
@@ -27,13 +27,13 @@ scenario:
   - run: 60s
 ";
 
-/// A lab file, and what is to be changed in it.
+/// A lab file, and a change to make in it.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Request {
     /// The text of a lab file, valid or not; [`EMPTY`] if it is left out.
     pub lab: Option<String>,
-    /// Without one the file is only checked.
+    /// The change. Without one the file is only checked.
     pub change: Option<Change>,
 }
 
@@ -50,7 +50,7 @@ pub enum Change {
         /// Its site; the first one if this is left out.
         site: Option<String>,
     },
-    /// Adds a site with a routed subnet. The first site takes what is there already.
+    /// Adds a site with a routed subnet. The first site gets the existing nodes and networks.
     AddSite {
         /// Its name.
         #[serde(default)]
@@ -67,10 +67,10 @@ pub enum Change {
         /// Its name.
         #[serde(default)]
         name: String,
-        /// What it runs.
+        /// The type of the role.
         r#type: RoleType,
     },
-    /// Removes an object, and what refers to it.
+    /// Removes an object and all references to it.
     Remove {
         /// The kind of object.
         kind: Kind,
@@ -79,21 +79,21 @@ pub enum Change {
     },
     /// Sets a property.
     Set {
-        /// What has it.
+        /// The kind of the object.
         kind: Kind,
-        /// The name of that.
+        /// The name of the object.
         #[serde(default)]
         name: String,
-        /// As [`Edited`] lists it.
+        /// The name of the property, as [`Edited`] lists it.
         property: String,
-        /// Empty for the default.
+        /// The new value; empty for the default.
         value: String,
     },
     /// Replaces the scenario with a minute in which the cluster forms.
     ClearScenario,
 }
 
-/// What an object of the builder is.
+/// The kind of an object in the builder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
@@ -116,11 +116,11 @@ pub struct Edited {
     pub lab: String,
     /// Whether it can be run.
     pub valid: bool,
-    /// What `check` finds in it.
+    /// The errors and warnings that `check` reports.
     diagnostics: Vec<Diagnostic>,
-    /// What it has, with the properties that can be set; nothing if it is not YAML.
+    /// Its objects, with the properties that can be set; empty if the text is not YAML.
     objects: Vec<Object>,
-    /// What had to be changed besides.
+    /// A message about further changes that the requested one made necessary.
     pub note: Option<&'static str>,
 }
 
@@ -137,7 +137,7 @@ impl Request {
     /// Makes the change. It never turns a valid lab into an invalid one that still has nodes.
     ///
     /// # Errors
-    /// Why the change cannot be made, ready to print.
+    /// The change cannot be made; the text is ready to print.
     pub fn apply(&self) -> Result<Edited, String> {
         let before = Edited::of(self.lab.as_deref().unwrap_or(EMPTY).to_owned());
         let Some(change) = &self.change else {
@@ -187,10 +187,10 @@ fn diagnostics(checked: &Checked) -> Vec<Diagnostic> {
     checked.diagnostics.iter().map(located).collect()
 }
 
-/// A lab file while a change is made.
+/// A lab file that is being edited.
 struct Draft(Document);
 
-/// The outcome of a part of a change.
+/// The result of one step of an edit; the error is ready to print.
 type Done = Result<(), String>;
 
 impl Draft {
@@ -239,7 +239,8 @@ impl Draft {
         self.0.set(&["scenario"], "[{ run: 60s }]")
     }
 
-    /// The name that was typed, or else `stem` with the first free number.
+    /// Validates and returns the typed name. For an empty one, returns `stem` with the first free
+    /// number.
     fn new_name(&self, kind: Kind, typed: &str, stem: &str) -> Result<String, String> {
         let taken = self.0.names(kind.section());
         let is_free = |name: &str| !taken.iter().any(|it| it.eq_ignore_ascii_case(name));
@@ -289,7 +290,7 @@ impl Draft {
 }
 
 impl Kind {
-    /// Where a lab file has the objects of this kind.
+    /// Returns the path of the lab file's section for objects of this kind.
     fn section(self) -> &'static [&'static str] {
         match self {
             Self::Cluster => &["cluster"],
@@ -300,14 +301,15 @@ impl Kind {
         }
     }
 
-    /// The path to a key of one object.
+    /// Returns the path to a key of one object.
     fn path<'a>(self, name: &'a str, keys: &[&'a str]) -> Vec<&'a str> {
         let name = (self != Self::Cluster).then_some(name);
         [self.section(), name.as_slice(), keys].concat()
     }
 }
 
-/// Adds an object for each name that a typed one stands for in a lab file.
+/// Calls `add` for each name that `typed` expands to, as a range such as `n[1-4]` does in a lab
+/// file.
 fn each(typed: &str, mut add: impl FnMut(&str) -> Done) -> Done {
     let names = Document::parse(&format!("names: {}", quote(typed.trim())))?.names(&["names"]);
     match names.len() {

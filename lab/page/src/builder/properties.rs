@@ -5,10 +5,11 @@ use serde::Serialize;
 
 use super::{Done, Draft, Kind, witness};
 
-/// Most objects of one kind that the builder looks at; the others are changed in the text.
+/// The maximum number of objects of one kind that the builder handles. Users edit any others as
+/// text.
 pub(super) const OBJECTS_MAX: usize = 200;
 
-/// What a property takes.
+/// The type of a property's value.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Takes {
     OneOf(&'static [&'static str]),
@@ -26,7 +27,7 @@ const BOOLEAN: Takes = Takes::OneOf(&["true", "false"]);
 const NETWORK_ROLES: Takes = Takes::OneOf(&["cluster-and-client", "cluster", "none"]);
 const PRIORITIES: Takes = Takes::OneOf(&["high", "medium", "low", "no-auto-start"]);
 
-/// What has the property, its name, and what it takes.
+/// The properties that the builder sets: the kind of object, the name, and the type of the value.
 #[rustfmt::skip]
 const PROPERTIES: [(Kind, &str, Takes); 16] = [
     (Kind::Cluster, "Release", RELEASES),
@@ -47,7 +48,7 @@ const PROPERTIES: [(Kind, &str, Takes); 16] = [
     (Kind::Role, "Failback", Takes::OneOf(&["never", "immediate"])),
 ];
 
-/// Something that the builder lists.
+/// An object that the builder lists.
 #[derive(Debug, Serialize)]
 pub(super) struct Object {
     kind: Kind,
@@ -59,9 +60,9 @@ pub(super) struct Object {
 #[derive(Debug, Serialize)]
 struct Property {
     name: &'static str,
-    /// Empty where the file leaves it to the default.
+    /// The value; empty if the file leaves it at the default.
     value: String,
-    /// Empty where it is typed.
+    /// The allowed values; empty for free input.
     choices: &'static [&'static str],
 }
 
@@ -74,7 +75,7 @@ impl Takes {
         }
     }
 
-    /// What was typed as YAML, or what should have been typed.
+    /// Converts a typed value to YAML. The error describes the expected input.
     fn yaml(self, value: &str) -> Result<String, String> {
         let is_number = value.chars().all(|it| it.is_ascii_digit());
         match self {
@@ -172,7 +173,7 @@ impl Draft {
         }
     }
 
-    /// A cluster has one preferred site.
+    /// Clears `preferred` of all sites, because a cluster has at most one preferred site.
     fn prefer_no_site(&mut self) {
         for site in self.0.names(&["sites"]) {
             self.0.remove(&["sites", &site, "preferred"]);
@@ -180,7 +181,7 @@ impl Draft {
     }
 }
 
-/// Where an object has a property in a lab file.
+/// Returns the keys under which a lab file stores a property of an object.
 fn keys_of(kind: Kind, property: &str) -> Vec<&'static str> {
     let (table, name) = match (kind, property) {
         (Kind::Site, _) => return vec!["preferred"],

@@ -5,10 +5,10 @@ use serde::Deserialize;
 
 use super::{Done, Draft, Kind};
 
-/// Characters of a NetBIOS name.
+/// The maximum length of a NetBIOS name, in characters.
 const NETWORK_NAME_MAX: usize = 15;
 
-/// What a new role runs.
+/// The type of a new role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RoleType {
@@ -25,7 +25,7 @@ pub enum RoleType {
 }
 
 impl RoleType {
-    /// The stem of its names, and the keys of its main resource.
+    /// Returns the prefix for generated names, and the YAML keys of the role's main resource.
     fn parts(self) -> (&'static str, &'static str) {
         match self {
             Self::GenericApplication => (
@@ -76,7 +76,7 @@ impl Draft {
         self.set_resource(role, "name", &keys)
     }
 
-    /// The names that machines, the cluster and its roles have in the network.
+    /// Returns the host names that nodes, the cluster and its roles use.
     fn network_names(&self) -> Vec<String> {
         let mut names = self.0.names(Kind::Node.section());
         names.extend(self.0.get(&["cluster", "name"]));
@@ -102,7 +102,7 @@ impl Draft {
         Ok(format!("san/{name}"))
     }
 
-    /// Removes `array/lun`, and the array with its last LUN.
+    /// Removes the LUN `array/lun`, and its array if that has no other LUN.
     pub(super) fn remove_lun(&mut self, lun: &str) {
         if let Some((array, name)) = lun.split_once('/') {
             self.0.remove(&["storage", array, "luns", name]);
@@ -124,7 +124,7 @@ impl Draft {
         self.remove_pruning(&Kind::Role.path(role, &[]), 1);
     }
 
-    /// Lets what depends on the resource `old` depend on any of `new` instead.
+    /// Replaces the resource `old` by the alternatives `new` in all dependencies of a role.
     pub(super) fn change_providers(&mut self, role: &str, old: &str, new: &[&str]) -> Done {
         for resource in self.resources(role) {
             let path = Kind::Role.path(role, &["resources", &resource, "depends"]);
@@ -143,7 +143,8 @@ impl Draft {
     }
 }
 
-/// A free name for the LUN or the network name of a role, whose own name may have any characters.
+/// Derives an unused name for a LUN or network name from a role's name, which may have any
+/// characters.
 fn derived_name(role: &str, stem: &str, taken: &[String]) -> String {
     let words = role.split(|it: char| !it.is_ascii_alphanumeric());
     let mut name = words
@@ -163,7 +164,7 @@ fn derived_name(role: &str, stem: &str, taken: &[String]) -> String {
     names.find(is_free).unwrap_or_default()
 }
 
-/// A dependency expression with `new` in place of `old`; `None` if it does not name `old`.
+/// Returns a dependency expression with `new` in place of `old`; `None` if it does not name `old`.
 fn with_providers(expression: &str, old: &str, new: &[&str]) -> Option<String> {
     let mut terms: Vec<Vec<&str>> = expression
         .split(" and ")
@@ -185,7 +186,8 @@ fn with_providers(expression: &str, old: &str, new: &[&str]) -> Option<String> {
     Some(terms.iter().map(text).collect::<Vec<_>>().join(" and "))
 }
 
-/// A name without the parentheses of the expression around it; it may have some of its own.
+/// Strips the expression's grouping parentheses from a name, and keeps those that belong to the
+/// name.
 fn without_parentheses(word: &str) -> &str {
     let mut name = word.trim().trim_start_matches('(');
     while name.matches(')').count() > name.matches('(').count()

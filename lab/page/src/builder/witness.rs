@@ -3,11 +3,11 @@
 use super::{Done, Draft, Kind};
 
 const WITNESS: &[&str] = &["cluster", "witness"];
-/// The values of the property; but for the first they are the keys in a lab file.
+/// The values of the property `Witness`. All but `none` are also keys in a lab file.
 pub(super) const KINDS: &[&str] = &["none", "disk", "share", "cloud"];
 
 impl Draft {
-    /// Its kind, and its LUN or endpoint.
+    /// Returns the kind of the witness, and its LUN or endpoint.
     pub(super) fn witness(&self) -> Option<(&'static str, String)> {
         let of_kind = |it: &&'static str| Some((*it, self.0.get(&["cluster", "witness", it])?));
         KINDS.iter().find_map(of_kind)
@@ -40,7 +40,8 @@ impl Draft {
         self.0.set(WITNESS, &format!("{{ {kind}: {place} }}"))
     }
 
-    /// A witness gets a routed network of its own, so that it survives the loss of any site.
+    /// Adds a witness endpoint on a routed network of its own, so that it survives the loss of any
+    /// site.
     fn add_endpoint(&mut self, name: &str, kind: &str, network: &str) -> Result<String, String> {
         if !self.0.has(&["networks", network]) {
             self.create_network(network, "")?;
