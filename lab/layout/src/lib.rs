@@ -1,4 +1,5 @@
-//! The layout of reports that people hand in: one HTML file without scripts, which prints well.
+//! Lays out reports for sharing, each as one printable HTML file without scripts. Start reading at
+//! [`Page`].
 //!
 //! A report fills a [`Page`]. Everything that is not its `body` is escaped here; in the body,
 //! text from outside goes through [`Text`], [`table`] or [`list`].
@@ -13,7 +14,7 @@ const STYLE: &str = include_str!("report.css");
 /// A report. Displaying it reads the clock, for its date.
 #[derive(Debug, Clone)]
 pub struct Page {
-    /// What was tested, such as `Conformance of CLU1`.
+    /// The subject, such as `Conformance of CLU1`.
     pub title: String,
     /// The verdict, which follows the title.
     pub verdict: (String, Tone),

@@ -1,4 +1,5 @@
-//! A write-ahead log of changes to this machine or to a real cluster, one JSON value a line.
+//! A write-ahead log of changes to this machine or to a real cluster, one JSON value a line. Start
+//! reading at [`Ledger::enter`].
 //!
 //! An entry is on the disk before its change is made, and rolling back a change that was never made
 //! does nothing. So the ledger is all that is needed to clean up after a process that was killed.
@@ -18,9 +19,10 @@ const DIE_AT: &str = "LOOKSALIVE_DIE_AT_DEED";
 pub struct Ledger {
     file: File,
     written: u32,
-    /// The last line is incomplete, because the disk was full.
+    /// Whether the last line is incomplete, because the disk was full.
     torn: bool,
-    /// The number of an entry, and whether its change is made first.
+    /// The entry number at which the process kills itself, and whether that happens after the
+    /// change.
     die_at: Option<(u32, bool)>,
 }
 

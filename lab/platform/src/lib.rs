@@ -1,5 +1,5 @@
-//! The operating system below the portable crates: arguments, the console, folders and child
-//! processes.
+//! Operating system functions for the portable crates: arguments, the console, folders and child
+//! processes. Start reading at `unix.rs`.
 //!
 //! `unix.rs` and `windows.rs` have the same items. No other portable crate has code for one system;
 //! tidy enforces that.

@@ -85,7 +85,8 @@ pub(crate) fn user_state() -> Option<PathBuf> {
     variable("LOCALAPPDATA")
 }
 
-/// Returns a full path: a search would begin in the folder of this program, often Downloads.
+/// Returns the full path of a system program. A search by name would begin in the folder of this
+/// program, which is often Downloads.
 fn system_program(name: &str) -> PathBuf {
     let root = variable("SystemRoot").unwrap_or_else(|| r"C:\Windows".into());
     root.join("System32").join(name)

@@ -1,10 +1,10 @@
-//! Why a node cannot be used, and what to do about it.
+//! Diagnoses why a node cannot be used, and suggests a remedy.
 
 use std::time::Duration;
 
 use file::{ClusterKind, Transport};
 
-/// How long a diagnosis waits for all nodes together.
+/// The timeout of a diagnosis, for all nodes together.
 pub const DIAGNOSIS_MAX: Duration = Duration::from_secs(25);
 
 pub(crate) const SSH_FAILED: &str = "ssh failed";
@@ -15,14 +15,14 @@ pub(crate) const NO_AGENT: &str = "the shell started, but ended before the agent
 pub(crate) const RESTRICTED: &str = "PowerShell does not run in full language mode";
 pub(crate) const NO_REPLY: &str = "the agent runs, but has not answered";
 
-/// One thing that testing a cluster needs.
+/// A requirement for testing a cluster, and whether it is met.
 #[derive(Debug, Clone)]
 pub struct Finding {
-    /// What is needed.
+    /// The requirement.
     pub needs: String,
-    /// Why it is not there.
+    /// The reason why it is not met, if it is not.
     pub missing: Option<String>,
-    /// What to do then.
+    /// The advice for meeting it.
     pub remedy: &'static str,
 }
 
@@ -36,7 +36,7 @@ impl Finding {
         }
     }
 
-    /// What is missing and what to do, in one line.
+    /// Returns one line with the unmet requirement, its cause and its remedy; `None` if it is met.
     #[must_use]
     pub fn complaint(&self) -> Option<String> {
         let why = self.missing.as_ref()?;
@@ -44,8 +44,8 @@ impl Finding {
     }
 }
 
-/// Part of a cause, with the advice for Windows and, where it differs, for Pacemaker. OpenSSH does
-/// not translate its messages.
+/// Substrings of error messages, each with the advice for Windows and, where it differs, for
+/// Pacemaker. OpenSSH does not translate its messages.
 const ADVICE: &[(&str, &str, Option<&str>)] = &[
     (
         RESTRICTED,
@@ -140,7 +140,7 @@ const ADVICE: &[(&str, &str, Option<&str>)] = &[
     ),
 ];
 
-/// Parts of a cause with the advice for remoting; these come before [`ADVICE`].
+/// Substrings of error messages, with the advice for remoting. They are tried before [`ADVICE`].
 ///
 /// The single words are error ids of PowerShell, which are not translated. The fixes are those of
 /// Microsoft's about_Remote_Troubleshooting and about_Remote_Requirements.
@@ -210,7 +210,7 @@ const REMOTING: &[(&[&str], &str)] = &[
     ),
 ];
 
-/// Returns what to do about a node that cannot be used for the reason `why`.
+/// Returns the advice for a node that cannot be used for the reason `why`.
 #[must_use]
 pub fn advice(kind: ClusterKind, transport: Transport, why: &str) -> &'static str {
     let mut remoting = REMOTING.iter().filter(|_| transport == Transport::Remoting);

@@ -15,7 +15,7 @@ use crate::transport::Launch;
 /// The name that stands for the cluster of this machine, as in `Get-Cluster -Name .`.
 pub const THIS_NODE: &str = ".";
 
-/// What `Find-Cluster` of `discover.ps1` prints.
+/// The output of `Find-Cluster` in `discover.ps1`.
 #[derive(Deserialize)]
 struct Found {
     name: String,
@@ -25,10 +25,10 @@ struct Found {
 
 /// Asks a cluster or one of its nodes for all nodes, with the user's own log-on.
 ///
-/// The result is reached by remoting, and may only be read.
+/// The returned cluster uses PowerShell remoting, and allows no changes.
 ///
 /// # Errors
-/// The cluster has not answered within 25 seconds; the finding has the cause and what to do.
+/// The cluster has not answered within 25 seconds; the finding has the cause and the remedy.
 pub fn discover(name: &str) -> Result<RealCluster, Finding> {
     ask(name).map_err(|why| {
         let needs = match name {

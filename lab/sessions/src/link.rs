@@ -1,8 +1,8 @@
-//! One session that stays, with an agent at its end: a request a line, an answer a line.
+//! A persistent session with the agent on a node. Each request and each answer is one line.
 //!
 //! The shell prints `#la-started` before it reads anything, and the agent `#la-ready` once it is
-//! loaded. The relay of remoting prints `#la-failed` if it cannot reach its node. How far a session
-//! got says why it failed.
+//! loaded. The remoting relay prints `#la-failed` if it cannot reach its node. The last marker that
+//! arrived determines the error message of a failed session.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::{Child, Stdio};
@@ -21,23 +21,24 @@ use crate::transcript;
 use crate::transport::Launch;
 
 const LINE_BYTES_MAX: u64 = 1 << 20;
-/// How many lines wait to be read. A banner must fit while another node is waited for.
+/// The capacity of the queues of lines. A login banner must fit while the caller waits for another
+/// node.
 const LINES_MAX: usize = 256;
-/// How many of the last lines that are no answers are quoted in an error.
+/// The number of recent output lines, other than answers, that an error quotes.
 const QUOTED: usize = 4;
-/// How many such lines of one session the transcript gets.
+/// The maximum number of such lines per session in the transcript.
 const RECORDED: usize = 1000;
-/// How long a session may take until its agent runs.
+/// The timeout for a session's agent to start.
 const START_MAX: Duration = Duration::from_secs(60);
 /// The exit code of `ssh` for its own errors.
 const SSH_ERROR: i32 = 255;
 
-/// How a command ended.
+/// The result of a command.
 #[derive(Debug, Clone, Default, Deserialize)]
 pub struct Answer {
     /// Whether it succeeded.
     pub ok: bool,
-    /// What it printed, or why it failed.
+    /// Its output, or the reason for its failure.
     pub text: String,
     /// The Win32 error number, or 0.
     #[serde(default)]
@@ -45,7 +46,7 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// Returns what the command printed.
+    /// Returns the command's output.
     ///
     /// # Errors
     /// The command has failed, for this reason.
@@ -57,7 +58,7 @@ impl Answer {
     }
 }
 
-/// How far a session has come.
+/// The progress of a session's start-up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Stage {
     Connecting,
@@ -78,11 +79,11 @@ pub struct Link {
     stage: Stage,
     /// The last lines since the last answer, such as banners and errors.
     output: Vec<String>,
-    /// Requests that were not answered yet.
+    /// The number of unanswered requests.
     open: u32,
     /// The last request.
     asked: String,
-    /// When the last answer came or, if no request was open then, the next one was sent.
+    /// The time of the last answer, or of the next request if none was pending then.
     silent_since: Instant,
 }
 
@@ -93,7 +94,7 @@ impl std::fmt::Debug for Link {
 }
 
 impl Link {
-    /// Returns at once: requests wait until the session stands.
+    /// Starts the session without waiting for it. Requests are queued until it is established.
     pub(crate) fn open(
         node: &str,
         launch: Launch,
@@ -121,11 +122,12 @@ impl Link {
             .stdin(Stdio::piped())
             .stdout(writer.try_clone()?)
             .stderr(writer);
-        // Ctrl-C is not to reach it: changes are taken back through it.
+        // Keep Ctrl-C from ending the session, which is needed to roll changes back.
         let mut process = platform::ignore_interrupt(&mut command).spawn()?;
         let (input, requests) = mpsc::sync_channel::<String>(LINES_MAX);
         if let Some(mut pipe) = process.stdin.take() {
-            // The agent is larger than a pipe of Windows, and a shell that hangs never reads it.
+            // Write from a thread: the agent exceeds a Windows pipe's buffer, and a hung shell
+            // never reads it.
             let write = move |line: String| pipe.write_all(line.as_bytes());
             thread::spawn(move || requests.into_iter().try_for_each(write));
         }
@@ -167,18 +169,19 @@ impl Link {
         self.open > 0 && self.asked == command
     }
 
-    /// Returns whether an agent that was running has left a request unanswered for so long.
+    /// Returns whether a running agent has left a request unanswered for longer than `time`.
     pub(crate) fn is_silent_for(&self, time: Duration) -> bool {
         self.stage == Stage::Ready && self.open > 0 && self.silent_since.elapsed() > time
     }
 
-    /// The answer to the last request, if it comes in time. After an error the link is dead.
+    /// Returns the answer to the last request; `None` if it has not come by the deadline. After an
+    /// error the link is unusable.
     pub(crate) fn receive(&mut self, deadline: Instant) -> Result<Option<Answer>, String> {
         let answer = self.next_answer(deadline);
         answer.inspect_err(|why| transcript::write(&self.node, "error", why))
     }
 
-    /// Why there is no answer so far.
+    /// Returns a message that explains why no answer has come yet.
     pub(crate) fn silence(&self) -> String {
         self.with_output(match self.stage {
             Stage::Connecting => format!("{NO_SHELL} within {} s", self.opened.elapsed().as_secs()),
@@ -191,7 +194,7 @@ impl Link {
     }
 
     fn next_answer(&mut self, deadline: Instant) -> Result<Option<Answer>, String> {
-        // Lines that have come are read after the deadline too, but not for ever.
+        // Lines that are already queued are read after the deadline too, up to this limit.
         let mut late_lines = 0..LINES_MAX * 2;
         loop {
             let start = Some(self.opened + START_MAX).filter(|_| self.stage != Stage::Ready);
@@ -271,7 +274,7 @@ impl Link {
 
     fn write(&mut self, line: &str) {
         if let Some(input) = &self.input {
-            // A client that has ended says why, and one that reads nothing runs into a timeout.
+            // Ignore a failed send: the next read reports that the process has ended, or times out.
             let _ended = input.try_send(format!("{line}\n"));
         }
     }
@@ -284,15 +287,15 @@ impl Drop for Link {
     }
 }
 
-/// What answers begin with; banners and profiles print other lines.
+/// The prefix of answers, which distinguishes them from the output of banners and profiles.
 const ANSWER: &str = "#la ";
 
-/// Records lines as they arrive, and passes them on.
+/// Reads the session's output, writes each line to the transcript, and sends it to `lines`.
 fn listen(mut output: impl BufRead, lines: &SyncSender<String>, node: &str, secrets: &Secrets) {
     let (mut others, mut last_long) = (0, String::new());
     while let Some(line) = next_line(&mut output) {
         match line.split_once(ANSWER) {
-            // Polls mostly have the same long answer.
+            // Polls mostly return the same long answer, which is recorded only once.
             Some((_, it)) if it == last_long => transcript::write(node, "same-reply", ""),
             Some((_, it)) => {
                 transcript::write(node, "reply", &secrets.hide(it));

@@ -74,7 +74,7 @@ impl Sessions {
         self.links.retain(|(node, it), _| !closes(node, *it));
     }
 
-    /// Closes a session whose agent has left a request unanswered for this long.
+    /// Closes a session if its agent has left a request unanswered for longer than `time`.
     pub fn close_if_silent(&mut self, node: &str, session: Session, time: Duration) {
         let is_named = |key: &(String, Session)| key.0 == node && key.1 == session;
         self.links

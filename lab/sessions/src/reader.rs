@@ -9,13 +9,13 @@ use crate::agent::Agent;
 use crate::diagnosis::{DIAGNOSIS_MAX, advice};
 use crate::pool::{Session, Sessions};
 
-/// Has no command that changes a cluster.
+/// The agent of a reader, which has no command that changes a cluster.
 const AGENT: Agent = Agent::PowerShell(include_str!("powershell/output.ps1"));
 
-/// How long a script may run. Listing thousands of resources takes minutes.
+/// The timeout of a script. Listing thousands of resources takes minutes.
 const SCRIPT_MAX: Duration = Duration::from_secs(900);
-/// How many characters of output one answer carries. Escaping doubles them at most, which stays
-/// below the longest line of a session.
+/// The number of output characters in one answer. Escaping doubles them at most, which stays below
+/// a session's limit on the line length.
 const CHUNK: usize = 256 << 10;
 
 /// Sessions with those nodes of a cluster that answer.
@@ -24,7 +24,7 @@ pub struct Reader {
     sessions: Sessions,
     /// The nodes that answer, in the order of the subject file.
     pub nodes: Vec<String>,
-    /// The other nodes, each with the cause and what to do about it.
+    /// The other nodes, each with the cause and the remedy.
     pub silent: BTreeMap<String, String>,
 }
 
@@ -79,7 +79,7 @@ impl Reader {
     }
 }
 
-/// Sends a command to all nodes at once, and returns what each prints or why it does not.
+/// Sends a command to all nodes at once, and returns the output or the error of each.
 fn ask_each(
     sessions: &mut Sessions,
     nodes: &[String],

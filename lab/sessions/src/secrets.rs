@@ -5,7 +5,7 @@
 use file::RealCluster;
 
 const HIDDEN: &str = "<hidden>";
-/// The value after a name that ends like this is a secret.
+/// The endings of names whose values are secrets.
 const NAMES: [&str; 8] = [
     "password",
     "passwd",
@@ -16,7 +16,8 @@ const NAMES: [&str; 8] = [
     "sig",
     "credential",
 ];
-/// The key of a storage account has 88 characters of Base64.
+/// The minimum length of a Base64 string that is hidden as a key. The key of a storage account has
+/// 88 characters.
 const KEY_MIN: usize = 40;
 
 /// The parts of a subject file that must not be stored.
@@ -35,7 +36,7 @@ impl Secrets {
             let password = login.split_once(':').map(|(_, it)| it);
             known.extend(password.map(|it| (it.to_owned(), HIDDEN.to_owned())));
         }
-        // Requests have the program with its quotes doubled.
+        // In requests the program's quotes are doubled.
         for part in file.program.iter().flat_map(|it| it.split("{resource}")) {
             let forms = [part.replace('\'', "''"), part.to_owned()];
             let long = forms.into_iter().filter(|it| it.len() >= 6);
@@ -53,7 +54,7 @@ impl Secrets {
     }
 }
 
-/// Hides what follows `password=`, `"AccountKey":` or `-AccessKey`.
+/// Hides the values after names such as `password=`, `"AccountKey":` or `-AccessKey`.
 fn hide_values(mut text: &str) -> String {
     let is_name = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
     let mut hidden = String::new();
@@ -70,9 +71,9 @@ fn hide_values(mut text: &str) -> String {
     hidden + text
 }
 
-/// If a secret follows this name: what stands between them, and the secret.
+/// Returns the separator and the secret that follow `name`, if it is the name of a secret.
 fn value_of<'a>(name: &str, rest: &'a str) -> Option<(&'a str, &'a str)> {
-    // The one such name in Pacemaker's status is that of a failed operation.
+    // `op_key` in Pacemaker's status names a failed operation, and is not a secret.
     if name == "op_key" || !NAMES.iter().any(|it| name.ends_with(it)) {
         return None;
     }

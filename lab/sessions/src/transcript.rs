@@ -11,7 +11,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use parking_lot::Mutex;
 use serde::Serialize;
 
-/// One for the process: the rollback after a signal writes to it too.
+/// The transcript file. It is global, because the rollback after a signal also writes to it.
 static TRANSCRIPT: Mutex<Option<File>> = Mutex::new(None);
 
 #[derive(Serialize)]
@@ -54,7 +54,7 @@ pub fn write(node: &str, kind: &str, text: &str) {
         text,
     };
     let line = serde_json::to_string(&line).unwrap_or_default() + "\n";
-    // A full disk must not keep a rollback from being done.
+    // A full disk must not prevent a rollback.
     if let Err(why) = file.write_all(line.as_bytes()) {
         let _no_terminal = writeln!(io::stderr(), "the transcript ends here: {why}");
         *transcript = None;

@@ -1,4 +1,4 @@
-//! How a session with a node is started: by `ssh`, or by PowerShell remoting.
+//! Starts a session with a node, by `ssh` or by PowerShell remoting.
 //!
 //! Either way a process of this machine takes requests on its standard input and prints answers.
 //! Its first input is the agent, which is too long for a command line.
@@ -10,7 +10,8 @@ use file::Transport;
 use crate::agent::Agent;
 use crate::powershell::remoting;
 
-/// Whoever has to type a password uses an SSH agent; a dead link ends within half a minute.
+/// The options of `ssh`. It never prompts, so passphrases need an SSH agent. A dead connection ends
+/// within half a minute.
 const SSH_OPTIONS: [&str; 4] = [
     "BatchMode=yes",
     "ConnectTimeout=10",
@@ -23,14 +24,14 @@ pub(crate) struct Launch {
     pub(crate) command: Command,
     /// The name of the program, for messages.
     pub(crate) program: &'static str,
-    /// What the transcript shows of the command.
+    /// The command as the transcript shows it.
     pub(crate) loader: String,
     /// The first line of input.
     pub(crate) agent: String,
 }
 
 impl Launch {
-    /// Returns what starts the agent on the node at `destination`.
+    /// Returns the process that starts the agent on the node at `destination`.
     pub(crate) fn of(transport: Transport, agent: Agent, destination: &str) -> Self {
         if let (Transport::Remoting, Agent::PowerShell(commands)) = (transport, agent) {
             return Self::in_powershell(remoting::agent(destination, commands));
@@ -47,7 +48,7 @@ impl Launch {
         }
     }
 
-    /// Returns what runs `agent` in the Windows PowerShell of this machine.
+    /// Returns the process that runs `agent` in the Windows PowerShell of this machine.
     pub(crate) fn in_powershell(agent: String) -> Self {
         let (mut command, loader) = (platform::windows_powershell(), remoting::loader());
         command.arg(&loader);

@@ -1,25 +1,25 @@
-//! The agent in Windows PowerShell: how it is started, and how text is passed to it.
+//! Starts the agent in Windows PowerShell, and encodes text for it.
 
 pub(crate) mod remoting;
 
 use serde_json::json;
 
-/// Begins a loader: the command that reads the agent from its input. The agent is too long for a
-/// command line.
+/// The first part of a loader, the command that reads the agent from its input. The agent is too
+/// long for a command line.
 ///
-/// A loader is plain text, since endpoint protection distrusts encoded commands. Without `$`, `%`,
+/// A loader is plain text, since endpoint protection blocks encoded commands. Without `$`, `%`,
 /// `!`, backticks and double quotes it reads the same in cmd, PowerShell and sh.
 const OPEN_INPUT: &str = "\
     '#la-started ' + (Get-Variable ExecutionContext).Value.SessionState.LanguageMode; \
     Set-Variable Pipe ([Console]::OpenStandardInput()); ";
-/// OpenSSH for Windows hands over a pipe that is opened for overlapped IO, on which the console
-/// reader of Windows PowerShell is reported to hang; so the handle gets an asynchronous stream
-/// where it can have one.
+/// The part of a loader that reopens the input as an asynchronous stream, if possible. OpenSSH for
+/// Windows passes a pipe that is opened for overlapped IO, on which the console reader of Windows
+/// PowerShell is reported to hang.
 const REOPEN_INPUT: &str = "\
     try { Set-Variable Pipe (New-Object IO.FileStream (\
     (Get-Variable Pipe).Value.GetType().GetField('_handle', 'NonPublic, Instance')\
     .GetValue((Get-Variable Pipe).Value), 'Read', 4096, (1 -eq 1))) } catch { }; ";
-/// Ends a loader.
+/// The last part of a loader, which runs the first line of input as a script.
 const RUN_FIRST_LINE: &str = "\
     Set-Variable Requests (New-Object IO.StreamReader (Get-Variable Pipe).Value); \
     . ([scriptblock]::Create((Get-Variable Requests).Value.ReadLine()))";
