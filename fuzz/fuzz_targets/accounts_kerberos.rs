@@ -1,4 +1,4 @@
-//! Bytes at ports 88 and 464, and tokens of contexts.
+//! Fuzzes the Kerberos services on ports 88 and 464, and the tokens of GSS contexts.
 
 #![no_main]
 

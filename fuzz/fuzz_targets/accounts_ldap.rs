@@ -1,4 +1,4 @@
-//! Bytes of an LDAP connection of an administrator, and of the ping.
+//! Fuzzes an LDAP connection that is bound as the administrator, and the LDAP ping.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! Tokens of a client that logs on to a file server.
+//! Fuzzes the tokens of a client that logs on to a file server.
 
 #![no_main]
 

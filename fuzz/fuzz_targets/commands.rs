@@ -1,4 +1,4 @@
-//! Command descriptor blocks and parameter lists of several initiators.
+//! Fuzzes the SCSI target with command descriptor blocks and parameter lists of several initiators.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! Whatever bytes come, the name server answers or is silent.
+//! Fuzzes the DNS server, which must answer or ignore any message.
 
 #![no_main]
 

@@ -1,4 +1,5 @@
-//! Whatever a target says, the initiator ends commands or the connection, and nothing else.
+//! Fuzzes the iSCSI initiator with a target's PDUs. It may only complete commands or end the
+//! connection.
 
 #![no_main]
 

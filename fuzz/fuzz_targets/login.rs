@@ -1,5 +1,5 @@
-//! Logins of every kind, with and without CHAP: refused or let in, never stuck, and nobody gets in
-//! without the secret.
+//! Fuzzes iSCSI logins, with and without CHAP. A login must never hang, and never succeed without
+//! the CHAP secret.
 
 #![no_main]
 
@@ -83,7 +83,7 @@ fuzz_target!(|input: Input| {
     }
     bytes.extend_from_slice(&input.raw);
     feed(&mut one, &mut target, &bytes, usize::from(input.piece));
-    // The challenge is 07 sixteen times over; the fuzzer would have to invert MD5.
+    // The challenge is 16 bytes of 07. To answer it, the fuzzer would have to invert MD5.
     assert!(
         !input.chap || one.nexus().is_none(),
         "let in without the secret"

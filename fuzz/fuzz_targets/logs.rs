@@ -1,4 +1,4 @@
-//! Whatever bytes a file has, `why` reads it and answers.
+//! Fuzzes `why`, which must read any file and produce a report.
 
 #![no_main]
 

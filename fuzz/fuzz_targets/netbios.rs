@@ -1,6 +1,6 @@
-//! The NetBIOS name service, server and host, under datagrams of every kind from several senders:
-//! nothing breaks, a name has at most 25 addresses, and what is said goes to who has asked, to a
-//! holder or to the segment.
+//! Fuzzes the NetBIOS name server and host with datagrams from several senders. Nothing may panic,
+//! a name has at most 25 addresses, the server never broadcasts, and the host replies only to the
+//! sender.
 
 #![no_main]
 
@@ -15,7 +15,7 @@ use nameservice::netbios::{Destination, Host, NetbiosName, NodeType, Outgoing, S
 const PORT: u16 = 137;
 const SERVER: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
 const HOST: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 2);
-/// Most steps of one run: later ones find nothing that earlier ones do not.
+/// The maximum number of steps in one run. More would find nothing new.
 const STEPS: usize = 64;
 
 #[derive(Debug, Arbitrary)]
@@ -25,7 +25,7 @@ enum Step {
         from: u8,
         bytes: Vec<u8>,
     },
-    /// A packet that is in order but for its words.
+    /// A well-formed packet with arbitrary field values.
     Packet {
         from: u8,
         id: u16,
@@ -41,7 +41,7 @@ enum Step {
     Wait {
         quarters: u16,
     },
-    /// The host wants a name, or gives it back.
+    /// The host registers a name; `GiveBack` releases one.
     Want {
         name: u8,
         is_group: bool,
@@ -64,7 +64,7 @@ fn address(number: u8) -> Ipv4Addr {
     Ipv4Addr::new(10, 0, 0, number)
 }
 
-/// A name as it stands in a packet, by the rules alone and not by the code under test.
+/// Encodes a name for a packet, independently of the code under test.
 fn encoded(name: &NetbiosName) -> Vec<u8> {
     let text = name.to_string();
     let (characters, suffix) = text.split_once('<').unwrap_or((&text, "00>"));
@@ -77,7 +77,8 @@ fn encoded(name: &NetbiosName) -> Vec<u8> {
     [32].into_iter().chain(letters).chain([0]).collect()
 }
 
-/// Questions, answers and additional records as `places` has bits; each about the same name.
+/// Builds a packet. Bits 0 to 2 of `places` add a question, an answer and an additional record, all
+/// for the same name.
 fn packet(step: &Step) -> Vec<u8> {
     let Step::Packet {
         id,
@@ -167,7 +168,7 @@ fn hear(server: &mut Server, host: &mut Host, now: Timestamp, from: u8, bytes: &
     }
 }
 
-/// What the host sends reaches the server.
+/// Delivers the host's packets to the server.
 fn carry(server: &mut Server, now: Timestamp, sent: Vec<Outgoing>) {
     for outgoing in sent {
         server.handle(now, SocketAddrV4::new(HOST, PORT), &outgoing.bytes);

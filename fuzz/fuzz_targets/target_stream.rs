@@ -1,5 +1,5 @@
-//! PDUs to a target that is logged in, and raw bytes between them: nothing panics, hangs or takes
-//! memory without end, and what one session does leaves another working.
+//! Fuzzes a logged-in iSCSI target with PDUs and raw bytes. It must not panic, hang or use
+//! unbounded memory, and a second session must still work afterwards.
 
 #![no_main]
 
@@ -19,10 +19,10 @@ struct Input {
 
 #[derive(Debug, Arbitrary)]
 enum Step {
-    /// A PDU with a right CmdSN.
+    /// A PDU with a valid CmdSN.
     Pdu {
         header: [u8; HEADER_BYTES],
-        /// A command that exists, rather than any bytes.
+        /// An index into `CODES`, an LBA and a block count, which replace the arbitrary CDB.
         cdb: Option<(u8, u16, u16)>,
         data: Vec<u8>,
         fill: u16,

@@ -1,7 +1,7 @@
-//! What the fuzz targets of accounts do with bytes, and the domain that they do it to: one with an
-//! administrator and a computer, the same in every run.
+//! The bodies of the fuzz targets for Kerberos, LDAP and logons. They use a domain with an
+//! administrator and a computer, which is the same in every run.
 //!
-//! Tests of the package `directory` play the inputs that are kept by name through this file.
+//! Tests of the package `directory` replay the saved inputs through this file.
 
 use std::net::Ipv4Addr;
 use std::sync::LazyLock;
@@ -23,8 +23,8 @@ const NOW: WallTime = WallTime(1_800_000_000_000);
 const BIND: &[u8] = b"\x30\x31\x02\x01\x01\x60\x2c\x02\x01\x03\x04\x1a\
     administrator@corp.example\x80\x0bSecret.1234";
 
-/// The domain, and what random bytes come from. Keys are derived once: that takes far longer than
-/// what is done with them.
+/// Returns a copy of the domain and of its random generator. The domain is built once, because
+/// deriving keys takes far longer than a run.
 fn domain() -> (Store, Rng) {
     static MADE: LazyLock<(Store, Rng)> = LazyLock::new(make);
     MADE.clone()
@@ -55,8 +55,8 @@ fn add(store: &mut Store, place: &Name, call: &mut Call<'_>) {
         .expect("the lab may create computers");
 }
 
-/// Bytes at ports 88 and 464, and tokens of contexts: whatever comes is answered or left, never a
-/// ticket or a context for who has proven nothing.
+/// Sends bytes to the Kerberos services (ports 88 and 464) and to a GSS acceptor. Checks that they
+/// never issue a ticket or establish a context.
 pub fn tickets(bytes: &[u8]) {
     let (mut store, mut rng) = domain();
     for transport in [Transport::Datagram, Transport::Stream] {
@@ -76,8 +76,8 @@ pub fn tickets(bytes: &[u8]) {
     assert!(!matches!(step, Step::Established(_)));
 }
 
-/// Bytes of an LDAP connection of an administrator and of the ping: every message is answered or
-/// ends the connection, and the journal brings the same directory back.
+/// Sends bytes to an administrator's LDAP connection and to the LDAP ping. Checks that replaying
+/// the journal restores the same directory.
 pub fn changes(bytes: &[u8]) {
     let (mut store, mut rng) = domain();
     let mut journal = store.snapshot();
@@ -96,10 +96,10 @@ pub fn changes(bytes: &[u8]) {
     let _damaged = Store::replay(bytes);
 }
 
-/// Tokens of a client that logs on to a file server, by SPNEGO, a ticket or NTLM: whoever has
-/// proven nothing gets no further than a client without an account may.
+/// Sends logon tokens (SPNEGO, Kerberos or NTLM) to a file server. Checks that the client gets at
+/// most anonymous access, and only if the server allows that.
 ///
-/// The first byte says what the server takes; each token has its length before it, in two bytes.
+/// The first byte selects the server's options; each token follows its length in two bytes.
 pub fn logons(bytes: &[u8]) {
     let (store, mut rng) = domain();
     let Some((takes, mut rest)) = bytes.split_first() else {

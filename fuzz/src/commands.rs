@@ -1,7 +1,7 @@
-//! Command descriptor blocks and parameter lists of several initiators: every command ends, and
-//! what the unit tells of itself stays well formed.
+//! Runs command descriptor blocks and parameter lists of several initiators on a SCSI target. Every
+//! command must end, and the reservation data of the logical unit must stay well formed.
 //!
-//! Tests of the package `target` play the inputs that are kept by name through this file.
+//! Tests of the package `target` replay the saved inputs through this file.
 
 use arbitrary::Arbitrary;
 use scsi::pr::{FullStatus, InAction, Keys, Registrant};
@@ -10,12 +10,12 @@ use target::{Config, Function, MemoryStore, PortId, Request, Target, TaskTag, Un
 
 /// The target's name.
 pub const NAME: &str = "iqn.2024-01.example:fuzz";
-/// How many target ports there are.
+/// The number of target ports.
 pub const PORTS: usize = 2;
-/// How large the disk is, in blocks.
+/// The size of the disk, in blocks.
 pub const BLOCKS: u64 = 4096;
 
-/// A target with one thin disk.
+/// Returns a target with one thin disk.
 pub fn target() -> Target<MemoryStore> {
     let config = Config {
         name: NAME.into(),
@@ -25,7 +25,7 @@ pub fn target() -> Target<MemoryStore> {
     Target::new(config, vec![MemoryStore::default()]).expect("a good configuration")
 }
 
-/// What one initiator does.
+/// An action of one initiator.
 #[derive(Debug, Arbitrary)]
 pub enum Step {
     Command {
@@ -46,7 +46,7 @@ pub enum Step {
     },
 }
 
-/// Plays the steps of one input.
+/// Runs the steps of one input.
 pub fn play(steps: Vec<Step>) {
     let mut target = target();
     let port = |who: u8| InitiatorPort::new("iqn.2024-01.example:n", Isid([0x80, 0, 0, 0, 0, who]));
@@ -107,8 +107,8 @@ pub fn play(steps: Vec<Step>) {
     look(&mut target, nexuses[0]);
 }
 
-/// The registrations, read in both ways, agree: READ KEYS has a key for each nexus, and READ FULL
-/// STATUS may tell an initiator that is registered at all ports in one descriptor.
+/// Checks that READ KEYS and READ FULL STATUS list the same registrations. The former has a key for
+/// each nexus; the latter may have one descriptor for an initiator that is registered at all ports.
 fn look(target: &mut Target<MemoryStore>, nexus: scsi::NexusId) {
     let mut read = |action: InAction| {
         let cdb = action.cdb(u16::MAX);

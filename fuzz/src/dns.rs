@@ -1,7 +1,7 @@
-//! Whatever bytes come, the name server answers or is silent, keeps the start and a server of its
-//! zones, and what it keeps brings the same zones back.
+//! Sends arbitrary messages to the DNS server. Every reply must be a DNS response, the zone must
+//! keep its SOA record, and replaying the saved changes must restore the same zones.
 //!
-//! Tests of the package `nameservice` play the inputs that are kept by name through this file.
+//! Tests of the package `nameservice` replay the saved inputs through this file.
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -12,7 +12,7 @@ use nameservice::dns::{
 };
 use nameservice::{GssAcceptor, NoAccounts};
 
-/// What one run sends.
+/// The messages and settings of one run.
 #[derive(Debug, Arbitrary)]
 pub struct Input {
     secure: bool,
@@ -23,7 +23,7 @@ pub struct Input {
 #[derive(Debug, Arbitrary)]
 enum Message {
     Raw(Vec<u8>),
-    /// A header that is well-formed as far as it says, and what comes behind it.
+    /// A message with a valid header, followed by arbitrary bytes.
     Shaped {
         id: u16,
         update: bool,

@@ -1,9 +1,9 @@
-//! The inputs that are kept by name below `fuzz/seeds`, for the tests that play them.
+//! Reads the saved inputs in `fuzz/seeds`, for the tests that replay them.
 
 use std::fs;
 use std::path::Path;
 
-/// Plays every kept input of a fuzz target.
+/// Calls `play` with every saved input of a fuzz target.
 pub fn each(target: &str, play: impl Fn(&[u8])) {
     let above = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
     let folder = above

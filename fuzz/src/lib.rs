@@ -1,4 +1,6 @@
-//! What fuzz targets share: a small target with one disk, and an initiator that logs in to it.
+//! Code that the fuzz targets in `fuzz_targets` share. This file has an iSCSI target with one disk,
+//! and helpers to log in to it; start reading at [`feed`]. The modules have the bodies of the other
+//! targets.
 
 pub mod accounts;
 pub mod commands;
@@ -15,7 +17,7 @@ use scsi::iscsi::{chap::Credentials, frame::Framing, text};
 use scsi::{InitiatorPort, Isid, Lun};
 use target::{Connection, MemoryStore, PortId, Portal, Progress, SaveFailed, Target, Vault};
 
-/// Forgets everything: what survives power loss is not what is looked at here.
+/// A vault that stores nothing: persistence across power loss is not tested here.
 #[derive(Debug)]
 pub struct Forgetful;
 
@@ -25,7 +27,7 @@ impl Vault for Forgetful {
     }
 }
 
-/// What a target agrees to.
+/// Returns the target's login policy, with or without CHAP.
 pub fn policy(chap: bool) -> Policy {
     let user = |name: &str| Credentials {
         name: name.into(),
@@ -37,7 +39,7 @@ pub fn policy(chap: bool) -> Policy {
         initiator: chap.then(|| user("user")),
         target: chap.then(|| user("array")),
         parameters: Parameters {
-            // Small limits are met sooner.
+            // Small limits are easier for the fuzzer to reach.
             receive_bytes_max: 8192,
             first_burst_bytes: 4096,
             max_burst_bytes: 8192,
@@ -46,7 +48,7 @@ pub fn policy(chap: bool) -> Policy {
     }
 }
 
-/// A connection to the target, not logged in.
+/// Returns a connection to the target that is not logged in.
 pub fn connection(chap: bool) -> Connection {
     let portal = Portal {
         port: PortId(0),
@@ -56,7 +58,7 @@ pub fn connection(chap: bool) -> Connection {
     Connection::new(portal, 1, [7; 17])
 }
 
-/// Who logs in.
+/// Returns the identity of the initiator with this number.
 pub fn identity(number: u8) -> Identity {
     Identity {
         initiator: InitiatorPort::new("iqn.2024-01.example:n", Isid([0x80, 0, 0, 0, 0, number])),
@@ -67,7 +69,7 @@ pub fn identity(number: u8) -> Identity {
     }
 }
 
-/// A login request that asks for everything at once.
+/// Returns a login request that completes the login in one PDU.
 pub fn login(isid: u8, keys: &[(&str, &str)]) -> Vec<u8> {
     let mut words = Vec::new();
     text::push(&mut words, "InitiatorName", "iqn.2024-01.example:n");
@@ -84,8 +86,8 @@ pub fn login(isid: u8, keys: &[(&str, &str)]) -> Vec<u8> {
     bytes
 }
 
-/// Hands bytes to a connection as a shell does, in pieces of so many bytes; checks what every
-/// shell relies on. `false`: the connection has ended.
+/// Feeds bytes to a connection in chunks of `piece` bytes, as the socket code does, and checks the
+/// bounds that this code relies on. Returns false if the connection has ended.
 pub fn feed(
     connection: &mut Connection,
     target: &mut Target<MemoryStore>,
@@ -105,7 +107,7 @@ pub fn feed(
             connection.synced(lun, Ok(()));
         }
         connection.look_again(target);
-        // Bounded whatever is asked for: one answer, and what was gathered before it.
+        // For any input, the output is at most one response plus the data queued before it.
         assert!(connection.output().len() < 64 << 20);
         connection.output().clear(0);
         match progress {
@@ -125,7 +127,7 @@ pub fn feed(
     }
 }
 
-/// Puts bytes where a long data segment wants them.
+/// Copies bytes into the buffer of a pending long data segment, if any, and returns the rest.
 fn land<'a>(connection: &mut Connection, bytes: &'a [u8]) -> &'a [u8] {
     let Some(place) = connection.landing() else {
         return bytes;

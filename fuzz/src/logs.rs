@@ -1,8 +1,8 @@
-//! Any bytes as a log: they are read, diagnosed and printed.
+//! Parses, diagnoses and prints arbitrary bytes as a cluster log.
 
 use std::io::Cursor;
 
-/// Reads `bytes`, and checks what every report relies on.
+/// Reads `bytes` as a log, and checks the invariants that every report relies on.
 pub fn play(bytes: &[u8]) {
     let mut reader = logs::Reader::default();
     let read = reader.read("n1_cluster.log", Cursor::new(bytes));
