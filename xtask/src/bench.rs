@@ -1,4 +1,4 @@
-//! Chore: the benchmarks of the program, in the profile that people get.
+//! Task: runs the benchmarks of the program, built with the release profile.
 
 use crate::program;
 use anyhow::Result;

@@ -1,8 +1,8 @@
-//! Task: the manual as a web site with search, built by mdBook from the files in `docs`.
+//! Task: builds the manual as a web site with search, with mdBook, from the files in `docs`.
 //!
 //! The pages link to each other and to files of the repository, so that they read well in a
-//! checkout. mdBook gets a copy in which the pages from outside `docs` are among the others, and
-//! links to anything else lead to the repository's address.
+//! checkout. mdBook gets a copy that also has the pages from outside `docs`, and in which links to
+//! any other file lead to the repository's URL.
 
 use crate::links::{links, resolve};
 use crate::tree::{self, Tree};
@@ -66,7 +66,8 @@ fn page_of(path: &str) -> Option<&str> {
     }
 }
 
-/// Rewrites the links of a page for the book. Without an address, those out of it become text.
+/// Rewrites the links of a page for the book. Without the repository's `address`, links that leave
+/// the book become plain text.
 fn relink(path: &str, text: &str, address: Option<&str>) -> String {
     let up = "../".repeat(page_of(path).map_or(0, |it| it.matches('/').count()));
     let all = links(text);

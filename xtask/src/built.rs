@@ -1,27 +1,27 @@
-//! The programs that the seeds and the suites run: those that the build of the tests leaves.
+//! Finds the binaries that the test build produces, which the seed sample and the suites run.
 //!
-//! One run of the gate so compiles everything once, and debug assertions check what foreign tools
-//! send.
+//! With these, `scripts/test` compiles everything only once, and debug assertions check the input
+//! from third-party tools.
 
 use crate::{program, tree};
 use anyhow::{Result, bail};
 use std::path::PathBuf;
 
 /// Builds all tests, and with them the programs and examples of the workspace. Returns cargo's
-/// messages about what it has built, a line of JSON each.
+/// build messages, one line of JSON each.
 pub(crate) fn build() -> Result<String> {
     let line = ["test", "--workspace", "--locked", "--no-run", "--quiet"];
     let format = ["--message-format", "json-render-diagnostics"];
     program::output("cargo", &[&line[..], &format].concat())
 }
 
-/// Where the build leaves a program, or an example as `examples/NAME`.
+/// Returns the path of a built program, or of an example given as `examples/NAME`.
 pub(crate) fn path(name: &str) -> PathBuf {
     let folder = std::env::var_os("CARGO_TARGET_DIR").unwrap_or("target".into());
     tree::root().join(folder).join("debug").join(name)
 }
 
-/// As [`path`], for a program that must be there.
+/// As [`path`], but fails if the file does not exist.
 pub(crate) fn binary(name: &str) -> Result<PathBuf> {
     let path = path(name);
     if !path.is_file() {

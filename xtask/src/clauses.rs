@@ -1,9 +1,9 @@
-//! Chore: the clause register against the conformance cases.
+//! Task: checks the clause register against the conformance cases.
 //!
-//! A case declares what it shows as `clauses: &["GUM-4", …]` in `conformance/src/cases`. The
-//! declaration is read from Rust tokens, so a clause that is only mentioned in a comment or in a
-//! string does not count. Whether each case also runs, and whether the cases exist that the rows of
-//! the reference name, are tests of the conformance package.
+//! A case declares the clauses that it covers as `clauses: &["GUM-4", …]` in
+//! `conformance/src/cases`. The declaration is read from Rust tokens, so a clause that is only
+//! mentioned in a comment or in a string does not count. Tests of the conformance package check
+//! that each case runs, and that the cases named in `reference.toml` exist.
 
 use crate::flags;
 use crate::reference::Reference;
@@ -134,7 +134,7 @@ fn clause_problem(clause: &Clause, cases: usize) -> Option<&'static str> {
     }
 }
 
-/// `GUM-4`, `CHK-DISK-1`: capital words, then a number.
+/// Returns whether `id` is capital words followed by a number, as in `GUM-4` or `CHK-DISK-1`.
 fn is_id(id: &str) -> bool {
     let capital = |part: &str| !part.is_empty() && part.chars().all(|c| c.is_ascii_uppercase());
     id.rsplit_once('-').is_some_and(|(words, number)| {
@@ -142,7 +142,8 @@ fn is_id(id: &str) -> bool {
     })
 }
 
-/// One row per component: clauses, in scope, shown by a case, cases, later, out.
+/// Returns a table with a row per component, which counts its clauses, those covered by a case, the
+/// cases, the postponed clauses, and those out of scope.
 fn table(register: &Register, coverage: &Coverage) -> String {
     let mut rows: BTreeMap<&str, [usize; 5]> = BTreeMap::new();
     for clause in &register.clause {

@@ -1,8 +1,8 @@
-//! The few flags that chores take, read without a library to keep `cargo xtask` quick to build.
+//! Parses the few flags of the tasks, without a library, to keep `cargo xtask` quick to build.
 
 use anyhow::{Result, bail};
 
-/// Reads `--name N` pairs; anything else is refused with the list of what is known.
+/// Parses `--name N` pairs. Any other argument is an error that lists the known flags.
 pub(crate) fn numbers<const N: usize>(
     args: &[String],
     known: [(&str, u64); N],
@@ -24,7 +24,7 @@ pub(crate) fn numbers<const N: usize>(
     Ok(values)
 }
 
-/// Refuses arguments for chores that take none.
+/// Fails if a task that takes no arguments is given any.
 pub(crate) fn none(args: &[String]) -> Result<()> {
     match args.first() {
         Some(first) => bail!("takes no arguments, but was given {first:?}"),

@@ -1,7 +1,7 @@
-//! Chore: every crate that is linked in has a licence that `deny.toml` allows.
+//! Task: checks that every dependency has a licence that `deny.toml` allows.
 //!
-//! The rule itself is cargo-deny's file, so that both say the same; this chore needs nothing
-//! installed. Not done here: sources and duplicates, which cargo-deny knows better.
+//! The task reads cargo-deny's file so that both apply the same rule, but does not need cargo-deny.
+//! Sources and duplicates are only checked by cargo-deny.
 
 use crate::{flags, program, tree};
 use anyhow::{Context, Result, bail};
@@ -41,7 +41,7 @@ struct Package {
     license: Option<String>,
 }
 
-/// Checks the licence of every package that the lock file leads to.
+/// Checks the licence of every package in the lock file.
 pub(crate) fn command(args: &[String]) -> Result<()> {
     flags::none(args)?;
     let rules =
@@ -67,7 +67,7 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// What is wrong with the licence of a package, if anything is.
+/// Returns a message if the licence of a package is missing, invalid or not allowed.
 fn problem(rules: &Licences, package: &Package) -> Option<String> {
     let who = format!("{} {}", package.name, package.version);
     let Some(text) = &package.license else {

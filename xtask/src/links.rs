@@ -1,6 +1,6 @@
 //! Relative links in the Markdown files of the workspace.
 
-/// Targets of relative links with their line, outside code.
+/// Returns the line number and target of each relative link outside code.
 pub(crate) fn links(text: &str) -> Vec<(usize, &str)> {
     let mut fenced = false;
     let mut found = Vec::new();
@@ -18,7 +18,7 @@ pub(crate) fn links(text: &str) -> Vec<(usize, &str)> {
     found
 }
 
-/// The path from the workspace root, or nothing when the link climbs out of it.
+/// Resolves a link to a path from the workspace root; `None` if it leads outside the workspace.
 pub(crate) fn resolve(from: &str, target: &str) -> Option<String> {
     let mut parts: Vec<&str> = from.split('/').collect();
     parts.pop();

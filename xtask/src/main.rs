@@ -1,7 +1,8 @@
-//! Chores of the workspace: `cargo xtask CHORE`; without one it lists them.
+//! Development tasks of the workspace. `cargo xtask TASK` runs one; without an argument it lists
+//! them. Each task is a module; start reading at `ci`.
 //!
-//! Most chores are also a stage of `ci`, which is the one command that decides whether a change is
-//! fit to land. Not done here: anything a foreign tool already does well (formatting, lints).
+//! Most tasks are also a stage of `ci`, the command that decides whether a change can be merged.
+//! Formatting and Rust lints are left to rustfmt and clippy.
 #![expect(
     clippy::print_stdout,
     reason = "a command-line tool speaks on standard output"

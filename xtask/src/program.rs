@@ -25,7 +25,7 @@ pub(crate) fn has_target(rustc: &str, target: &str) -> Result<bool> {
     Ok(std::path::Path::new(libraries.trim()).is_dir())
 }
 
-/// Runs a program whose output goes to the user; a bad exit is an error.
+/// Runs a program whose output goes to the user; a non-zero exit status is an error.
 pub(crate) fn run(program: &str, args: &[&str], environment: &[(&str, &str)]) -> Result<()> {
     let line = shown(program, args);
     let mut command = command(program, args);
@@ -46,7 +46,7 @@ pub(crate) fn output(program: &str, args: &[&str]) -> Result<String> {
     String::from_utf8(bytes).with_context(line)
 }
 
-/// As [`output`], for programs that print no text.
+/// As [`output`], for programs with binary output.
 pub(crate) fn bytes(program: &str, args: &[&str]) -> Result<Vec<u8>> {
     let line = shown(program, args);
     let mut command = command(program, args);

@@ -1,6 +1,6 @@
-//! The public address of the repository, which only the environment knows.
+//! Reads the public URL of the repository from the environment.
 
-/// How to name it, for messages.
+/// The advice that messages give if the URL is not set.
 pub(crate) const HINT: &str = "set LOOKSALIVE_REPOSITORY to the repository's address on GitHub";
 
 /// Returns `LOOKSALIVE_REPOSITORY`, or the address that GitHub Actions gives a workflow.

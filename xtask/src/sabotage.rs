@@ -1,12 +1,12 @@
-//! Chore: every planted fault must be caught by the checkers that stand for the rule it breaks.
+//! Task: checks that every planted fault is caught by the checkers of the rule that it breaks.
 //!
-//! The faults are trials of the test `sabotage` of the simulator, all in one build; two more trials
-//! show that every checker has a fault and that sound nodes are found innocent.
+//! The faults are trials of the simulator's test `sabotage`, all in one build. Two more trials
+//! check that every checker has a planted fault, and that correct nodes cause no violation.
 
 use crate::program;
 use anyhow::{Context, Result, bail};
 
-/// Runs all planted faults; the last line says how many were caught.
+/// Runs all planted faults, and finally prints how many were caught.
 pub(crate) fn command(args: &[String]) -> Result<()> {
     if let Some(argument) = args.first() {
         bail!("sabotage takes no arguments, and `{argument}` is one");
@@ -29,7 +29,8 @@ struct Tally {
     planted: usize,
 }
 
-/// Counts the trials that are planted faults: their names say who must catch them.
+/// Counts the trials that are planted faults. Their names contain a colon and the expected
+/// checkers.
 fn count(output: &str) -> Result<Tally> {
     let trials = output.lines().filter_map(|line| {
         let (name, verdict) = line.strip_prefix("test ")?.rsplit_once(" ... ")?;

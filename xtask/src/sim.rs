@@ -1,16 +1,15 @@
-//! Chore: a sample of seeds, run twice in two processes, must leave equal traces and no failure but
-//! those that are known.
+//! Task: runs a sample of seeds twice, in two processes. The traces must be equal, and only known
+//! seeds may fail.
 //!
-//! A known failure stands in `fixtures/known-seeds.toml` with the rule it breaks and why it is not
-//! repaired yet. A known seed that passes fails the chore too, so the list can only shrink
-//! honestly.
+//! `fixtures/known-seeds.toml` lists each known failure, with the rule that it breaks and why it is
+//! not fixed yet. A known seed that passes also fails the task, so the list has no stale entries.
 
 use crate::{built, flags};
 use anyhow::{Context, Result, bail};
 use serde::Deserialize;
 use std::process::Command;
 
-/// What `looksalive swarm --format json` prints; other keys are its own business.
+/// The output of `looksalive swarm --format json`; other keys are ignored.
 #[derive(Debug, Deserialize)]
 struct Swarm {
     seeds: u64,
@@ -31,7 +30,7 @@ struct Reason {
 }
 
 impl Failure {
-    /// The rule that was broken, or the kind of the failure.
+    /// Returns the rule that was broken, or else the kind of the failure.
     fn rule(&self) -> &str {
         self.failure
             .invariant
@@ -81,7 +80,8 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// What a swarm prints; seeds that fail make it end with 1, which the list of known ones checks.
+/// Runs a swarm and returns its output. Exit code 1 means that seeds failed, and is accepted here,
+/// because the caller compares them with the known seeds.
 fn printed(swarm: &mut Command) -> Result<String> {
     let output = swarm.output()?;
     match output.status.code() {
@@ -90,7 +90,7 @@ fn printed(swarm: &mut Command) -> Result<String> {
     }
 }
 
-/// Compares two runs of the same seeds; the answer is a sentence for the log.
+/// Compares two runs of the same seeds, and returns a sentence for the log.
 fn verdict(one: &str, two: &str, known: &[Known]) -> Result<String> {
     let read = |text| serde_json::from_str::<Swarm>(text).context("read the output of swarm");
     let (one, two) = (read(one)?, read(two)?);

@@ -1,6 +1,6 @@
-//! Task: the static page, with the simulator as a WebAssembly module inside it.
+//! Task: builds the static page, with the simulator embedded as a WebAssembly module.
 //!
-//! The module is what a released program carries, too: `LOOKSALIVE_MODULE` names it to its build.
+//! A released program embeds the same module: its build reads the path from `LOOKSALIVE_MODULE`.
 
 use crate::{built, program, tree};
 use anyhow::{Context, Result, bail};
@@ -40,7 +40,7 @@ pub(crate) fn make(folder: &Path, rust: Option<&Path>) -> Result<Site> {
     fs::create_dir_all(&folder).with_context(|| format!("make {}", folder.display()))?;
     let (page, module) = (folder.join("index.html"), folder.join("looksalive.wasm.gz"));
     build(rust, &module)?;
-    // With the features of the whole workspace, nothing that the tests have built is built again.
+    // `--workspace` selects the same features as the test build, so nothing is compiled again.
     program::run(
         "cargo",
         &["build", "--quiet", "--workspace", "--example", "site"],
@@ -66,7 +66,7 @@ fn build(rust: Option<&Path>, module: &Path) -> Result<()> {
              their folder `bin` with --rust"
         );
     }
-    // Where it was built is nobody's business.
+    // Keep the build machine's paths out of the module.
     let sources = program::output(&rustc, &["--print", "sysroot"])?;
     let registry = std::env::var("CARGO_HOME").or_else(|_| Ok(std::env::var("HOME")? + "/.cargo"));
     let registry = registry.map_err(|_: std::env::VarError| anyhow::anyhow!("HOME is not set"))?;

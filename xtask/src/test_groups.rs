@@ -1,7 +1,7 @@
 //! Task: runs one group of the workspace's test programs.
 //!
-//! `cargo test --package` would compile dependencies again with other features, so the programs of
-//! the one build of the workspace are run directly. An ignored test makes the task a skip.
+//! `cargo test --package` would compile dependencies again with other features, so the test
+//! binaries of the workspace build are run directly. An ignored test makes the task end as skipped.
 
 use crate::verdict::{self, Verdict};
 use crate::{built, tree};
@@ -13,7 +13,7 @@ use std::process::Command;
 const GROUPS: [&str; 4] = ["virtual-time", "wall-clock", "slow", "docker"];
 const NOT_ON_SIM: &str = "ignored (not applicable: backend `sim` cannot do this: ";
 
-/// A program of tests.
+/// A test binary.
 #[derive(Debug)]
 struct Tests {
     /// The folder of its package, relative to the workspace.
@@ -37,7 +37,7 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
 }
 
 impl Tests {
-    /// From a line of `cargo --message-format json` that announces a program of tests.
+    /// Parses a line of `cargo --message-format json`; `None` unless it announces a test binary.
     fn of_message(line: &str) -> Option<Self> {
         let message: Value = serde_json::from_str(line).ok()?;
         let folder = Path::new(message["manifest_path"].as_str()?).parent()?;
@@ -53,7 +53,8 @@ impl Tests {
         format!("{} {}", self.package.display(), self.name)
     }
 
-    /// What is not known to be indifferent to a busy machine counts as wall-clock.
+    /// Returns the binary's group. The default is `wall-clock`, for tests that a busy machine may
+    /// disturb.
     fn group(&self) -> &'static str {
         match (self.package.to_str(), self.name.as_str()) {
             (Some("lab/cli"), "docker") => "docker",
@@ -92,8 +93,8 @@ impl Tests {
         }
     }
 
-    /// The one expected skip: conformance cases that need a real machine do not apply to the
-    /// simulator, whatever is installed here.
+    /// Returns whether an ignored test is expected. Only conformance cases that need a real machine
+    /// are: they never apply to the simulator.
     fn may_ignore(&self, line: &str) -> bool {
         self.title() == "conformance simulator" && line.contains(NOT_ON_SIM)
     }

@@ -1,4 +1,4 @@
-//! The workspace as a plain map from path to text, so that every rule is a function of data.
+//! Reads the workspace into a map from path to text, so that checks need no file access.
 //!
 //! Read by walking folders, not by asking git: the checks also run from an unpacked archive.
 
@@ -14,7 +14,7 @@ pub(crate) struct Tree {
 }
 
 impl Tree {
-    /// Everything below the workspace root that git would track: `.gitignore` names are skipped.
+    /// Reads all files below the workspace root, except those that `.gitignore` names.
     pub(crate) fn of_workspace() -> Result<Self> {
         let root = root();
         let ignored = Ignored::read(&root)?;
@@ -46,7 +46,7 @@ impl Tree {
         self.files.get(path).map(String::as_str)
     }
 
-    /// True for a file, and for a folder that holds one.
+    /// Returns whether `path` is a file, or a folder that contains one.
     pub(crate) fn has(&self, path: &str) -> bool {
         let below = format!("{}/", path.trim_end_matches('/'));
         self.files.contains_key(path) || self.files.keys().any(|known| known.starts_with(&below))
@@ -58,7 +58,7 @@ impl Tree {
             .map(|(path, text)| (path.as_str(), text.as_str()))
     }
 
-    /// Files whose path ends so, for example `.rs` or `/Cargo.toml`.
+    /// Returns the files whose path ends with `end`, for example `.rs` or `/Cargo.toml`.
     pub(crate) fn ending<'a>(
         &'a self,
         end: &'a str,
@@ -91,7 +91,8 @@ impl Ignored {
         ))
     }
 
-    /// A leading `/` ties a pattern to the root: `/target` leaves `emulator/logic/target` alone.
+    /// Returns whether a path is ignored. A leading `/` anchors a pattern at the root: `/target`
+    /// does not match `emulator/logic/target`.
     fn covers(&self, path: &str) -> bool {
         let last = path.rsplit('/').next().unwrap_or(path);
         self.0.iter().any(|pattern| {
@@ -109,7 +110,7 @@ impl Ignored {
     }
 }
 
-/// The folder that holds the workspace's `Cargo.toml`.
+/// Returns the folder that holds the workspace's `Cargo.toml`.
 pub(crate) fn root() -> PathBuf {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     here.parent().unwrap_or(here).to_path_buf()

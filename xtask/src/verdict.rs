@@ -1,7 +1,7 @@
-//! How a check reports its result: exit code 0 passed, 77 skipped, anything else failed.
+//! The result of a check, from its exit code: 0 is passed, 77 skipped, anything else failed.
 //!
-//! Each thing that was left out has a line of output that starts with `SKIP: ` and says how to get
-//! it. Such a line makes a skip of a check that ends with 0, too.
+//! For each part that it skips, a check prints a line that starts with `SKIP: ` and explains how to
+//! enable the part. With such a line, a check that exits with 0 also counts as skipped.
 
 use crate::tree;
 use anyhow::{Context, Result};
@@ -12,7 +12,7 @@ use std::process::{Command, ExitStatus, Stdio};
 
 /// The exit code of a skip, as in Automake. Shells use 2 for their own errors.
 pub(crate) const SKIP_CODE: u8 = 77;
-/// What a line starts with that gives a reason for a skip.
+/// The prefix of a line that gives a reason for a skip.
 pub(crate) const SKIP_MARK: &str = "SKIP: ";
 
 /// The result of a check.
@@ -47,7 +47,7 @@ impl fmt::Display for Skip {
 
 impl std::error::Error for Skip {}
 
-/// The result of a task that consists of these checks: a failure outweighs a skip.
+/// Combines the results of a task's checks. A failure takes precedence over a skip.
 pub(crate) fn combine(checks: Vec<(String, Verdict)>) -> Result<()> {
     let (mut failed, mut reasons) = (Vec::new(), Vec::new());
     for (name, verdict) in checks {
@@ -62,7 +62,7 @@ pub(crate) fn combine(checks: Vec<(String, Verdict)>) -> Result<()> {
     Ok(())
 }
 
-/// The folder of the log files.
+/// Returns the folder of the log files.
 pub(crate) fn logs() -> PathBuf {
     tree::root().join("target/logs")
 }
@@ -75,7 +75,8 @@ pub(crate) fn run(command: Command, log: &Path) -> (Verdict, String) {
     }
 }
 
-/// Through a file: a process that the check leaves behind would hold a pipe open for ever.
+/// Runs a command and returns its status and output. The output goes through a file, because a
+/// process that outlives the command would keep a pipe open for ever.
 fn capture(mut command: Command, log: &Path) -> Result<(ExitStatus, String)> {
     fs::create_dir_all(log.parent().context("a log is in a folder")?)?;
     let file = File::create(log).with_context(|| format!("create {}", log.display()))?;

@@ -1,6 +1,6 @@
-//! Task: runs the stages of `xtask/stages.toml` and closes with a table.
+//! Task: runs the stages of `xtask/stages.toml` and prints a table of results.
 //!
-//! Every stage runs even after a failure, so that one run shows all that is wrong.
+//! Every stage runs even after a failure, so that one run shows all failures.
 
 mod options;
 mod report;
@@ -21,7 +21,7 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
     run(args, stages::read()?)
 }
 
-/// As [`command`], among the stages that use third-party tools from outside.
+/// As [`command`], but only for the suites that use third-party tools.
 pub(crate) fn suites(args: &[String]) -> Result<()> {
     let mut stages = stages::read()?;
     stages.retain(|it| it.is_suite() || it.is_preparation());

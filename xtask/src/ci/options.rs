@@ -5,25 +5,25 @@ use anyhow::{Context, Result, bail};
 const USAGE: &str =
     "scripts/test [--all] [--list] [--no-install] [--allow-skip STAGE=REASON]... [STAGE]...";
 
-/// What to run, and how strictly.
+/// The selection of stages, and the handling of skips.
 #[derive(Debug, Default)]
 pub(super) struct Options {
     /// Adds the full tier.
     pub all: bool,
     /// Prints the stages and runs none.
     pub list: bool,
-    /// Missing tools stay missing.
+    /// Does not install missing tools.
     pub no_install: bool,
     /// Stages to run instead of a tier.
     pub names: Vec<String>,
     /// A skip fails unless it is in `allowed_skips`.
     strict: bool,
-    /// A stage, and text that its reason must contain.
+    /// The allowed skips: a stage, and text that the reason for its skip must contain.
     allowed_skips: Vec<(String, String)>,
 }
 
 impl Options {
-    /// `ci` is the value of the environment variable `CI`.
+    /// Parses the arguments. `ci` is the value of the environment variable `CI`.
     pub(super) fn parse(args: &[String], ci: Option<&str>) -> Result<Self> {
         let mut options = Self {
             strict: !matches!(ci, None | Some("" | "0" | "false")),
@@ -43,7 +43,7 @@ impl Options {
         Ok(options)
     }
 
-    /// Whether the run may succeed although this stage was skipped for this reason.
+    /// Returns whether the run may succeed although this stage was skipped for this reason.
     pub(super) fn tolerates(&self, stage: &str, reason: &str) -> bool {
         let covers = |(name, text): &(String, String)| name == stage && reason.contains(text);
         !self.strict || self.allowed_skips.iter().any(covers)

@@ -1,4 +1,4 @@
-//! The last lines of a run: the table, what was skipped, and the counts.
+//! The summary at the end of a run: the table of stages, the skips, and the counts.
 
 use super::Options;
 use super::runner::Outcome;
@@ -14,7 +14,7 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// Skips that the options do not tolerate become failures here.
+    /// Builds the report, and turns skips that the options do not allow into failures.
     pub(super) fn new(mut outcomes: Vec<Outcome>, options: &Options, took: Duration) -> Self {
         let mut skips = Vec::new();
         for Outcome { name, verdict, .. } in &mut outcomes {

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// How a stage ended.
+/// The result of a stage.
 #[derive(Debug)]
 pub(super) struct Outcome {
     pub name: String,
@@ -18,7 +18,7 @@ pub(super) struct Outcome {
     pub verdict: Verdict,
 }
 
-/// What all stages of a run share.
+/// The settings that all stages of a run share.
 pub(super) struct Runner {
     /// The folder of the log files.
     pub logs: PathBuf,
@@ -32,7 +32,7 @@ impl Runner {
             ("PROGRAM", built::path("looksalive").into()),
             ("EXAMPLES", built::path("examples").into()),
             ("RUSTDOCFLAGS", "-D warnings".into()),
-            // Samba beside ours is for people who compare, and takes minutes.
+            // Skip the comparison runs against Samba, which take minutes.
             ("SAMBA", "no".into()),
         ];
         environment.extend(options.no_install.then(|| ("INSTALL", "no".into())));
@@ -86,8 +86,8 @@ impl Runner {
         }
     }
 
-    /// A stage that passes without one of its tools has left out what needs that tool, whether it
-    /// says so or not.
+    /// Runs a stage and returns its verdict and output. A stage that passes while one of its tools
+    /// is missing counts as skipped, even if it reports no skip.
     fn verdict(&self, stage: &Stage) -> (Verdict, String) {
         let (verdict, output) = self.shell(stage, &stage.run, "log");
         if verdict != Verdict::Passed || stage.tools.is_empty() {
@@ -99,7 +99,7 @@ impl Runner {
     }
 
     fn shell(&self, stage: &Stage, script: &str, extension: &str) -> (Verdict, String) {
-        // What only computes yields to the suites beside it, whose clients have timeouts.
+        // CPU-bound stages run at low priority, because the concurrent suites have timeouts.
         let niceness = match stage.lane {
             Lane::Computing => "19",
             _ => "0",

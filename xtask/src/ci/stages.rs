@@ -1,11 +1,11 @@
-//! The table of stages, and which of them a run selects.
+//! Reads the table of stages, and selects those of a run.
 
 use super::Options;
 use anyhow::{Context, Result, bail};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 
-/// The stage that installs what the others list as their tools.
+/// The stage that installs the tools that the other stages list.
 pub(super) const TOOLS: &str = "tools";
 /// The stage that builds `$PROGRAM` and the tests.
 pub(super) const BUILD: &str = "build";
@@ -24,24 +24,24 @@ pub(super) struct Stage {
     pub run: String,
 }
 
-/// Stages of one lane run in the order of the table.
+/// A sequence of stages, which run in the order of the table.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Lane {
     /// Downloads, and checks that need no build.
     Setup,
     Build,
-    /// Busy cores, and results that do not depend on the clock.
+    /// CPU-bound stages, whose results do not depend on the clock.
     Computing,
-    /// A suite that sleeps for as long as all of [`Self::Waiting`] takes.
+    /// A suite that mostly sleeps, and takes as long as the whole [`Self::Waiting`] lane.
     Sleeping,
     /// Suites that mostly wait, with timeouts that a busy machine does not reach.
     Waiting,
-    /// What a busy machine could make fail.
+    /// Timing-sensitive stages, which could fail on a busy machine.
     Alone,
 }
 
-/// Phases follow each other; the lanes of one run at the same time.
+/// The lanes of each phase. Phases run in sequence; the lanes of one phase run concurrently.
 pub(super) const PHASES: [&[Lane]; 3] = [
     &[Lane::Setup, Lane::Build],
     &[Lane::Computing, Lane::Sleeping, Lane::Waiting],
@@ -57,7 +57,8 @@ impl Stage {
         [TOOLS, BUILD].contains(&self.name.as_str())
     }
 
-    /// Whether it would run a stale program, or none, unless [`BUILD`] has passed.
+    /// Returns whether the stage runs `$PROGRAM`, which is stale or missing unless [`BUILD`] has
+    /// passed.
     pub(super) fn needs_build(&self) -> bool {
         self.lane != Lane::Build && self.run.contains("$PROGRAM")
     }
@@ -77,7 +78,8 @@ pub(super) fn parse(text: &str) -> Result<Vec<Stage>> {
     Ok(table.stage)
 }
 
-/// The named stages or else those of the tier, with the preparation that they need.
+/// Returns the named stages, or else those of the tier, plus the tool and build stages that they
+/// need.
 pub(super) fn select(mut stages: Vec<Stage>, options: &Options) -> Result<Vec<Stage>> {
     let is_unknown = |name: &&String| stages.iter().all(|it| it.name != **name);
     if let Some(name) = options.names.iter().find(is_unknown) {
@@ -99,7 +101,7 @@ pub(super) fn select(mut stages: Vec<Stage>, options: &Options) -> Result<Vec<St
     Ok(stages)
 }
 
-/// A line for each stage.
+/// Returns the text of `--list`, one line for each stage.
 pub(super) fn listing(stages: &[Stage]) -> String {
     let line = |stage: &Stage| {
         let tier = if stage.full { "--all" } else { "default" };

@@ -1,7 +1,6 @@
-//! The packages for Linux: a tar archive, and a Debian package where `dpkg-deb` is.
+//! Builds the packages for Linux: a tar archive and, if `dpkg` is installed, a Debian package.
 //!
-//! Manual pages, completions and the schema are asked from the program, so they cannot differ from
-//! what it does.
+//! The program itself generates the manual pages, completions and schema, so that they match it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,15 +10,15 @@ use crate::verdict::SKIP_MARK;
 use crate::{program, tree};
 use anyhow::{Context, Result};
 
-/// Where each shell looks for completions, below `usr/share`.
+/// The path of each shell's completion script, below `usr/share`.
 const COMPLETIONS: [(&str, &str); 3] = [
     ("bash", "bash-completion/completions/looksalive"),
     ("zsh", "zsh/vendor-completions/_looksalive"),
     ("fish", "fish/vendor_completions.d/looksalive.fish"),
 ];
 
-/// Builds the program against the old glibc that `scripts/install-tools old-glibc` has, so that it
-/// runs on distributions that are older than this one.
+/// Builds the program against the glibc from `scripts/install-tools old-glibc`, so that it runs on
+/// distributions that are older than this one.
 pub(super) fn build(module: &Path) -> Result<PathBuf> {
     let host = program::output("rustc", &["--print", "host-tuple"])?;
     let (host, machine) = (host.trim(), std::env::consts::ARCH);
@@ -31,7 +30,7 @@ pub(super) fn build(module: &Path) -> Result<PathBuf> {
         format!("-Clink-arg=--sysroot={root}"),
         format!("-Clink-arg=-B{root}/usr/lib64"),
         format!("-Lnative={root}/usr/lib64"),
-        // This machine's libgcc_s asks for a newer glibc; the program uses that of its user.
+        // This machine's libgcc_s needs a newer glibc; at run time the user's libgcc_s is loaded.
         "-Clink-arg=-Wl,--allow-shlib-undefined".to_owned(),
     ];
     let (rust_flags, c_flags) = (rust_flags.join("\u{1f}"), format!("--sysroot={root}"));
@@ -63,7 +62,7 @@ pub(super) fn pack(binary: &Path, page: Option<&Path>, folder: &Path) -> Result<
     Ok(fs::remove_dir_all(root)?)
 }
 
-/// Lays the files out as they lie below `/` once installed.
+/// Copies the files into `root`, in the layout that they have below `/` once installed.
 fn stage(binary: &Path, page: Option<&Path>, root: &Path) -> Result<()> {
     let place = |path: &str| -> Result<PathBuf> {
         let path = root.join("usr").join(path);
@@ -121,7 +120,7 @@ fn package(folder: &Path, root: &Path, binary: &Path) -> Result<()> {
     program::run("dpkg-deb", &build, &[])
 }
 
-/// The newest `GLIBC_` version that a program asks for, from its table of strings.
+/// Returns the newest `GLIBC_` symbol version that occurs in a binary.
 fn library_version(program: &[u8]) -> Option<String> {
     const MARK: &[u8] = b"GLIBC_2.";
     let places = program.windows(MARK.len()).enumerate();

@@ -1,4 +1,4 @@
-//! Task: all that a release publishes, in `target/dist`: the packages for Linux and Windows, the
+//! Task: builds the files of a release in `target/dist`: the packages for Linux and Windows, the
 //! static page, the manual, and their checksums.
 
 mod linux;
@@ -11,9 +11,9 @@ use crate::{book, built, program, site, tree};
 use anyhow::{Context, Result, bail};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// The switch by which the program that the tests run is packed, to try packages within seconds.
+/// The flag that packs the binary of the test build, so that packaging can be tried within seconds.
 const TESTED: &str = "--tested";
-/// Texts of the repository that go along with the program.
+/// The text files of the repository that are shipped with the program.
 const TEXTS: [&str; 5] = [
     "README.md",
     "LICENSE-MIT",

@@ -1,8 +1,8 @@
-//! The table of parsers, linters and type checkers, each with the fault that proves it.
+//! The table of parsers, linters and type checkers, each with a faulty sample that it must reject.
 
 use super::Language;
 
-/// Which files of a language a check reads.
+/// The files of a language that a check reads.
 #[derive(Clone, Copy)]
 pub(super) enum Scope {
     All,
@@ -10,35 +10,36 @@ pub(super) enum Scope {
     New,
     /// Those that are neither exempt nor tests.
     NewSource,
-    /// Those that the Rust source carries, to run them on Windows.
+    /// Those that the Rust source embeds, to run them on Windows.
     OnWindows,
 }
 
-/// One program's view of the files of one language.
+/// A check of the files of one language by one program.
 pub(super) struct Check {
     pub name: &'static str,
     pub language: Language,
     pub scope: Scope,
-    /// What `scripts/install-tools` calls the program; empty where every machine has it.
+    /// The program's name in `scripts/install-tools`; empty if every machine has it.
     pub tool: &'static str,
     /// Shell commands that get the files as arguments, and `$ROOT`.
     pub script: &'static str,
-    /// A file that passes.
+    /// A sample file that must pass.
     pub sound: &'static str,
-    /// A file that must not.
+    /// A sample file that must fail.
     pub planted: &'static str,
-    /// Part of what the check prints about `planted`.
+    /// Text that the check's output for `planted` must contain.
     pub finding: &'static str,
 }
 
-/// Comes before each script.
+/// The shell commands that run before each script.
 pub(super) const PRELUDE: &str = r#"
     PATH=$ROOT/target/tools/bin:$PATH
     INSTALL=no "$ROOT/scripts/install-tools" $TOOL
     modules=$ROOT/target/tools/node/node_modules
     export POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off"#;
 
-/// A shell reads a script as it goes, so a suite that is skipped or not run hides such errors.
+/// The syntax check of shell scripts. A shell parses a script as it runs it, so syntax errors in a
+/// skipped suite would otherwise go unnoticed.
 pub(super) const SHELL_SYNTAX: Check = Check {
     name: "shell syntax",
     language: Language::Shell,
@@ -153,7 +154,7 @@ for file in sys.argv[1:]: compile(open(file, "rb").read(), file, "exec")' "$@""#
         planted: "console.log(Math.abs('one'));\n",
         finding: "TS2345",
     },
-    // Nothing of ours can hide among them: each is a file of a pinned package, byte for byte.
+    // Vendored files are not linted, so each must equal a file of a pinned package, byte for byte.
     Check {
         name: "vendored files",
         language: Language::Vendored,
@@ -171,7 +172,8 @@ for file in sys.argv[1:]: compile(open(file, "rb").read(), file, "exec")' "$@""#
         planted: concat!(include_str!("../../../lab/page/web/vendor/htm.mjs"), ";"),
         finding: "is not a file of",
     },
-    // Files of a folder are one assembly, so the older ones are compiled along; they are clean.
+    // The files of a folder are one assembly, so exempt files are compiled too; they have no
+    // warnings.
     Check {
         name: "c# warnings",
         language: Language::CSharp,

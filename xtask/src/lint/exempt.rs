@@ -1,4 +1,4 @@
-//! The files that are older than the linters: a list that can only shrink.
+//! The list of files that predate the linters and are exempt from them. It can only shrink.
 //!
 //! A path leaves the list by a `-` before it. The paths themselves are frozen by a checksum, so
 //! none can be added or swapped, and no git history is needed to see that.
@@ -8,10 +8,10 @@ use anyhow::{Context, Result, ensure};
 use std::collections::BTreeSet;
 
 pub(super) const LIST: &str = "xtask/lint/exempt.txt";
-/// Never changes.
+/// The checksum of the paths in the list. It must never change.
 const CHECKSUM: u64 = 0xa61d_96bb_a1ff_409b;
 
-/// The paths that are still exempt.
+/// Returns the paths that are still exempt.
 pub(super) fn read(tree: &Tree) -> Result<BTreeSet<&str>> {
     let text = tree.text(LIST).with_context(|| format!("read {LIST}"))?;
     let exempt = parse(text)?;
@@ -32,7 +32,7 @@ pub(super) fn parse(text: &str) -> Result<BTreeSet<&str>> {
     Ok(entries().filter(|line| !line.starts_with('-')).collect())
 }
 
-/// FNV-1a of the lines.
+/// Returns the FNV-1a hash of the lines.
 fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> u64 {
     let bytes = lines.flat_map(|line| line.bytes().chain([b'\n']));
     bytes.fold(0xcbf2_9ce4_8422_2325, |sum, byte| {

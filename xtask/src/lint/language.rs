@@ -1,4 +1,4 @@
-//! Which language a file is written in.
+//! Detects the language of a file.
 
 /// A language other than Rust.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,7 +13,8 @@ pub(super) enum Language {
 }
 
 impl Language {
-    /// By its extension, or else by the interpreter in its first line.
+    /// Returns the language of a file, by its extension or else by the interpreter in its first
+    /// line.
     pub(super) fn of(path: &str, text: &str) -> Option<Self> {
         match path.rsplit('.').next()? {
             _ if path.starts_with("lab/page/web/vendor/") => Some(Self::Vendored),

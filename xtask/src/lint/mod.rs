@@ -1,4 +1,4 @@
-//! Task: checks all that is written in shell, Python, JavaScript, PowerShell and C#.
+//! Task: checks all files in shell, Python, JavaScript, PowerShell and C#.
 //!
 //! Every file must parse. A file that is not in `xtask/lint/exempt.txt` must also satisfy its
 //! linter and, unless it is a test, its type checker. Each check first has to find a planted fault.
@@ -53,7 +53,7 @@ impl Check {
         files.map(|(path, _)| path).collect()
     }
 
-    /// Passes when the check accepts its sound sample and refuses the one with a fault.
+    /// Tests the check itself: it must accept its valid sample and reject its faulty one.
     fn prove(&self, scratch: &Path) -> Result<(Verdict, String)> {
         let (sound, output) = self.apply_to_text(scratch, self.sound)?;
         if sound != Verdict::Passed {
