@@ -1,4 +1,4 @@
-//! The builder: whatever is clicked, the lab stays one that runs.
+//! Tests that every change in the builder leaves a lab that runs.
 
 use page::Route;
 use serde_json::{Value, json};
@@ -11,7 +11,7 @@ fn edit(lab: &Value, change: &Value) -> Value {
     request(Route::Edit, &json!({ "lab": lab, "change": change }))
 }
 
-/// The text after these changes to an empty lab.
+/// Returns the lab file after these changes to an empty lab.
 fn built(changes: &[Value]) -> Value {
     changes.iter().fold(Value::Null, |lab, change| {
         let mut edited = edit(&lab, change);
@@ -24,7 +24,7 @@ fn set(kind: &str, name: &str, property: &str, value: &str) -> Value {
     json!({ "do": "set", "kind": kind, "name": name, "property": property, "value": value })
 }
 
-/// Every change that the page offers for a lab, with numbers for what is typed.
+/// Returns every change that the page offers for a lab, with numbers for free input.
 fn offered(edited: &Value) -> Vec<Value> {
     let mut changes = ["add-node", "add-site", "add-network"]
         .map(|it| json!({ "do": it }))
@@ -83,7 +83,7 @@ fn drawn_clicks_from_an_empty_lab_give_a_cluster_that_runs() {
         let mut edited = edit(&Value::Null, &json!({ "do": "add-node" }));
         for _ in 0..20 {
             let mut changes = offered(&edited);
-            // These are valid, and keep a cluster or its roles from starting.
+            // These changes are valid, but keep a cluster or its roles from starting.
             let stops = ["NodeWeight", "Role", "Priority", "SameSubnetDelay"];
             changes.retain(|it| !stops.iter().any(|stop| it["property"] == *stop));
             changes

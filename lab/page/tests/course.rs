@@ -1,5 +1,4 @@
-//! The lessons: each plays as it says, and whoever answers what is marked as right is right by what
-//! the simulator plays.
+//! Tests that each lesson passes, and that the answers in its file agree with the simulator's run.
 
 use file::model::{Step, StepKind};
 use page::course::LESSONS;
@@ -21,7 +20,7 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-/// What was last said of a thing before a time.
+/// Returns the last recorded state of an object before a time.
 fn at<'f>(recording: &'f Value, time: f64, kind: &str, name: &str) -> &'f Value {
     let frames = list(&recording["frames"]).iter().rev();
     let mut frames = frames.filter(|frame| frame["at"].as_f64().unwrap() <= time);
@@ -29,7 +28,7 @@ fn at<'f>(recording: &'f Value, time: f64, kind: &str, name: &str) -> &'f Value 
     found.map_or(&Value::Null, |frame| &frame[kind][name])
 }
 
-/// When a sentence was first told after a time.
+/// Returns the time of the first story sentence with these words after a time.
 fn told(recording: &Value, after: f64, words: &str) -> Option<f64> {
     let frames = list(&recording["frames"]).iter();
     let times = frames.filter_map(|frame| {
@@ -48,10 +47,10 @@ fn running(recording: &Value, time: f64, nodes: u32) -> usize {
     held.count()
 }
 
-/// What the recording says to a question whose answer the file gives in words. `from` and `to` are
-/// when its step begins and ends.
+/// Derives from the recording the answer to a question whose answer the file gives as text. `from`
+/// and `to` are the start and end of the question's step.
 fn found(recording: &Value, question: &str, (from, to): (f64, f64)) -> Option<String> {
-    // The next step may break something at the very moment.
+    // The next step may inject a fault at exactly the time `to`.
     let before = to - 1.0;
     let seen = |holds: bool, words: &str| holds.then(|| words.to_owned());
     if question.starts_with("An administrator moves the role web") {
@@ -71,7 +70,7 @@ fn found(recording: &Value, question: &str, (from, to): (f64, f64)) -> Option<St
     } else if question.starts_with("The network between n1 and n2 fails") {
         Some(running(recording, before, 2).to_string())
     } else if question.starts_with("The other three get power again") {
-        // Whoever joins takes over the database of who is there.
+        // A joining node adopts the database of the running members.
         let all = [
             "n1 joins the cluster",
             "n2 joins the cluster",
@@ -116,7 +115,7 @@ fn right_answers_are_right_by_the_simulator() {
                 "{name}: nothing explains {question}"
             );
             let answer = text(&ask["answer"]);
-            // The player has worked out all other answers.
+            // The run has computed all other answers itself.
             let is_word = ask["kind"] == "one" && !["yes", "no"].contains(&answer);
             if is_word {
                 let found = found(&recording, question, (time("at"), time("until")));
@@ -126,7 +125,7 @@ fn right_answers_are_right_by_the_simulator() {
     }
 }
 
-/// What an explanation lacks: a source, or an expectation in its step.
+/// Lists the explanations that lack a source, or an expectation in their step.
 fn unbacked(lab: &str) -> Vec<String> {
     fn expects(step: &Step) -> bool {
         matches!(step.kind, StepKind::Expect(_)) || step.kind.inner().iter().any(expects)
@@ -237,7 +236,7 @@ fn offer_is_played(lab: &str, ask: &Value, place: usize) {
     let run_request = serde_json::json!({ "lab": lab, "acts": acts }).to_string();
     let recording: Value = serde_json::from_slice(&page::answer(run_request.as_bytes())).unwrap();
     let steps = list(&recording["report"]["steps"]);
-    // A row has whole microseconds.
+    // The times in the report are rounded to microseconds.
     let is_now = |row: &&Value| row["at"].as_f64().is_some_and(|it| (it - at).abs() < 0.01);
     let done = steps
         .iter()

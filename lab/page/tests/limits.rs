@@ -1,4 +1,4 @@
-//! A page plays at most a day, and nothing for a client that has left.
+//! Tests that a page's run lasts at most a day, and stops when its client disconnects.
 
 use std::cell::Cell;
 

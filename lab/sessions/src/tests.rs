@@ -1,4 +1,4 @@
-//! Sessions that fail, and what is stored of them.
+//! Tests of failing sessions, and of the text that transcripts store.
 
 use std::process::Command;
 use std::time::{Duration, Instant};

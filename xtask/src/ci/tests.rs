@@ -1,10 +1,10 @@
-//! Whole runs over a small table, and the shape of the real one.
+//! Tests of whole runs with a small table of stages, and checks of the real table.
 
 use super::report::Report;
 use super::*;
 use std::time::Duration;
 
-/// Stages as `(name, lane, other keys, run)`.
+/// Builds stages from `(name, lane, other keys, run)`.
 fn table(rows: &[(&str, &str, &str, &str)]) -> Vec<Stage> {
     let entry = |(name, lane, more, run): &(&str, &str, &str, &str)| {
         format!("[[stage]]\nname='{name}'\nabout=''\nlane='{lane}'\nrun='{run}'\n{more}\n")
@@ -17,7 +17,7 @@ fn options(line: &str, ci: Option<&str>) -> Result<Options> {
     Options::parse(&args, ci)
 }
 
-/// The report of a run.
+/// Runs stages and returns the report.
 fn played(stages: &[Stage], line: &str, ci: Option<&str>) -> String {
     let folder = tempfile::tempdir().unwrap();
     let runner = Runner {

@@ -1,4 +1,4 @@
-//! Which files each check reads, and that no suite can hide a syntax error.
+//! Tests of the files that each check selects, and that syntax errors in suites are found.
 
 use super::*;
 use checks::SHELL_SYNTAX;

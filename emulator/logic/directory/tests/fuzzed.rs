@@ -1,5 +1,5 @@
-//! Plays the inputs of the fuzz targets that are kept by name: messages of real clients, and what
-//! was once found to fail.
+//! Replays the saved inputs of the fuzz targets: messages of real clients, and inputs that once
+//! failed.
 
 #[path = "../../../../fuzz/src/accounts.rs"]
 #[expect(unreachable_pub, reason = "shared by path with the fuzz targets")]

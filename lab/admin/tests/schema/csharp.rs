@@ -1,6 +1,7 @@
-//! C# types from the schema: typed views of JSON nodes, which need no reflection at start-up.
+//! Generates C# types from the schema: typed views of JSON nodes, which need no reflection at
+//! start-up.
 //!
-//! What is sent gets a factory method for each variant, what is received a property for each key.
+//! A request type gets a factory method for each variant, a response type a property for each key.
 
 use std::collections::BTreeSet;
 
@@ -68,7 +69,7 @@ fn enumeration(name: &str, labels: &[&str]) -> String {
     )
 }
 
-/// The values of an enumeration of strings.
+/// Returns the values of an enumeration of strings.
 fn labels(schema: &Value) -> Option<Vec<&str>> {
     if let Some(variants) = schema["oneOf"].as_array() {
         let labels: Option<Vec<_>> = variants.iter().map(labels).collect();
@@ -88,7 +89,7 @@ fn camel(name: &str) -> String {
     name[..1].to_owned() + &pascal(name)[1..]
 }
 
-/// The variants of a tagged union; a struct is its only variant.
+/// Returns the variants of a tagged union; a struct is its own only variant.
 fn variants(schema: &Value) -> &[Value] {
     let listed = schema["oneOf"].as_array();
     listed.map_or(std::slice::from_ref(schema), Vec::as_slice)
@@ -100,7 +101,7 @@ struct Field<'s> {
     schema: &'s Value,
 }
 
-/// The required keys in the order of the Rust type, then the others by name.
+/// Returns the required keys in the order of the Rust type, then the others by name.
 fn fields(object: &Value) -> impl Iterator<Item = (Field<'_>, bool)> {
     let required = object["required"].as_array().into_iter().flatten();
     let required: Vec<&str> = required.filter_map(Value::as_str).collect();
@@ -134,7 +135,7 @@ impl Type {
 struct Types<'s>(&'s Value);
 
 impl Types<'_> {
-    /// A type and all that it refers to.
+    /// Adds a type and all types that it refers to.
     fn collect(&self, name: &str, found: &mut BTreeSet<String>) {
         if found.insert(name.to_owned()) {
             for reference in self.0[name].to_string().split("#/$defs/").skip(1) {
@@ -180,7 +181,8 @@ impl Types<'_> {
         )
     }
 
-    /// `depth` keeps the parameters of nested lambdas apart.
+    /// Returns the C# type for a schema. `depth` makes the parameter names of nested lambdas
+    /// unique.
     fn of(&self, schema: &Value, nullable: bool, depth: usize) -> Type {
         if let Some(reference) = schema["$ref"].as_str() {
             return self.named(reference.trim_start_matches("#/$defs/"), nullable);
@@ -226,7 +228,7 @@ impl Types<'_> {
         )
     }
 
-    /// Maps are only received.
+    /// Returns the C# type of a map. Maps occur only in responses.
     fn map(&self, values: &Value, depth: usize) -> Type {
         let (value, it) = (self.of(values, false, depth + 1), format!("it{depth}"));
         let read = format!("Wire.Map($, {it} => {})", value.read.replace('$', &it));

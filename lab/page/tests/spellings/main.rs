@@ -1,7 +1,8 @@
-//! Nothing after `resolve` sees how a lab was spelt.
+//! Tests that equivalent spellings of a lab file make no difference after `resolve`.
 //!
-//! Every shipped lab resolves to an equal lab in each spelling, and what reads its text again finds
-//! the same in it. Runs, swarms and audits cost more, so they get one spelling.
+//! Every shipped lab resolves to an equal lab in each spelling, and code that parses its text again
+//! gets the same results. Runs, swarms and audits take longer, so they are tested with one
+//! spelling.
 
 mod respell;
 
@@ -36,7 +37,7 @@ fn read(text: &str) -> Lab {
     checked.lab.unwrap_or_else(|| panic!("{problems}\n{text}"))
 }
 
-/// Describes a lab without its text, its places, and the name of the endpoint of its witness.
+/// Describes a lab without its text, its source positions, and the name of its witness endpoint.
 fn meaning(lab: &Lab) -> Vec<String> {
     let mut lab = lab.clone();
     if let Witness::Share(name) = &mut lab.cluster.witness {
@@ -62,7 +63,7 @@ fn power_off(lab: &Lab) -> String {
     format!("{{ node: {}, do: power-off }}", lab.cluster.members[0])
 }
 
-/// Describes what the readers of a lab's text make of it.
+/// Describes the results of the code that parses a lab's text again.
 fn as_read_again(lab: &Lab) -> Vec<String> {
     let context = Context::of(&lab.text).unwrap();
     let fault = context.fault(&[], &power_off(lab)).unwrap();
@@ -100,13 +101,13 @@ fn every_shipped_lab_is_the_same_in_each_spelling() {
     }
 }
 
-/// Reads a lab in the words of Windows, with a scenario that only lets its cluster form.
+/// Reads a lab in the spelling of Windows, with a scenario that only lets its cluster form.
 fn in_words_of_windows(lab: &Lab) -> Lab {
     let text = file::edit::without_scenario(&respell::as_windows(lab)).unwrap();
     read(&(text + "scenario: [run: 10s]\n"))
 }
 
-/// Powers a node off on the page; returns the lab file that does it again.
+/// Powers a node off on the page; returns the lab file that repeats the run.
 fn click_power_off(lab: &Lab) -> Lab {
     let act = RequestedAct {
         at: 10_000.0,
@@ -157,7 +158,8 @@ fn every_shipped_lab_runs_on_the_page_and_in_a_swarm() {
     }
 }
 
-/// An audit has no budget. [`as_read_again`] covers what it reads of the other labs.
+/// Only small labs are audited, because an audit has no time limit. [`as_read_again`] covers the
+/// input of the audit for the other labs.
 #[test]
 fn small_labs_with_a_unc_path_are_audited() {
     let labs = shipped().into_iter().filter(|it| {

@@ -1,11 +1,11 @@
-//! The same lab in other words.
+//! Rewrites a lab file in equivalent spellings.
 
 use base::restype::{ResourceKind, keyword};
 use file::edit::Document;
 use file::model::{EndpointHost, EndpointKind, Lab, Witness};
 use file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Table, Unit};
 
-/// Writes a lab in each spelling, under the name of that; the first is the text as it is.
+/// Returns the name of each spelling and the lab's text in it; the first is the unchanged text.
 pub(crate) fn all(lab: &Lab) -> Vec<(&'static str, String)> {
     let keys = document(&lab.text).text();
     let properties = with_properties(&keys);
@@ -40,7 +40,7 @@ fn with_earlier_words(text: &str) -> String {
         .replace("do: freeze", "do: pause")
 }
 
-/// Returns the one text of a file that includes another.
+/// Returns the merged text of the file `upper`, which includes `lower`.
 fn laid_over(upper: &str, lower: &str) -> String {
     let upper = format!("include: lower\n{upper}");
     let checked = file::check_among("upper", &[("upper", &upper), ("lower", lower)]);

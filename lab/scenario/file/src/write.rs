@@ -94,7 +94,7 @@ mod tests {
     use super::*;
     use crate::source::Source;
 
-    /// The same without places.
+    /// Returns the node with all spans cleared.
     fn bare(mut node: Node) -> Node {
         fn clear(node: &mut Node) {
             node.span = crate::Span::default();

@@ -1,5 +1,5 @@
-//! Lab files on disk: the good ones are good silently, the bad ones break exactly the rules that
-//! their first line names, at the place that it names, with the committed message.
+//! Tests of the lab files on disk. Valid ones give no diagnostic. Invalid ones break exactly the
+//! rules that their first line names, at the positions that it names, with the committed message.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -31,7 +31,7 @@ fn checked(folder: &str) -> Vec<(String, String, Checked)> {
     files
 }
 
-/// `rule at line:column` for everything found, as the first line of a bad lab has it.
+/// Formats all diagnostics as `rule at line:column`, as the first line of an invalid lab has them.
 fn found(checked: &Checked) -> String {
     let places = checked.diagnostics.iter().map(|one| {
         format!(
@@ -104,7 +104,7 @@ fn bad_labs_break_exactly_the_rules_that_they_name() {
 
 #[test]
 fn every_rule_has_a_bad_lab() {
-    // Broken by bytes rather than by text: see `hostile.rs` and the tests of the program.
+    // These rules need invalid bytes or files: see `hostile.rs` and the tests of the program.
     let elsewhere = [
         Rule::Unreadable,
         Rule::TooLarge,

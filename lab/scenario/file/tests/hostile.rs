@@ -1,12 +1,12 @@
-//! Input that nobody means well: every one ends in a located error, none in a panic, an endless
-//! loop or an eaten-up memory.
+//! Tests that malicious input gives an error with a position, and never a panic, an endless loop or
+//! exhausted memory.
 
 use file::{FILE_BYTES_MAX, Rule, Severity, check, render};
 use proptest::prelude::*;
 
 const GOOD: &str = include_str!("../../../../fixtures/labs/good/everything.lab.yaml");
 
-/// The rule that the bytes break; makes sure that the message can be shown and is not huge.
+/// Returns the rule that the bytes break, and checks that the message renders and is not huge.
 fn broken(bytes: &[u8]) -> Rule {
     let checked = check("hostile", bytes);
     assert!(checked.lab.is_none(), "hostile input became a lab");
@@ -122,7 +122,7 @@ fn a_byte_order_mark_does_no_harm() {
     assert!(check("x", windows.as_bytes()).lab.is_some());
 }
 
-/// A text as UTF-16 with its byte-order mark.
+/// Encodes a text as UTF-16 with a byte-order mark.
 fn utf16(text: &str, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
     let units = std::iter::once(0xfeff).chain(text.encode_utf16());
     units.flat_map(bytes).collect()
@@ -147,7 +147,7 @@ fn what_windows_editors_save_is_read_or_refused_with_its_place() {
             .lab
             .expect("UTF-16 with its mark is text");
         assert_eq!(lab.about.title.as_deref(), Some("Jeder Schlüssel 🔑"));
-        // What a lab is kept as can be read again.
+        // The text that a lab stores can be parsed again.
         assert!(check("x", lab.text.as_bytes()).lab.is_some());
     }
     let mut half = utf16("lab: 1", u16::to_le_bytes);
@@ -179,8 +179,8 @@ fn escapes_cannot_reach_the_terminal() {
     assert!(checked.lab.is_none() && !shown.contains('\u{1b}') && !shown.contains('\u{7}'));
 }
 
-/// Whatever the bytes are: no panic, every finding inside the text, and a lab exactly when there is
-/// no error.
+/// Checks that any bytes cause no panic, that every diagnostic lies inside the text, and that there
+/// is a lab exactly when there is no error.
 fn holds_up(bytes: &[u8]) {
     let checked = check("hostile", bytes);
     for one in &checked.diagnostics {

@@ -1,5 +1,5 @@
-//! Labs that are made of several files: what is read, what is refused, and that the lab can be kept
-//! as one text.
+//! Tests of labs that consist of several files: valid and invalid includes, and merging into one
+//! text.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,5 @@
-//! Small files that stand for far more than they hold are refused, and the message names the limit.
+//! Tests that small files that expand beyond a limit are refused, with a message that names the
+//! limit.
 
 use file::{check, check_among};
 
@@ -6,7 +7,7 @@ const HEAD: &str = "lab: 2\nname: x\nnetworks: { lan: { subnet: 10.1.1.0/24 } }\
                     nodes: { \"n[1-3]\": { networks: [lan] } }\n\
                     cluster:\n  name: C1\n  address: 10.1.1.100\n";
 
-/// The messages about the lab; none if it is good.
+/// Returns the messages about a lab; none if it is valid.
 fn messages(rest: &str) -> Vec<String> {
     let checked = check("x", format!("{HEAD}{rest}\n").as_bytes());
     assert_eq!(checked.is_good(), checked.diagnostics.is_empty());

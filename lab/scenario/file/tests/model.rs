@@ -1,4 +1,4 @@
-//! What a good lab resolves to.
+//! Tests of the model that valid labs resolve to.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What labs become as clusters.
+//! Tests of the plans that are made from labs.
 
 use std::path::Path;
 use std::time::Duration;
@@ -67,7 +67,7 @@ fn node(number: u8) -> NodeId {
 fn everything_is_numbered_in_the_order_of_the_file() {
     let plan = plan(FULL);
     assert_eq!(plan.names.node("n3"), Some(node(3)));
-    // It serves nothing in this lab, so it is a spare server.
+    // The machine `files` serves no endpoint in this lab, so it is a spare server.
     assert_eq!(plan.names.node("files"), Some(node(4)));
     assert_eq!(plan.names.network("hb"), Some(NetworkId(1)));
     assert_eq!(plan.names.group("fs1"), Some(GroupId(1)));

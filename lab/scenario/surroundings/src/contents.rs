@@ -263,7 +263,7 @@ mod tests {
 
     use super::*;
 
-    /// FAT16, FAT32, and blocks of 4 KiB.
+    /// Disk sizes in MiB and block sizes in bytes, which give FAT16, FAT32, and blocks of 4 KiB.
     const SHAPES: [(u64, u32); 3] = [(64, 512), (1024, 512), (64, 4096)];
 
     /// Runs a test on a volume that has one file with content in its root.

@@ -12,7 +12,7 @@ struct Lab {
     store: Store,
     rng: Rng,
     now: WallTime,
-    /// How far the cluster's clock is behind.
+    /// The amount by which the cluster's clock is behind.
     behind: u64,
     in_use: bool,
     cno: Computer,
@@ -50,7 +50,7 @@ impl Lab {
         Caller::Account(self.store.by_account("administrator").unwrap().guid)
     }
 
-    /// Plays the asks of one lifecycle against the store, as `caller`.
+    /// Runs the requests of one lifecycle operation against the store, as `caller`.
     fn play(&mut self, mut computer: Computer, caller: Caller, first: Next) -> (Computer, Next) {
         let mut next = first;
         while let Next::Ask(ask) = next {
@@ -67,7 +67,7 @@ impl Lab {
         (computer, next)
     }
 
-    /// What a copy of the store answers over Kerberos and LDAP, if the caller can log on.
+    /// Returns the answer of a copy of the store over Kerberos and LDAP, if the caller can log on.
     fn remote_answer(&self, caller: Caller, ask: &Ask, asked_at: WallTime) -> Option<Answer> {
         let mut store = Store::replay(&self.store.snapshot()).unwrap();
         store.policy = self.store.policy;
@@ -99,7 +99,7 @@ impl Lab {
         next
     }
 
-    /// The VCO comes online as the CNO that owns it.
+    /// Brings the VCO online, with the rights of the CNO that owns it.
     fn vco_online(&mut self) -> Next {
         let caller = Caller::Account(self.cno.kept.guid.unwrap());
         let mut vco = self.vco.clone();

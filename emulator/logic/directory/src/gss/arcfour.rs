@@ -126,8 +126,8 @@ mod tests {
     use crate::crypto::EncryptionType;
     use base::Rng;
 
-    /// What impacket's initiator makes of `hello` (wrapped) and `hell` (signed) with the key of the
-    /// bytes 0 to 15 and the sequence number 7.
+    /// The tokens of impacket's initiator for `hello` (wrapped) and `hell` (signed), with the key
+    /// of the bytes 0 to 15 and the sequence number 7.
     const WRAPPED: &str = "603106092a864886f712010202020111001000ffff\
                            c2efa02103f6d58f8f0d423f2c3b83fa8309e628ffc84b528b5dbbde4029";
     const SIGNED: &str =

@@ -33,7 +33,7 @@ impl Initiator {
         [&header[..], &sum].concat()
     }
 
-    /// A sealed message, with its end turned to the front as some clients do.
+    /// Returns a sealed message, rotated right by `turn` bytes (RRC), as some clients send it.
     fn seal(&mut self, message: &[u8], filler: u8, turn: u16, rng: &mut Rng) -> Vec<u8> {
         let mut header = self.header([5, 4], 2, [0, filler, 0, 0]);
         let fill = vec![0; usize::from(filler)];
@@ -55,7 +55,7 @@ impl Initiator {
     }
 }
 
-/// Alice's ticket for a service, and her first token for it.
+/// Returns Alice's ticket for a service, and her initial context token.
 fn token(lab: &mut Lab, service: &[&str], flags: u32) -> (Held, Vec<u8>) {
     let held = lab.log_on("alice", "Secret.123").unwrap();
     let held = lab.ticket(&held, service).unwrap();
@@ -161,7 +161,7 @@ fn what_the_acceptor_wraps_has_the_form_of_rfc_4121() {
     assert_eq!(signed[16..], [&b"text"[..], &sum].concat());
 }
 
-/// NegTokenInit with these mechanisms and a token.
+/// Returns a NegTokenInit with these mechanisms and a token.
 fn init(mechanisms: &[&[u8]], token: Option<&[u8]>) -> Vec<u8> {
     let list: Vec<u8> = mechanisms
         .iter()
@@ -249,7 +249,7 @@ fn a_client_that_knows_rc4_alone_gets_a_context() {
     lab.types = vec![23];
     let (_, token) = token(&mut lab, &["ldap", "DC1"], ALL_FLAGS);
     let mut context = established(accept(&mut lab, &token)).context;
-    // Tokens of 1964 have no header of 16 bytes; the first octets say which kind they are.
+    // RFC 1964 tokens lack the 16-byte header; their first octets give the token type.
     let mic = context.mic(b"hello");
     assert_eq!(mic[13..17], [1, 1, 0x11, 0]);
 }

@@ -1,4 +1,4 @@
-//! A small client, and what the service answers it.
+//! Tests of the Kerberos service, with a minimal client.
 
 mod generations;
 
@@ -30,13 +30,13 @@ pub(crate) struct Lab {
     pub(crate) now: WallTime,
     pub(crate) alice: Guid,
     pub(crate) vs1: Guid,
-    /// What the client puts into its requests.
+    /// The KDC options of the client's requests.
     options: u32,
     pub(crate) types: Vec<i32>,
     nonce: i64,
 }
 
-/// A ticket in the client's hands.
+/// A ticket that the client holds, with its session key.
 pub(crate) struct Held {
     pub(crate) ticket: Ticket,
     pub(crate) session: Key,
@@ -130,7 +130,7 @@ impl Lab {
         }
     }
 
-    /// The AS exchange of a client that knows its salt.
+    /// Runs the AS exchange for a client that knows its salt.
     pub(crate) fn log_on(&mut self, client: &str, password: &str) -> Result<Held, Box<KrbError>> {
         self.log_on_to(client, password, &["krbtgt", "CORP.EXAMPLE"])
     }
@@ -150,7 +150,7 @@ impl Lab {
         Ok(held(reply.0, &key, Usage::AS_REPLY, 25))
     }
 
-    /// An AP-REQ for a ticket; the checksum covers what the caller says.
+    /// Returns an AP-REQ for a ticket, with the checksum `sum` in its authenticator.
     pub(crate) fn present(&mut self, held: &Held, usage: Usage, sum: Option<Checksum>) -> ApReq {
         let authenticator = Authenticator {
             version: Integer::from(5),
@@ -172,7 +172,7 @@ impl Lab {
         }
     }
 
-    /// The TGS exchange.
+    /// Runs the TGS exchange.
     pub(crate) fn ticket(&mut self, held: &Held, service: &[&str]) -> Result<Held, Box<KrbError>> {
         let body = encode(&self.body(None, service));
         self.ticket_with(held, &body, &body)

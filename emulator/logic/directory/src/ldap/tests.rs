@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use rasn::types::SetOf;
 use rasn_ldap::*;
 
-/// A connection with what it asks and gets.
+/// A test client with one LDAP connection.
 struct Client {
     lab: Lab,
     connection: Connection,
@@ -53,7 +53,7 @@ impl Client {
         }
     }
 
-    /// The relative names that a filter finds below the domain.
+    /// Returns the relative names that a filter finds below the domain.
     fn find(&mut self, filter: Filter) -> Vec<String> {
         let request = search("DC=corp,DC=example", filter);
         let found = self.ask(ProtocolOp::SearchRequest(request));
@@ -117,7 +117,8 @@ fn code(messages: &[LdapMessage]) -> ResultCode {
     }
 }
 
-/// A bind in one of Windows Server's own choices: code, and what the server says.
+/// Sends one of the NTLM bind choices of Windows Server. Returns the result code and the server's
+/// token.
 fn bind_by_ntlm(client: &mut Client, choice: u8, token: &[u8]) -> (u8, Vec<u8>) {
     let bind = [
         der::wrap(2, &[3]),
@@ -178,7 +179,7 @@ fn the_answer_to_a_bind_by_ntlm_travels_without_the_layer_that_follows() {
     let (_, challenge) = bind_by_ntlm(&mut client, 0x8a, &ntlm::ask());
     let hash = crate::crypto::nt_hash("Secret.123");
     let mut answer = ntlm::answer(&challenge, "alice", &hash, &mut client.lab.rng).unwrap();
-    // The client wants to sign from now on.
+    // The client requests signing.
     answer[60] |= 0x10;
     let bound = bind_by_ntlm(&mut client, 0x8b, &answer);
     assert_eq!(bound, (0, Vec::new()));
@@ -269,7 +270,8 @@ fn categories_are_found_by_the_display_name_of_a_class() {
     assert!(people.contains(&"alice".to_owned()));
 }
 
-/// What one entry has of these attributes, by the labels that it comes with.
+/// Reads these attributes of one entry; returns each attribute's name as sent and its number of
+/// values.
 fn read(client: &mut Client, base: &str, wanted: &[&str]) -> Vec<(String, usize)> {
     let mut request = search(base, Filter::Present("objectClass".into()));
     request.scope = SearchRequestScope::BaseObject;

@@ -1,5 +1,5 @@
-//! The schema and the parser agree: on the committed text, on every good lab, on every structural
-//! mistake, and on leaving everything else to the rules of `check`.
+//! Checks that the schema equals the committed file, that it and the parser accept every valid lab
+//! and reject every structural mistake, and that it leaves other mistakes to the rules of `check`.
 
 use std::fs;
 use std::path::{Path, PathBuf};

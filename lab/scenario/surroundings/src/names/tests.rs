@@ -18,7 +18,7 @@ pub(super) fn described() -> Directory {
     Directory::of_domain("corp.example")
 }
 
-/// A directory, the clock of a node, and what the cluster database keeps of two names.
+/// A directory, the clock of a node, and the account records of two names in the cluster database.
 struct Lab {
     names: Names,
     clocks: Clocks,
@@ -117,7 +117,7 @@ impl Lab {
         seen.unwrap()
     }
 
-    /// What the name server of NetBIOS has for a label.
+    /// Returns whether the NetBIOS name server has a registration for a label.
     fn netbios(&mut self, label: &str) -> bool {
         let mut host = nameservice::netbios::Host::new(
             NodeType::PointToPoint(*self.names.services.wins().ip()),
@@ -133,7 +133,7 @@ impl Lab {
             .names
             .services
             .netbios(Timestamp::ZERO, from, &sent[0].bytes);
-        // Whoever has it is challenged before a stranger gets it.
+        // If the name is registered, the server also sends a challenge to its holder.
         answers.len() > 1
     }
 }

@@ -140,7 +140,7 @@ fn a_burst_loses_datagrams_in_a_row() {
     assert!(longest > Some(10), "{longest:?}");
 }
 
-/// Two segments of one node each, a third that nobody joins, and a router between the first two.
+/// Returns three segments of one node each, with a router between the first two only.
 fn routed() -> Networks {
     let segment = |node: u8| Segment {
         attached: set(&[node]).into(),
@@ -244,7 +244,7 @@ fn datagrams_wait_for_a_narrow_line_and_are_lost_when_too_many_do() {
     // 8,000 bits at 80,000 a second are 100 ms each; the twelfth would wait longer than a second.
     let after: Vec<u128> = arrivals.iter().map(|it| it.way.after.as_millis()).collect();
     assert_eq!(after, (1..=11).map(|it| it * 100).collect::<Vec<_>>());
-    // Another machine has a line of its own.
+    // The bandwidth limit applies to each sender separately.
     arrivals.clear();
     networks.route(LAN, (node(2), set(&[1])), LOAD, &mut arrivals);
     assert_eq!(arrivals[0].way.after, Duration::from_micros(100_200));

@@ -71,7 +71,8 @@ mod tests {
     use super::*;
     use crate::net::Segment;
 
-    /// As when a former owner thaws, and has the address until it finds that it was removed.
+    /// This happens when a frozen former owner resumes, and keeps the address until it detects its
+    /// removal.
     #[test]
     fn a_duplicate_keeps_an_address_from_coming_online_but_does_not_fail_one_that_is() {
         let (network, resource, nodes) = (

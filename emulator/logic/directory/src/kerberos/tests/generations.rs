@@ -1,4 +1,5 @@
-//! Clients and servers that know less than the directory does.
+//! Tests with clients and servers that support fewer encryption types or features than the
+//! directory.
 
 use super::*;
 use md5::{Digest, Md5};
@@ -23,7 +24,7 @@ fn tickets_for_a_server_of_before_2008_are_under_the_only_key_that_it_knows() {
     }
 }
 
-/// What Heimdal sends with RC4 keys.
+/// Heimdal sends such a checksum with RC4 keys.
 #[test]
 fn a_request_may_be_covered_by_a_checksum_without_a_key() {
     let mut lab = Lab::new();

@@ -1,4 +1,4 @@
-//! References between objects, and what groups lead to.
+//! Tests of references between objects, and of the rights that groups grant.
 
 use super::*;
 
@@ -72,7 +72,7 @@ fn members_of_domain_admins_may_do_what_the_administrator_may() {
     lab.modify(Caller::System, administrators, add("team"))
         .unwrap();
     assert!(lab.store.is_administrator(anna));
-    // Groups that are in each other end nobody's search.
+    // A cycle of nested groups does not make the membership search loop.
     lab.modify(Caller::System, team, add("Domain Admins"))
         .unwrap();
     lab.add(Caller::Account(anna), "user", "bea").unwrap();

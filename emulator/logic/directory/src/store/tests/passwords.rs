@@ -1,4 +1,4 @@
-//! What accounts may have as a password, and what says how old it is.
+//! Tests of the password rules, and of the attributes that record a password's age.
 
 use super::*;
 
@@ -12,7 +12,7 @@ fn the_rules_for_passwords_are_for_people_and_not_for_computers() {
     let shown = Change::replace("displayName", &["Anna-Lena Bee"]);
     lab.modify(Caller::System, anna, shown).unwrap();
     let call = Call::new(administrator, NOW, &mut lab.rng);
-    // What `adcli preset-computer` and the directory's own console give a new computer.
+    // The password that `adcli preset-computer` and the directory's console give a new computer.
     lab.store.set_password(vs1, "vs1", &call).unwrap();
     for (password, is_allowed) in [
         ("Sh0rt.", false),
@@ -72,7 +72,7 @@ fn a_bind_takes_names_of_many_forms_and_commas_in_them() {
     assert_eq!(other, Err(LogonFailure::NoAccount));
 }
 
-/// How `samba-tool user create` enables what it has created.
+/// `samba-tool user create` enables a new account this way.
 #[test]
 fn the_control_of_an_account_may_be_deleted_and_added_in_one_request() {
     let mut lab = Lab::new();

@@ -1,11 +1,11 @@
-//! What a network name leaves in the directory when it is deleted or renamed.
+//! Tests of the directory's state after a network name is deleted or renamed.
 
 use directory::store::object::control::DISABLED;
 use top::restype::{NameReport, RESOURCE_DELETE};
 
 use super::*;
 
-/// The network name is deleted; what it could not clean up.
+/// Deletes the network name, and returns the ids of the events about failed clean-up.
 fn deleted(lab: &mut Lab) -> Vec<u16> {
     let (asker, parameters) = (lab.asker(FS1), lab.parameters(FS1));
     let answer = lab.names.control(&asker, &parameters, RESOURCE_DELETE, &[]);

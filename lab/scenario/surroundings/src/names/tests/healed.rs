@@ -1,4 +1,4 @@
-//! What healing undoes of what happened to computer objects.
+//! Tests of healing the faults of computer objects.
 
 use super::*;
 
