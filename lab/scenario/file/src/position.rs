@@ -5,7 +5,7 @@ use std::fmt;
 /// Line and column of the first character of a thing, both counted from one, columns in characters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Position {
-    /// Which file: 0 is the lab file itself, others are those that it includes, from one.
+    /// The index of the file: 0 for the lab file itself, from 1 for those that it includes.
     pub file: u16,
     /// Line, counted from one; zero means "not in the file" (a default).
     pub line: u32,

@@ -14,7 +14,7 @@ use crate::syntax::{Period, Plain, Scalar};
 /// The largest count that all keys accept.
 const COUNT_MAX: u64 = 1_000_000;
 
-/// How the value of a property is written under its key.
+/// The unit in which the value of a property is written under its key.
 #[derive(Debug, Clone, Copy)]
 pub enum Unit {
     /// The same number.

@@ -20,15 +20,15 @@ use crate::span_text;
 const RECOVERY: Duration = Duration::from_secs(90);
 /// The failover and quarantine threshold during a drill, high enough never to be reached.
 const FAILURES_MAX: u32 = 100_000;
-/// How soon a cluster service that has ended is started again.
+/// The delay before a cluster service that has ended is restarted.
 const SERVICE_RESTART: Duration = Duration::from_secs(2);
 /// The latency of a slow disk: longer than a client needs to see an early acknowledgement.
 const SLOW: Duration = Duration::from_millis(40);
-/// How long a disk fails its writes.
+/// The time for which a disk fails its writes.
 const ERRORS: Duration = Duration::from_millis(400);
 /// The delay from the beginning of the server's start to the second crash.
 const INTO_START: Duration = Duration::from_millis(100);
-/// How long clients write in each of the two bursts that crash states are taken from.
+/// The time for which clients write in each of the two bursts that crash states are taken from.
 const RECORDED: Duration = Duration::from_secs(2);
 
 /// A builder of the steps of rounds against one role.
@@ -40,9 +40,9 @@ pub struct Rounds<'a> {
     pub role: Option<&'a Group>,
     /// The position that all steps get.
     pub position: Position,
-    /// How many writes of each workload run at once in a burst.
+    /// The number of concurrent writes of each workload in a burst.
     pub clients: u32,
-    /// How long a recovery may take.
+    /// The time limit for a recovery.
     pub within: Duration,
 }
 

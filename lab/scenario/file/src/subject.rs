@@ -92,19 +92,19 @@ pub struct RealCluster {
     pub kind: ClusterKind,
     /// Its name, if the file has one. A cluster that answers with another name is not touched.
     pub name: Option<String>,
-    /// How its nodes are reached.
+    /// The transport to its nodes.
     pub transport: Transport,
     /// Its nodes with their destinations for the transport, in file order; never empty.
     pub nodes: Vec<(String, String)>,
     /// The permissions besides reading; empty unless it has a name.
     pub may: Vec<May>,
-    /// How the power of nodes is switched.
+    /// The commands that switch the power of nodes.
     pub hooks: Option<Hooks>,
     /// The command line that test cases use for a resource's program, with `{resource}` in it.
     pub program: Option<String>,
     /// The factor by which its clocks run faster than real time: 1 to 100.
     pub speed: u32,
-    /// How long a node may take from power-on until it answers, in real time.
+    /// The maximum time that a node may take from power-on until it answers, in real time.
     pub boot_timeout: Duration,
     /// After how much real time a node removes the firewall rules of a partition by itself.
     pub partition_timeout: Duration,

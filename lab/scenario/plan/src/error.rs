@@ -11,7 +11,7 @@ pub enum PlanError {
     TooMany {
         /// The kind of object, in the plural.
         what: &'static str,
-        /// How many the lab has.
+        /// The number that the lab has.
         count: usize,
         /// The limit.
         most: usize,

@@ -15,7 +15,7 @@ pub struct WrittenShare {
     pub disk: DiskId,
     /// The network name that clients find it by.
     pub server: String,
-    /// How long clients cache the addresses of that name, in seconds (`HostRecordTTL`).
+    /// The time for which clients cache the addresses of that name, in seconds (`HostRecordTTL`).
     pub ttl_seconds: u32,
     /// It is continuously available: a write is on the disk before it is acknowledged.
     pub writes_through: bool,

@@ -147,7 +147,7 @@ pub struct Plan {
     pub waits_for_sql_server: bool,
     /// A second primary replica whose lease has not expired is a finding, not a violation.
     pub tolerates_leases: bool,
-    /// Where the cluster's name is registered.
+    /// The services in which the cluster's name is registered.
     pub access_point: AccessPoint,
     /// The domain controllers, as indices into `others`.
     pub controllers: Vec<usize>,
@@ -159,7 +159,7 @@ pub struct Plan {
     pub only_simulated: Option<&'static str>,
     /// The members' time source, as an index into `others`, and the synchronization interval.
     pub clock_source: Option<(usize, Duration)>,
-    /// Where programs start and are found.
+    /// The settings for starting programs.
     pub programs: Programs,
     /// A description of the feature that needs virtual NICs, if there is one.
     pub needs_nics: Option<&'static str>,

@@ -45,15 +45,15 @@ pub struct SqlServer {
     pub replicas: Vec<Replica>,
     /// For each node with a replica in a failover cluster instance: the resource of that instance.
     pub instances: BTreeMap<NodeId, ResourceId>,
-    /// How many synchronized secondaries the primary needs to serve.
+    /// The number of synchronized secondaries that the primary needs to serve.
     pub required_secondaries: usize,
     /// LeaseTimeout.
     pub lease_timeout: Duration,
-    /// How long a primary waits for a secondary.
+    /// The time that a primary waits for a secondary.
     pub session_timeout: Duration,
-    /// How long a secondary that is behind takes to catch up.
+    /// The time that a secondary that is behind takes to catch up.
     pub catch_up: Duration,
-    /// How far an asynchronous secondary is behind.
+    /// The lag of an asynchronous secondary.
     pub lag: Duration,
 }
 
@@ -62,7 +62,7 @@ pub struct SqlServer {
 pub struct VirtualMachine {
     /// The shared volume with its files.
     pub volume: Option<DiskId>,
-    /// How long it stays Paused-Critical.
+    /// The time for which it stays Paused-Critical.
     pub pause_timeout: Duration,
 }
 
@@ -75,7 +75,7 @@ pub struct Pool {
     pub domains: Vec<NodeSet>,
     /// Drives in each node.
     pub drives: u32,
-    /// How long the repair of a virtual disk takes.
+    /// The duration of the repair of a virtual disk.
     pub repair_time: Duration,
     /// Its virtual disks, with the number of their copies.
     pub disks: BTreeMap<DiskId, u32>,

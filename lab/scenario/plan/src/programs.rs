@@ -1,4 +1,5 @@
-//! Where the programs of resources start and are found, on the backends that run them.
+//! The working directory and the search path of the programs of resources, on the backends that run
+//! them.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;

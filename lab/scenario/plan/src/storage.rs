@@ -22,7 +22,8 @@ pub struct Array {
     pub reservations: bool,
     /// Whether initiators must log in with the lab's CHAP secret.
     pub chap: bool,
-    /// When it loses the unflushed writes in its cache; absent: the backend's default.
+    /// The faults on which it loses the unflushed writes in its cache; absent: the backend's
+    /// default.
     pub cache_loss: Option<model::CacheLoss>,
     /// The external target that replaces the lab's own. The path of its secret is absolute if the
     /// lab is in a file.
@@ -38,20 +39,20 @@ pub struct Disk {
     pub array: usize,
     /// Its logical unit number there.
     pub lun: u16,
-    /// How many blocks it has.
+    /// Its size in blocks.
     pub blocks: u64,
-    /// How long a block is, in bytes.
+    /// The size of a block, in bytes.
     pub block_bytes: u32,
     /// Logical blocks per physical block, as a power of two.
     pub physical_exponent: u8,
-    /// How its owner mounts it, on the backends that run programs.
+    /// The settings with which its owner mounts it, on the backends that run programs.
     pub mount: Option<Mount>,
 }
 
 /// The file system of a disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mount {
-    /// Where programs of the owner find it.
+    /// The mount point on the owner.
     pub path: String,
     /// The initial owner of its root directory: the first `user` of a resource in its group.
     pub user: Option<String>,

@@ -33,6 +33,6 @@ pub struct FileAnswer {
     pub value: u64,
     /// The highest number for this slot that still exists, on the disk or in a server's memory.
     pub newest: u64,
-    /// How long the answer took.
+    /// The latency of the answer.
     pub after: Duration,
 }

@@ -15,9 +15,9 @@ use crate::net::{Networks, Station};
 
 /// The one-way delay of a request or response.
 pub const SHARE_DELAY: Duration = Duration::from_micros(300);
-/// How long a node waits for a server that does not answer.
+/// The time that a node waits for a server that does not answer.
 pub const SHARE_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long the server keeps the file open for a node that it cannot reach.
+/// The time for which the server keeps the file open for a node that it cannot reach.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The servers of all endpoints that can be the witness.

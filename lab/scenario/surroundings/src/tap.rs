@@ -13,7 +13,7 @@ use top::rcm;
 /// The most frames that are recorded.
 const FRAMES_MAX: usize = 200_000;
 
-/// How a frame was protected on its way.
+/// The protection that a frame had in transit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Protection {
     /// By a checksum only.

@@ -92,7 +92,7 @@ pub struct Kept {
     pub guid: Option<Guid>,
     /// Its password.
     pub password: Option<String>,
-    /// When the password was set.
+    /// The time at which the password was set.
     pub changed: WallTime,
 }
 

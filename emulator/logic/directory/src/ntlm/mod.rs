@@ -102,7 +102,7 @@ pub struct Proven {
     /// The session key; zero for an anonymous client.
     pub key: Digest16,
     flags: u32,
-    /// How many messages were signed.
+    /// The number of messages that were signed.
     signed: u32,
 }
 

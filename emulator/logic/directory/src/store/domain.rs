@@ -118,7 +118,7 @@ pub struct Policy {
     pub ldap_signing: bool,
     /// The address of the domain controller, as the netlogon ping reports it.
     pub address: Ipv4Addr,
-    /// How far a client's clock may be off, in milliseconds.
+    /// The maximum skew of a client's clock, in milliseconds.
     pub clock_skew_millis: u64,
     /// The forest's functional level, as the root DSE reports it: 7 is 2016.
     pub forest_level: u8,

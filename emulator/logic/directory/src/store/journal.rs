@@ -22,7 +22,7 @@ pub enum Damage {
     /// A complete record is invalid.
     #[error("the journal makes no sense from byte {offset} on: restore or delete the file")]
     Unreadable {
-        /// Where the record begins.
+        /// The offset of the record.
         offset: usize,
     },
     /// A later release has written it.

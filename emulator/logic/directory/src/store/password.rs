@@ -12,7 +12,7 @@ use rasn_ldap::ResultCode;
 /// Longest password, in characters.
 const MAX_PASSWORD: usize = 256;
 
-/// Why a logon failed.
+/// The reason why a logon failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LogonFailure {
     /// No such account.

@@ -6,7 +6,7 @@
 
 use std::sync::LazyLock;
 
-/// How values are compared and ordered.
+/// The syntax of an attribute, which determines how its values are compared and ordered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Syntax {
     /// Text, case ignored.
@@ -28,7 +28,7 @@ pub enum Syntax {
     Sid,
 }
 
-/// Who may write an attribute.
+/// The kind of caller that may write an attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Writer {
     /// Any caller with the necessary right.
@@ -48,7 +48,7 @@ pub struct Attribute {
     pub syntax: Syntax,
     /// At most one value.
     pub single: bool,
-    /// Who writes it.
+    /// The kind of caller that may write it.
     pub writer: Writer,
     /// The global catalogue has it (`isMemberOfPartialAttributeSet`).
     pub in_catalogue: bool,

@@ -21,7 +21,7 @@ pub struct Expectation {
     pub position: Position,
     /// The expectation's source text on one line, for reports.
     pub text: String,
-    /// When it must hold.
+    /// The time limits within which it must hold.
     pub timing: Timing,
     /// Whether a fault, an action or a `run` precedes it in the same step.
     pub follows_action: bool,
@@ -36,7 +36,7 @@ pub struct Timing {
     pub within: Option<Duration>,
     /// Holds from here to the end of the scenario; does not block.
     pub always: bool,
-    /// How long the claim must stay true without a break.
+    /// The time for which the claim must stay true without a break.
     pub held_for: Option<Duration>,
 }
 
@@ -96,7 +96,7 @@ pub enum Claim {
         resource: String,
         /// Its state.
         is: Option<GuestState>,
-        /// How often it has booted.
+        /// The number of times that it has booted.
         boots: Option<Bounds>,
     },
     /// A pool of Storage Spaces Direct.
@@ -253,9 +253,9 @@ pub struct GroupClaim {
     pub node: Option<NodeChange>,
     /// The owner's site.
     pub site: Option<String>,
-    /// How many nodes own it.
+    /// The number of nodes that own it.
     pub owners: Option<Bounds>,
-    /// How often it has failed over.
+    /// The number of its failovers.
     pub failovers: Option<Bounds>,
 }
 

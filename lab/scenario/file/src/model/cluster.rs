@@ -16,9 +16,9 @@ pub const WITNESS_DISK_BYTES_MIN: u64 = 512 << 20;
 pub struct Cluster {
     /// Network name of the cluster, at most 15 characters.
     pub name: String,
-    /// Where the file names it.
+    /// Its position in the file.
     pub position: Position,
-    /// Where the cluster's name and its network names are registered.
+    /// The services in which the cluster's name and its network names are registered.
     pub access_point: AccessPoint,
     /// Addresses of the cluster name; more than one when any of them will do.
     pub addresses: Vec<Ipv4Addr>,
@@ -45,7 +45,7 @@ pub struct Cluster {
     pub disk_arbitration: DiskArbitration,
     /// The settings for node isolation and quarantine.
     pub resiliency: Resiliency,
-    /// How traffic between the nodes is protected; absent: signed.
+    /// The protection of traffic between the nodes; absent: signed.
     pub protection: Option<Protection>,
     /// The delay before the cluster service restarts after an unplanned halt.
     pub service_restart: Option<Duration>,
@@ -72,7 +72,8 @@ impl Cluster {
     }
 }
 
-/// Where the cluster's name and its network names are registered (`AdministrativeAccessPoint`).
+/// The services in which the cluster's name and its network names are registered
+/// (`AdministrativeAccessPoint`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum AccessPoint {
     /// In the domain, if there is one, and in DNS.
@@ -172,7 +173,7 @@ pub struct Regroup {
     pub waits_for_lost_owner: bool,
 }
 
-/// How traffic between the nodes is protected (`SecurityLevel`: 0, 1, 2).
+/// The protection of traffic between the nodes (`SecurityLevel`: 0, 1, 2).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Protection {
     /// 0: not at all.
@@ -188,7 +189,7 @@ pub enum Protection {
 pub struct DiskArbitration {
     /// The interval at which the owner checks its reservation (`DiskArbInterval`).
     pub every: Option<Duration>,
-    /// How long a challenger waits for the owner to defend its reservation.
+    /// The time that a challenger waits for the owner to defend its reservation.
     pub challenge: Option<Duration>,
 }
 
@@ -197,7 +198,7 @@ pub struct DiskArbitration {
 pub struct Group {
     /// Name of the group.
     pub name: String,
-    /// Where the file declares it.
+    /// The position of its declaration.
     pub position: Position,
     /// Comes online with the cluster (`PersistentState`).
     pub start: bool,
@@ -214,7 +215,7 @@ pub struct Group {
     pub cold_start: ColdStart,
     /// An administrator cannot move it (`LockedFromMoving`).
     pub locked: bool,
-    /// How often it may fail over.
+    /// The limit on its failovers.
     pub failover: FailoverPolicy,
     /// Its failback policy; the default is never.
     pub failback: Failback,
@@ -288,7 +289,7 @@ pub struct Owners {
     pub last: Option<String>,
 }
 
-/// How often a group may fail over.
+/// The limit on a group's failovers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct FailoverPolicy {
     /// `FailoverThreshold`; absent: nodes minus one.

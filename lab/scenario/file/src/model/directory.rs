@@ -33,9 +33,9 @@ pub struct Directory {
     pub rc4: bool,
     /// Clients of LDAP have to sign or seal.
     pub ldap_signing: bool,
-    /// Who may register names.
+    /// The policy for dynamic updates of names.
     pub updates: Updates,
-    /// How NetBIOS names are registered, in generations that have them.
+    /// The way in which NetBIOS names are registered, in generations that have them.
     pub netbios: NetbiosMode,
     /// The `HostRecordTTL` of network names that do not set one; absent: Windows Server's default.
     pub ttl: Option<Duration>,
@@ -142,7 +142,7 @@ pub enum DirectoryFault {
     Account {
         /// The network name.
         name: String,
-        /// What happens to the object.
+        /// The fault of the object.
         fault: AccountFault,
     },
     /// The NetBIOS name server answers nothing.

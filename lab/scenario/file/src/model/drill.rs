@@ -37,9 +37,10 @@ pub enum Round {
 pub enum DrillStep {
     /// The `command` workloads read, and then write as fast as the server answers.
     Burst {
-        /// How many writes of each workload run at once.
+        /// The number of concurrent writes of each workload.
         clients: u32,
-        /// How long the step lasts. The writes go on a little longer, until the next fault has hit.
+        /// The duration of the step. The writes go on a little longer, until the next fault has
+        /// hit.
         lasts: Duration,
     },
     /// Waits until a program of the role begins to start.
@@ -60,7 +61,7 @@ pub enum DrillStep {
         role: String,
         /// The states to test.
         states: CrashStates,
-        /// How long the server may take to start or stop on one of them.
+        /// The time limit for the server to start or stop on one of them.
         within: Duration,
     },
 }

@@ -28,7 +28,7 @@ pub enum FaultKind {
         group: String,
         /// Its name.
         resource: String,
-        /// What happens to it.
+        /// The fault to inject.
         fault: super::ProductFault,
     },
     /// Drives of a pool of Storage Spaces Direct fail.
@@ -44,7 +44,7 @@ pub enum FaultKind {
     Node {
         /// The nodes that are hit.
         nodes: Selector,
-        /// What happens to them.
+        /// The fault to inject.
         fault: NodeFault,
     },
     /// A whole network segment goes down or comes up.
@@ -95,14 +95,14 @@ pub enum FaultKind {
     Lun {
         /// The LUN that is hit.
         lun: LunRef,
-        /// What happens to it.
+        /// The fault to inject.
         fault: LunFault,
     },
     /// A whole array.
     Array {
         /// Its name.
         array: String,
-        /// What happens to the array.
+        /// The fault of the array.
         fault: ArrayFault,
     },
     /// Nodes lose their path to an array.
@@ -113,7 +113,7 @@ pub enum FaultKind {
         group: String,
         /// Its name.
         resource: String,
-        /// What happens to the resource.
+        /// The fault of the resource.
         fault: ResourceFault,
     },
     /// A fault of a resource's entry point calls, which lasts until it is healed.
@@ -122,7 +122,7 @@ pub enum FaultKind {
         group: String,
         /// Its name.
         resource: String,
-        /// Which calls, and what happens to them.
+        /// The affected calls, and their fault.
         fault: CallFault,
     },
     /// A service of the directory.

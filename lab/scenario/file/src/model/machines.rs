@@ -12,7 +12,7 @@ use crate::position::Position;
 pub struct Site {
     /// Name of the site.
     pub name: String,
-    /// Where the file declares it.
+    /// The position of its declaration.
     pub position: Position,
     /// Racks inside the site.
     pub racks: Vec<String>,
@@ -25,11 +25,11 @@ pub struct Site {
 pub struct Network {
     /// Name of the network.
     pub name: String,
-    /// Where the file declares it.
+    /// The position of its declaration.
     pub position: Position,
     /// Its address range.
     pub subnet: Subnet,
-    /// What the cluster may use it for.
+    /// The cluster's use of the network.
     pub role: NetworkRole,
     /// Route preference, lower is preferred (`Metric`); absent: chosen by the cluster.
     pub metric: Option<u32>,
@@ -41,7 +41,7 @@ pub struct Network {
     pub impairment: Option<super::Impairment>,
 }
 
-/// What the cluster may use a network for (`Role`: 0, 1, 3).
+/// The cluster's use of a network (`Role`: 0, 1, 3).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NetworkRole {
     /// 0: not used by the cluster (storage traffic, for example).
@@ -93,7 +93,7 @@ impl Subnet {
 pub struct Router {
     /// Name of the router.
     pub name: String,
-    /// Where the file declares it.
+    /// The position of its declaration.
     pub position: Position,
     /// The networks that it joins, at least two.
     pub joins: Vec<String>,
@@ -149,7 +149,7 @@ pub enum HealthProbe {
 pub struct Link {
     /// Its name.
     pub name: String,
-    /// Where the file declares it.
+    /// The position of its declaration.
     pub position: Position,
     /// Its ends; their selectors can be resolved without running the lab.
     pub ways: super::Ways,
@@ -162,7 +162,7 @@ pub struct Link {
 pub struct Node {
     /// Name of the machine, at most 15 characters.
     pub name: String,
-    /// Where the file declares it (the range that it was expanded from).
+    /// The position of its declaration (the range that it was expanded from).
     pub position: Position,
     /// Its site.
     pub site: Option<String>,

@@ -146,11 +146,11 @@ pub struct About {
     pub title: Option<String>,
     /// `beginner`, `intermediate` or `advanced`.
     pub level: Option<Level>,
-    /// What a person learns from it.
+    /// Its learning objectives.
     pub objectives: Vec<String>,
 }
 
-/// How much a reader should know already.
+/// The level of the intended reader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
     /// No clustering experience needed.

@@ -1,4 +1,4 @@
-//! Which labs need virtual NICs on the backends that have real machines.
+//! Determines which labs need virtual NICs on the backends that have real machines.
 
 use super::Lab;
 

@@ -118,7 +118,7 @@ pub enum ProductFault {
 pub struct Pool {
     /// Drives in each node.
     pub drives: u32,
-    /// How long the repair of a virtual disk takes.
+    /// The duration of the repair of a virtual disk.
     pub repair_time: Duration,
     /// The fault domains that its copies are spread over; absent: racks in a campus cluster, else
     /// nodes.

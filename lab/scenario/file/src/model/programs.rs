@@ -4,13 +4,13 @@ use base::restype::{Dll, Hosted};
 
 use super::{Action, Lab, RegisteredType, Resource, ResourceKind, Step, StepKind};
 
-/// Where programs start unless their resource has an absolute `directory`.
+/// The working directory of programs, unless their resource has an absolute `directory`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum WorkingDirectory {
     /// In the directory of their own node.
     #[default]
     Node,
-    /// Where the lab was started; in a container at its root.
+    /// The folder in which the lab was started; in a container, the root folder.
     Inherit,
 }
 

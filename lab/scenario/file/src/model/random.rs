@@ -5,7 +5,7 @@ use std::time::Duration;
 /// The settings of a step that injects a sequence of random faults.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RandomFaults {
-    /// How long faults are injected.
+    /// The time during which faults are injected.
     pub lasts: Duration,
     /// The shortest and the longest time until the next fault begins.
     pub every: (Duration, Duration),

@@ -19,7 +19,7 @@ pub struct Backend {
     pub drift_ppm_max: u32,
     /// The kind of virtual NICs on backend `local`; absent: none.
     pub expose: Option<Expose>,
-    /// Where programs start on the backends that run them.
+    /// The working directory of programs on the backends that run them.
     pub working_directory: WorkingDirectory,
 }
 
@@ -95,7 +95,7 @@ pub enum Skipped {
     Inconclusive,
 }
 
-/// Which clock a lab runs on.
+/// The clock that a lab runs on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Clock {
     /// Jumps from event to event; `sim` only.
@@ -161,19 +161,19 @@ impl Invariant {
 pub struct Report {
     /// Formats that the file asks for, besides what `--report` always writes.
     pub formats: Vec<ReportFormat>,
-    /// When to save the cluster log of each node.
+    /// The condition for saving the cluster log of each node.
     pub keep_logs: Keep,
-    /// When to save the trace of all events.
+    /// The condition for saving the trace of all events.
     pub keep_trace: Keep,
-    /// When to save the cluster database of each node; absent: never.
+    /// The condition for saving the cluster database of each node; absent: never.
     pub keep_database: Option<Keep>,
-    /// When to save the packet capture, if the lab has virtual NICs.
+    /// The condition for saving the packet capture, if the lab has virtual NICs.
     pub keep_capture: Keep,
     /// Whether the file explicitly requests a capture, which requires virtual NICs.
     pub asks_for_capture: bool,
 }
 
-/// When an artifact is saved.
+/// The condition for saving an artifact.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Keep {
     /// After every run.

@@ -13,7 +13,7 @@ use crate::position::Position;
 pub struct Resource {
     /// Name inside the group.
     pub name: String,
-    /// Where the file declares it.
+    /// The position of its declaration.
     pub position: Position,
     /// Its type, with the settings that the type needs.
     pub kind: ResourceKind,
@@ -65,7 +65,7 @@ pub struct RegisteredType {
     /// The command line of the plug-in that runs its resources, which may encode a
     /// [`base::restype::Dll`]. If absent, the resources are only simulated.
     pub program: Option<String>,
-    /// Where the file names its DLL, or else the type.
+    /// The position of its DLL in the file, or else that of the type.
     pub position: Position,
     /// The poll intervals of resources that have none of their own.
     pub poll: PollPolicy,

@@ -18,11 +18,11 @@ pub struct Step {
     pub explain: Option<String>,
     /// The backends that play it and the steps inside it.
     pub backends: Backends,
-    /// What it does.
+    /// The action of the step.
     pub kind: StepKind,
 }
 
-/// What a step does.
+/// The action of a step.
 #[derive(Debug, Clone, PartialEq)]
 pub enum StepKind {
     /// Steps that run once a condition holds. They are skipped if the condition times out.
@@ -58,7 +58,7 @@ pub enum StepKind {
     Drill(DrillStep),
     /// Repeats a sequence of steps.
     Repeat {
-        /// How often, at least once.
+        /// The number of repetitions, at least once.
         times: u32,
         /// The steps of one round.
         steps: Vec<Step>,

@@ -12,17 +12,18 @@ use crate::position::Position;
 pub struct Array {
     /// Name of the array.
     pub name: String,
-    /// Where the file declares it.
+    /// The position of its declaration.
     pub position: Position,
     /// Network addresses under which it is reached, one path each; empty: one path that crosses
     /// no network of the lab.
     pub portals: Vec<Portal>,
-    /// Which reservations it offers.
+    /// The kind of reservations that it offers.
     pub reservations: ReservationSupport,
     /// Whether initiators must log in with the lab's CHAP secret, on the backends with a real
     /// target.
     pub chap: bool,
-    /// When it loses acknowledged writes that are only in its cache; absent: the backend's default.
+    /// The faults on which it loses acknowledged writes that are only in its cache; absent: the
+    /// backend's default.
     pub cache_loss: Option<CacheLoss>,
     /// Its logical units, in file order; the number of a unit is its place in this list, unless
     /// the array is external.
@@ -42,7 +43,7 @@ pub struct External {
     pub target: String,
     /// The CHAP user, and the source of its secret.
     pub chap: Option<(String, Secret)>,
-    /// What the lab may destroy there.
+    /// The contents that the lab may destroy there.
     pub overwrite: Vec<Overwrite>,
     /// The LUN of each of the array's logical units, in file order.
     pub numbers: Vec<u16>,
@@ -60,7 +61,7 @@ pub enum Secret {
 /// The kind of content that a lab may destroy on an external logical unit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Overwrite {
-    /// What is stored on it.
+    /// The data on the logical unit.
     Data,
     /// Its reservation and registered keys.
     Keys,
@@ -75,7 +76,7 @@ pub struct Portal {
     pub address: Ipv4Addr,
 }
 
-/// Which reservations an array offers.
+/// The kind of reservations that an array offers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ReservationSupport {
     /// SCSI-3 persistent reservations.
@@ -89,7 +90,7 @@ pub enum ReservationSupport {
 pub struct Lun {
     /// Name of the unit.
     pub name: String,
-    /// Where the file declares it.
+    /// The position of its declaration.
     pub position: Position,
     /// Size in bytes.
     pub size_bytes: u64,
@@ -110,10 +111,10 @@ pub enum LunFormat {
     Ext4,
 }
 
-/// When an array loses the unflushed writes in its cache.
+/// The faults on which an array loses the unflushed writes in its cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CacheLoss {
-    /// When it loses its power.
+    /// A loss of power.
     PowerOff,
     /// Never.
     Never,
@@ -161,7 +162,7 @@ impl fmt::Display for LunRef {
 pub struct Endpoint {
     /// Name of the endpoint.
     pub name: String,
-    /// Where the file declares it.
+    /// The position of its declaration.
     pub position: Position,
     /// The kind of service.
     pub kind: EndpointKind,

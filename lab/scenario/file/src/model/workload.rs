@@ -40,7 +40,7 @@ pub struct WorkloadCommands {
     pub read: Option<String>,
     /// Each command is killed after this much real time.
     pub timeout: Duration,
-    /// How long the last write and the final read are retried after the scenario.
+    /// The time for which the last write and the final read are retried after the scenario.
     pub settle: Duration,
     /// The anomalies that fail the run.
     pub forbidden: Vec<Anomaly>,

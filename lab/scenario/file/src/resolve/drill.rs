@@ -25,7 +25,7 @@ const ROUNDS: [Round; 8] = [
 ];
 const CLIENTS: u32 = 4;
 const CRASH_STATES: u32 = 40;
-/// How long clients write before a fault.
+/// The time for which clients write before a fault.
 const WRITING: Duration = Duration::from_secs(1);
 /// About how long the cluster needs from detecting a lost node to starting its role elsewhere.
 const FAILOVER: Duration = Duration::from_secs(3);

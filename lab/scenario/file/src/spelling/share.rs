@@ -9,7 +9,7 @@ use crate::syntax::{At, Decode, Decoder};
 use crate::template::{expand_word, is_name};
 use crate::yaml::{Node, Value};
 
-/// What a UNC path looks like, as a regular expression.
+/// A regular expression for the start of a UNC path.
 pub(crate) const UNC_PATTERN: &str = r"^(\\|//)";
 /// The name of the endpoint.
 const ENDPOINT: &str = "witness-share";

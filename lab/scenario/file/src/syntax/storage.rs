@@ -18,7 +18,7 @@ use crate::model::{
 };
 use crate::yaml::{Node, Value};
 
-/// How an array is reached.
+/// The way in which nodes reach an array.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ArrayKind {
     Iscsi,

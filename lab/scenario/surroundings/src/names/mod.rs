@@ -51,11 +51,11 @@ use services::{InMemory, in_memory};
 /// The domain of labs whose file names none.
 const DOMAIN: &str = "cluster.example";
 
-/// When the records of a name that is online are registered again. The interval of 24 hours is the
-/// usual statement and not confirmed.
+/// The interval at which the records of an online name are registered again. The value of 24 hours
+/// is commonly stated, but not confirmed.
 pub const REGISTRATION_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 
-/// When a registration that DNS refused is tried again (reference section 16).
+/// The interval at which a registration that DNS refused is retried (reference section 16).
 const RETRY_INTERVAL: Duration = Duration::from_secs(15 * 60);
 
 /// The timeout for an answer of the DNS server; unsourced.

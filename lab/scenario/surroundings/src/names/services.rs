@@ -94,7 +94,7 @@ pub(super) fn ask_store(
     answer.unwrap_or(Answer::Refused(status::NO_SUCH_DOMAIN))
 }
 
-/// Where the domain controller of a simulated lab listens.
+/// The address of the domain controller of a simulated lab.
 const CONTROLLER: Ipv4Addr = Ipv4Addr::LOCALHOST;
 /// The seed from which a simulated domain generates its identifiers and keys.
 const SEED: u64 = 0x6469_7265_6374;

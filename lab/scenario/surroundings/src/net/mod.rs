@@ -152,7 +152,7 @@ impl Rule {
 pub struct Segment {
     /// Machines with an adapter on it.
     pub attached: Stations,
-    /// How long a datagram takes.
+    /// The latency of a datagram.
     pub delay: Duration,
 }
 

@@ -13,11 +13,11 @@ use plan::products::VirtualMachine;
 use super::guests::Volume;
 use super::inputs::Turn;
 
-/// How long a guest waits for I/O that is queued. Unsourced.
+/// The time that a guest waits for I/O that is queued. Unsourced.
 const IO_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long a guest runs on a full volume. One report has "within a minute".
+/// The time that a guest runs on a full volume. One report has "within a minute".
 const FULL_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long the target of a migration waits for the cluster to move the group. Our choice.
+/// The time that the target of a migration waits for the cluster to move the group. Our choice.
 const HANDOVER_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -12,7 +12,7 @@ use top::api::AdminCommand;
 use super::inputs::Turn;
 use super::request::Request;
 
-/// How long the cluster gets to carry out a request before the next one is sent.
+/// The time that the cluster gets to carry out a request before the next one is sent.
 const PAUSE: Duration = Duration::from_secs(5);
 
 /// The state for moving an availability group's role to the node of its primary's instance.

@@ -9,7 +9,7 @@ use base::Timestamp;
 pub struct Commit {
     /// The term of its primary: a number that grows each time a replica takes that role.
     pub term: u32,
-    /// When it was acknowledged.
+    /// The time at which it was acknowledged.
     pub at: Timestamp,
 }
 

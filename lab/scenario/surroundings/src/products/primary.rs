@@ -45,7 +45,7 @@ pub(super) struct Primary {
     reported: NodeSet,
     pub request: Request,
     started: Timestamp,
-    /// When the lease expires, while it is not being renewed.
+    /// The time at which the lease expires, while it is not being renewed.
     lease_ends: Option<Timestamp>,
 }
 

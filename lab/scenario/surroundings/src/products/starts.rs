@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use base::{NodeId, ResourceId, Timestamp};
 
-/// How long Online waits.
+/// The time for which Online retries a stalled connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 /// The longest gap between retries of one Online. A host retries several times a second, so a
 /// longer gap means that the Online was terminated.
