@@ -20,7 +20,7 @@ api! {
             snapshot: Option<Box<Snapshot>>,
             /// False if the operation that was waited for has not ended in time.
             settled: bool,
-            /// Why that operation has failed, if it has.
+            /// The reason why that operation has failed, if it has.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             failure: Option<Refusal>,
         },

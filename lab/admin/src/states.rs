@@ -92,7 +92,7 @@ states! {
     VirtualDiskState {
         Healthy = "Healthy", Degraded = "Degraded", InService = "In Service", Detached = "Detached",
     }
-    /// Where the cluster's name is registered (AdministrativeAccessPoint).
+    /// The services in which the cluster's name is registered (AdministrativeAccessPoint).
     AccessPoint { ActiveDirectoryAndDns = "ActiveDirectoryAndDns", Dns = "Dns", None = "None" }
     /// Level of an event in the event log.
     EventLevel {

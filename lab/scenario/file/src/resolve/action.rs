@@ -41,7 +41,7 @@ pub(super) fn action(
 }
 
 forms! {
-    /// What an administrator does.
+    /// An action of an administrator.
     Actions("be done in a step", BadStep, rest, cx, decoder) -> Action {
         /// Moves a group. Windows: Move-ClusterGroup.
         "move" {

@@ -77,7 +77,7 @@ fn timing(spec: &ExpectationSpec, decoder: &mut Decoder<'_>) -> Timing {
 }
 
 forms! {
-    /// What must be true.
+    /// A condition that must be true.
     Claims("be expected", BadExpectation, rest, cx, decoder) -> Claim {
         /// The cluster.
         "" {
@@ -105,9 +105,9 @@ forms! {
             optional node: SelectorSpec,
             /// The site of their owner.
             optional site: At<Name>,
-            /// How many nodes own them.
+            /// The number of nodes that own them.
             optional owners: BoundsSpec,
-            /// How often each has failed over since the lab began; moves by administrators do not
+            /// The number of failovers of each since the lab began; moves by administrators do not
             /// count.
             optional failovers: BoundsSpec,
         } => {
@@ -197,9 +197,9 @@ forms! {
         "" {
             /// Its disk, as `group/resource`.
             required volume: At<ResourceName>,
-            /// How nodes reach it.
+            /// The access mode of the nodes.
             required is: At<VolumeKeyword>,
-            /// Which nodes; left out: all live members.
+            /// The nodes to check; left out: all live members.
             optional node: SelectorSpec,
         } => {
             let (group, resource) = self::resource(&volume, cx, decoder)?;
@@ -237,7 +237,7 @@ forms! {
             required vm: At<ResourceName>,
             /// Its state.
             optional is: At<GuestState>,
-            /// How often it has booted since the lab began.
+            /// The number of times that it has booted since the lab began.
             optional boots: BoundsSpec,
         } => {
             if rest.entries.len() == 1 {

@@ -25,12 +25,12 @@ record! {
         optional task: At<bool>,
         /// Another name of `task`.
         optional old_task as "deed": At<bool>,
-        /// What to choose from; left out: any answer can be typed.
+        /// The possible answers; left out: any answer can be typed.
         optional options: Vec<At<AnyScalar>>,
         /// Something to think of, shown when it is asked for.
         optional hint: At<Text>,
-        /// What else could happen at this moment: steps that are played instead of this one on the
-        /// page of the lab, each called by its `name`.
+        /// Alternative steps that the user can run instead of this one on the page of the lab, each
+        /// called by its `name`.
         optional r#try as "try": Vec<StepSpec>,
     }
     later {}

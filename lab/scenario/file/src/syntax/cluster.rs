@@ -24,7 +24,7 @@ record! {
         required name: At<Text>,
         /// The member nodes in order of joining; left out: all nodes in file order.
         optional members: OneOrMany<At<Name>>,
-        /// Where the cluster's name and its network names are registered.
+        /// The services in which the cluster's name and its network names are registered.
         optional access_point: At<AccessPoint>,
         /// Address of the cluster name.
         optional address: At<Ipv4Addr>,
@@ -46,9 +46,9 @@ record! {
         optional disk_arbitration: DiskArbitrationSpec,
         /// Node isolation and quarantine (2016 and later).
         optional resiliency: ResiliencySpec,
-        /// How traffic is protected.
+        /// The protection of cluster traffic.
         optional security: SecuritySpec,
-        /// How long after an unplanned halt the cluster service starts again; default 60s.
+        /// The delay before the cluster service restarts after an unplanned halt; default 60s.
         optional service_restart: At<Duration>,
         /// A group stays offline rather than share a node with a group of its anti-affinity class
         /// (2012 and later); default false. Windows: ClusterEnforcedAntiAffinity.
@@ -182,8 +182,8 @@ record! {
     ResiliencySpec {
         /// special-heartbeat or always.
         optional level: At<ResiliencyKeyword>,
-        /// How long a lost node keeps its virtual machines, 0s for not at all; default 4m.
-        /// Windows: ResiliencyDefaultPeriod.
+        /// The time for which a lost node keeps its virtual machines, 0s for not at all; default
+        /// 4m. Windows: ResiliencyDefaultPeriod.
         optional period: At<Period>,
         /// The settings for quarantine.
         optional quarantine: QuarantineSpec,
@@ -206,7 +206,7 @@ record! {
 }
 
 record! {
-    /// How traffic is protected.
+    /// The protection of cluster traffic.
     SecuritySpec {
         /// Between the cluster services of the nodes; default sign. Windows: SecurityLevel.
         optional intra_cluster: At<Protection>,
@@ -215,7 +215,7 @@ record! {
 }
 
 keywords! {
-    /// How traffic between the nodes is protected. Windows: SecurityLevel.
+    /// The protection of traffic between the nodes. Windows: SecurityLevel.
     Protection {
         "clear" => Self::Clear, "SecurityLevel 0: not at all.";
         "sign" => Self::Sign, "SecurityLevel 1, the default.";
@@ -255,8 +255,8 @@ record! {
         /// The interval at which the owner checks its reservation, 1s to 60s; default 3s. Windows:
         /// DiskArbInterval.
         optional every: At<Duration>,
-        /// How long a challenger waits for the owner to defend its reservation; at least, and by
-        /// default, twice `every`.
+        /// The time that a challenger waits for the owner to defend its reservation; at least, and
+        /// by default, twice `every`.
         optional challenge: At<Duration>,
     }
     later {}
@@ -296,7 +296,7 @@ record! {
         optional cold_start: At<ColdStart>,
         /// An administrator cannot move it; default false. Windows: LockedFromMoving.
         optional locked: At<bool>,
-        /// How often it may fail over.
+        /// The limit on its failovers.
         optional failover: FailoverSpec,
         /// Whether it goes back to its preferred owner; default never. Windows: AutoFailbackType.
         optional failback: FailbackSpec,
@@ -343,7 +343,7 @@ record! {
 }
 
 record! {
-    /// How often a group may fail over.
+    /// The limit on a group's failovers.
     FailoverSpec {
         /// The most failovers within the window; default nodes minus one. Windows:
         /// FailoverThreshold.

@@ -110,7 +110,7 @@ keywords! {
 record! {
     /// The NetBIOS name service.
     NetbiosSpec {
-        /// How names are registered.
+        /// The way in which names are registered.
         optional mode: At<NetbiosMode>,
         /// The domain controllers that are name servers as well; default all.
         optional wins: OneOrMany<At<Name>>,

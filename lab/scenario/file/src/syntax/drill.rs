@@ -16,12 +16,12 @@ record! {
         /// The rounds, in this order. Left out: all that apply, except stall, kill-service and
         /// kill-program.
         optional rounds: Vec<At<Round>>,
-        /// How many writes of each workload run at once before a fault, 1 to 64; default 4.
+        /// The number of concurrent writes of each workload before a fault, 1 to 64; default 4.
         optional clients: At<Natural>,
-        /// How many crash states are tested at the end, 0 to 10000; default 40 if the role mounts a
-        /// disk.
+        /// The number of crash states that are tested at the end, 0 to 10000; default 40 if the
+        /// role mounts a disk.
         optional crash_states: At<Natural>,
-        /// How long each recovery may take; default 90 s plus four times the time to detect a lost
+        /// The time limit for each recovery; default 90 s plus four times the time to detect a lost
         /// node.
         optional within: At<Duration>,
     }

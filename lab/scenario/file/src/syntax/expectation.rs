@@ -22,7 +22,7 @@ record! {
         optional within: At<Duration>,
         /// Is true from here to the end of the scenario; does not block.
         optional always: At<bool>,
-        /// How long it must stay true without a break.
+        /// The time for which it must stay true without a break.
         optional r#for as "for": At<Duration>,
     }
     later {}
@@ -118,7 +118,7 @@ keywords! {
 }
 
 keywords! {
-    /// How a node reaches a cluster shared volume.
+    /// The access mode of a node to a cluster shared volume.
     VolumeKeyword {
         "direct" => Self::Direct, "The node reads and writes the disk by itself.";
         "file-system-redirected" => Self::FileSystemRedirected,

@@ -31,7 +31,7 @@ record! {
         required lab: At<Natural>,
         /// Name of the lab.
         required name: At<Name>,
-        /// What the lab is for: one line of text, or title, level and objectives.
+        /// The purpose of the lab: one line of text, or title, level and objectives.
         optional about: AboutSpec,
         /// Files to merge under this one, by paths relative to its folder. Mappings are merged;
         /// other values in this file replace included ones.
@@ -70,7 +70,7 @@ record! {
         optional plus_workload as "+workload": Vec<WorkloadSpec>,
         /// Rules that must hold all the time.
         optional invariants: InvariantsSpec,
-        /// What happens, in order.
+        /// The steps, in order.
         optional scenario: Vec<StepSpec>,
         /// More steps, added to those of included files.
         optional plus_scenario as "+scenario": Vec<StepSpec>,
@@ -100,13 +100,13 @@ impl LabFile {
 }
 
 record! {
-    /// What the lab is for.
+    /// The purpose of the lab.
     AboutMap {
         /// One line.
         required title: At<Text>,
-        /// How much a reader should know already.
+        /// The level of the intended reader.
         optional level: At<Level>,
-        /// What a person learns from the lab.
+        /// The learning objectives of the lab.
         optional objectives: Vec<At<Text>>,
     }
     later {}
@@ -165,7 +165,8 @@ record! {
         optional clock: At<Clock>,
         /// The seed of all randomness, or `random`; always printed and stored.
         optional seed: At<Seed>,
-        /// Where programs start on `local` and `docker`; default node, with `lab: 1` inherit.
+        /// The working directory of programs on `local` and `docker`; default node, with `lab: 1`
+        /// inherit.
         optional working_directory: At<WorkingDirectory>,
         /// Extra randomization on backend `sim`.
         optional sim: SimSpec,
@@ -189,7 +190,7 @@ record! {
 }
 
 keywords! {
-    /// Where programs start.
+    /// The working directory of programs.
     WorkingDirectory {
         "node" => Self::Node,
             "In their own node's directory; `./program` is also looked for beside the lab file.";
@@ -261,14 +262,14 @@ record! {
     ReportSpec {
         /// Formats besides those that `--report` always writes.
         optional formats: OneOrMany<At<ReportFormat>>,
-        /// When to save each artifact of a run.
+        /// The conditions for saving each artifact of a run.
         optional keep: KeptSpec,
     }
     later {}
 }
 
 record! {
-    /// When to save each artifact of a run.
+    /// The conditions for saving each artifact of a run.
     KeptSpec {
         /// The cluster log of each node.
         optional logs: At<Keep>,

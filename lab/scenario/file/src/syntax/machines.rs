@@ -30,7 +30,7 @@ record! {
     NetworkSpec {
         /// Address range in prefix notation. Windows: Address, AddressMask.
         required subnet: At<Subnet>,
-        /// What the cluster may use it for; default cluster-and-client. Windows: Role.
+        /// The cluster's use of the network; default cluster-and-client. Windows: Role.
         optional role: At<NetworkRole>,
         /// Preference, lower is better. Windows: Metric (AutoMetric off).
         optional metric: At<super::Count>,
@@ -93,10 +93,10 @@ record! {
         optional version: At<Generation>,
         /// Its vote, 0 or 1; default 1. Windows: NodeWeight.
         optional votes: At<Natural>,
-        /// How much memory its resources may use together; left out: no limit.
+        /// The memory that its resources may use together; left out: no limit.
         optional memory: At<ByteSize>,
-        /// How many processors its container may use, on backend `docker`; left out: all. On other
-        /// backends machines are processes, which share this computer.
+        /// The number of processors that its container may use, on backend `docker`; left out: all.
+        /// On other backends machines are processes, which share this computer.
         optional cpu: At<Natural>,
         /// Its services: command lines by name, which run on real backends; or a list of exactly
         /// the built-in services of its kind. Replaces those of the profile.
@@ -109,7 +109,8 @@ record! {
         optional binds: OneOrMany<At<Bind>>,
         /// Environment variables of its programs. Added to those of the profile.
         optional env: Pairs<At<AnyScalar>>,
-        /// Who runs its programs, as `USER[:GROUP]`; default the user of its image or of the lab.
+        /// The user that runs its programs, as `USER[:GROUP]`; default the user of its image or of
+        /// the lab.
         optional user: At<UserName>,
         /// TCP ports that are published on this computer, as `[ADDRESS:]HOST-PORT:PORT`; the
         /// address is loopback by default.
@@ -122,7 +123,7 @@ record! {
         optional health: HealthSpec,
         /// The domain controllers that it uses as DNS servers; default all of them.
         optional dns: OneOrMany<At<Name>>,
-        /// How its clock runs. Backend `sim` only.
+        /// The behaviour of its clock. Backend `sim` only.
         optional clock: ClockSpec,
         /// The updates that Windows Update offers to scripts in `looksalive pwsh`, by article, such
         /// as `KB5031364`. Added to those of the profile.
@@ -196,7 +197,7 @@ keywords! {
 }
 
 record! {
-    /// How a clock runs.
+    /// The behaviour of a clock.
     ClockSpec {
         /// Its rate error from the start of the lab; negative is slower.
         required drift: At<Drift>,

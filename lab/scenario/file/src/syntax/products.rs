@@ -99,7 +99,7 @@ keywords! {
 }
 
 keywords! {
-    /// How a virtual machine moves. Windows: -MigrationType.
+    /// The kind of migration of a virtual machine. Windows: -MigrationType.
     MigrationType {
         "live" => Self::Live, "It keeps running (2008 R2 and later).";
         "quick" => Self::Quick, "It is saved and restored.";

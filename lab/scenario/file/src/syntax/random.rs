@@ -10,11 +10,11 @@ record! {
     /// A sequence of random faults, chosen from the seed of the run. Each heals by itself; at the
     /// end all have healed.
     RandomSpec {
-        /// How long faults are injected.
+        /// The time during which faults are injected.
         required r#for as "for": At<Duration>,
-        /// How long until the next fault begins.
+        /// The time until the next fault begins.
         required every: BetweenSpec,
-        /// How long a fault lasts; default 5s to 1m.
+        /// The duration of a fault; default 5s to 1m.
         optional lasts: BetweenSpec,
         /// The candidate faults, with their relative weights.
         required pick: PickSpec,

@@ -18,7 +18,8 @@ record! {
     ResourceSpec {
         /// Its type.
         required r#type as "type": TypeName,
-        /// What must be online first: names with `and`, alternatives in parentheses with `or`.
+        /// The resources that must be online first: names with `and`, alternatives in parentheses
+        /// with `or`.
         optional depends: At<Dependency>,
         /// For physical-disk and cluster-shared-volume: the logical unit as `array/lun`.
         optional lun: At<LunName>,
@@ -75,8 +76,8 @@ record! {
         /// For generic applications, services and scripts: the command line of the thorough health
         /// check; default that of `looks-alive`. Online is pending until it first succeeds.
         optional is_alive: At<Text>,
-        /// How long the command of `looks-alive` or `is-alive` may run before it is killed and has
-        /// failed; default 10s.
+        /// The timeout of the `looks-alive` or `is-alive` command, after which it is killed and
+        /// counts as failed; default 10s.
         optional check_timeout: At<Duration>,
         /// For programs, services, scripts and virtual machines: the memory that it needs on its
         /// node; Online fails where there is not so much left (error 1450).
@@ -189,7 +190,7 @@ impl ResourceSpec {
 record! {
     /// A resource's restart policy, health check intervals and timeouts.
     PolicySpec {
-        /// What happens on failure.
+        /// The response to a failure.
         optional restart: RestartSpec,
         /// The health check intervals.
         optional poll: PollSpec,
@@ -219,7 +220,7 @@ record! {
 }
 
 record! {
-    /// What happens when a resource fails.
+    /// The response to the failure of a resource.
     RestartSpec {
         /// Restart, fail over, or neither; default restart-then-failover. Windows: RestartAction.
         optional on_failure: At<OnFailure>,

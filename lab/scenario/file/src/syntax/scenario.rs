@@ -56,7 +56,7 @@ record! {
         optional r#try as "try": At<bool>,
         /// Lets this much time pass.
         optional run: At<Duration>,
-        /// What must be true; several are checked in parallel.
+        /// The expectations, which are checked in parallel.
         optional expect: OneOrMany<ExpectationSpec>,
         /// Steps one after the other.
         optional steps: Vec<StepSpec>,
@@ -70,7 +70,7 @@ record! {
         optional random: RandomSpec,
         /// Rounds of faults and crash states, which try to make a server lose data.
         optional drill: DrillSpec,
-        /// What follows when the rest of the step has ended.
+        /// The steps that follow when the rest of the step has ended.
         optional then: OneOrMany<StepSpec>,
         /// A question to the student (`run --ask`), asked before the rest of the step and
         /// graded by its outcome.
@@ -83,7 +83,7 @@ record! {
 record! {
     /// Steps one after the other, several times.
     RepeatSpec {
-        /// How often, 1 to 10000.
+        /// The number of repetitions, 1 to 10000.
         required times: At<Natural>,
         /// The steps.
         required steps: Vec<StepSpec>,

@@ -26,7 +26,7 @@ pub(crate) enum ArrayKind {
 }
 
 keywords! {
-    /// How an array is reached.
+    /// The way in which nodes reach an array.
     ArrayKind {
         "iscsi" => Self::Iscsi, "iSCSI.";
         "spaces-direct" => Self::SpacesDirect,
@@ -38,12 +38,12 @@ keywords! {
 record! {
     /// A storage array that all nodes reach.
     ArraySpec {
-        /// How it is reached.
+        /// The way in which nodes reach it.
         required kind: At<ArrayKind>,
         /// Addresses under which it is reached, one path each; left out: one path that crosses no
         /// network of the lab.
         optional portals: Vec<PortalSpec>,
-        /// Which reservations it offers; default scsi3.
+        /// The kind of reservations that it offers; default scsi3.
         optional reservations: At<ReservationSupport>,
         /// Whether initiators must log in with the lab's CHAP secret, which `inspect` shows, on
         /// `local` and `docker`; default true, with `lab: 1` false.
@@ -68,14 +68,14 @@ record! {
 record! {
     /// An iSCSI target outside the lab. The lab formats the logical units that the file lists.
     ExternalSpec {
-        /// Where this computer reaches it: `HOST:PORT`.
+        /// The address at which this computer reaches it: `HOST:PORT`.
         required portal: At<Text>,
         /// Its iSCSI name.
         required target: At<Text>,
         /// The CHAP account that initiators log in with.
         optional chap: ExternalChapSpec,
-        /// What the lab may destroy on its logical units; left out: a unit that holds data or
-        /// reservation keys is refused.
+        /// The contents that the lab may destroy on its logical units; left out: a unit that holds
+        /// data or reservation keys is refused.
         optional overwrite: OneOrMany<At<Overwrite>>,
     }
     later {}
@@ -95,7 +95,7 @@ record! {
 }
 
 keywords! {
-    /// What a lab may destroy on an external logical unit.
+    /// The contents that a lab may destroy on an external logical unit.
     Overwrite {
         "data" => Self::Data, "Whatever is stored on it.";
         "keys" => Self::Keys, "Its reservation and all keys, even those of a running cluster.";
@@ -108,15 +108,15 @@ record! {
     CacheSpec {
         /// Writes are acknowledged before they are on a medium; default true.
         optional write_back: At<bool>,
-        /// When acknowledged but unflushed writes are lost; default power-off with `sim`, never
-        /// with real backends.
+        /// The faults on which acknowledged but unflushed writes are lost; default power-off with
+        /// `sim`, never with real backends.
         optional lost_on: At<CacheLoss>,
     }
     later {}
 }
 
 keywords! {
-    /// When an array loses the unflushed writes in its cache.
+    /// The faults on which an array loses the unflushed writes in its cache.
     CacheLoss {
         "power-off" => Self::PowerOff, "When it loses its power.";
         "never" => Self::Never, "Never: its cache has a battery.";
@@ -144,7 +144,7 @@ record! {
         optional number: At<Natural>,
         /// Its sector sizes; default 512e.
         optional block: BlockKeyword,
-        /// What it is formatted with.
+        /// Its file system.
         optional format: At<LunFormat>,
         /// For spaces-direct: 2, 3 or 4 copies of its data; default 3, and 2 with two nodes or
         /// racks. Single parity survives as much as 2, dual parity as 3.

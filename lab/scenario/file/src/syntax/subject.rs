@@ -16,11 +16,11 @@ record! {
         required subject: At<ClusterKind>,
         /// Its name. A cluster that answers with another name is not touched.
         optional cluster: At<Text>,
-        /// How its nodes are reached; by default `ssh`.
+        /// The transport to its nodes; by default `ssh`.
         optional transport: At<Transport>,
         /// Its nodes, each with its SSH destination or, for remoting, its computer name.
         required nodes: Pairs<At<Destination>>,
-        /// What the conformance suite may do to it; without this it is only read.
+        /// The changes that the conformance suite may make to it; without this it is only read.
         optional may: Vec<At<May>>,
         /// Local commands that switch the power of nodes.
         optional hooks: HooksSpec,
@@ -29,9 +29,10 @@ record! {
         /// The factor by which its clocks run faster than real time, for a lab that stands in for
         /// it.
         optional speed: At<Natural>,
-        /// How long a node may take from power-on until it answers; by default 15m.
+        /// The maximum time that a node may take from power-on until it answers; by default 15m.
         optional boot_timeout: At<Duration>,
-        /// When a node removes the firewall rules of a partition by itself; by default 15m.
+        /// The time after which a node removes the firewall rules of a partition by itself; by
+        /// default 15m.
         optional partition_timeout: At<Duration>,
     }
     later {}
@@ -49,7 +50,7 @@ record! {
 }
 
 keywords! {
-    /// What may be done to a real cluster.
+    /// A change that may be made to a real cluster.
     May {
         "read" => Self::Read, "Read states, properties and events.";
         "own-groups" => Self::OwnGroups, "Make, move, fail and delete roles named la-….";
@@ -73,7 +74,7 @@ keywords! {
 }
 
 keywords! {
-    /// How the nodes of a real cluster are reached.
+    /// The transport to the nodes of a real cluster.
     Transport {
         "ssh" => Self::Ssh, "OpenSSH, with a key.";
         "remoting" => Self::Remoting, "PowerShell remoting, with your own log-on.";

@@ -11,7 +11,7 @@ use crate::model::{
 };
 
 keywords! {
-    /// What the cluster may use the network for. Windows: Role.
+    /// The cluster's use of the network. Windows: Role.
     NetworkRole {
         "none" => Self::None, "Role 0: not used by the cluster (storage traffic, for example).";
         "cluster" => Self::Cluster, "Role 1: heartbeats and cluster messages only.";
@@ -90,7 +90,7 @@ keywords! {
 }
 
 keywords! {
-    /// What happens when a resource fails. Windows: RestartAction.
+    /// The response to the failure of a resource. Windows: RestartAction.
     OnFailure {
         "do-nothing" => Self::DoNothing, "RestartAction 0: stays failed.";
         "restart" => Self::Restart, "RestartAction 1: restarts, never fails its role over.";
@@ -101,7 +101,7 @@ keywords! {
 }
 
 keywords! {
-    /// How much a reader should know already.
+    /// The level of the intended reader.
     Level {
         "beginner" => Self::Beginner, "No clustering experience needed.";
         "intermediate" => Self::Intermediate, "Has run a cluster.";
@@ -129,7 +129,7 @@ keywords! {
 }
 
 keywords! {
-    /// Which clock a lab runs on.
+    /// The clock that a lab runs on.
     Clock {
         "virtual" => Self::Virtual, "Jumps from event to event; `sim` only.";
         "wall" => Self::Wall, "The machine's own.";
@@ -148,7 +148,7 @@ keywords! {
 }
 
 keywords! {
-    /// Which reservations an array offers.
+    /// The kind of reservations that an array offers.
     ReservationSupport {
         "scsi3" => Self::Scsi3, "SCSI-3 persistent reservations.";
         "none" => Self::None, "None at all, to see the refusal.";
@@ -169,7 +169,7 @@ keywords! {
 }
 
 keywords! {
-    /// When an artifact is saved.
+    /// The condition for saving an artifact.
     Keep {
         "always" => Self::Always, "After every run, the default.";
         "on-failure" => Self::OnFailure, "After a run that did not pass.";
@@ -209,7 +209,7 @@ keywords! {
 }
 
 keywords! {
-    /// Where the cluster's name and its network names are registered. Windows:
+    /// The services in which the cluster's name and its network names are registered. Windows:
     /// AdministrativeAccessPoint.
     AccessPoint {
         "ad-and-dns" => Self::AdAndDns,
@@ -275,7 +275,7 @@ keywords! {
 }
 
 keywords! {
-    /// What a disk is formatted with. A FAT volume stands in for ntfs and csvfs.
+    /// The file system of a disk. A FAT volume stands in for ntfs and csvfs.
     LunFormat {
         "ntfs" => Self::Ntfs, "A disk of one role, the default.";
         "csvfs" => Self::Csvfs, "A cluster shared volume; for resources of that type alone.";
@@ -332,7 +332,7 @@ keywords! {
 }
 
 keywords! {
-    /// How NetBIOS names are registered, in generations that have them.
+    /// The way in which NetBIOS names are registered, in generations that have them.
     NetbiosMode {
         "none" => Self::None, "Not at all.";
         "b-node" => Self::Broadcast, "By broadcast.";

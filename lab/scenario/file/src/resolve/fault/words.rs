@@ -17,7 +17,7 @@ use crate::syntax::forms::forms;
 use crate::syntax::{At, Decoder, Drift, ImpairmentSpec, Natural, SelectorSpec, Text};
 
 forms! {
-    /// What goes wrong with nodes.
+    /// A fault of nodes.
     NodeFaults("happen to a node", BadFault, rest, cx, decoder) -> NodeFault {
         /// Node: the power goes; `for` brings it back.
         "power-off" {} => Some(NodeFault::PowerOff);
@@ -44,7 +44,7 @@ forms! {
         "fail-disk" {} => Some(NodeFault::DiskFails);
         /// Node: its wall clock is set to another time. Backend `sim` only.
         "clock-jump" {
-            /// How far, in whole seconds.
+            /// The size of the jump, in whole seconds.
             required offset: At<Duration>,
             /// True sets it back; default forward.
             optional back: At<bool>,
@@ -58,7 +58,7 @@ forms! {
         };
         /// Node: its clock runs faster or slower. Backend `sim` only.
         "clock-drift" {
-            /// How much faster the clock runs, or slower.
+            /// The rate by which the clock runs fast or slow.
             required drift: At<Drift>,
         } => Some(NodeFault::ClockDrift { ppm: drift.value.0 });
         /// Node: its cluster service hangs.
@@ -90,7 +90,7 @@ pub(crate) enum OnTheWay {
 }
 
 forms! {
-    /// What goes wrong with networks, adapters and links.
+    /// A fault of networks, adapters and links.
     WayFaults("happen to a network, nic or link", BadFault, rest, cx, decoder) -> OnTheWay {
         /// Network, adapter, link: carries nothing.
         "down" {} => Some(OnTheWay::Turned(UpDown::Down));
@@ -98,14 +98,14 @@ forms! {
         "up" {} => Some(OnTheWay::Turned(UpDown::Up));
         /// Packets are delayed, lost or damaged.
         "" {
-            /// What happens to packets, instead of `do`.
+            /// The impairment of packets, instead of `do`.
             required impair: ImpairmentSpec,
         } => Some(OnTheWay::Impaired(impairment(&impair, decoder)));
     }
 }
 
 forms! {
-    /// What goes wrong with a logical unit.
+    /// A fault of a logical unit.
     LunFaults("happen to a lun", BadFault, rest, cx, decoder) -> LunFault {
         /// Logical unit: answers nothing.
         "offline" {} => Some(LunFault::Offline);
@@ -150,7 +150,7 @@ forms! {
 }
 
 forms! {
-    /// What goes wrong with a whole array.
+    /// A fault of a whole array.
     ArrayFaults("happen to an array", BadFault, rest, cx, decoder) -> OfArray {
         /// Array: the power goes; `for` brings it back.
         "power-off" {} => Some(OfArray::Whole(ArrayFault::PowerOff));
@@ -165,7 +165,7 @@ forms! {
         "fail-drives" {
             /// The nodes that they are in.
             required on: SelectorSpec,
-            /// How many in each node; default 1.
+            /// The number of drives in each node; default 1.
             optional count: At<Natural>,
         } => {
             let count = count.map_or(1, |it| it.value.0);
@@ -175,7 +175,7 @@ forms! {
 }
 
 forms! {
-    /// What goes wrong with the files of a node's cluster database.
+    /// A fault of the files of a node's cluster database.
     DatabaseFaults("happen to a database", BadFault, rest, cx, decoder) -> DatabaseDamage {
         /// Database: the newer half of what its log holds is cut off.
         "truncate" {} => Some(DatabaseDamage::Truncated);
@@ -193,7 +193,7 @@ forms! {
 }
 
 forms! {
-    /// What goes wrong with the way to an array.
+    /// A fault of the path to an array.
     PathFaults("happen to a path", BadFault, rest, cx, decoder) -> () {
         /// Path: the nodes lose their path to the array.
         "drop" {} => Some(());
@@ -201,7 +201,7 @@ forms! {
 }
 
 forms! {
-    /// What goes wrong with a resource.
+    /// A fault of a resource.
     ResourceFaults("happen to a resource", BadFault, rest, cx, decoder) -> OfResource {
         /// Resource: stops working, its checks answer false.
         "fail" {
@@ -264,7 +264,7 @@ forms! {
         } => Some(sql(SqlFault::Stalled, on, cx, decoder));
         /// SQL Server: its health reports on a node have an error, until it is healed.
         "health-error" {
-            /// Where the error is.
+            /// The component that reports the error.
             required component: At<SqlComponent>,
             /// The nodes; left out: where the resource runs.
             optional on: SelectorSpec,
@@ -275,7 +275,7 @@ forms! {
 }
 
 forms! {
-    /// What goes wrong with the witness.
+    /// A fault of the witness.
     WitnessFaults("happen to a witness", BadFault, rest, cx, decoder) -> () {
         /// Witness: cannot be reached.
         "unreachable" {} => Some(());
@@ -283,7 +283,7 @@ forms! {
 }
 
 forms! {
-    /// What goes wrong with the name server.
+    /// A fault of the name server.
     DnsFaults("happen to a name server", BadFault, rest, cx, decoder) -> DirectoryFault {
         /// Directory: does not answer.
         "down" {} => Some(DirectoryFault::Dns(DnsFault::Down));
@@ -308,7 +308,7 @@ forms! {
 }
 
 forms! {
-    /// What goes wrong with the NetBIOS name server.
+    /// A fault of the NetBIOS name server.
     NetbiosFaults("happen to a NetBIOS name server", BadFault, rest, cx, decoder)
         -> DirectoryFault {
         /// Directory: does not answer.
@@ -325,13 +325,13 @@ forms! {
 }
 
 forms! {
-    /// What goes wrong with the domain.
+    /// A fault of the domain.
     DomainFaults("happen to a domain", BadFault, rest, cx, decoder) -> DirectoryFault {
         /// Directory: does not answer.
         "down" {} => Some(DirectoryFault::ControllerDown);
         /// Domain: its clock is ahead.
         "skew" {
-            /// How far ahead.
+            /// The amount by which the clock is ahead.
             required offset: At<Duration>,
         } => Some(DirectoryFault::Skew(offset.value));
         /// Domain: limits the computer objects of accounts that lack the permission to create them.
