@@ -450,6 +450,7 @@ impl Outside {
         std::mem::take(&mut self.changes)
     }
 
+    /// Returns whether [`Self::take_changes`] would return any change.
     pub fn has_changes(&self) -> bool {
         !self.changes.is_empty()
     }
