@@ -124,11 +124,13 @@ fuzz_target!(|steps: Vec<Step>| {
     let mut now = Timestamp::ZERO;
     for step in steps.iter().take(STEPS) {
         match step {
-            Step::Raw { from, bytes } => hear(&mut server, &mut host, now, *from, bytes),
-            Step::Packet { from, .. } => hear(&mut server, &mut host, now, *from, &packet(step)),
+            Step::Raw { from, bytes } => deliver_to_both(&mut server, &mut host, now, *from, bytes),
+            Step::Packet { from, .. } => {
+                deliver_to_both(&mut server, &mut host, now, *from, &packet(step))
+            }
             Step::Wait { quarters } => {
                 now = now + Duration::from_millis(250) * u32::from(*quarters);
-                carry(&mut server, now, host.expire(now).0);
+                deliver_to_server(&mut server, now, host.expire(now).0);
                 server.expire(now);
             }
             Step::Want {
@@ -136,9 +138,11 @@ fuzz_target!(|steps: Vec<Step>| {
                 is_group,
             } => {
                 let (sent, _) = host.register(now, name(*wanted), *is_group, HOST);
-                carry(&mut server, now, sent);
+                deliver_to_server(&mut server, now, sent);
             }
-            Step::GiveBack { name: given } => carry(&mut server, now, host.release(&name(*given))),
+            Step::GiveBack { name: given } => {
+                deliver_to_server(&mut server, now, host.release(&name(*given)))
+            }
         }
         for number in 0..20 {
             assert!(server.find(now, &name(number)).len() <= 25);
@@ -151,7 +155,7 @@ fuzz_target!(|steps: Vec<Step>| {
     }
 });
 
-fn hear(server: &mut Server, host: &mut Host, now: Timestamp, from: u8, bytes: &[u8]) {
+fn deliver_to_both(server: &mut Server, host: &mut Host, now: Timestamp, from: u8, bytes: &[u8]) {
     let from = SocketAddrV4::new(address(from), PORT);
     for outgoing in server.handle(now, from, bytes) {
         assert!(
@@ -169,7 +173,7 @@ fn hear(server: &mut Server, host: &mut Host, now: Timestamp, from: u8, bytes: &
 }
 
 /// Delivers the host's packets to the server.
-fn carry(server: &mut Server, now: Timestamp, sent: Vec<Outgoing>) {
+fn deliver_to_server(server: &mut Server, now: Timestamp, sent: Vec<Outgoing>) {
     for outgoing in sent {
         server.handle(now, SocketAddrV4::new(HOST, PORT), &outgoing.bytes);
     }

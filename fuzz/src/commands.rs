@@ -104,12 +104,12 @@ pub fn play(steps: Vec<Step>) {
             }
         }
     }
-    look(&mut target, nexuses[0]);
+    check_registrations(&mut target, nexuses[0]);
 }
 
 /// Checks that READ KEYS and READ FULL STATUS list the same registrations. The former has a key for
 /// each nexus; the latter may have one descriptor for an initiator that is registered at all ports.
-fn look(target: &mut Target<MemoryStore>, nexus: scsi::NexusId) {
+fn check_registrations(target: &mut Target<MemoryStore>, nexus: scsi::NexusId) {
     let mut read = |action: InAction| {
         let cdb = action.cdb(u16::MAX);
         for _ in 0..64 {

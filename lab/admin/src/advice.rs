@@ -54,28 +54,28 @@ const CHECKS: [Check; 23] = [
         true,
         "two nodes have no witness",
         DELL,
-        |it| when(it.witness().is_none() && it.nodes.len() == 2),
+        |snapshot| when(snapshot.witness().is_none() && snapshot.nodes.len() == 2),
     ),
     (
         "no-witness",
         false,
         "fewer than five nodes have no witness",
         HADR,
-        |it| when(it.witness().is_none() && (3..5).contains(&it.nodes.len())),
+        |snapshot| when(snapshot.witness().is_none() && (3..5).contains(&snapshot.nodes.len())),
     ),
     (
         "witness-not-online",
         true,
         "the witness is not online",
         DBA,
-        |it| names(it.witness().into_iter().filter(|it| is_down(it))),
+        |snapshot| names(snapshot.witness().into_iter().filter(|it| is_down(it))),
     ),
     (
         "witness-inside",
         true,
         "the witness share is served by the cluster itself",
         BOOK,
-        |it| it.witness_server().map(|it| vec![it.to_owned()]),
+        |snapshot| snapshot.witness_server().map(|it| vec![it.to_owned()]),
     ),
     (
         "few-votes",
@@ -84,9 +84,10 @@ const CHECKS: [Check; 23] = [
         HADR,
         few_votes,
     ),
-    ("node-not-up", true, "nodes are not up", DBA, |it| {
+    ("node-not-up", true, "nodes are not up", DBA, |snapshot| {
         some(
-            it.nodes
+            snapshot
+                .nodes
                 .iter()
                 .filter(|it| it.state != NodeState::Up)
                 .map(|it| &it.name),
@@ -104,11 +105,12 @@ const CHECKS: [Check; 23] = [
         false,
         "resources have only one possible owner",
         OWNERS,
-        |it| {
+        |snapshot| {
             names(
-                it.resources
+                snapshot
+                    .resources
                     .iter()
-                    .filter(|one| one.possible_owners.len() == 1 && it.nodes.len() > 1),
+                    .filter(|one| one.possible_owners.len() == 1 && snapshot.nodes.len() > 1),
             )
         },
     ),
@@ -168,16 +170,22 @@ const CHECKS: [Check; 23] = [
         false,
         "the cluster has only one network; in Azure that is as advised",
         DBA,
-        |it| when(it.nodes.len() > 1 && it.networks.iter().filter(|it| role(it) != 0).count() == 1),
+        |snapshot| {
+            when(
+                snapshot.nodes.len() > 1
+                    && snapshot.networks.iter().filter(|it| role(it) != 0).count() == 1,
+            )
+        },
     ),
     (
         "network-not-up",
         true,
         "networks are down or partitioned",
         DBA,
-        |it| {
+        |snapshot| {
             some(
-                it.networks
+                snapshot
+                    .networks
                     .iter()
                     .filter(|it| matches!(it.state, NetworkState::Down | NetworkState::Partitioned))
                     .map(|it| &it.name),
@@ -189,11 +197,12 @@ const CHECKS: [Check; 23] = [
         false,
         "networks have Role None, and Storage Spaces Direct cannot use them",
         DELL,
-        |it| {
+        |snapshot| {
             some(
-                it.networks
+                snapshot
+                    .networks
                     .iter()
-                    .filter(|one| role(one) == 0 && !it.pools.is_empty())
+                    .filter(|one| role(one) == 0 && !snapshot.pools.is_empty())
                     .map(|it| &it.name),
             )
         },
@@ -224,7 +233,7 @@ const CHECKS: [Check; 23] = [
         false,
         "the release is out of support",
         DELL,
-        |it| when(("2003".."2016").contains(&it.generation.as_str())),
+        |snapshot| when(("2003".."2016").contains(&snapshot.generation.as_str())),
     ),
     (
         "shared-monitor",
@@ -362,7 +371,7 @@ fn long_lease(snapshot: &Snapshot) -> Found {
 
 fn strict_health_check(snapshot: &Snapshot) -> Found {
     let is_short =
-        |it: &ResourceInfo| number(&it.private, "HealthCheckTimeout").is_some_and(|it| it < 30_000);
+        |it: &ResourceInfo| number(&it.private, "HealthCheckTimeout").is_some_and(|ms| ms < 30_000);
     names(
         sql_servers(snapshot)
             .filter(|it| is_short(it) || number(&it.private, "FailureConditionLevel") > Some(3)),
@@ -373,7 +382,7 @@ fn slow_listeners(snapshot: &Snapshot) -> Found {
     let is_slow = |it: &Properties| {
         number(it, "RegisterAllProvidersIP") == Some(1) || number(it, "HostRecordTTL") > Some(300)
     };
-    let has_choice = |it: &ResourceInfo| it.depends.iter().any(|it| it.len() > 1);
+    let has_choice = |it: &ResourceInfo| it.depends.iter().any(|any_of| any_of.len() > 1);
     names(
         snapshot
             .resources
@@ -383,7 +392,8 @@ fn slow_listeners(snapshot: &Snapshot) -> Found {
 }
 
 fn unwell_names(snapshot: &Snapshot) -> Found {
-    let is_error = |it: Option<u64>| it.is_some_and(|it| it != 0 && it != u64::from(u32::MAX));
+    let is_error =
+        |status: Option<u64>| status.is_some_and(|it| it != 0 && it != u64::from(u32::MAX));
     let is_unwell = |it: &&ResourceInfo| {
         ["StatusDNS", "StatusKerberos"]
             .iter()
@@ -410,7 +420,7 @@ fn unwell_volumes(snapshot: &Snapshot) -> Found {
         it.private
             .get("PercentFree")
             .and_then(percent)
-            .is_some_and(|it| it < 10)
+            .is_some_and(|free| free < 10)
     };
     let is_redirected = |it: &ResourceInfo| {
         it.private.contains_key("StateInfo")
@@ -428,11 +438,9 @@ fn unwell_volumes(snapshot: &Snapshot) -> Found {
 /// bits of NodeHighestVersion are the highest level that a node supports.
 fn low_functional_level(snapshot: &Snapshot) -> Found {
     let level = number(&snapshot.cluster.properties, "ClusterFunctionalLevel")?;
-    when(
-        snapshot.nodes.iter().all(|it| {
-            number(&it.properties, "NodeHighestVersion").is_some_and(|it| it >> 16 > level)
-        }),
-    )
+    when(snapshot.nodes.iter().all(|node| {
+        number(&node.properties, "NodeHighestVersion").is_some_and(|it| it >> 16 > level)
+    }))
 }
 
 fn shared_monitor(snapshot: &Snapshot) -> Found {

@@ -415,7 +415,10 @@ impl Snapshot {
                 .name
                 .strip_suffix(')')
                 .and_then(|name| name.rsplit('(').next());
-            listed.iter().flatten().any(|it| is_it(&it.to_string()))
+            listed
+                .iter()
+                .flatten()
+                .any(|value| is_it(&value.to_string()))
                 || (it.resource_type.ends_with("Network Name")
                     && (is_it(&it.name) || inner.is_some_and(is_it)))
                 || (it.resource_type == "Virtual Machine"

@@ -36,7 +36,9 @@ impl Ledger {
             file: File::options().create_new(true).append(true).open(path)?,
             written: 0,
             torn: false,
-            die_at: std::env::var(DIE_AT).ok().and_then(|text| death(&text)),
+            die_at: std::env::var(DIE_AT)
+                .ok()
+                .and_then(|text| parse_die_at(&text)),
         })
     }
 
@@ -69,7 +71,7 @@ impl Ledger {
     }
 }
 
-fn death(text: &str) -> Option<(u32, bool)> {
+fn parse_die_at(text: &str) -> Option<(u32, bool)> {
     let number = text.strip_suffix('+').unwrap_or(text);
     Some((number.parse().ok()?, text.ends_with('+')))
 }

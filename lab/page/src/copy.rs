@@ -24,7 +24,7 @@ pub(crate) fn lab_file(lab: &Lab, report: &RunReport, end: &Observation, names: 
     for row in done {
         wait(&mut text, &mut now, micros(row.at.0));
         let _ = match row.step {
-            StepType::Fault => writeln!(text, "  - fault:{}", words(&lab.text, row)),
+            StepType::Fault => writeln!(text, "  - fault:{}", fault_text(&lab.text, row)),
             _ => {
                 let step = action_of(&lab.scenario, row);
                 let owner = step.and_then(|it| owner(it.0)).unwrap_or_default();
@@ -144,14 +144,14 @@ fn micros(millis: f64) -> u64 {
 }
 
 /// Returns the fault of a report's row as the YAML that follows `fault:`.
-fn words(file: &str, row: &Step) -> String {
+fn fault_text(file: &str, row: &Step) -> String {
     let is_whole = row.text.starts_with('{') && row.text.ends_with('}');
-    let written = written(file, row.line, row.column).filter(|_| !is_whole);
+    let written = mapping_at(file, row.line, row.column).filter(|_| !is_whole);
     written.unwrap_or_else(|| format!(" {}", row.text))
 }
 
 /// Returns the text of the mapping that begins at a line and column, in braces or as a block.
-fn written(file: &str, line: u32, column: u32) -> Option<String> {
+fn mapping_at(file: &str, line: u32, column: u32) -> Option<String> {
     let (line, column) = (usize::try_from(line).ok()?, usize::try_from(column).ok()?);
     let (line, column) = (line.checked_sub(1)?, column.checked_sub(1)?);
     let mut lines = file.lines().skip(line);
@@ -187,10 +187,10 @@ mod tests {
     #[test]
     fn a_mapping_is_found_in_the_file_whole() {
         let file = "a:\n  - fault: { node: n1,\n      do: power-off } # gone\n";
-        let found = written(file, 2, 12);
+        let found = mapping_at(file, 2, 12);
         assert_eq!(found.as_deref(), Some(" { node: n1, do: power-off }"));
         let file = "a:\n  - fault:\n      node: n1\n      do: power-off\n    expect: x\n";
-        let found = written(file, 3, 7);
+        let found = mapping_at(file, 3, 7);
         assert_eq!(
             found.as_deref(),
             Some("\n      node: n1\n      do: power-off")

@@ -41,7 +41,7 @@ pub(crate) struct Logged {
 
 impl Logged {
     /// Processes a log entry. Returns the nodes whose count of votes it changes.
-    pub(crate) fn hear(&mut self, entry: &Entry) -> Option<NodeSet> {
+    pub(crate) fn apply_entry(&mut self, entry: &Entry) -> Option<NodeSet> {
         match entry.what {
             What::Notice(node, Notice::ViewInstalled { members, .. }) => {
                 self.views.insert(node, members);

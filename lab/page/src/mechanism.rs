@@ -44,7 +44,7 @@ pub(crate) struct Heartbeats {
 }
 
 impl Heartbeats {
-    pub(crate) fn hear(&mut self, entry: &Entry) {
+    pub(crate) fn apply_entry(&mut self, entry: &Entry) {
         self.hung = match &entry.what {
             What::World(WorldEvent::Fault(_, Fault::Machine(node, MachineFault::ServiceHangs))) => {
                 self.hung.union(NodeSet::one(*node))

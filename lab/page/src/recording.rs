@@ -166,14 +166,14 @@ pub struct Frame {
 impl Frame {
     /// Returns whether `next` is to be merged into this frame. A frame with a fault keeps its exact
     /// time.
-    fn takes(&self, next: &Self, is_coarse: bool) -> bool {
+    fn merges_with(&self, next: &Self, is_coarse: bool) -> bool {
         let breaks = |frame: &Self| frame.events.iter().any(|it| it.fault.is_some());
         let grain = |frame: &Self| (frame.at / GRAIN_MILLIS).floor().to_bits();
         let is_near = is_coarse && grain(self) == grain(next) && !breaks(self) && !breaks(next);
         // A step starts as soon as the expectation before it holds. Keep that state as a separate
         // frame.
         let is_step = |it: &TimelineLine| {
-            it.fault.is_some() || it.told.iter().any(|it| it.topic == Topic::Order)
+            it.fault.is_some() || it.told.iter().any(|told| told.topic == Topic::Order)
         };
         let acts = |frame: &Self| frame.events.iter().any(is_step);
         let is_same = self.at.to_bits() == next.at.to_bits() && (acts(self) || !acts(next));
@@ -277,7 +277,7 @@ impl Recorder {
             return;
         }
         let before = self.seen.replace(world.changes);
-        let events = self.hear(world);
+        let events = self.read_new_entries(world);
         if before == self.seen && events.is_empty() {
             return;
         }
@@ -302,7 +302,7 @@ impl Recorder {
         };
         let is_coarse = !self.is_live && world.plan.members.len() > FINE_NODES_MAX;
         match self.frames.last_mut() {
-            Some(last) if last.takes(&frame, is_coarse) => last.extend(frame),
+            Some(last) if last.merges_with(&frame, is_coarse) => last.extend(frame),
             _ => self.frames.push(frame),
         }
         if let Some(last) = self.frames.last_mut().filter(|_| has_news) {
@@ -322,7 +322,7 @@ impl Recorder {
         }
     }
 
-    fn hear(&mut self, world: &dyn Backend) -> Vec<TimelineLine> {
+    fn read_new_entries(&mut self, world: &dyn Backend) -> Vec<TimelineLine> {
         let entries = world.log.entries();
         let new = entries.get(self.heard..).unwrap_or_default();
         let first = std::mem::replace(&mut self.heard, entries.len());
@@ -337,7 +337,7 @@ impl Recorder {
             fault: fault_of(entry),
             wait: Wait::of(entry, plan),
         };
-        new.iter().for_each(|it| self.scenery.hear(it));
+        new.iter().for_each(|it| self.scenery.apply_entry(it));
         (first..)
             .zip(new)
             .filter(|it| !it.1.is_routine())

@@ -167,9 +167,9 @@ pub(crate) struct Scenery {
 
 impl Scenery {
     /// Processes an entry of the log; call this before [`Self::look`].
-    pub(crate) fn hear(&mut self, entry: &Entry) {
-        self.heartbeats.hear(entry);
-        if let Some(nodes) = self.logged.hear(entry) {
+    pub(crate) fn apply_entry(&mut self, entry: &Entry) {
+        self.heartbeats.apply_entry(entry);
+        if let Some(nodes) = self.logged.apply_entry(entry) {
             self.sources.retain(|node, _| !nodes.contains(*node));
         }
     }
@@ -220,10 +220,10 @@ impl Scenery {
         Changes {
             cluster,
             silences: self.heartbeats.changes(world),
-            nodes: news(&mut self.nodes, nodes),
-            groups: news(&mut self.groups, groups),
-            disks: news(&mut self.disks, disks),
-            dead: news(&mut self.dead, dead),
+            nodes: update_and_diff(&mut self.nodes, nodes),
+            groups: update_and_diff(&mut self.groups, groups),
+            disks: update_and_diff(&mut self.disks, disks),
+            dead: update_and_diff(&mut self.dead, dead),
             network_faults: is_new.then(|| NetworkFaults::of(world)),
         }
     }
@@ -331,7 +331,7 @@ fn voters(settings: &Settings, names: &Names) -> Vec<String> {
 }
 
 /// Updates `before` with `now`, and returns the entries that have changed.
-fn news<T: Clone + PartialEq>(
+fn update_and_diff<T: Clone + PartialEq>(
     before: &mut BTreeMap<String, T>,
     mut now: BTreeMap<String, T>,
 ) -> BTreeMap<String, T> {

@@ -19,8 +19,8 @@ type Subnet = RangeInclusive<u32>;
 impl Draft {
     /// Returns the networks that are the first client network of some member.
     pub(super) fn client_networks(&self) -> Vec<String> {
-        let first = |it: &String| {
-            self.networks_of(it)
+        let first = |node: &String| {
+            self.networks_of(node)
                 .into_iter()
                 .find(|it| self.serves_clients(it))
         };

@@ -46,7 +46,7 @@ impl Home<'_> {
 
 /// Merges a file with everything that it includes. Returns `None` if an include failed; the reason
 /// is in the sink.
-pub(crate) fn whole(
+pub(crate) fn merge_includes(
     source: &mut Source,
     root: Node,
     home: Home<'_>,
@@ -110,7 +110,8 @@ impl Includer<'_> {
         let Some((key, list)) = named.into_iter().next() else {
             return root;
         };
-        self.open.extend(at.path.as_ref().map(|path| real(path)));
+        self.open
+            .extend(at.path.as_ref().map(|path| canonical(path)));
         let mut below: Option<Node> = None;
         for name in self.names(&key, list) {
             if let Some(file) = self.file(&name, at) {
@@ -169,11 +170,11 @@ impl Includer<'_> {
             return None;
         };
         let place = Place {
-            shown: beside(&by.shown, name),
-            path: Some(beside(home, name)),
+            shown: relative_to(&by.shown, name),
+            path: Some(relative_to(home, name)),
         };
         let path = place.path.as_deref()?;
-        if self.open.contains(&real(path)) {
+        if self.open.contains(&canonical(path)) {
             let message = format!("`{name}` includes itself, directly or through others");
             self.sink.error(Rule::IncludeLoop, *span, message);
             return None;
@@ -247,12 +248,12 @@ impl Includer<'_> {
 }
 
 /// Resolves `name` relative to the folder of the file `base`.
-fn beside(base: &Path, name: &str) -> PathBuf {
+fn relative_to(base: &Path, name: &str) -> PathBuf {
     base.parent().unwrap_or(Path::new("")).join(name)
 }
 
 /// Returns the canonical path, or the path unchanged if that fails.
-fn real(path: &Path) -> PathBuf {
+fn canonical(path: &Path) -> PathBuf {
     path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }
 

@@ -162,7 +162,7 @@ fn check_read(name: &str, home: Home<'_>, bytes: &[u8], overrides: &Overrides) -
     let (mut source, root) = parse(name, bytes);
     let mut sink = diagnostic::Sink::default();
     let whole = match root {
-        Ok(root) => include::whole(&mut source, root, home, &mut sink),
+        Ok(root) => include::merge_includes(&mut source, root, home, &mut sink),
         Err(problem) => {
             sink.report(problem);
             None
@@ -204,7 +204,7 @@ fn parse_whole(text: &str) -> Result<(Source, yaml::Node), String> {
     let (mut source, root) = parse("the lab", text.as_bytes());
     let root = root.map_err(|problem| words::show(source.clone(), vec![problem]))?;
     let mut sink = diagnostic::Sink::default();
-    match include::whole(&mut source, root, Home::Nowhere, &mut sink) {
+    match include::merge_includes(&mut source, root, Home::Nowhere, &mut sink) {
         Some(whole) => Ok((source, whole)),
         None => Err(words::show(source, sink.finish().0)),
     }

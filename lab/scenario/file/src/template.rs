@@ -47,7 +47,7 @@ pub(crate) fn expand<'n>(
             return Vec::new();
         }
     };
-    if !affordable(key.span, node, &range, decoder) {
+    if !check_expansion(key.span, node, &range, decoder) {
         return Vec::new();
     }
     let names: Vec<(String, u32)> = range.names().collect();
@@ -145,7 +145,7 @@ const NAMES: &str = "names start with a letter and go on with letters, digits, `
 pub(crate) const OBJECT_NAMES: &str = "the name of a role or resource has none of `/ [ ] { } * ?` \
                                        and quotes, and 255 characters at most";
 
-fn affordable(span: Span, node: &Node, range: &Range<'_>, decoder: &mut Decoder<'_>) -> bool {
+fn check_expansion(span: Span, node: &Node, range: &Range<'_>, decoder: &mut Decoder<'_>) -> bool {
     let inner = nested_values(node).saturating_mul(range.width());
     decoder.expanded += node.weight() * range.width();
     if decoder.expanded.saturating_add(inner) > VALUES_MAX {

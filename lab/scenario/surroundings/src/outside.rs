@@ -173,7 +173,7 @@ impl Outside {
         networks: &Networks,
         clocks: Clocks,
     ) {
-        let parameters = &*self.at_present(node, parameters);
+        let parameters = &*self.with_served_addresses(node, parameters);
         let asker = self.asker(node, resource, parameters, networks, clocks);
         let outcome = self.names.again(&asker, parameters);
         self.reports.insert(resource, outcome);
@@ -201,7 +201,7 @@ impl Outside {
             let answer = self.prepare_move((node, resource), migration, networks, clocks);
             return answer.map(|()| Vec::new());
         }
-        let parameters = &*self.at_present(node, parameters);
+        let parameters = &*self.with_served_addresses(node, parameters);
         let asker = self.asker(node, resource, parameters, networks, clocks);
         let (answer, outcome) = self.names.control(&asker, parameters, code, input)?;
         let refused = outcome.refused;
@@ -220,7 +220,7 @@ impl Outside {
         clocks: Clocks,
     ) {
         self.update_records(node, networks, clocks);
-        let parameters = &*self.at_present(node, parameters);
+        let parameters = &*self.with_served_addresses(node, parameters);
         let asker = self.asker(node, resource, parameters, networks, clocks);
         let report = self.names.examine(&asker, parameters);
         if !report.is_empty() {

@@ -92,7 +92,7 @@ impl Context {
     /// Returns a detached signature (MIC token) of a message.
     pub fn mic(&mut self, message: &[u8]) -> Vec<u8> {
         let sequence = self.count();
-        if self.is_old() {
+        if self.uses_rc4_tokens() {
             return arcfour::mic(&self.key, sequence, message);
         }
         let header = header(MIC, BY_ACCEPTOR, [0xff; 4], sequence);
@@ -108,7 +108,7 @@ impl Context {
     /// # Errors
     /// The signature does not match the message.
     pub fn verify(&self, message: &[u8], mic: &[u8]) -> Result<(), BadToken> {
-        if self.is_old() {
+        if self.uses_rc4_tokens() {
             return arcfour::verify(&self.key, message, mic);
         }
         let (header, sum) = mic.split_at_checked(HEADER).ok_or(BadToken)?;
@@ -124,7 +124,7 @@ impl Context {
     /// Wraps a message, sealed or only signed.
     pub fn wrap(&mut self, message: &[u8], sealed: bool, entropy: &mut dyn Entropy) -> Vec<u8> {
         let sequence = self.count();
-        if self.is_old() {
+        if self.uses_rc4_tokens() {
             return arcfour::wrap(&self.key, sequence, message, sealed, entropy);
         }
         if sealed {
@@ -147,7 +147,7 @@ impl Context {
     /// # Errors
     /// The token is not the client's, was modified, or is a replay.
     pub fn unwrap(&mut self, token: &[u8]) -> Result<Unwrapped, BadToken> {
-        let (sequence, unwrapped) = match self.is_old() {
+        let (sequence, unwrapped) = match self.uses_rc4_tokens() {
             true => arcfour::unwrap(&self.key, token),
             false => self.open(token),
         }?;
@@ -159,7 +159,7 @@ impl Context {
     }
 
     /// Returns whether the context uses the RC4 token format, which predates RFC 4121.
-    fn is_old(&self) -> bool {
+    fn uses_rc4_tokens(&self) -> bool {
         self.key.kind() == EncryptionType::Rc4
     }
 

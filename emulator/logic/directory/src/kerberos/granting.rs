@@ -28,7 +28,7 @@ pub(super) fn answer(
     now: WallTime,
     entropy: &mut dyn Entropy,
 ) -> Result<Vec<u8>, Failure> {
-    let presented = opened(store, request, now)?;
+    let presented = open_ticket(store, request, now)?;
     let options = request.options();
     if options & NOT_HERE != 0 {
         return Err(Code::BadOption.into());
@@ -58,7 +58,11 @@ pub(super) fn answer(
 }
 
 /// Decrypts and validates the ticket-granting ticket, and checks that the request belongs to it.
-fn opened(store: &mut Store, request: &Request<'_>, now: WallTime) -> Result<Presented, Failure> {
+fn open_ticket(
+    store: &mut Store,
+    request: &Request<'_>,
+    now: WallTime,
+) -> Result<Presented, Failure> {
     let proof = request.padata(PA_TGS_REQ).ok_or(Code::NoPadata)?;
     let proof: ApReq = rasn::der::decode(proof).map_err(|_| Code::Generic)?;
     let presented = present(store, &proof, Usage::TGS_AUTHENTICATOR, now)?;

@@ -80,7 +80,7 @@ pub fn answer(
     entropy: &mut dyn Entropy,
 ) -> Option<Vec<u8>> {
     let (version, proof, message) = parts(request)?;
-    let presented = match opened(store, proof, now) {
+    let presented = match open_ticket(store, proof, now) {
         Ok(presented) => presented,
         Err(code) => return Some(refusal(store, code, now)),
     };
@@ -114,7 +114,7 @@ fn parts(request: &[u8]) -> Option<(u16, &[u8], &[u8])> {
     Some((number(2), proof, message))
 }
 
-fn opened(store: &mut Store, proof: &[u8], now: WallTime) -> Result<Presented, Code> {
+fn open_ticket(store: &mut Store, proof: &[u8], now: WallTime) -> Result<Presented, Code> {
     let proof: ApReq = rasn::der::decode(proof).map_err(|_| Code::Generic)?;
     let name = components(&proof.ticket.sname).join("/");
     if !name.eq_ignore_ascii_case("kadmin/changepw") {

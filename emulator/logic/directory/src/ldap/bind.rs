@@ -183,12 +183,12 @@ pub(super) fn by_ntlm(
     };
     match logon.accept(&mut controller, token, now, entropy) {
         Progress::Continue(token) => Outcome::next(token, Pending::Password(logon)),
-        Progress::Done(client) => let_in(store, client).if_signed(store),
+        Progress::Done(client) => bind_client(store, client).if_signed(store),
         Progress::Refused(_) => invalid("no such account, or a wrong password", 0x52e),
     }
 }
 
-fn let_in(store: &Store, client: Client) -> Outcome {
+fn bind_client(store: &Store, client: Client) -> Outcome {
     let session = client.password.as_ref().and_then(ntlm::Proven::session);
     let layer = session.map_or(Layer::None, |session| Layer::Password(Box::new(session)));
     let account = client.user.and_then(|user| store.by_any_name(&user));

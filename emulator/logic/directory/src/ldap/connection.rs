@@ -127,7 +127,7 @@ impl Connection {
     /// Takes the next complete message, if there is one.
     fn next(&mut self) -> Result<Option<Incoming>, Broken> {
         loop {
-            self.take_off()?;
+            self.unwrap_incoming()?;
             let Some((header, length)) = der::header(&self.plain) else {
                 return Ok(None);
             };
@@ -151,7 +151,7 @@ impl Connection {
     }
 
     /// Moves bytes from `incoming` to `plain`, unwrapping at most one message.
-    fn take_off(&mut self) -> Result<(), Broken> {
+    fn unwrap_incoming(&mut self) -> Result<(), Broken> {
         if self.layer.is_none() {
             self.plain.append(&mut self.incoming);
             return Ok(());

@@ -60,7 +60,7 @@ fn attribute(name: &str) -> Option<&'static Attribute> {
 
 fn equality(store: &Store, object: &Object, one: &AttributeValueAssertion) -> Option<bool> {
     if one.attribute_desc.eq_ignore_ascii_case("anr") {
-        return Some(resembles(object, &one.assertion_value));
+        return Some(matches_anr(object, &one.assertion_value));
     }
     let attribute = attribute(&one.attribute_desc)?;
     Some(has(store, object, attribute, &one.assertion_value))
@@ -74,7 +74,7 @@ pub(super) fn has(store: &Store, object: &Object, attribute: &Attribute, wanted:
 }
 
 /// Performs ambiguous name resolution: returns whether one of the object's names has this prefix.
-fn resembles(object: &Object, wanted: &[u8]) -> bool {
+fn matches_anr(object: &Object, wanted: &[u8]) -> bool {
     let wanted = String::from_utf8_lossy(wanted).to_lowercase();
     let names = [
         "cn",

@@ -100,7 +100,7 @@ impl Store {
                 let _needed = self.delete(now.guid, true, call);
             }
             (Some(before), Some(after), Some(mut now)) if now.guid == after.guid => {
-                now.take_back(before, &after);
+                now.revert(before, &after);
                 self.commit(now);
             }
             _ => {}
@@ -166,7 +166,7 @@ impl Store {
 
 impl Object {
     /// Reverts every value that still equals `after` to its value in `before`.
-    fn take_back(&mut self, before: Self, after: &Self) {
+    fn revert(&mut self, before: Self, after: &Self) {
         if self.secrets == after.secrets {
             self.secrets = before.secrets;
         }

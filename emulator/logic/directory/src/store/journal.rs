@@ -109,10 +109,10 @@ impl Store {
         let mut store = Self::empty(self.domain.clone());
         store.sequence = self.sequence;
         store.next_rid = self.next_rid;
-        store.write_down_domain();
+        store.journal_domain();
         self.objects
             .values()
-            .for_each(|object| store.write_down(object));
+            .for_each(|object| store.journal_object(object));
         store.journal
     }
 
@@ -157,12 +157,12 @@ impl Store {
         Some(())
     }
 
-    pub(super) fn write_down(&mut self, object: &Object) {
+    pub(super) fn journal_object(&mut self, object: &Object) {
         let record = ObjectRecord::of(object, self.sequence, self.next_rid);
         self.append(&Record::Object(Box::new(record)));
     }
 
-    pub(super) fn write_down_domain(&mut self) {
+    pub(super) fn journal_domain(&mut self) {
         let domain = &self.domain;
         let record = DomainRecord {
             dns: domain.dns.clone(),

@@ -215,7 +215,7 @@ impl Store {
         let (key, fresh) = object.secrets.as_mut()?.key(kind)?;
         if fresh {
             let object = object.clone();
-            self.write_down(&object);
+            self.journal_object(&object);
         }
         Some(key)
     }
@@ -227,7 +227,7 @@ impl Store {
             object.set_text("uSNCreated", self.sequence);
         }
         object.set_text("uSNChanged", self.sequence);
-        self.write_down(&object);
+        self.journal_object(&object);
         self.place(object);
     }
 

@@ -40,7 +40,7 @@ impl Store {
     #[must_use]
     pub fn provision(domain: Domain, now: WallTime, entropy: &mut dyn Entropy) -> Self {
         let mut store = Self::empty(domain);
-        store.write_down_domain();
+        store.journal_domain();
         store.add_containers(now, entropy);
         store.add_groups(now, entropy);
         store.add_built_in(
@@ -59,13 +59,13 @@ impl Store {
         );
         store.add_krbtgt_names(entropy);
         store.add_controller(now, entropy);
-        store.furnish();
+        store.apply_builtin_settings();
         store
     }
 
     /// Marks the well-known containers as critical, so that they cannot be moved, and adds
     /// Administrator to Domain Admins. It also runs on stores from earlier releases.
-    pub(super) fn furnish(&mut self) {
+    pub(super) fn apply_builtin_settings(&mut self) {
         let base = self.domain.base();
         for (_, kind, name) in WELL_KNOWN {
             if let Some(mut container) = self.by_name(&base.child(kind, name)).cloned() {

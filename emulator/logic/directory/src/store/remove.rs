@@ -38,7 +38,7 @@ impl Store {
         }
         let doomed: Vec<Guid> = self.within(&name).map(|object| object.guid).collect();
         for guid in doomed {
-            self.bury(guid, call);
+            self.make_tombstone(guid, call);
         }
         Ok(())
     }
@@ -59,7 +59,7 @@ impl Store {
     }
 
     /// Turns an object into a tombstone in the container of deleted objects.
-    fn bury(&mut self, guid: Guid, call: &Call<'_>) {
+    fn make_tombstone(&mut self, guid: Guid, call: &Call<'_>) {
         let Some(old) = self.object(guid).cloned() else {
             return;
         };

@@ -23,6 +23,6 @@ impl Store {
             }
             self.place(object);
         }
-        self.furnish();
+        self.apply_builtin_settings();
     }
 }

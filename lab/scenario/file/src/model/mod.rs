@@ -193,9 +193,9 @@ impl Lab {
     fn is_in_use(&self, machine: &String) -> bool {
         let host = EndpointHost::Node(machine.clone());
         let serves_directory = |it: &Directory| {
-            let time = it.time.iter().map(|it| &it.machine);
+            let time = it.time.iter().map(|time| &time.machine);
             let mut servers = it.controllers.iter().chain(&it.wins).chain(time);
-            servers.any(|it| it == machine)
+            servers.any(|server| server == machine)
         };
         self.endpoints.iter().any(|it| it.host == host)
             || self.workloads.iter().any(|it| it.from == *machine)

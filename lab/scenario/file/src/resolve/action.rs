@@ -95,7 +95,7 @@ forms! {
             required to: At<Name>,
             /// True forces it if need be. SQL Server: FORCE_FAILOVER_ALLOW_DATA_LOSS.
             optional allow_data_loss: At<bool>,
-        } => products::fail_over(&group, to, is(allow_data_loss.as_ref()), cx, decoder);
+        } => products::fail_over(&group, to, is_set(allow_data_loss.as_ref()), cx, decoder);
         /// Resumes a replica after a forced failover. SQL Server: SET HADR RESUME.
         /// Windows: Resume-SqlAvailabilityDatabase.
         "resume-replica" {
@@ -161,7 +161,7 @@ forms! {
             optional by_policy: At<bool>,
         } => {
             let nodes = cx.check(&node, Domain::Nodes, decoder);
-            operations::resume(nodes, is(failback.as_ref()), by_policy, decoder)
+            operations::resume(nodes, is_set(failback.as_ref()), by_policy, decoder)
         };
         /// Starts the cluster service on nodes where it is stopped. Windows: Start-ClusterNode.
         "start" {
@@ -237,7 +237,7 @@ forms! {
             /// True deletes its resources as well. Windows: Remove-ClusterGroup -RemoveResources.
             optional with_resources: At<bool>,
         } => on_group(&group, cx, decoder, |group| {
-            Operation::DeleteGroup { group, with_resources: is(with_resources.as_ref()) }
+            Operation::DeleteGroup { group, with_resources: is_set(with_resources.as_ref()) }
         });
         /// Deletes a resource that is offline. Windows: Remove-ClusterResource.
         "delete" {
@@ -255,7 +255,7 @@ forms! {
             /// True removes the dependency. Windows: Remove-ClusterResourceDependency.
             optional remove: At<bool>,
         } => on_resource(&resource, cx, decoder, |resource| {
-            let (provider, remove) = (provider.value.0, is(remove.as_ref()));
+            let (provider, remove) = (provider.value.0, is_set(remove.as_ref()));
             Operation::SetDependency { resource, provider, remove }
         });
         /// Adds nodes to a resource's possible owners. Windows: Set-ClusterOwnerNode.
@@ -267,7 +267,7 @@ forms! {
             /// True removes the nodes instead.
             optional remove: At<bool>,
         } => {
-            let (resource, remove) = (path(&resource, cx, decoder)?, is(remove.as_ref()));
+            let (resource, remove) = (path(&resource, cx, decoder)?, is_set(remove.as_ref()));
             let own = |it| Operation::SetPossibleOwners { resource, nodes: vec![it], remove };
             on_nodes(&node, cx, decoder, own)
         };
@@ -388,7 +388,7 @@ forms! {
             /// True for on, false for off.
             required value: At<AnyScalar>,
         } => {
-            let (resource, on) = (path(&resource, cx, decoder)?, truth(&value, decoder)?);
+            let (resource, on) = (path(&resource, cx, decoder)?, parse_bool(&value, decoder)?);
             Some(Action::Operation(Operation::SetMaintenance { resource, on }))
         };
         /// Writes into a node's registry, as a program would.
@@ -439,12 +439,12 @@ forms! {
     }
 }
 
-fn is(at: Option<&At<bool>>) -> bool {
+fn is_set(at: Option<&At<bool>>) -> bool {
     at.is_some_and(|at| at.value)
 }
 
 /// Parses a boolean: `true`, `on`, `yes` or `1`, or their opposites.
-fn truth(at: &At<AnyScalar>, decoder: &mut Decoder<'_>) -> Option<bool> {
+fn parse_bool(at: &At<AnyScalar>, decoder: &mut Decoder<'_>) -> Option<bool> {
     let truth = match at.value.0.to_ascii_lowercase().as_str() {
         "true" | "on" | "yes" | "1" => Some(true),
         "false" | "off" | "no" | "0" => Some(false),

@@ -61,7 +61,7 @@ pub(crate) fn resolve(
         rc4: rc4.is_none_or(|it| it.value),
         ldap_signing: signing.is_some_and(|it| it.value),
         updates: updates.map_or(Updates::Any, |keyword| {
-            who(keyword, spec.ad.is_some(), decoder)
+            update_policy(keyword, spec.ad.is_some(), decoder)
         }),
         netbios: mode.map(|keyword| keyword.value).unwrap_or_default(),
         ttl: ttl(dns, decoder),
@@ -121,7 +121,11 @@ fn ttl(dns: Option<&DnsSpec>, decoder: &mut Decoder<'_>) -> Option<Duration> {
 
 /// Resolves the DNS update policy. Secure updates need a domain, because computer accounts sign
 /// them.
-fn who(keyword: &At<UpdatesKeyword>, has_accounts: bool, decoder: &mut Decoder<'_>) -> Updates {
+fn update_policy(
+    keyword: &At<UpdatesKeyword>,
+    has_accounts: bool,
+    decoder: &mut Decoder<'_>,
+) -> Updates {
     match keyword.value {
         UpdatesKeyword::Any => Updates::Any,
         UpdatesKeyword::None => Updates::None,

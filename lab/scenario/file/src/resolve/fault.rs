@@ -32,7 +32,7 @@ pub(crate) fn resolve(
     check_target(spec, decoder)?;
     let kind = kind(spec, cx, decoder)?;
     super::external::check_fault(&kind, spec.span, cx.lab, decoder);
-    if let (Some(time), Some(what)) = (&spec.r#for, stays(&kind)) {
+    if let (Some(time), Some(what)) = (&spec.r#for, permanent_damage(&kind)) {
         let message = format!("{what} does not heal by itself: leave `for` out");
         decoder.sink.error(Rule::BadFault, time.span, message);
     }
@@ -78,7 +78,7 @@ fn is_over_at_once(kind: &FaultKind) -> bool {
 }
 
 /// Returns a description of the fault if it is permanent damage, which `for` cannot heal.
-fn stays(kind: &FaultKind) -> Option<&'static str> {
+fn permanent_damage(kind: &FaultKind) -> Option<&'static str> {
     match kind {
         FaultKind::Node {
             fault: NodeFault::Database(_),

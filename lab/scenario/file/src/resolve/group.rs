@@ -54,7 +54,11 @@ pub(crate) fn groups(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_
 
 /// Resolves a group that a step creates. Conflicts with existing groups are left for the running
 /// cluster to detect.
-pub(crate) fn later(entry: &Entry<GroupSpec>, lab: &Lab, decoder: &mut Decoder<'_>) -> Group {
+pub(crate) fn created_by_step(
+    entry: &Entry<GroupSpec>,
+    lab: &Lab,
+    decoder: &mut Decoder<'_>,
+) -> Group {
     let made = group(entry, lab, &mut Users::default(), decoder);
     for resource in &made.resources {
         resource::check_made_later(resource, entry.span, decoder);

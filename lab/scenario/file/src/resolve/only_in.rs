@@ -13,7 +13,7 @@ pub(crate) fn leave_out(file: &mut LabFile, decoder: &mut Decoder<'_>) {
     for group in &mut groups.entries {
         let left_out = leave_out_of(&group.name, &mut group.value, &names, decoder);
         if !left_out.is_empty() {
-            forget(&mut group.value, &left_out);
+            drop_dependencies(&mut group.value, &left_out);
         }
     }
 }
@@ -44,7 +44,7 @@ fn leave_out_of(
 }
 
 /// Removes these resources from all dependency expressions, and drops items that become empty.
-fn forget(spec: &mut GroupSpec, left_out: &[String]) {
+fn drop_dependencies(spec: &mut GroupSpec, left_out: &[String]) {
     let resources = spec.resources.iter_mut();
     let resources = resources.flat_map(|named| &mut named.entries);
     for depends in resources.filter_map(|it| it.value.depends.as_mut()) {

@@ -54,7 +54,7 @@ pub(crate) fn resources(
 }
 
 /// Resolves a resource that a step creates. Its group need not be declared in the file.
-pub(crate) fn later(
+pub(crate) fn created_by_step(
     entry: &Entry<ResourceSpec>,
     lab: &Lab,
     decoder: &mut Decoder<'_>,
@@ -332,7 +332,7 @@ fn check_dependencies(entries: &[&Entry<ResourceSpec>], decoder: &mut Decoder<'_
     }
     let mut done: BTreeSet<&str> = BTreeSet::new();
     for entry in entries {
-        let Some(circle) = circle(&entry.name, &edges, &mut done) else {
+        let Some(circle) = find_cycle(&entry.name, &edges, &mut done) else {
             continue;
         };
         let span = entry
@@ -350,7 +350,7 @@ fn check_dependencies(entries: &[&Entry<ResourceSpec>], decoder: &mut Decoder<'_
 
 /// Finds a dependency cycle reachable from `start`, as a list that starts and ends with the same
 /// name. Resources in `done` have been visited and are skipped.
-fn circle<'n>(
+fn find_cycle<'n>(
     start: &'n str,
     edges: &BTreeMap<&'n str, BTreeSet<&'n str>>,
     done: &mut BTreeSet<&'n str>,

@@ -91,7 +91,7 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     }
     let question = spec.ask.as_ref();
     let question = question.and_then(|ask| ask::question(ask, selecting, decoder));
-    whole(spec, conditions, question, parts, decoder)
+    assemble_step(spec, conditions, question, parts, decoder)
 }
 
 /// Most conditions of one step.
@@ -130,7 +130,7 @@ fn condition(
 }
 
 /// Combines the resolved parts, question and conditions of a step into one `Step`.
-fn whole(
+fn assemble_step(
     spec: &StepSpec,
     conditions: Vec<Expectation>,
     question: Option<Question>,
@@ -231,7 +231,7 @@ fn group_of_steps(
         let drawn = super::random::resolve(random, selecting.lab, decoder);
         let drawn = drawn.map(StepKind::Random);
         return match &random.heal {
-            Some(heal) => healed(drawn?, heal, selecting, decoder),
+            Some(heal) => with_healing(drawn?, heal, selecting, decoder),
             None => drawn,
         };
     }
@@ -241,7 +241,7 @@ fn group_of_steps(
 }
 
 /// Appends the `heal` action and its `then` steps to a `random` step.
-fn healed(
+fn with_healing(
     drawn: StepKind,
     heal: &HealSpec,
     selecting: &Selecting<'_>,

@@ -46,7 +46,7 @@ impl<'d, 's> Validator<'d, 's> {
         };
         match rows.iter().find(|it| it.is_in(self.release)) {
             Some(property) => {
-                if let Some(why) = objection(property, number) {
+                if let Some(why) = why_invalid(property, number) {
                     self.refuse_value(name, &why, span);
                 }
             }
@@ -125,7 +125,7 @@ impl<'d, 's> Validator<'d, 's> {
 }
 
 /// Returns why a property cannot be set to `number`, or to a text if `number` is `None`.
-fn objection(property: &Property, number: Option<u64>) -> Option<String> {
+fn why_invalid(property: &Property, number: Option<u64>) -> Option<String> {
     let mut property = *property;
     // Where the default depends on the release, 0xFFFFFFFF is a number like any other.
     if let (Form::Dword { max, also, .. }, Unset::Of(_)) = (&mut property.form, property.unset) {

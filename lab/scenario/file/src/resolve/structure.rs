@@ -148,7 +148,7 @@ pub(super) fn new_group(
         value,
     };
     refuse_word("role", &entry.name, entry.span, decoder);
-    let group = group::later(&entry, lab, decoder);
+    let group = group::created_by_step(&entry, lab, decoder);
     for entry in entry.value.resources.iter().flat_map(|it| &it.entries) {
         refuse_memory(entry.value.memory.is_some(), entry.span, decoder);
     }
@@ -169,7 +169,7 @@ pub(super) fn new_resource(
         span: name.span,
         value,
     };
-    let resource = Box::new(resource::later(&entry, lab, decoder)?);
+    let resource = Box::new(resource::created_by_step(&entry, lab, decoder)?);
     Some(Action::CreateResource { group, resource })
 }
 

@@ -25,7 +25,7 @@ pub(crate) fn check(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
         since_fault: None,
         any_fault: false,
         owners: BTreeMap::new(),
-        bereft: BTreeMap::new(),
+        lost_owners: BTreeMap::new(),
         lab,
     }
     .steps(steps);
@@ -68,7 +68,7 @@ struct Walk<'d, 's> {
     /// it.
     owners: BTreeMap<String, String>,
     /// The groups whose owner the latest fault hit, with that owner's name if it is known.
-    bereft: BTreeMap<String, Option<String>>,
+    lost_owners: BTreeMap<String, Option<String>>,
     lab: &'d Lab,
 }
 
@@ -84,7 +84,7 @@ impl Walk<'_, '_> {
             StepKind::Fault(fault) => {
                 self.any_fault = true;
                 self.since_fault = needs_detection(&fault.kind).then_some(Duration::ZERO);
-                self.bereave(fault);
+                self.note_lost_owners(fault);
             }
             StepKind::Do(..) => {
                 self.since_fault = None;
@@ -94,7 +94,7 @@ impl Walk<'_, '_> {
                 self.any_fault = true;
                 self.since_fault = None;
                 self.owners.clear();
-                self.bereft.clear();
+                self.lost_owners.clear();
             }
             StepKind::Run(time) => self.pass(*time),
             StepKind::Expect(claims) => {
@@ -148,8 +148,8 @@ impl Walk<'_, '_> {
             return;
         };
         let time = since.saturating_add(expectation.timing.within.unwrap_or_default());
-        let presupposes =
-            presupposes_detection(&expectation.claim) || self.asks_another(&expectation.claim);
+        let presupposes = presupposes_detection(&expectation.claim)
+            || self.expects_other_owner(&expectation.claim);
         if presupposes && time < self.detection {
             let message = format!(
                 "this cannot come true: a lost node is noticed after {} at the earliest, \
@@ -169,8 +169,8 @@ impl Walk<'_, '_> {
 impl Walk<'_, '_> {
     /// Records the groups whose owner a fault hits. `owner-of` counts only if the fault lasts long
     /// enough to be detected.
-    fn bereave(&mut self, fault: &Fault) {
-        self.bereft.clear();
+    fn note_lost_owners(&mut self, fault: &Fault) {
+        self.lost_owners.clear();
         let before = std::mem::take(&mut self.owners);
         let FaultKind::Node { nodes, .. } = &fault.kind else {
             return;
@@ -178,13 +178,13 @@ impl Walk<'_, '_> {
         if let Selector::OwnerOf(group) = nodes
             && fault.heal_after.is_none_or(|after| after >= self.detection)
         {
-            self.bereft.insert(group.clone(), None);
+            self.lost_owners.insert(group.clone(), None);
         }
         let hit = nodes.fixed_nodes(self.lab).unwrap_or_default();
         for (group, owner) in before {
-            let owner_lost = self.bereft.contains_key(&group) || hit.contains(&owner);
+            let owner_lost = self.lost_owners.contains_key(&group) || hit.contains(&owner);
             if owner_lost {
-                self.bereft.insert(group, Some(owner));
+                self.lost_owners.insert(group, Some(owner));
             }
         }
     }
@@ -201,7 +201,7 @@ impl Walk<'_, '_> {
 
     /// Returns whether a claim expects a group on a node other than the owner that the latest fault
     /// hit.
-    fn asks_another(&self, claim: &Claim) -> bool {
+    fn expects_other_owner(&self, claim: &Claim) -> bool {
         let Claim::Group(claim) = claim else {
             return false;
         };
@@ -209,7 +209,7 @@ impl Walk<'_, '_> {
         else {
             return false;
         };
-        match self.bereft.get(group) {
+        match self.lost_owners.get(group) {
             None => false,
             Some(None) => true,
             Some(Some(owner)) => wanted
@@ -288,7 +288,7 @@ fn check_vacuous(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
             let reason = if at_end && !follows_change {
                 Some("nothing comes after it, so it holds no time at all".to_owned())
             } else {
-                untouchable(&expectation.claim, &known, lab)
+                why_unaffected(&expectation.claim, &known, lab)
             };
             if let Some(reason) = reason {
                 let span = decoder.source.line_from(expectation.position);
@@ -341,7 +341,7 @@ impl<'a> Known<'a> {
 }
 
 /// Returns why nothing in the lab can affect the claim, if that is so.
-fn untouchable(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String> {
+fn why_unaffected(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String> {
     match claim {
         Claim::Group(group) => {
             unbounded(group.owners, "owners").or_else(|| unbounded(group.failovers, "failovers"))

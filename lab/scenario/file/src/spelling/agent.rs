@@ -16,7 +16,7 @@ pub(crate) fn declare_agent(root: &mut Node) {
     let types = root
         .child("cluster")
         .and_then(|it| it.child("resource-types"));
-    if types.is_some_and(|it| it.entries().iter().any(|it| is_agent(&it.0.text))) {
+    if types.is_some_and(|it| it.entries().iter().any(|(key, _)| is_agent(&key.text))) {
         return;
     }
     let sections = ["cluster", "scenario"].into_iter();

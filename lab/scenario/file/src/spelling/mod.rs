@@ -81,7 +81,7 @@ impl Node {
     }
 
     /// Returns a scalar with this text and the span of `self`.
-    fn instead(&self, text: &str) -> Self {
+    fn with_text(&self, text: &str) -> Self {
         let (text, quoted) = (text.to_owned(), false);
         let value = Value::Scalar { text, quoted };
         Self { value, ..*self }

@@ -71,7 +71,7 @@ fn group(node: &mut Node, reader: &mut Reader<'_>) {
             .child_mut("mode")
             .filter(|it| it.is_text("immediate"))
     {
-        *mode = mode.instead("window");
+        *mode = mode.with_text("window");
     }
     resources(node, reader);
 }
@@ -114,7 +114,8 @@ fn object(node: &mut Node, owner: Owner, reader: &mut Reader<'_>) {
     let Value::Map(entries) = &mut node.value else {
         return;
     };
-    let stays = |it: &Node| reader.keeps_variables && it.text().is_some_and(|it| it.contains("${"));
+    let stays =
+        |it: &Node| reader.keeps_variables && it.text().is_some_and(|text| text.contains("${"));
     let moves =
         |(key, value): &mut (Key, Node)| path_of(owner, &key.text).is_some() && !stays(value);
     let taken: Vec<(Key, Node)> = entries.extract_if(.., moves).collect();
@@ -163,7 +164,7 @@ fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> 
             .sink
             .report(Diagnostic::error(Rule::BadValue, value.span, message).hint(hint));
     };
-    text.inspect_err(refuse).ok().map(|it| value.instead(&it))
+    text.inspect_err(refuse).ok().map(|it| value.with_text(&it))
 }
 
 /// Returns whether 0xFFFFFFFF leaves a property at its default. Warns if that is so only because of

@@ -29,12 +29,12 @@ pub(crate) fn declare_share(root: &mut Node, decoder: &mut Decoder<'_>) {
         return;
     };
     // Set `none` until the path is validated, so that an invalid path causes only one error.
-    let mut given = std::mem::replace(witness, path.instead("none"));
+    let mut given = std::mem::replace(witness, path.with_text("none"));
     if let Some(share) = given.child_mut("share") {
-        *share = path.instead(ENDPOINT);
+        *share = path.with_text(ENDPOINT);
     } else {
         given.value = Value::Map(Vec::new());
-        given.add(&["share"], path.span, path.instead(ENDPOINT));
+        given.add(&["share"], path.span, path.with_text(ENDPOINT));
     }
     let mut parts = text.split(['\\', '/']).filter(|it| !it.is_empty());
     let (server, share) = (parts.next().unwrap_or_default(), parts.next());
@@ -63,7 +63,7 @@ pub(crate) fn declare_share(root: &mut Node, decoder: &mut Decoder<'_>) {
         root.add(
             &["endpoints", ENDPOINT, key],
             path.span,
-            path.instead(value),
+            path.with_text(value),
         );
     }
     if let Some(witness) = witness_of(root) {
@@ -117,7 +117,7 @@ fn on_machine(
     }
     let has_clients = |it: &Node| {
         it.child("role")
-            .is_none_or(|it| it.is_text("cluster-and-client"))
+            .is_none_or(|role| role.is_text("cluster-and-client"))
     };
     let network = named(root, "networks").min_by_key(|it| !has_clients(it.1));
     let (network, _) = network.ok_or(format!("there is no network for `{name}`"))?;
@@ -131,7 +131,7 @@ fn on_machine(
     root.add(
         &["nodes", name, "networks"],
         path.span,
-        path.instead(&network),
+        path.with_text(&network),
     );
     decoder.witness_server = Some(name.to_owned());
     Ok(vec![("node", name.to_owned())])

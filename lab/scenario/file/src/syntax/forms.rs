@@ -67,9 +67,9 @@ pub(crate) struct Form {
 impl Form {
     /// Scores how badly a mapping fits: missing plus foreign keys, and 100 if the first key is
     /// absent.
-    fn misfits(&self, rest: &Rest) -> usize {
+    fn mismatch_score(&self, rest: &Rest) -> usize {
         let other = if self.is_about(rest) { 0 } else { 100 };
-        other + self.missing(rest).len() + self.strange(rest).count()
+        other + self.missing(rest).len() + self.foreign_keys(rest).count()
     }
 
     /// Returns whether the mapping has the form's first key, which names its subject.
@@ -89,7 +89,7 @@ impl Form {
         keys.map(KeySpec::key).collect()
     }
 
-    fn strange<'r>(&self, rest: &'r Rest) -> impl Iterator<Item = &'r Key> {
+    fn foreign_keys<'r>(&self, rest: &'r Rest) -> impl Iterator<Item = &'r Key> {
         let known: Vec<String> = self.keys.iter().map(KeySpec::key).collect();
         let keys = rest.entries.iter().map(|(key, _)| key);
         keys.filter(move |key| key.text != "do" && !known.contains(&key.text))
@@ -164,7 +164,7 @@ pub(crate) fn choose(
             .enumerate()
             .filter(|(_, it)| it.keyword == keyword)
     };
-    let fitting = same().min_by_key(|(_, it)| it.misfits(rest));
+    let fitting = same().min_by_key(|(_, it)| it.mismatch_score(rest));
     let fitting = fitting.filter(|(_, it)| !keyword.is_empty() || it.is_about(rest));
     let mut report = |span: Span, message: String, hint: &str| {
         let problem = Diagnostic::error(rule, span, message);
@@ -186,7 +186,7 @@ pub(crate) fn choose(
     let same = same().filter(|(_, it)| it.name() == form.name());
     let usages: Vec<String> = same.map(|(_, it)| it.usage()).collect();
     let hint = format!("write {}", usages.join("; or "));
-    for key in form.strange(rest) {
+    for key in form.foreign_keys(rest) {
         let message = format!("`{}` does not go with {}", key.text, form.name());
         report(key.span, message, &hint);
     }

@@ -42,7 +42,7 @@ pub(super) struct Accounts {
 
 /// The result of a lifecycle operation on a computer object.
 #[derive(Debug)]
-pub(super) struct Lived {
+pub(super) struct LifecycleResult {
     /// The updated account data to store in the cluster database.
     pub(super) account: NameAccount,
     /// The failure, if the operation failed.
@@ -108,36 +108,39 @@ impl Accounts {
         name: &str,
         account: &NameAccount,
         at: &At,
-    ) -> Lived {
+    ) -> LifecycleResult {
         self.set_up(services, at);
-        let lived = self.live(services, (name, account), at, |this, store, computer, _| {
-            let caller = this.asks_as(store, computer, at.clocks.directory);
-            Some((caller, computer.online()))
-        });
-        lived.unwrap_or_else(|| Lived::unchanged(account))
+        let result =
+            self.run_lifecycle(services, (name, account), at, |this, store, computer, _| {
+                let caller = this.caller_for(store, computer, at.clocks.directory);
+                Some((caller, computer.online()))
+            });
+        result.unwrap_or_else(|| LifecycleResult::unchanged(account))
     }
 
     /// Runs a lifecycle operation on a name's object, if `begin` starts one.
-    fn live(
+    fn run_lifecycle(
         &mut self,
         services: &mut dyn Services,
         (name, account): (&str, &NameAccount),
         at: &At,
         begin: impl FnOnce(&Self, &Store, &mut Computer, &mut dyn Entropy) -> Option<Begun>,
-    ) -> Option<Lived> {
+    ) -> Option<LifecycleResult> {
         let (begun, mut computer) = with_store(services, |store, entropy| {
             let mut computer = self.computer(store, name, self.kept(name, account));
             (begin(self, store, &mut computer, entropy), computer)
         })?;
         let failed = match begun? {
-            (Ok(caller), first) => at.play(services, &mut computer, first, |services, ask| {
-                services.ask(caller, ask, at.clocks)
-            }),
+            (Ok(caller), first) => {
+                at.send_requests(services, &mut computer, first, |services, ask| {
+                    services.ask(caller, ask, at.clocks)
+                })
+            }
             (Err(event), _) => Some(event),
         };
         self.remember(&computer);
         let account = with_store(services, |store, _| keep(store, computer.kept))?;
-        Some(Lived { account, failed })
+        Some(LifecycleResult { account, failed })
     }
 
     /// Returns the stored state of a name's object: from the cluster database, else from setup.
@@ -170,9 +173,10 @@ impl Accounts {
             ..at.clocks
         };
         let first = computer.online();
-        let failed = At { clocks, ..*at }.play(services, &mut computer, first, |services, ask| {
-            ask_store(services, administrator, ask, clocks)
-        });
+        let failed =
+            At { clocks, ..*at }.send_requests(services, &mut computer, first, |services, ask| {
+                ask_store(services, administrator, ask, clocks)
+            });
         if let (None, Some(guid)) = (failed, computer.kept.guid) {
             with_store(services, |store, entropy| {
                 if self.prestaged.iter().any(|it| self.is_own(it)) {
@@ -215,7 +219,12 @@ impl Accounts {
     }
 
     /// Returns the account whose rights are used for a name's object.
-    fn asks_as(&self, store: &Store, computer: &Computer, now: WallTime) -> Result<Caller, Event> {
+    fn caller_for(
+        &self,
+        store: &Store,
+        computer: &Computer,
+        now: WallTime,
+    ) -> Result<Caller, Event> {
         let missing = |status| Event::of_cluster_name(status, computer.kept.guid.is_some());
         if computer.settings.role == Role::ClusterName && computer.kept.guid.is_none() {
             return administrator(store).ok_or_else(|| missing(status::NO_SUCH_OBJECT));
@@ -246,8 +255,8 @@ impl Accounts {
         account: &NameAccount,
         at: &At,
         operation: AccountOperation,
-    ) -> Lived {
-        let lived = self.live(
+    ) -> LifecycleResult {
+        let result = self.run_lifecycle(
             services,
             (name, account),
             at,
@@ -256,7 +265,7 @@ impl Accounts {
                     && computer.settings.role == Role::ClusterName;
                 let caller = match administrator(store).filter(|_| by_administrator) {
                     Some(administrator) => Ok(administrator),
-                    None => this.asks_as(store, computer, at.clocks.directory),
+                    None => this.caller_for(store, computer, at.clocks.directory),
                 };
                 let first = match operation {
                     AccountOperation::Repair => computer.repair(),
@@ -267,7 +276,7 @@ impl Accounts {
                 Some((caller, first))
             },
         );
-        lived.unwrap_or_else(|| Lived::unchanged(account))
+        result.unwrap_or_else(|| LifecycleResult::unchanged(account))
     }
 
     /// Renews the password of a name when it is old enough.
@@ -277,8 +286,8 @@ impl Accounts {
         name: &str,
         account: &NameAccount,
         at: &At,
-    ) -> Option<Lived> {
-        self.live(services, (name, account), at, |_, _, computer, entropy| {
+    ) -> Option<LifecycleResult> {
+        self.run_lifecycle(services, (name, account), at, |_, _, computer, entropy| {
             computer.due().filter(|due| *due <= at.clocks.node)?;
             let caller = computer
                 .kept
@@ -289,7 +298,7 @@ impl Accounts {
     }
 }
 
-impl Lived {
+impl LifecycleResult {
     fn unchanged(account: &NameAccount) -> Self {
         Self {
             account: account.clone(),
@@ -310,7 +319,7 @@ pub(super) struct At {
 
 impl At {
     /// Sends the requests of a lifecycle operation until it ends; returns its failure, if any.
-    fn play(
+    fn send_requests(
         &self,
         services: &mut dyn Services,
         computer: &mut Computer,

@@ -10,7 +10,7 @@ use directory::store::Guid;
 use top::rcm::ResourceParameters;
 use top::restype::{NameReport, NameSettings, RESOURCE_DELETE};
 
-use super::account::{self, Lived};
+use super::account::{self, LifecycleResult};
 use super::{Asker, Names, Outcome};
 
 /// Register the records again now.
@@ -131,7 +131,7 @@ impl Names {
         let accounts = self.accounts.as_mut().filter(|it| it.wants(settings));
         let accounts = accounts.ok_or(status::NO_SUCH_DOMAIN)?;
         let services = self.services.as_mut();
-        let Lived { account, failed } =
+        let LifecycleResult { account, failed } =
             accounts.change(services, name, &settings.account, &at, operation);
         let mut outcome = Outcome::default();
         let report = &mut outcome.report;

@@ -218,7 +218,7 @@ impl Networks {
             lines: Lines::default(),
             rng,
         };
-        networks.work_out();
+        networks.recompute_reachability();
         networks
     }
 
@@ -246,7 +246,7 @@ impl Networks {
     pub fn add_all(&mut self, fault: FaultId, rules: impl IntoIterator<Item = Rule>) {
         self.rules
             .extend(rules.into_iter().map(|rule| (fault, rule)));
-        self.work_out();
+        self.recompute_reachability();
     }
 
     /// Removes all rules of a fault.
@@ -257,7 +257,7 @@ impl Networks {
     /// Keeps only the rules for which `keep` returns true.
     pub fn retain(&mut self, mut keep: impl FnMut(FaultId, &Rule) -> bool) {
         self.rules.retain(|(fault, rule)| keep(*fault, rule));
-        self.work_out();
+        self.recompute_reachability();
     }
 
     /// Returns the rules in force.
@@ -415,7 +415,7 @@ impl Networks {
             .fold(Impairment::default(), Impairment::and)
     }
 
-    fn work_out(&mut self) {
+    fn recompute_reachability(&mut self) {
         let numbers: Vec<NetworkId> = (0_u8..).map(NetworkId).take(self.count()).collect();
         self.linked = numbers.iter().map(|it| self.links_of(*it)).collect();
         self.reach = numbers.iter().map(|it| self.reach_of(*it)).collect();

@@ -21,7 +21,7 @@ impl Outside {
     ) -> Job {
         let name = match task {
             Task::Online | Task::Offline => name.clone(),
-            Task::Again | Task::Control(..) => self.at_present(node, name).into_owned(),
+            Task::Again | Task::Control(..) => self.with_served_addresses(node, name).into_owned(),
         };
         let asker = self.asker(node, resource, &name, networks, clocks);
         self.names.job(asker, (name, task), services)
@@ -48,7 +48,7 @@ impl Outside {
 
     /// Returns a name's parameters with the addresses that its node currently serves. If there are
     /// none, the name is about to go offline and is returned unchanged.
-    pub(super) fn at_present<'a>(
+    pub(super) fn with_served_addresses<'a>(
         &self,
         node: NodeId,
         name: &'a ResourceParameters,
@@ -82,7 +82,7 @@ impl Outside {
     fn outdated(&self, node: NodeId) -> Vec<(ResourceId, ResourceParameters)> {
         let here = self.following.iter().filter(|((at, _), _)| *at == node);
         let changed = here.filter_map(|((_, resource), published)| {
-            let now = self.at_present(node, published);
+            let now = self.with_served_addresses(node, published);
             (*now != *published).then(|| (*resource, now.into_owned()))
         });
         changed.collect()

@@ -154,7 +154,7 @@ impl AvailabilityGroup {
             self.replicas
                 .entry(node)
                 .or_default()
-                .look(id, node, of, turn);
+                .refresh(id, node, of, turn);
             self.update_role(id, node, of, turn);
         }
         for node in self.primaries().iter() {
@@ -162,7 +162,7 @@ impl AvailabilityGroup {
         }
         self.replicate(of, turn.now);
         for node in of.nodes().iter() {
-            self.show(id, node, turn);
+            self.update_and_log(id, node, turn);
         }
         let host = self.instance_to_follow(of);
         self.follower.update(id, host, turn);
@@ -347,7 +347,7 @@ impl AvailabilityGroup {
     }
 
     /// Returns the role and the state of a replica whose SQL Server runs.
-    fn standing(
+    fn role_and_state(
         &self,
         id: ResourceId,
         node: NodeId,
@@ -383,10 +383,10 @@ impl AvailabilityGroup {
         }
     }
 
-    fn show(&mut self, id: ResourceId, node: NodeId, turn: &mut Turn<'_>) {
+    fn update_and_log(&mut self, id: ResourceId, node: NodeId, turn: &mut Turn<'_>) {
         let (role, state) = turn
             .is_up(id, node)
-            .then(|| self.standing(id, node, turn))
+            .then(|| self.role_and_state(id, node, turn))
             .unzip();
         let Some(replica) = self.replicas.get_mut(&node) else {
             return;

@@ -36,7 +36,13 @@ pub(super) struct Replica {
 impl Replica {
     /// Reads the record from its node's database, and determines whether it works and may become
     /// primary.
-    pub(super) fn look(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &Turn<'_>) {
+    pub(super) fn refresh(
+        &mut self,
+        id: ResourceId,
+        node: NodeId,
+        of: &SqlServer,
+        turn: &Turn<'_>,
+    ) {
         if let Some(snapshot) = (turn.inputs.snapshot)(node) {
             self.record = ReplicaRecord::read(&snapshot.hive, id);
             let authority = snapshot.tag.authority();

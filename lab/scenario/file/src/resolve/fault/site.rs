@@ -52,10 +52,9 @@ fn spared(site: &str, lab: &Lab) -> Option<String> {
     let endpoint = lab.endpoints.iter().find(|it| {
         matches!(&it.host, EndpointHost::Address { network, via: None, .. } if is_there(network))
     });
-    let array = lab
-        .storage
-        .iter()
-        .find(|it| !it.portals.is_empty() && it.portals.iter().all(|it| is_there(&it.network)));
+    let array = lab.storage.iter().find(|array| {
+        !array.portals.is_empty() && array.portals.iter().all(|it| is_there(&it.network))
+    });
     let endpoint = endpoint.map(|it| format!("endpoint `{}`", it.name));
     endpoint.or_else(|| array.map(|it| format!("array `{}`", it.name)))
 }

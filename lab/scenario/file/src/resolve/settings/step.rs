@@ -7,7 +7,7 @@ use admin::{Kind, Operation, Target, Value};
 use base::property::{Form, Owner, Property};
 use base::restype::ResourceKind;
 
-use super::{REMOVE, Validator, objection};
+use super::{REMOVE, Validator, why_invalid};
 use crate::model::{Action, Ending};
 use crate::nearest::nearest;
 use crate::properties::{Table, Unit, value_of};
@@ -65,7 +65,12 @@ pub(in crate::resolve) fn of_step(
         _ => text.parse().ok(),
     };
     // One release or type that takes the value is enough.
-    if let Some(why) = rows.iter().map(|it| objection(it, number)).min().flatten() {
+    if let Some(why) = rows
+        .iter()
+        .map(|it| why_invalid(it, number))
+        .min()
+        .flatten()
+    {
         return validator.refuse_step((owner, first), number, &why, span("value"));
     }
     if let Some(number) = number.filter(|_| is_strict) {
