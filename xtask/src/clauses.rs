@@ -122,7 +122,7 @@ fn clause_problem(clause: &Clause, cases: usize) -> Option<&'static str> {
             .as_ref()
             .is_some_and(|text| text.trim().is_empty()) =>
         {
-            Some("an empty correction corrects nothing")
+            Some("`correction` must not be empty")
         }
         (Scope::Out, Some(_)) => Some("out of scope has no status"),
         (Scope::Out, None) if !explained => Some("out of scope needs a why"),

@@ -15,7 +15,7 @@ pub(crate) fn numbers<const N: usize>(
             _ => {
                 let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
                 bail!(
-                    "do not understand {pair:?}; known are {} NUMBER",
+                    "invalid arguments {pair:?}; each of {} takes a number",
                     names.join(", ")
                 );
             }

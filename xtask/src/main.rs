@@ -44,7 +44,7 @@ mod verdict;
 use std::process::ExitCode;
 
 const USAGE: &str = "\
-cargo xtask CHORE
+cargo xtask TASK
 
   tidy                              house rules that rustfmt and clippy do not know
   clauses                           every clause of the register has its case; coverage table

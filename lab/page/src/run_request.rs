@@ -118,7 +118,8 @@ impl RunRequest {
         let Some((line, commands)) = &self.task else {
             return Ok(lab);
         };
-        let question = ask::question(&lab.scenario, *line).ok_or("this lab asks nothing there")?;
+        let question =
+            ask::question(&lab.scenario, *line).ok_or("the lab has no question on that line")?;
         task::with_commands(&lab, question.position, commands)
     }
 
@@ -134,7 +135,7 @@ impl RunRequest {
 
     fn acts(&self, lab: &Lab) -> Result<Acts, String> {
         if self.acts.len() > ACTS_MAX {
-            return Err(format!("more than {ACTS_MAX} acts are too many"));
+            return Err(format!("a run takes at most {ACTS_MAX} acts"));
         }
         let acts = self.acts.iter().map(|act| act.read(lab));
         let mut list: Vec<Act> = acts.collect::<Result<_, String>>()?;
@@ -169,7 +170,7 @@ impl RequestedAct {
             (None, None, Some((line, place))) => {
                 let question = ask::question(&lab.scenario, line);
                 let step = question.and_then(|question| question.tries.get(place));
-                let step = step.ok_or("this lab does not offer that")?;
+                let step = step.ok_or("the question does not offer that step")?;
                 return Ok(Act {
                     at,
                     step: step.clone(),

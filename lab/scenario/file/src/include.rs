@@ -140,7 +140,7 @@ impl Includer<'_> {
             let problem = match &item.value {
                 Value::Scalar { text, .. } if !item.is_null() && !text.is_empty() => {
                     if text.contains("${") {
-                        Some("variables are filled in later, so a path can have none".to_owned())
+                        Some("the path of an included file cannot contain variables".to_owned())
                     } else if names.iter().any(|(known, _)| known == text) {
                         Some(format!("`{text}` is included twice"))
                     } else {
@@ -165,7 +165,7 @@ impl Includer<'_> {
     /// Loads one included file, merged with its own includes.
     fn file(&mut self, (name, span): &(String, Span), by: &Place) -> Option<Node> {
         let Some(home) = &by.path else {
-            let message = "this text stands in no folder, so it can include nothing";
+            let message = "`include` needs a lab that is read from a file";
             self.sink.error(Rule::Unreadable, *span, message);
             return None;
         };
@@ -232,7 +232,7 @@ impl Includer<'_> {
     fn check_root(&mut self, root: &Node) -> Option<()> {
         let Value::Map(entries) = &root.value else {
             let what = root.describe();
-            let message = format!("a file that is included is a mapping, and this is {what}");
+            let message = format!("an included file must be a mapping, but this is {what}");
             self.sink.error(Rule::WrongType, root.span, message);
             return None;
         };

@@ -101,7 +101,7 @@ impl Settings {
             Value::Map(entries) => {
                 for (at, (key, value)) in entries.iter().enumerate() {
                     if entries[..at].iter().any(|other| other.0.text == key.text) {
-                        let what = format!("`{}` stands here twice", key.text);
+                        let what = format!("`{}` is given twice", key.text);
                         self.sink.error(Rule::DuplicateKey, key.span, what);
                     }
                     self.collect(
@@ -121,7 +121,7 @@ impl Settings {
                 span,
                 values,
             }),
-            None => self.refuse(node.span, "here stands a single value, or a list of them"),
+            None => self.refuse(node.span, "expected a single value, or a list of values"),
         }
     }
 

@@ -183,7 +183,10 @@ fn set(
         _ => return Err(malformed()),
     };
     if !is_our_realm(store, &realm) {
-        return Err((Outcome::Denied, format!("the realm {realm} is another's")));
+        return Err((
+            Outcome::Denied,
+            format!("the realm {realm} is not served here"),
+        ));
     }
     let new = std::str::from_utf8(&request.password).map_err(|_| malformed())?;
     let object = find_client(store, target).or_else(|| find_service(store, target));

@@ -89,7 +89,7 @@ pub(super) fn answer(store: &Store, request: &SearchRequest, controls: &Controls
         Some(cookie) => match cookie.try_into() {
             Ok(bytes) => Some(Guid(bytes)),
             Err(_) => {
-                let text = "the cookie of the page is none of ours";
+                let text = "the paged results cookie is not valid";
                 return answer::result(ResultCode::UnwillingToPerform, text).into();
             }
         },

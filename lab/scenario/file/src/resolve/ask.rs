@@ -25,7 +25,7 @@ pub(super) fn question(
         && !options.is_empty()
         && !options.contains(words)
     {
-        let message = format!("`{words}` is the answer, and none of the options");
+        let message = format!("`{words}` is the answer, but is not among the options");
         decoder.sink.error(Rule::BadStep, ask.span, message);
     }
     Some(Question {

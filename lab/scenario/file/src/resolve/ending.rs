@@ -39,7 +39,7 @@ pub(super) fn resolve(
     decoder: &mut Decoder<'_>,
 ) -> Option<Ending> {
     if let (Action::Heal | Action::Exec { .. }, Some(span)) = (action, first_key(spec)) {
-        let message = "this step asks nothing of the cluster";
+        let message = "`heal` and `exec` are not cluster operations, so this key does not apply";
         decoder.sink.error(Rule::BadStep, span, message);
         return None;
     }

@@ -34,7 +34,7 @@ pub(super) fn check(file: &LabFile, decoder: &mut Decoder<'_>) {
                 .report(report.hint("there are member, controller and client"));
         }
         if let Some(kind) = &entry.value.kind {
-            let message = "a kind is of no other kind";
+            let message = "`kind` cannot be set in the definition of a kind";
             decoder.sink.error(Rule::NoEffect, kind.span, message);
         }
     }

@@ -69,7 +69,7 @@ pub(super) fn check_volumes(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>
             let found = other.and_then(|it| lab.group(it)?.resource(&volume.value.resource));
             if !found.is_some_and(|it| matches!(it.kind, ResourceKind::ClusterSharedVolume { .. }))
             {
-                let message = "this is no cluster-shared-volume of another role";
+                let message = "`volume` must name a cluster-shared-volume of another role";
                 let problem = Diagnostic::error(Rule::UnknownName, volume.span, message);
                 decoder
                     .sink

@@ -77,7 +77,7 @@ fn cache_loss(spec: &ArraySpec, decoder: &mut Decoder<'_>) -> Option<CacheLoss> 
     let writes_through = cache.write_back.as_ref().is_some_and(|it| !it.value);
     match &cache.lost_on {
         Some(lost) if writes_through && lost.value == CacheLoss::PowerOff => {
-            let message = "an array that writes through has nothing to lose";
+            let message = "an array with `write-back: false` has no cached writes to lose";
             decoder.sink.error(Rule::BadValue, lost.span, message);
             Some(CacheLoss::Never)
         }
@@ -166,7 +166,7 @@ const LATENCY_MAX: Duration = Duration::from_secs(2);
 
 fn latency(spec: &EndpointSpec, host: &EndpointHost, decoder: &mut Decoder<'_>) -> Duration {
     if let (Some(via), EndpointHost::Node(node)) = (&spec.via, host) {
-        let message = format!("what is on `{node}` is reached like that machine");
+        let message = format!("`via` has no effect: the endpoint uses the networks of `{node}`");
         decoder.sink.error(Rule::NoEffect, via.span, message);
     }
     let Some(latency) = &spec.latency else {

@@ -97,7 +97,7 @@ text_form!(
         if text.starts_with(begins) && !text.contains(char::is_whitespace) {
             return Ok(Self(text.to_owned()));
         }
-        let message = format!("`{text}` is nothing that SSH could reach");
+        let message = format!("`{text}` is not a valid SSH destination");
         Err(Problem::new(Rule::BadValue, message)
             .hint("write admin@10.0.0.1, ssh://admin@10.0.0.1:2222 or a host of ~/.ssh/config"))
     }

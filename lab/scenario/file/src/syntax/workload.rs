@@ -151,7 +151,7 @@ text_form!(
         match (unit, number.filter(|it| (1..1_000_000).contains(it))) {
             (Some(unit), Some(number)) => Ok(Self(unit / number)),
             _ => {
-                let message = format!("`{text}` does not say how often");
+                let message = format!("`{text}` is not a valid rate");
                 Err(Problem::new(Rule::BadValue, message).hint("write 50/s, 6/m or 1/h"))
             }
         }
