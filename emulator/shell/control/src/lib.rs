@@ -1,5 +1,6 @@
-//! Commands to a running service, faults above all, through a socket: one JSON object a line, one
-//! answer each. Which keys there are is the service's business.
+//! A control socket for sending commands, mainly faults, to a running service. Each request and
+//! each response is one line of JSON, and the service defines the keys. Start reading at
+//! [`Control`].
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,10 +11,10 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-/// A command as it was read: keys, each with its values.
+/// A parsed command: keys, each with its values.
 pub type Fields = BTreeMap<String, Vec<String>>;
 
-/// The value of a key, if it has just one.
+/// Returns the value of a key, if it has exactly one.
 #[must_use]
 pub fn one<'a>(fields: &'a Fields, key: &str) -> Option<&'a str> {
     match fields.get(key).map(Vec::as_slice) {
@@ -22,7 +23,8 @@ pub fn one<'a>(fields: &'a Fields, key: &str) -> Option<&'a str> {
     }
 }
 
-/// A time such as `900ms`, `30s` or `5m`, ten minutes at most: what is slower is dead.
+/// Parses a duration such as `900ms`, `30s` or `5m`. Returns `None` above ten minutes, since a
+/// longer delay amounts to an outage.
 #[must_use]
 pub fn duration(text: &str) -> Option<Duration> {
     let units = [("ms", 1), ("s", 1000), ("m", 60_000)];
@@ -33,19 +35,18 @@ pub fn duration(text: &str) -> Option<Duration> {
     Some(Duration::from_millis(millis)).filter(|it| *it <= DURATION_MAX)
 }
 
-/// Ten minutes.
+/// The longest duration that a command may specify.
 const DURATION_MAX: Duration = Duration::from_secs(600);
 
-/// How long a request may be, in bytes.
+/// The maximum size of a request.
 const REQUEST_BYTES_MAX: u64 = 64 << 10;
 
-/// How long a listener waits after it could not accept.
+/// The delay after a failed `accept`.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// A connection, from what `accept` returned; `None`: none this time, go on listening. Out of
-/// descriptors nothing can be accepted, so others get a moment to close some. A listener that takes
-/// the first failure for its end is never reached again:
-/// `listener.incoming().filter_map(control::accepted)` is.
+/// Returns the connection from an `accept`, or `None` after a pause if it failed. The pause lets
+/// other threads close file descriptors when they have run out. Use it as
+/// `listener.incoming().filter_map(control::accepted)`, so that an error does not end the listener.
 pub fn accepted<C>(connection: io::Result<C>) -> Option<C> {
     if connection.is_err() {
         thread::sleep(ACCEPT_PAUSE);
@@ -60,8 +61,8 @@ pub struct Control {
 }
 
 impl Control {
-    /// Listens at `path`, which nothing may stand at but a socket that nobody answers any more.
-    /// Each order is handed to `perform`; the error that it returns is told to whoever asked.
+    /// Listens at `path`, which must be free or hold a stale socket. Each command is passed to
+    /// `perform`, whose error is sent to the client.
     ///
     /// # Errors
     /// The socket cannot be made.
@@ -72,7 +73,7 @@ impl Control {
         Self::listen_and_reply(path, move |fields| perform(fields).map(|()| Fields::new()))
     }
 
-    /// As [`Self::listen`]; fields that `perform` returns are in the answer as `reply`.
+    /// Listens like [`Self::listen`], and sends the fields that `perform` returns as `reply`.
     ///
     /// # Errors
     /// The socket cannot be made.
@@ -85,12 +86,12 @@ impl Control {
         }
         let listener = UnixListener::bind(path)?;
         let perform = Arc::new(perform);
-        // It ends with the process: nothing has to be cleaned up but the file.
+        // The thread runs until the process exits; only the socket file needs cleaning up.
         thread::spawn(move || {
             for stream in listener.incoming().filter_map(accepted) {
                 let perform = Arc::clone(&perform);
                 let served = move || serve(stream, &*perform);
-                // Without a thread for it the connection closes, and whoever asked tries again.
+                // If no thread can be spawned, the connection closes and the client retries.
                 let _started = thread::Builder::new().spawn(served);
             }
         });

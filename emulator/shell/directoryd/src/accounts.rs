@@ -1,4 +1,4 @@
-//! The accounts between their store, its file and the services that ask them.
+//! Connects the account store to its journal file and to the services that query it.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
@@ -27,16 +27,16 @@ use crate::sockets::Answers;
 /// The accounts' file in the state folder.
 const FILE: &str = "accounts.der";
 
-/// The store, its file, and who hears of trouble.
+/// The account store, its journal, and the listener for write failures.
 pub(crate) struct Accounts {
     store: Mutex<Store>,
     journal: Journal,
     listener: Listener,
-    /// How far the directory's clock is off, in milliseconds.
+    /// The offset of the directory's clock from the machine's, in milliseconds.
     skew: AtomicI64,
-    /// How many faults there were.
+    /// The number of faults injected so far.
     faults: AtomicU64,
-    /// What those that stand have done to accounts, by their numbers.
+    /// The account changes made by active faults, by fault number.
     damage: Mutex<Vec<(u64, AccountDamage)>>,
 }
 
@@ -47,7 +47,7 @@ impl fmt::Debug for Accounts {
 }
 
 impl Accounts {
-    /// The accounts as they were when the directory last ran, or a new domain's.
+    /// Loads the accounts from the state folder, or provisions a new domain if there are none.
     pub(crate) fn open(options: &Options, listener: Listener) -> Result<Self, StartError> {
         let path = options.state.join(FILE);
         let failed = |error| StartError::State(path.clone(), error);
@@ -67,7 +67,7 @@ impl Accounts {
             put(&mut store, user).map_err(StartError::Name)?;
         }
         let journal = Journal::create(&path, &store.snapshot()).map_err(failed)?;
-        // What it would say is in the snapshot.
+        // The snapshot already contains these records.
         drop(store.take_journal());
         let store = Mutex::new(store);
         Ok(Self {
@@ -80,7 +80,7 @@ impl Accounts {
         })
     }
 
-    /// The directory's time, which a fault may put off the machine's.
+    /// Returns the directory's time: the machine's, plus any injected skew.
     pub(crate) fn now(&self) -> WallTime {
         let now = wall_time();
         WallTime(
@@ -89,18 +89,18 @@ impl Accounts {
         )
     }
 
-    /// Puts the directory's clock ahead.
+    /// Sets the directory's clock ahead of the machine's.
     pub(crate) fn set_skew(&self, ahead: Duration) {
         let millis = i64::try_from(ahead.as_millis()).unwrap_or(i64::MAX);
         self.skew.store(millis, Ordering::Relaxed);
     }
 
-    /// A number for a fault, by which it is healed.
+    /// Allocates a fault number, by which the fault is healed later.
     pub(crate) fn next_fault(&self) -> u64 {
         self.faults.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// Makes a fault happen.
+    /// Injects a fault, and records its changes to accounts so that they can be undone.
     pub(crate) fn fail(&self, number: u64, fault: &Fault) -> Result<(), String> {
         let done = self.as_system(|store, call| {
             let Some(victim) = fault.victim() else {
@@ -113,7 +113,7 @@ impl Accounts {
         done?.map_err(|why| why.to_string())
     }
 
-    /// Undoes what the faults of some numbers have done to accounts.
+    /// Undoes the account changes of the faults whose numbers match `is_over`.
     pub(crate) fn heal(&self, is_over: impl Fn(&u64) -> bool) -> Result<(), String> {
         self.as_system(|store, call| store.heal(&mut self.damage.lock(), is_over, call))
     }
@@ -125,7 +125,7 @@ impl Accounts {
         done.ok_or_else(|| "it could not be kept".to_owned())
     }
 
-    /// Asks the store and keeps what that has changed; nothing when it cannot be kept.
+    /// Runs `ask` on the store and persists its changes. Returns `None` if persisting fails.
     pub(crate) fn ask<T>(&self, ask: impl FnOnce(&mut Store, &mut dyn Entropy) -> T) -> Option<T> {
         let mut store = self.store.lock();
         let answer = ask(&mut store, &mut Random);
@@ -146,7 +146,7 @@ impl Accounts {
         (self.listener)(&Event::Failed { why });
     }
 
-    /// Answers a request for a ticket.
+    /// Answers a Kerberos ticket request.
     pub(crate) fn tickets(&self, transport: Transport, asked: &[u8]) -> Answers {
         let transport = match transport {
             Transport::Datagram => kerberos::Transport::Datagram,
@@ -158,7 +158,7 @@ impl Accounts {
         Answers::of(answer.flatten())
     }
 
-    /// Answers a request to change a password, which came to this address.
+    /// Answers a password change request that arrived at the address `local`.
     pub(crate) fn passwords(&self, local: IpAddr, asked: &[u8]) -> Answers {
         let now = self.now();
         let answer =
@@ -166,20 +166,20 @@ impl Accounts {
         Answers::of(answer.flatten())
     }
 
-    /// The identifiers of the domain and of its controller's directory service.
+    /// Returns the GUIDs of the domain and of its controller's directory service.
     pub(crate) fn guids(&self) -> (String, String) {
         let store = self.store.lock();
         let domain = store.domain();
         (domain.guid.to_string(), domain.service.to_string())
     }
 
-    /// The configuration of Kerberos clients.
+    /// Returns the `krb5.conf` for clients.
     pub(crate) fn configuration(&self, kdc: SocketAddr, kpasswd: SocketAddr) -> String {
         kerberos::configuration(&self.store.lock(), kdc, kpasswd)
     }
 
-    /// The keys of the controller, of the ticket-granting service, so that tools that record can
-    /// look into tickets, and of these users.
+    /// Returns a keytab with the keys of the controller, of `users`, and of the ticket-granting
+    /// service, so that capture tools can decrypt tickets.
     pub(crate) fn key_table(&self, users: &[UserOption]) -> Vec<u8> {
         let mut store = self.store.lock();
         let named = users
@@ -227,7 +227,7 @@ fn again(options: &Options, kept: &[u8], path: &Path) -> Result<Store, StartErro
     }
 }
 
-/// Gives an account this password, and makes the account if there is none.
+/// Sets a user's password, and creates the account if it is missing.
 fn put(store: &mut Store, user: &UserOption) -> Result<(), String> {
     let refused = |why: directory::store::Refusal| format!("account `{}`: {why}", user.name);
     let mut random = Random;
@@ -264,7 +264,7 @@ fn put(store: &mut Store, user: &UserOption) -> Result<(), String> {
 /// userAccountControl of a user whose password does not expire: 0x200 and 0x10000.
 const NORMAL_ACCOUNT: &str = "66048";
 
-/// What verifies the tokens of a client that wants to sign updates.
+/// Returns the GSS acceptor for a client that wants to sign DNS updates.
 pub(crate) fn acceptor(accounts: &Arc<Accounts>) -> Box<dyn GssAcceptor> {
     let service = accounts.store.lock().controller();
     match service {
@@ -284,7 +284,7 @@ struct Tokens {
 
 impl GssAcceptor for Tokens {
     fn accept(mut self: Box<Self>, now: WallTime, token: &[u8]) -> GssStep {
-        // The name server's clock is not the one that tickets are made by.
+        // Tickets are issued by the directory's clock, which may be ahead of the DNS server's.
         let now = now.max(self.accounts.now());
         let acceptor = &mut self.acceptor;
         let checked = self.accounts.ask(|store, entropy| {
@@ -327,7 +327,7 @@ impl GssContext for Signing {
     }
 }
 
-/// What this machine is called, without a domain.
+/// Returns `localhost` and this machine's host name, without a domain.
 fn machine() -> Vec<String> {
     let system = rustix::system::uname();
     let name = system.nodename().to_string_lossy();

@@ -1,5 +1,5 @@
-//! Clients of the virtual servers' shares: accounts of the domain, who come with a ticket or prove
-//! by NTLM that they know their password.
+//! Authenticates SMB clients of the virtual servers against the domain's accounts, by Kerberos or
+//! NTLM.
 
 use std::sync::Arc;
 
@@ -15,20 +15,20 @@ use shares::Admission;
 
 use crate::accounts::Accounts;
 
-/// The user who has no account, where everybody may come.
+/// The user name that needs no account when anonymous access is allowed.
 const GUEST: &str = "guest";
 
-/// The domain's accounts as a file server asks them.
+/// The domain's accounts, as an [`Admission`] for file servers.
 #[derive(Debug)]
 pub(crate) struct Clients {
     pub(crate) accounts: Arc<Accounts>,
-    /// The directory was started without users, so that nobody has an account to come with.
+    /// Whether anonymous access is allowed, because the directory was started without users.
     pub(crate) admits_anybody: bool,
 }
 
 impl Clients {
-    /// Gives a virtual server its computer object, so that there are tickets for it. One that is
-    /// there stays as it is, with its password.
+    /// Creates a virtual server's computer object, so that tickets can be issued for it. An
+    /// existing object is left unchanged, including its password.
     pub(crate) fn join(&self, server: &str) -> Result<(), String> {
         let now = self.accounts.now();
         let joined = self
@@ -114,7 +114,7 @@ impl Authority for OfServer {
     }
 
     fn ticket(&mut self, token: &[u8], _now: WallTime, _entropy: &mut dyn Entropy) -> Step {
-        // The directory's own clock counts, which a fault may have put off.
+        // Use the directory's clock, which a fault may have skewed.
         let now = self.accounts.now();
         let step = self.service.and_then(|service| {
             self.accounts

@@ -1,5 +1,5 @@
-//! Faults on a running directory, and commands to its virtual servers, as they come through its
-//! control socket. The words are the lab file's.
+//! Handles faults and virtual server commands from the directory's control socket. The keywords are
+//! those of lab files.
 
 use std::sync::Weak;
 use std::thread;
@@ -11,7 +11,7 @@ use nameservice::dns::Fault;
 
 use crate::server::Services;
 
-/// What the directory understands.
+/// Examples of all commands that the directory accepts, for usage messages.
 pub const FORMS: &str = "\
 {directory: dns, do: down} | {directory: dns, do: refuse-updates} | \
 {directory: dns, do: fail-updates} | {directory: dns, do: disable-updates} | \
@@ -29,7 +29,7 @@ Virtual servers and their shares: \
 {server: FS1, share: data, do: flags, flags: 0x0800} | \
 {server: FS1, share: data, do: readers, path: board/plans, users: [anna]}";
 
-/// What is to be wrong.
+/// A fault to inject. The `Nothing` variants heal faults.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Wrong {
     Nothing,
@@ -42,7 +42,7 @@ enum Wrong {
     Skew(Duration),
 }
 
-/// The quota of a domain that nobody has touched.
+/// The default machine account quota of a domain.
 const QUOTA: usize = 10;
 
 impl Wrong {
@@ -88,7 +88,7 @@ impl Wrong {
                 return;
             }
         };
-        // What cannot be kept is told among the directory's events.
+        // A failure to persist is reported to the directory's event listener.
         let _told = healed.make(services, number);
     }
 }
@@ -114,7 +114,7 @@ pub(crate) fn perform(services: &Weak<Services>, fields: &Fields) -> Result<(), 
     Ok(())
 }
 
-/// What is to be wrong, and for how long.
+/// Parses a command into a fault and its optional duration.
 fn read(fields: &Fields) -> Result<(Wrong, Option<Duration>), String> {
     let known = [
         "directory",
@@ -138,7 +138,7 @@ fn read(fields: &Fields) -> Result<(Wrong, Option<Duration>), String> {
             true => one(key).and_then(duration).map(Some).ok_or_else(wrong),
         }
     };
-    // Whole names of accounts, `accounts` for `ad` and `by` for `offset` are older than lab files.
+    // Full account names, `accounts` for `ad` and `by` for `offset` are accepted as aliases.
     let service = one("directory").map(|it| if it == "ad" { "accounts" } else { it });
     let account = one("account").map(|name| match one("directory") {
         Some("ad") if !name.ends_with('$') => format!("{name}$"),

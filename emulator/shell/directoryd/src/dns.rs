@@ -1,4 +1,4 @@
-//! The domain name server between its handler, its zones on the disk and its clients.
+//! Connects the DNS server's logic to its zone journal and to its clients.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -15,12 +15,12 @@ use crate::options::Options;
 use crate::server::{StartError, wall_time};
 use crate::sockets::Answers;
 
-/// How long the records of a network name may be kept by others (HostRecordTTL).
+/// The TTL of a network name's records (HostRecordTTL).
 const HOST_TTL_SECONDS: u32 = 1_200;
 /// The zones' file in the state folder.
 const FILE: &str = "zones.jsonl";
 
-/// The server, its file, and who hears of what it does.
+/// The DNS server, its journal, and the listener for its events.
 pub(crate) struct Dns {
     server: Mutex<dns::Server>,
     journal: Journal,
@@ -36,7 +36,7 @@ impl std::fmt::Debug for Dns {
 }
 
 impl Dns {
-    /// The server with the zones as they were when it last ran.
+    /// Creates the server and restores its zones from the state folder.
     pub(crate) fn open(
         options: &Options,
         accounts: Arc<Accounts>,
@@ -66,7 +66,7 @@ impl Dns {
         })
     }
 
-    /// Answers a request; what it changes is on the disk by then.
+    /// Answers a request, after persisting any changes that it makes.
     pub(crate) fn answer(&self, peer: SocketAddr, transport: Transport, asked: &[u8]) -> Answers {
         let mut acceptor = || -> Box<dyn GssAcceptor> { accounts::acceptor(&self.accounts) };
         self.keep(peer, |server| {
@@ -74,9 +74,9 @@ impl Dns {
         })
     }
 
-    /// Registers the address of a virtual server, to whose computer object the records belong. What
-    /// keeps them from being made is told to whoever runs the directory; the server is online all
-    /// the same, as a network name is.
+    /// Registers a virtual server's address, with its computer object as the owner of the records.
+    /// A failed update is only reported to the listener: like a network name, the server still
+    /// comes online.
     pub(crate) fn register(&self, server: &str, realm: &str, at: SocketAddr) -> Result<(), String> {
         let host = dns::name(&format!("{server}.{realm}").to_lowercase())?;
         let owner = format!("{}$@{}", server.to_uppercase(), realm.to_uppercase());
@@ -90,7 +90,7 @@ impl Dns {
         Ok(())
     }
 
-    /// Gives a host address and pointer records, as an administrator does.
+    /// Adds address and pointer records for a host, with an administrator's rights.
     pub(crate) fn add_host(&self, host: &str, addresses: &[IpAddr]) -> Result<(), String> {
         let host = dns::name(host)?;
         let mut server = self.server.lock();
@@ -103,7 +103,7 @@ impl Dns {
         written.map(drop).map_err(|error| error.to_string())
     }
 
-    /// Lets the server answer; what that changes is on the disk by then.
+    /// Runs `ask` on the server, and persists its changes before returning the answer.
     fn keep(&self, peer: SocketAddr, ask: impl FnOnce(&mut dns::Server) -> dns::Answer) -> Answers {
         let (answer, written) = {
             let mut server = self.server.lock();
@@ -151,8 +151,8 @@ impl Dns {
     }
 }
 
-/// The changes in a file, a line of JSON each. The last line may be torn: whoever wrote it has
-/// told nobody.
+/// Parses a journal with one JSON change per line. A torn last line is ignored, because that change
+/// was never acknowledged.
 fn changes(kept: &[u8]) -> Result<Vec<Change>, String> {
     let mut lines = kept
         .split_inclusive(|byte| *byte == b'\n')
@@ -172,7 +172,7 @@ fn changes(kept: &[u8]) -> Result<Vec<Change>, String> {
 fn lines(changes: &[Change]) -> Vec<u8> {
     let mut lines = Vec::new();
     for change in changes {
-        // Text of names and digits: it cannot fail.
+        // Serialising names and numbers cannot fail.
         if let Ok(line) = serde_json::to_vec(change) {
             lines.extend(line);
             lines.push(b'\n');
@@ -200,7 +200,7 @@ fn domain(options: &Options, accounts: &Accounts) -> Domain {
     }
 }
 
-/// The site that every domain starts with.
+/// The default site of a new domain.
 const SITE: &str = "Default-First-Site-Name";
 
 fn zones(options: &Options, domain: &Domain) -> Result<Vec<Zone>, StartError> {
@@ -216,7 +216,7 @@ fn zones(options: &Options, domain: &Domain) -> Result<Vec<Zone>, StartError> {
     all().map_err(StartError::Name)
 }
 
-/// The controller's name resolves to where it listens now, whatever an earlier run has kept.
+/// Points the controller's records at the current listen address, replacing persisted ones.
 fn put_controller(
     server: &mut dns::Server,
     options: &Options,

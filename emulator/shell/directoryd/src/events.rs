@@ -1,44 +1,44 @@
-//! What the directory tells whoever runs it.
+//! The events that the directory reports to its caller.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-/// Something that happened.
+/// An event of a running directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
     /// A zone was changed.
     Updated {
-        /// Who asked.
+        /// The client's address.
         peer: SocketAddr,
         /// The zone.
         zone: String,
-        /// Who has signed, if anybody.
+        /// The signer of the update, if it was signed.
         by: Option<String>,
     },
-    /// A zone was not changed.
+    /// A zone update was refused.
     Refused {
-        /// Who asked.
+        /// The client's address.
         peer: SocketAddr,
         /// The zone.
         zone: String,
-        /// Who has signed, if anybody.
+        /// The signer of the update, if it was signed.
         by: Option<String>,
-        /// The code of the answer.
+        /// The DNS response code.
         code: String,
     },
-    /// A client has proven who it is.
+    /// A client has authenticated.
     Established {
-        /// Who asked.
+        /// The client's address.
         peer: SocketAddr,
-        /// Who it is.
+        /// The client's principal name.
         principal: String,
     },
-    /// Something could not be kept; nobody was told that it was.
+    /// A change could not be persisted, and was not acknowledged.
     Failed {
-        /// What, and why.
+        /// The description of the failure.
         why: String,
     },
 }
 
-/// Who is told; called from any thread.
+/// A callback for events; called from any thread.
 pub type Listener = Arc<dyn Fn(&Event) + Send + Sync>;

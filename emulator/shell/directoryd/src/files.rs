@@ -1,4 +1,4 @@
-//! Files that make a client of the directory: Kerberos and resolver configuration, and keys.
+//! Writes the files that clients need: Kerberos and resolver configuration, and a keytab.
 
 use std::fs;
 use std::io;
@@ -8,7 +8,7 @@ use std::path::Path;
 use crate::accounts::Accounts;
 use crate::options::Options;
 
-/// Writes what clients read into the state folder, and where else it was asked for.
+/// Writes the client files to the state folder, and to any other paths in the options.
 ///
 /// # Errors
 /// When a file cannot be written.

@@ -1,5 +1,4 @@
-//! The services of a running directory for whoever runs it in its own process: the same handlers
-//! and files as behind the sockets, without the way through them.
+//! In-process access to a running directory: the same handlers and journals, without the sockets.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::sync::Arc;
@@ -28,7 +27,7 @@ impl Inside {
         }
     }
 
-    /// What the name server answers; nothing while it is silent.
+    /// Returns the DNS server's response to a message, or `None` if it does not respond.
     #[must_use]
     pub fn dns(&self, message: &[u8]) -> Option<Vec<u8>> {
         let here = SocketAddr::new(self.listen, 0);
@@ -36,7 +35,7 @@ impl Inside {
         answers.messages.into_iter().next()
     }
 
-    /// Gives the host of this full name address and pointer records, whatever the zone allows.
+    /// Adds address and pointer records for an FQDN, ignoring the zone's update policy.
     ///
     /// # Errors
     /// When the name is not valid, or the records cannot be stored.
@@ -44,12 +43,12 @@ impl Inside {
         self.services.dns.add_host(host, addresses)
     }
 
-    /// Something goes wrong with the name server, or all is well again.
+    /// Replaces the DNS server's active faults; an empty slice heals it.
     pub fn set_dns_faults(&self, faults: &[Fault]) {
         self.services.dns.set_faults(faults);
     }
 
-    /// What the NetBIOS name server sends after a packet.
+    /// Passes a packet to the NetBIOS name server and returns the packets that it sends.
     #[must_use]
     pub fn netbios(&self, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing> {
         match &self.services.netbios {
@@ -58,14 +57,14 @@ impl Inside {
         }
     }
 
-    /// The NetBIOS name server answers nothing from now on, or does again.
+    /// Sets whether the NetBIOS name server ignores all requests.
     pub fn set_netbios_down(&self, is_down: bool) {
         if let Some(netbios) = &self.services.netbios {
             netbios.set_down(is_down);
         }
     }
 
-    /// Where the NetBIOS name server listens.
+    /// Returns the address of the NetBIOS name server.
     #[must_use]
     pub fn wins(&self) -> SocketAddrV4 {
         let address = match self.listen {
@@ -75,8 +74,8 @@ impl Inside {
         SocketAddrV4::new(address, self.netbios_port)
     }
 
-    /// Lets somebody act on the accounts. What that has changed is on the disk when this returns;
-    /// whoever listens to the directory has heard if it could not be kept.
+    /// Runs `act` on the account store and persists its changes before returning. A failure to
+    /// persist is reported to the directory's listener.
     pub fn accounts(&self, act: &mut dyn FnMut(&mut Store, &mut dyn Entropy)) {
         let _told = self
             .services

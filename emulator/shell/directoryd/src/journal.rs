@@ -1,8 +1,8 @@
-//! What has changed, on the disk, in order.
+//! An append-only file of changes.
 //!
-//! Records are written in the order of the changes and synced before an answer leaves; answers
-//! that wait at the same time share one sync. The file is rewritten whole at every start. What a
-//! record is, is known to whoever writes it.
+//! Records are written in the order of the changes and synced before a response is sent; concurrent
+//! responses share one sync. The file is rewritten at every start. The caller defines the record
+//! format.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -14,17 +14,17 @@ use parking_lot::Mutex;
 #[derive(Debug)]
 pub(crate) struct Journal {
     file: File,
-    /// How many changes were written.
+    /// The number of writes so far.
     written: Mutex<u64>,
-    /// How many of them are durable.
+    /// The number of writes that are durable.
     synced: Mutex<u64>,
 }
 
-/// Changes that were written and are not durable yet.
+/// The sequence number of a write that may not be durable yet.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Written(u64);
 
-/// What a file has; nothing where there is none.
+/// Returns the content of a file, which is empty if the file does not exist.
 ///
 /// # Errors
 /// When the file cannot be read.
@@ -36,7 +36,7 @@ pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
 }
 
 impl Journal {
-    /// Replaces the file by one with this alone.
+    /// Atomically replaces the file with one that contains only `all`.
     ///
     /// # Errors
     /// When a file or its folder cannot be written.
@@ -68,10 +68,10 @@ impl Journal {
         Ok(Written(*written))
     }
 
-    /// Waits until what was written is durable.
+    /// Waits until all writes up to `up_to` are durable.
     ///
     /// # Errors
-    /// When the disk says that it is not.
+    /// When the sync fails.
     pub(crate) fn sync(&self, up_to: Written) -> io::Result<()> {
         let mut synced = self.synced.lock();
         if *synced < up_to.0 {

@@ -1,4 +1,4 @@
-//! LDAP on sockets: a connection's bytes between its client and the pure machine, and the ping.
+//! Serves LDAP: passes bytes between TCP clients and the protocol logic, and answers UDP pings.
 
 use std::io;
 use std::sync::Arc;
@@ -12,21 +12,21 @@ use tokio::time::timeout;
 use crate::accounts::Accounts;
 use crate::sockets::Answers;
 
-/// How long a client may say nothing: Windows Server's default of 15 minutes.
+/// The idle timeout of a connection: Windows Server's default of 15 minutes.
 const TIMEOUT: Duration = Duration::from_secs(15 * 60);
-/// How long a client may take nothing.
+/// The timeout for sending to a client that does not read.
 const SEND_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Answers a datagram.
+/// Answers an LDAP ping.
 pub(crate) fn ping(accounts: &Accounts, asked: &[u8]) -> Answers {
     let now = accounts.now();
     let answer = accounts.ask(|store, _| directory::ldap::datagram(store, asked, now));
     Answers::of(answer.flatten())
 }
 
-/// Serves a connection until it ends, breaks or falls silent.
+/// Serves a connection until it closes, fails or times out.
 pub(crate) async fn serve(stream: TcpStream, accounts: Arc<Accounts>, client: Connection) {
-    // Why a connection ends matters to nobody: its client will see the same.
+    // The error needs no report: the client sees the connection close.
     let _why = converse(stream, &accounts, client).await;
 }
 
@@ -44,7 +44,7 @@ async fn converse(
             return Ok(());
         }
         let output = tokio::task::block_in_place(|| receive(accounts, &mut connection, bytes));
-        // What could not be kept is not told; the client sees the connection end.
+        // If a change could not be persisted, close the connection without a response.
         let output = output.ok_or(io::ErrorKind::ConnectionAborted)?;
         timeout(SEND_TIMEOUT, stream.write_all(&output.bytes)).await??;
         if output.close {

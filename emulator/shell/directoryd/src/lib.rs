@@ -1,7 +1,8 @@
-//! The directory services of a domain on sockets: moves bytes between clients and the pure
-//! handlers of `directory`, and keeps what they change.
+//! Runs the directory services of a domain (DNS, Kerberos, LDAP, NetBIOS, SMB) on sockets. It
+//! passes bytes between clients and the I/O-free handlers of `directory`, and persists their
+//! changes. Start reading at [`Server::start`].
 //!
-//! Not done here: deciding what is answered. A change is on the disk before its answer leaves.
+//! The handlers decide all responses. A change is on disk before its response is sent.
 
 mod accounts;
 mod clients;

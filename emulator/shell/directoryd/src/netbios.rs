@@ -1,4 +1,4 @@
-//! The NetBIOS name server on its socket: packets, and the time that owners have to answer.
+//! Runs the NetBIOS name server on its socket, with the timers for challenges to name owners.
 
 use std::future::pending;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -16,10 +16,10 @@ use crate::journal::{self, Journal};
 use crate::options::Options;
 use crate::server::{StartError, wall_time};
 
-/// The longest packet: name, record and up to 25 addresses leave room.
+/// The maximum packet size, enough for a name, a record and 25 addresses.
 const PACKET_BYTES_MAX: usize = 4096;
 
-/// The server and the clock that it lives by.
+/// The NetBIOS name server, with its clock and journal.
 pub(crate) struct Netbios {
     server: Mutex<Server>,
     started: Instant,
@@ -37,7 +37,7 @@ impl std::fmt::Debug for Netbios {
 }
 
 impl Netbios {
-    /// The server of a domain's controller; absent where there is no IPv4.
+    /// Creates the domain controller's name server. Returns `None` for an IPv6 listen address.
     pub(crate) fn open(options: &Options, listener: Listener) -> Result<Option<Self>, StartError> {
         let IpAddr::V4(address) = options.listen else {
             return Ok(None);
@@ -71,7 +71,7 @@ impl Netbios {
         }))
     }
 
-    /// Makes durable what has changed; without that nobody is told of it.
+    /// Persists the server's changes and returns `sent`, or no packets if persisting fails.
     fn keep(&self, server: &mut Server, sent: Vec<Outgoing>) -> Vec<Outgoing> {
         let now = Now {
             mono: self.now(),
@@ -96,13 +96,13 @@ impl Netbios {
         Timestamp::ZERO + self.started.elapsed()
     }
 
-    /// Takes the names of a virtual server: of its workstation and its server service.
+    /// Registers a virtual server's workstation and server service names.
     pub(crate) fn host(&self, server: &str, address: Ipv4Addr) {
         let mut names = self.server.lock();
         names_of(server).for_each(|name| names.host(name, address));
     }
 
-    /// Gives them back.
+    /// Releases a virtual server's names.
     pub(crate) fn give_up(&self, server: &str) {
         let mut names = self.server.lock();
         names_of(server).for_each(|name| names.give_up(&name));
@@ -128,7 +128,7 @@ impl Netbios {
     }
 
     fn hear(&self, received: std::io::Result<(usize, SocketAddr)>, buffer: &[u8]) -> Vec<Outgoing> {
-        // What a peer that has gone away leaves behind is no reason to stop.
+        // Ignore receive errors, such as one caused by a peer that has gone away.
         let Ok((length, SocketAddr::V4(from))) = received else {
             return Vec::new();
         };
@@ -136,7 +136,7 @@ impl Netbios {
         tokio::task::block_in_place(|| self.take(from, packet))
     }
 
-    /// What is sent after a packet; what it changes is on the disk by then.
+    /// Handles a packet, persists any changes, and returns the packets to send.
     pub(crate) fn take(&self, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing> {
         let mut server = self.server.lock();
         let sent = server.handle(self.now(), from, packet);
@@ -169,13 +169,13 @@ fn names_of(server: &str) -> impl Iterator<Item = NetbiosName> {
 async fn send(socket: &UdpSocket, outgoing: Outgoing) {
     let to = match outgoing.to {
         Destination::Host(peer) => peer,
-        // A name server never broadcasts; if one did, its own network would be the place.
+        // A name server never broadcasts; the limited broadcast address is only a fallback.
         Destination::Network(_, port) => SocketAddrV4::new(std::net::Ipv4Addr::BROADCAST, port),
     };
     let _lost_on_the_way = socket.send_to(&outgoing.bytes, to).await;
 }
 
-/// What is broadcast reaches only sockets at the segment's own address.
+/// Receives a broadcast, which reaches only sockets bound to the subnet's broadcast address.
 async fn broadcast(
     segment: Option<&UdpSocket>,
     buffer: &mut [u8],
@@ -186,8 +186,8 @@ async fn broadcast(
     }
 }
 
-/// The broadcast address of the segment that an address of this machine is on; `None` where the
-/// machine has none, or does not say.
+/// Returns the broadcast address of a local address's subnet, or `None` if there is none or it
+/// cannot be determined.
 pub(crate) fn segment_of(address: IpAddr) -> Option<Ipv4Addr> {
     let IpAddr::V4(address) = address else {
         return None;
@@ -195,13 +195,13 @@ pub(crate) fn segment_of(address: IpAddr) -> Option<Ipv4Addr> {
     if address.is_loopback() {
         return Some(Ipv4Addr::new(127, 255, 255, 255));
     }
-    // Of the network that this thread is in, which need not be that of the whole process.
+    // This thread's network namespace may differ from the process's.
     let routes = std::fs::read_to_string("/proc/thread-self/net/route").ok()?;
     segment_in(&routes, address)
 }
 
-/// The narrowest segment without a gateway in the kernel's table of routes: destination, gateway
-/// and mask are its columns 1, 2 and 7, each a number in the machine's own order.
+/// Returns the broadcast address of the narrowest on-link route that contains `address`. In the
+/// kernel's route table, columns 1, 2 and 7 are destination, gateway and mask, in host byte order.
 fn segment_in(routes: &str, address: Ipv4Addr) -> Option<Ipv4Addr> {
     let number = |text: &str| u32::from_str_radix(text, 16).ok().map(u32::to_ne_bytes);
     let segment = |line: &str| {
@@ -219,7 +219,7 @@ fn lines(names: &[KeptName]) -> Vec<u8> {
     names.iter().map(line).collect::<String>().into_bytes()
 }
 
-/// The names that a file has. The last line may be torn: whoever wrote it never told anybody.
+/// Parses the name journal. A torn last line is ignored, because it was never acknowledged.
 fn read(bytes: &[u8]) -> Result<Vec<KeptName>, String> {
     let text = String::from_utf8_lossy(bytes);
     let whole = text.rfind('\n').map_or("", |end| &text[..end]);

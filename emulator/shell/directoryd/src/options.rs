@@ -1,4 +1,4 @@
-//! What a directory is started with.
+//! The start-up options of a directory.
 
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -8,40 +8,40 @@ use base64::prelude::{BASE64_STANDARD_NO_PAD, Engine};
 use directory::store::Policy;
 use nameservice::dns::{Algorithm, Name, Updates, name};
 
-/// What a directory is started with.
+/// The start-up options of a directory.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// Where it listens, and what the controller's name resolves to.
+    /// The address to listen on, which the controller's name resolves to.
     pub listen: IpAddr,
     /// The domain, such as `corp.example`.
     pub domain: String,
     /// The domain's NetBIOS name, such as `CORP`.
     pub netbios: String,
-    /// The controller's first label.
+    /// The controller's host name, without the domain.
     pub controller: String,
     /// The folder for everything that must outlive the process.
     pub state: PathBuf,
-    /// What is added to the number of every port.
+    /// An offset that is added to every port number.
     pub port_base: u16,
-    /// Who may update the zones.
+    /// The policy for dynamic updates of the zones.
     pub updates: Updates,
     /// Further zones to serve.
     pub zones: Vec<String>,
     /// Secrets with which updates may be signed.
     pub keys: Vec<KeyOption>,
-    /// Accounts to have beside those that the state folder knows.
+    /// Accounts to create in addition to those in the state folder.
     pub users: Vec<UserOption>,
-    /// What the domain allows; its address is where the directory listens.
+    /// The domain's policy. Its address is replaced by the listen address.
     pub policy: Policy,
-    /// Where to write the keys of the controller's services for clients and services.
+    /// The path to export a keytab to, with the keys of the controller's services.
     pub export_keytab: Option<PathBuf>,
-    /// Where to write another copy of the configuration of Kerberos clients.
+    /// The path for an additional copy of `krb5.conf`.
     pub krb5_conf: Option<PathBuf>,
-    /// Where to listen for faults.
+    /// The path of the control socket, for faults.
     pub control: Option<PathBuf>,
 }
 
-/// Longest name of a computer or a domain in NetBIOS, whose sixteenth character is the service.
+/// The maximum length of a NetBIOS name; the sixteenth character identifies the service.
 const NETBIOS_CHARACTERS_MAX: usize = 15;
 
 fn is_netbios_name(text: &str) -> bool {
@@ -50,7 +50,7 @@ fn is_netbios_name(text: &str) -> bool {
 }
 
 impl Options {
-    /// Whether the names are such as a domain can have; what is wrong with them.
+    /// Checks that the domain's NetBIOS name and the controller's name are valid.
     pub(crate) fn check(&self) -> Result<(), String> {
         let Self {
             netbios,
@@ -72,10 +72,10 @@ impl Options {
         Ok(())
     }
 
-    /// Where the services listen.
+    /// Returns the port of each service.
     #[must_use]
     pub fn ports(&self) -> ServicePorts {
-        // Bases that leave no room for the catalogue's port put it at the last one.
+        // If the base is too high, a port saturates at 65535.
         let at = |port: u16| self.port_base.saturating_add(port);
         ServicePorts {
             dns: at(53),
@@ -89,7 +89,7 @@ impl Options {
     }
 }
 
-/// Where the services listen.
+/// The port of each service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ServicePorts {
     /// DNS, over UDP and TCP.
@@ -108,7 +108,7 @@ pub struct ServicePorts {
     pub kpasswd: u16,
 }
 
-/// A text that is not what an option wants.
+/// An invalid value of an option.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct OptionsError(String);
@@ -118,9 +118,9 @@ pub struct OptionsError(String);
 pub struct KeyOption {
     /// The key's name.
     pub name: Name,
-    /// What it signs with; HMAC-SHA256 where nothing is said.
+    /// The signing algorithm; HMAC-SHA256 by default.
     pub algorithm: Algorithm,
-    /// What both ends know.
+    /// The shared secret.
     pub secret: Vec<u8>,
 }
 
@@ -188,7 +188,7 @@ impl FromStr for UserOption {
     }
 }
 
-/// A secret in Base64, with or without padding; it cannot be empty.
+/// Decodes a non-empty Base64 secret, with or without padding.
 fn base64(text: &str) -> Option<Vec<u8>> {
     let bytes = BASE64_STANDARD_NO_PAD.decode(text.trim_end_matches('='));
     bytes.ok().filter(|bytes| !bytes.is_empty())

@@ -1,4 +1,4 @@
-//! Starting and stopping: sockets first, then one task a socket.
+//! Starts and stops a directory: binds its sockets, and spawns one task for each.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -24,27 +24,27 @@ use crate::share::VirtualServers;
 use crate::sockets::{Prefix, Service, accept, datagrams, framed};
 use crate::{files, ldap};
 
-/// Why the directory does not start.
+/// The reason why a directory failed to start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// A name of the options is no name.
+    /// A name in the options is invalid.
     #[error("{0}")]
     Name(String),
-    /// A socket cannot be had.
+    /// A socket cannot be bound.
     #[error("cannot listen on {1} for {0}: {2}. Choose --port-base, or another --listen")]
     Listen(&'static str, SocketAddr, io::Error),
     /// A file in the state folder cannot be read or written.
     #[error("cannot use {}: {}", .0.display(), .1)]
     State(PathBuf, io::Error),
-    /// A file in the state folder makes no sense.
+    /// A file in the state folder is corrupt.
     #[error("{} is damaged: {}. Remove it to start again", .0.display(), .1)]
     Damaged(PathBuf, String),
-    /// Something else of the machine.
+    /// Any other I/O error.
     #[error(transparent)]
     Machine(#[from] io::Error),
 }
 
-/// A directory that runs. Stops when dropped.
+/// A running directory. It stops when dropped.
 #[derive(Debug)]
 pub struct Server {
     runtime: Option<Runtime>,
@@ -96,24 +96,24 @@ impl Server {
             runtime: Some(runtime),
             addresses,
             _control: control,
-            // The control socket reaches what runs only while the server does.
+            // The only strong reference: the control socket's weak one ends with the server.
             inside: Inside::new(services, options.listen, options.ports().netbios),
         })
     }
 
-    /// Where each service listens.
+    /// Returns the name and listen address of each service.
     #[must_use]
     pub fn addresses(&self) -> &[(&'static str, SocketAddr)] {
         &self.addresses
     }
 
-    /// The services for whoever runs the directory.
+    /// Returns in-process access to the services.
     #[must_use]
     pub fn inside(&self) -> &Inside {
         &self.inside
     }
 
-    /// Stops listening. What was acknowledged is on the disk already.
+    /// Stops listening. All acknowledged changes are already on disk.
     pub fn stop(mut self) {
         self.end();
     }
@@ -131,10 +131,10 @@ impl Drop for Server {
     }
 }
 
-/// Threads that serve.
+/// The number of worker threads.
 const WORKERS: usize = 2;
 
-/// What runs.
+/// The running services.
 #[derive(Debug)]
 pub(crate) struct Services {
     pub(crate) accounts: Arc<Accounts>,
@@ -191,7 +191,7 @@ async fn listen(options: &Options, services: &Arc<Services>) -> Result<Addresses
     if let Some(netbios) = &services.netbios {
         let at = SocketAddr::new(options.listen, ports.netbios);
         let udp = bind_udp("NetBIOS names", at).await?;
-        // Without it the server is found by whoever knows its address.
+        // Without the broadcast socket, clients can still reach the server by unicast.
         let segment = match segment_of(options.listen) {
             Some(to) => UdpSocket::bind((to, ports.netbios)).await.ok(),
             None => None,
@@ -202,7 +202,7 @@ async fn listen(options: &Options, services: &Arc<Services>) -> Result<Addresses
     Ok(addresses)
 }
 
-/// The ping of LDAP, over UDP.
+/// Starts answering LDAP pings over UDP.
 async fn listen_for_pings(options: &Options, services: &Arc<Services>) -> Result<(), StartError> {
     let at = SocketAddr::new(options.listen, options.ports().ldap);
     let udp = bind_udp("LDAP", at).await?;
@@ -212,10 +212,10 @@ async fn listen_for_pings(options: &Options, services: &Arc<Services>) -> Result
     Ok(())
 }
 
-/// The longest message of Kerberos that is read.
+/// The maximum size of a Kerberos message.
 const MESSAGE_BYTES_MAX: u32 = 64 << 10;
 
-/// Which service answers.
+/// The service that answers on a socket.
 #[derive(Debug, Clone, Copy)]
 enum Of {
     Dns,
@@ -242,7 +242,7 @@ async fn bind_tcp(service: &'static str, at: SocketAddr) -> Result<TcpListener, 
     socket.map_err(|error| StartError::Listen(service, at, error))
 }
 
-/// The machine's clock, which the directory goes by.
+/// Returns the machine's wall-clock time, which the directory uses.
 #[must_use]
 pub fn wall_time() -> WallTime {
     let since = SystemTime::now()

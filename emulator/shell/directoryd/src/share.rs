@@ -1,5 +1,5 @@
-//! Virtual servers and their shares, as whoever runs the directory orders them: the part of the
-//! server service that resources of a cluster ask to have a share, and ask whether it is there.
+//! Handles control commands for virtual servers and their shares. This is the part of the server
+//! service that cluster resources use to create and check shares.
 //!
 //! Shares move bulk data, so they have threads of their own.
 
@@ -20,10 +20,10 @@ use crate::options::Options;
 use crate::server::StartError;
 use control::Fields;
 
-/// Threads that serve shares.
+/// The number of threads that serve shares.
 const WORKERS: usize = 2;
 
-/// The virtual servers, at the directory's port for shares.
+/// The virtual servers, which listen on the directory's SMB port.
 pub(crate) struct VirtualServers {
     shares: Shares,
     clients: Arc<Clients>,
@@ -31,7 +31,7 @@ pub(crate) struct VirtualServers {
     netbios: Option<Arc<Netbios>>,
     domain: String,
     port: u16,
-    /// Ends in the background when dropped.
+    /// The runtime of the shares; shut down in the background on drop.
     runtime: Option<Runtime>,
 }
 
@@ -52,8 +52,8 @@ impl Drop for VirtualServers {
 }
 
 impl VirtualServers {
-    /// None yet. Their clients are accounts of the domain; where the options name no users, shares
-    /// are everybody's.
+    /// Creates an empty set of servers. Clients log on with domain accounts; if the options name no
+    /// users, anonymous access is allowed.
     pub(crate) fn new(
         options: &Options,
         accounts: Arc<Accounts>,
@@ -80,7 +80,7 @@ impl VirtualServers {
         })
     }
 
-    /// Does what a command says, and says what was wrong with it.
+    /// Parses and executes a command.
     pub(crate) fn perform(&self, fields: &Fields) -> Result<(), String> {
         let command = ServerCommand::read(fields, self.port)?;
         let runtime = self.runtime.as_ref();
@@ -100,7 +100,7 @@ impl VirtualServers {
             }
             Action::Offline => {
                 let offline = self.shares.take_offline(&server).await;
-                // Its records stay, as those of a network name do.
+                // The DNS records remain, as they do for an offline network name.
                 if let (Ok(()), Some(netbios)) = (&offline, &self.netbios) {
                     netbios.give_up(&server);
                 }
@@ -120,7 +120,7 @@ impl VirtualServers {
         done.map_err(|error| error.to_string())
     }
 
-    /// Clients find the server by its name from now on.
+    /// Registers the server's name in NetBIOS and DNS.
     fn make_known(&self, server: &str, at: SocketAddr) -> Result<(), String> {
         if let (IpAddr::V4(address), Some(netbios)) = (at.ip(), &self.netbios) {
             netbios.host(server, address);
@@ -129,7 +129,7 @@ impl VirtualServers {
     }
 }
 
-/// Something to do with a virtual server.
+/// A command for a virtual server.
 #[derive(Debug, PartialEq, Eq)]
 struct ServerCommand {
     server: String,
@@ -160,7 +160,7 @@ enum Action {
     },
 }
 
-/// A share that is to come online, without its contents.
+/// The settings of a share to add, without its contents.
 #[derive(Debug, PartialEq, Eq)]
 struct Wanted {
     name: String,
@@ -181,7 +181,7 @@ impl Wanted {
     }
 }
 
-/// Where contents stand.
+/// The storage that backs a share.
 #[derive(Debug, PartialEq, Eq)]
 enum Place {
     Folder(PathBuf),
@@ -189,7 +189,7 @@ enum Place {
     Lun(LunAddress, Label),
 }
 
-/// What to call the volume of a disk that is blank; without a label a blank disk is refused.
+/// The volume label for formatting a blank disk; without a label a blank disk is refused.
 type Label = Option<String>;
 
 impl Place {
@@ -225,7 +225,7 @@ async fn laid_out(
     done.map_err(|error| format!("cannot lay the disk out: {error}"))
 }
 
-/// What a command may say.
+/// The valid keys of a command.
 const KNOWN: [&str; 17] = [
     "server",
     "share",
@@ -314,7 +314,7 @@ impl<'a> Reader<'a> {
             .map_err(|_| format!("`{key}` must be {what}, not `{text}`"))
     }
 
-    /// A number, in decimal or with 0x in front.
+    /// Parses a decimal number, or a hexadecimal one with the prefix `0x`.
     fn number(&self, key: &str) -> Result<u64, String> {
         let text = self.text(key)?;
         let number = match text.strip_prefix("0x") {

@@ -1,4 +1,4 @@
-//! Loops that move bytes: datagrams and framed streams, bounded in number, size and time.
+//! Server loops for datagrams and length-prefixed streams, with limits on count, size and time.
 
 use std::future::Future;
 use std::io;
@@ -11,25 +11,25 @@ use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
-/// Most connections of one service.
+/// The maximum number of connections per service.
 const CONNECTIONS_MAX: usize = 256;
-/// Most datagrams that wait for a slow answer.
+/// The maximum number of datagrams whose responses are being delayed.
 const WAITING_MAX: usize = 1024;
-/// How long a connection may say nothing, or take nothing.
+/// The read and write timeout of a connection.
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest datagram.
 const DATAGRAM_BYTES_MAX: usize = 65_536;
 
-/// What a service answers, and after how long.
+/// The response messages of a service, and the delay before they are sent.
 #[derive(Debug, Default)]
 pub(crate) struct Answers {
     pub(crate) messages: Vec<Vec<u8>>,
-    /// A fault may make a service slow.
+    /// The latency injected by a fault.
     pub(crate) delay: Duration,
 }
 
 impl Answers {
-    /// At once, and one at most.
+    /// Creates an undelayed response of at most one message.
     pub(crate) fn of(message: Option<Vec<u8>>) -> Self {
         Self {
             messages: message.into_iter().collect(),
@@ -38,10 +38,10 @@ impl Answers {
     }
 }
 
-/// A service: who asks, and what.
+/// A request handler, which takes the client's address and the request.
 pub(crate) type Service = Arc<dyn Fn(SocketAddr, &[u8]) -> Answers + Send + Sync>;
 
-/// Most datagrams that are answered in one go, before others have their turn.
+/// The maximum number of datagrams answered in one batch, before other tasks can run.
 const TURN: usize = 64;
 
 /// Answers datagrams until the task is ended.
@@ -50,14 +50,14 @@ pub(crate) async fn datagrams(socket: UdpSocket, service: Service) {
     let waiting = Arc::new(Semaphore::new(WAITING_MAX));
     let mut buffer = vec![0; DATAGRAM_BYTES_MAX];
     loop {
-        // What a peer that has gone away leaves behind is no reason to stop.
+        // Ignore receive errors, such as one caused by a peer that has gone away.
         let Ok((length, peer)) = socket.recv_from(&mut buffer).await else {
-            // While the runtime shuts down every call fails at once; only a yield lets it end this.
+            // During runtime shutdown every call fails at once; yield so the task can be cancelled.
             tokio::task::yield_now().await;
             continue;
         };
-        // A service may write to the disk. To tell others that this thread is busy costs more than
-        // most answers, so everything that has come meanwhile is answered as well.
+        // A service may write to the disk. `block_in_place` costs more than most requests, so all
+        // queued datagrams are answered in the same call.
         let first = (length, peer);
         let left =
             tokio::task::block_in_place(|| answer_all(&socket, &service, &mut buffer, first));
@@ -79,7 +79,7 @@ pub(crate) async fn datagrams(socket: UdpSocket, service: Service) {
     }
 }
 
-/// Answers a datagram and those that wait behind it; what cannot be sent at once is left over.
+/// Answers `first` and the queued datagrams. Returns the responses that could not be sent at once.
 fn answer_all(
     socket: &UdpSocket,
     service: &Service,
@@ -97,7 +97,7 @@ fn answer_all(
         if is_late || !messages.all(|it| socket.try_send_to(it, peer).is_ok()) {
             left.push((peer, answers));
         }
-        // The last one of this turn takes no other with it: nobody would answer that.
+        // Do not receive in the batch's last iteration: that datagram would go unanswered.
         if others > 0 {
             next = socket.try_recv_from(buffer).ok();
         }
@@ -111,12 +111,12 @@ async fn send(socket: &UdpSocket, peer: SocketAddr, answers: &Answers) {
     }
 }
 
-/// How many octets say how long a message is.
+/// The size of a message's length prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Prefix {
-    /// Two, as in DNS.
+    /// Two octets, as in DNS.
     Two,
-    /// Four, as in Kerberos; a message has at most this many octets.
+    /// Four octets, as in Kerberos, with the maximum message length.
     Four(u32),
 }
 
@@ -131,7 +131,7 @@ where
             return;
         };
         let Ok((stream, peer)) = listener.accept().await else {
-            // Out of descriptors, most likely: let others end.
+            // Probably out of file descriptors: wait for other connections to close.
             sleep(Duration::from_millis(50)).await;
             continue;
         };
@@ -143,9 +143,9 @@ where
     }
 }
 
-/// Answers the messages of a connection until it ends, breaks or falls silent.
+/// Answers the messages of a connection until it closes, fails or times out.
 pub(crate) async fn framed(stream: TcpStream, peer: SocketAddr, prefix: Prefix, service: Service) {
-    // Why a connection ends matters to nobody: its client will see the same.
+    // The error needs no report: the client sees the connection close.
     let _why = converse(stream, peer, prefix, service).await;
 }
 

@@ -1,11 +1,12 @@
-//! Addresses of resources on the machine's adapters: probed for, put there, announced, watched,
-//! and taken away with whoever held them.
+//! Manages the IP addresses of resources on the machine's adapters: probes, adds, announces,
+//! defends and removes them.
 //!
-//! A resource host says here what it says to the lab, through a connection for each resource, so
-//! that an address does not outlive the process that holds it. Serves the IP Address rows of
+//! A resource host uses the same protocol here as with the lab, on one connection per resource, so
+//! an address does not outlive the process that holds it. Implements the IP Address rows of
 //! reference sections 3 and 13: a duplicate address keeps the resource from coming online (event
-//! 1049), and an address whose adapter has failed does not work. An address that is in use is
-//! defended, not given up (RFC 5227 section 2.4): a former owner that thaws has it for a moment.
+//! 1049), and an address whose adapter has failed does not work. An address in use is defended, not
+//! given up (RFC 5227 section 2.4), because a former owner that resumes from a freeze still has it
+//! for a moment.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -32,23 +33,22 @@ const PROBES: u32 = 3;
 /// Announcements of a new address, and the time between them (ANNOUNCE_NUM, ANNOUNCE_INTERVAL).
 const ANNOUNCEMENTS: u32 = 2;
 const ANNOUNCE_EVERY: Duration = Duration::from_secs(2);
-/// How long after somebody else was last seen with an address it is announced again. A former owner
-/// that has thawed is gone by then, so the neighbours hear the right one last.
+/// The delay from the last conflict until an address is announced again. By then a resumed former
+/// owner has dropped the address, so the neighbours' ARP caches end up correct.
 const DEFEND_AFTER: Duration = Duration::from_millis(500);
-/// How long the kernel's own detection may take for an address of IPv6: one probe and its second
-/// (RFC 4862 section 5.1), with room to spare.
+/// The timeout for the kernel's IPv6 duplicate address detection: one probe and a wait of one
+/// second (RFC 4862 section 5.1), plus a margin.
 const TENTATIVE_MAX: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// The subnet of an address of IPv6 (RFC 4291 section 2.5.1).
+/// The prefix length of an IPv6 address (RFC 4291 section 2.5.1).
 const PREFIX_V6: u8 = 64;
 
-/// Addresses that resources of this machine want or have, and when somebody else was seen with
-/// them.
+/// The addresses that this machine's resources probe or hold, each with its last conflict's time.
 #[derive(Debug, Default)]
 pub(crate) struct Claims(Mutex<BTreeMap<(NetworkId, Ipv4Addr), Option<Instant>>>);
 
 impl Claims {
-    /// Looks at a frame that comes in.
+    /// Records any address conflict that an incoming frame shows.
     pub(crate) fn look(&self, network: NetworkId, mac: Mac, frame: &[u8]) {
         for ((on, address), conflict) in self.0.lock().iter_mut() {
             if *on == network && arp::is_conflict(frame, mac, *address) {
@@ -69,7 +69,7 @@ impl Claims {
         matches!(self.0.lock().get(&(network, address)), Some(Some(_)))
     }
 
-    /// Whether it is time to defend an address; its conflict is forgotten then.
+    /// Returns whether it is time to defend an address, and if so clears its conflict.
     fn take_conflict(&self, network: NetworkId, address: Ipv4Addr) -> bool {
         let mut claims = self.0.lock();
         let conflict = claims.get_mut(&(network, address));
@@ -111,7 +111,7 @@ async fn announce(
     }
 }
 
-/// What one resource holds.
+/// The address and NetBIOS names that one resource holds.
 struct Hold {
     machine: Arc<Machine>,
     held: Option<(NetworkId, IpAddr)>,
@@ -129,7 +129,7 @@ impl Hold {
                     Ok(())
                 }
                 ToLab::Works => self.works().await,
-                // Who it is makes no difference here.
+                // The agent does not need the sender's identity.
                 ToLab::Host { .. } | ToLab::Resource { .. } => continue,
                 ToLab::Control { .. } | ToLab::Failed(_) => continue,
             };
@@ -173,7 +173,7 @@ impl Hold {
         put
     }
 
-    /// Returns the task that announces the address from then on.
+    /// Probes and adds an IPv4 address. Returns the task that keeps announcing it.
     async fn put_v4(&self, tap: &Tap, address: Ipv4Addr) -> Result<JoinHandle<()>, u32> {
         let (machine, network) = (&self.machine, tap.adapter.network);
         machine.claims.begin(network, address);
@@ -195,7 +195,7 @@ impl Hold {
         )))
     }
 
-    /// The kernel looks for duplicates of an address of IPv6 by itself.
+    /// Adds an IPv6 address, and waits for the kernel's duplicate address detection.
     async fn put_v6(&self, tap: &Tap, v6: Ipv6Addr) -> Result<(), u32> {
         let address = IpAddr::V6(v6);
         self.put(tap, address, PREFIX_V6).await?;
@@ -238,7 +238,7 @@ impl Hold {
         }
     }
 
-    /// Whether the adapter has its cable and the address.
+    /// Checks that the adapter has a link and still has the address.
     async fn works(&self) -> Result<(), u32> {
         let Some((network, address)) = self.held else {
             return Ok(());

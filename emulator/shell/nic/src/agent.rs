@@ -1,4 +1,4 @@
-//! The agent: a task for each device and socket, and what they share.
+//! The NIC agent: a task for each device and socket, and their shared state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -27,15 +27,15 @@ use crate::{
     Adapter, Options, STORAGE_NETWORK, VIRTUAL_ADAPTER, addresses, echo, namespace, node_side,
 };
 
-/// Frames that wait for the fabric, or packets for the cluster service; more are lost, as on a
-/// full network card.
+/// The capacity of the queues to the fabric and to the cluster service; further frames are dropped,
+/// as by a full NIC.
 const QUEUE_MAX: usize = 1_024;
-/// What is read from the fabric at once, in bytes.
+/// The size of the read buffer for the fabric's socket.
 const READ_BYTES: usize = 256 << 10;
 /// The MTU of the storage network: a disk request is one frame.
 const STORAGE_MTU: u16 = 65_000;
 
-/// An adapter that is open.
+/// An open TAP adapter.
 pub(crate) struct Tap {
     pub(crate) adapter: Adapter,
     pub(crate) index: Index,
@@ -43,7 +43,7 @@ pub(crate) struct Tap {
     device: Device,
 }
 
-/// What the tasks share.
+/// The state that the agent's tasks share.
 pub(crate) struct Machine {
     pub(crate) options: Options,
     pub(crate) links: Links,
@@ -51,19 +51,18 @@ pub(crate) struct Machine {
     pub(crate) claims: Claims,
     pub(crate) datagrams: Datagrams,
     pub(crate) responders: Responders,
-    /// Of an array.
+    /// The iSCSI portals, if the machine is an array.
     portals: Option<Portals>,
     tun: Device,
     tun_index: Index,
     fabric: mpsc::Sender<ToFabric>,
-    /// The cluster service, while it runs.
+    /// The channel to the cluster service, while it runs.
     node: Mutex<Option<mpsc::Sender<FromFabric>>>,
-    /// Networks whose cable is not there.
+    /// The networks whose link is down.
     unplugged: Mutex<BTreeSet<NetworkId>>,
 }
 
-/// Serves a machine until the fabric ends, and with it all networks. `ready` is called once the
-/// adapters are there.
+/// Serves a machine until the fabric exits. `ready` is called once the adapters exist.
 ///
 /// # Errors
 /// When the machine's adapters cannot be made, or the fabric cannot be reached.
@@ -177,7 +176,7 @@ impl Machine {
         }
     }
 
-    /// What the kernel sends on an adapter goes to the fabric.
+    /// Forwards the frames that the kernel sends on an adapter to the fabric.
     async fn carry_frames(self: Arc<Self>, network: NetworkId) {
         let Some(tap) = self.taps.get(&network) else {
             return;
@@ -188,7 +187,7 @@ impl Machine {
         }
     }
 
-    /// What the kernel sends on the virtual adapter goes to the cluster service.
+    /// Forwards the packets that the kernel sends on the virtual adapter to the cluster service.
     async fn carry_packets(self: Arc<Self>) {
         let mut buffer = vec![0; FRAME_MAX];
         while let Ok(len) = self.tun.receive(&mut buffer).await {
@@ -197,7 +196,7 @@ impl Machine {
         }
     }
 
-    /// What comes in on the cluster service's port goes to it.
+    /// Forwards datagrams that arrive on UDP port 3343 to the cluster service.
     async fn carry_datagrams(self: Arc<Self>, network: NetworkId) {
         while let Some(bytes) = self.datagrams.receive(network).await {
             self.tell_node(FromFabric::Datagram { network, bytes });
@@ -214,7 +213,7 @@ impl Machine {
                 FromFabric::Share { .. } | FromFabric::OutsideHosts { .. } => {
                     self.tell_node(message)
                 }
-                // Said to machines without adapters of their own.
+                // The fabric sends these only to machines without virtual NICs.
                 FromFabric::Datagram { .. } | FromFabric::Packet(_) => {}
             }
         }
@@ -227,7 +226,7 @@ impl Machine {
         }
     }
 
-    /// The cable of an adapter came or went.
+    /// Sets the link state of an adapter, and notifies the cluster service.
     async fn plug(&self, network: NetworkId, up: bool) {
         if let Some(tap) = self.taps.get(&network) {
             if let Err(error) = self.links.set_carrier(tap.index, up).await {
@@ -242,22 +241,22 @@ impl Machine {
         }
     }
 
-    /// Whether an adapter has its cable.
+    /// Returns whether an adapter's link is up.
     pub(crate) fn is_plugged(&self, network: NetworkId) -> bool {
         self.taps.contains_key(&network) && !self.unplugged.lock().contains(&network)
     }
 
-    /// Sends a frame of an adapter. It is lost when the fabric does not keep up.
+    /// Sends an adapter's frame to the fabric, or drops it if the queue is full.
     pub(crate) fn send_frame(&self, network: NetworkId, frame: Vec<u8>) {
         let _lost = self.fabric.try_send(ToFabric::Ethernet { network, frame });
     }
 
-    /// Passes on what the cluster service asks of the lab.
+    /// Forwards a request of the cluster service to the fabric.
     pub(crate) async fn ask_fabric(&self, message: ToFabric) {
         let _ended = self.fabric.send(message).await;
     }
 
-    /// From now on the cluster service hears through this, and first of cables that are not there.
+    /// Returns a new channel to the cluster service, which first reports the links that are down.
     pub(crate) fn attach(&self) -> mpsc::Receiver<FromFabric> {
         let (node, heard) = mpsc::channel(QUEUE_MAX);
         *self.node.lock() = Some(node);
@@ -270,17 +269,17 @@ impl Machine {
 
     pub(crate) fn tell_node(&self, message: FromFabric) {
         if let Some(node) = &*self.node.lock() {
-            // Lost while nobody listens, or too slowly.
+            // Dropped if the service has exited or its queue is full.
             let _lost = node.try_send(message);
         }
     }
 
-    /// The kernel receives a packet on the virtual adapter.
+    /// Delivers a packet to the kernel on the virtual adapter.
     pub(crate) fn receive_packet(&self, packet: &[u8]) {
         self.tun.send(packet);
     }
 
-    /// Gives the virtual adapter its addresses and switches it on.
+    /// Assigns the virtual adapter's addresses and brings it up.
     pub(crate) async fn set_virtual_adapter(&self, to: VirtualAdapter) -> io::Result<()> {
         let index = self.tun_index;
         self.links.switch_on(index, None, Some(TUNNEL_MTU)).await?;
@@ -308,27 +307,26 @@ impl Tap {
     }
 }
 
-/// Each adapter answers for its own addresses only, as on Windows Server's machines; by default
-/// this kernel answers on any adapter for all of them. Without the right to say so it stays with
-/// that.
+/// Makes each adapter answer ARP only for its own addresses, as on Windows Server. By default Linux
+/// answers on any adapter for all addresses, and still does if this setting is not writable.
 fn answer_for_own_addresses_only() {
     let _unable = std::fs::write("/proc/sys/net/ipv4/conf/all/arp_ignore", "1");
 }
 
-/// The virtual adapter has the addresses that the cluster service gives it and no other.
+/// Disables automatic IPv6 addresses, so the adapter has only those from the cluster service.
 fn make_no_addresses_up(name: &str) {
     let setting = format!("/proc/sys/net/ipv6/conf/{name}/addr_gen_mode");
     let _unable = std::fs::write(setting, "1");
 }
 
-/// Listens at a path; what an earlier incarnation left there is removed.
+/// Listens on a Unix socket, after removing any stale socket file.
 fn listen(path: &std::path::Path) -> io::Result<UnixListener> {
     let _absent = std::fs::remove_file(path);
     let listener = UnixListener::bind(path);
     listener.map_err(failed_to(&format!("listen at {}", path.display())))
 }
 
-/// Says with an error what was tried.
+/// Returns a function that prefixes an error with the action that failed.
 pub(crate) fn failed_to(what: &str) -> impl Fn(io::Error) -> io::Error + '_ {
     move |error| io::Error::new(error.kind(), format!("cannot {what}: {error}"))
 }

@@ -1,5 +1,5 @@
-//! Probes and announcements for addresses, and what in the traffic of others is a conflict
-//! (RFC 5227 sections 2.1 and 2.3).
+//! Builds ARP probes and announcements, and detects address conflicts (RFC 5227 sections 2.1 and
+//! 2.3).
 
 use std::net::Ipv4Addr;
 
@@ -13,22 +13,22 @@ use pnet_packet::ethernet::{EtherTypes, Ethernet, EthernetPacket, MutableEtherne
 /// An Ethernet address.
 pub(crate) type Mac = [u8; 6];
 
-/// The address of a machine's adapter on a network: administered locally, the same in every lab.
+/// Returns the MAC address of a machine's adapter: locally administered, the same in every lab.
 pub(crate) fn mac_of(network: u8, station: u8) -> Mac {
     [0x06, b'L', b'A', network, 0, station]
 }
 
-/// Asks everybody for an address without using it.
+/// Builds an ARP probe, which asks for an address without claiming it.
 pub(crate) fn probe(mac: Mac, address: Ipv4Addr) -> Vec<u8> {
     request(mac, Ipv4Addr::UNSPECIFIED, address)
 }
 
-/// Tells everybody who has an address now: gratuitous ARP.
+/// Builds a gratuitous ARP request that announces the owner of an address.
 pub(crate) fn announcement(mac: Mac, address: Ipv4Addr) -> Vec<u8> {
     request(mac, address, address)
 }
 
-/// Whether a frame shows that somebody else has an address, or is about to take it.
+/// Returns whether a frame shows that another host uses an address or probes for it.
 pub(crate) fn is_conflict(frame: &[u8], mac: Mac, address: Ipv4Addr) -> bool {
     let Some(ethernet) = EthernetPacket::new(frame) else {
         return false;
@@ -48,13 +48,13 @@ pub(crate) fn is_conflict(frame: &[u8], mac: Mac, address: Ipv4Addr) -> bool {
     from == address || probes
 }
 
-/// Answers somebody who asked for an address that it is at `mac`.
+/// Builds an ARP reply that maps `address` to `mac`.
 pub(crate) fn answer(mac: Mac, address: Ipv4Addr, to: (Mac, Ipv4Addr)) -> Vec<u8> {
     let asker = (MacAddr::from(to.0), to.1);
     frame(ArpOperations::Reply, (mac, address), asker, asker.0)
 }
 
-/// Asks everybody for the Ethernet address of `target`.
+/// Builds a broadcast ARP request for `target`.
 pub(crate) fn request(mac: Mac, sender: Ipv4Addr, target: Ipv4Addr) -> Vec<u8> {
     let target = (MacAddr::zero(), target);
     let everybody = MacAddr::broadcast();

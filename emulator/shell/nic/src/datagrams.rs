@@ -1,5 +1,4 @@
-//! The cluster service's datagrams: UDP port 3343, from the machine's address on one network to
-//! others' on the same.
+//! Sends and receives the cluster service's datagrams on UDP port 3343, with a socket per network.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -25,7 +24,7 @@ const DATAGRAM_MAX: usize = 1 << 16;
 /// A socket for each network.
 pub(crate) struct Datagrams {
     ports: BTreeMap<NetworkId, Port>,
-    /// Numbers of frames that travel in pieces.
+    /// The counter that numbers fragmented frames.
     cut: AtomicU32,
     heartbeats: Mutex<Heartbeats>,
 }
@@ -64,7 +63,7 @@ impl Datagrams {
         })
     }
 
-    /// The machine's address on each network of the cluster.
+    /// Returns the machine's address on each network of the cluster.
     pub(crate) fn addresses(&self) -> impl Iterator<Item = (NetworkId, Ipv4Addr)> {
         self.ports
             .iter()
@@ -101,7 +100,7 @@ impl Datagrams {
         }
     }
 
-    /// Sends the heartbeats that the stopped service of `me` owes.
+    /// Sends the heartbeats that are due while the cluster service of `me` is suspended.
     pub(crate) fn repeat_heartbeats(&self, me: NodeId) {
         let due = self.heartbeats.lock().due();
         for (route, heartbeat) in due {
@@ -109,17 +108,17 @@ impl Datagrams {
         }
     }
 
-    /// A new service begins.
+    /// Clears the heartbeat state when a new cluster service connects.
     pub(crate) fn forget_service(&self) {
         self.heartbeats.lock().forget_service();
     }
 
-    /// The next frame that arrives on a network; none when its port is closed.
+    /// Returns the next frame that arrives on a network, or `None` if it has no socket.
     pub(crate) async fn receive(&self, network: NetworkId) -> Option<Vec<u8>> {
         let port = self.ports.get(&network)?;
         let mut buffer = vec![0; DATAGRAM_MAX];
         loop {
-            // An error is the last send's: nobody listened at the other end.
+            // An error belongs to an earlier send, whose destination port was closed.
             let Ok((len, from)) = port.socket.recv_from(&mut buffer).await else {
                 continue;
             };

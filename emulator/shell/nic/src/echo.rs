@@ -1,22 +1,22 @@
-//! The echo service (RFC 862) on every address of the machine: something to connect to.
+//! The echo service (RFC 862) on every address of the machine, for connectivity tests.
 
 use std::io;
 use std::net::Ipv4Addr;
 
 use tokio::net::TcpListener;
 
-/// Its port.
+/// The TCP port of the echo service.
 pub const PORT: u16 = 7;
-/// Connections at a time; more wait.
+/// The maximum number of concurrent connections; more wait.
 const CONNECTIONS_MAX: usize = 256;
 
-/// Starts to serve.
+/// Starts the service in the background.
 pub(crate) async fn serve() -> io::Result<()> {
     let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, PORT)).await?;
     let places = std::sync::Arc::new(tokio::sync::Semaphore::new(CONNECTIONS_MAX));
     tokio::spawn(async move {
         while let Ok(place) = std::sync::Arc::clone(&places).acquire_owned().await {
-            // One that has gone away at once is nobody's loss.
+            // Ignore a connection that was aborted before it was accepted.
             let Ok((mut stream, _)) = listener.accept().await else {
                 continue;
             };

@@ -1,5 +1,6 @@
-//! The heartbeats of each route: their sequence numbers, and what to send while the cluster service
-//! is stopped. The network driver of Windows is in the kernel and goes on then.
+//! Tracks the heartbeat sequence numbers of each route, and the heartbeats to send while the
+//! cluster service is suspended. On Windows the network driver is in the kernel, so it keeps
+//! sending.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -7,7 +8,7 @@ use std::time::{Duration, Instant};
 use base::{NetworkId, NodeId, Timestamp};
 use bottom::netft::Heartbeat;
 
-/// Requests of a route that may wait for their reply.
+/// The maximum number of unanswered requests per route.
 const UNANSWERED_MAX: usize = 128;
 
 pub(crate) type RouteId = (NetworkId, NodeId);
@@ -18,12 +19,12 @@ pub(crate) struct Heartbeats(BTreeMap<RouteId, Route>);
 #[derive(Debug, Default)]
 struct Route {
     sequence: u32,
-    /// When the peer asked, by its clock, and the sequence number of that request.
+    /// The time (by the peer's clock) and sequence number of each unanswered request.
     unanswered: VecDeque<(Timestamp, u32)>,
     reply: Option<Heartbeat>,
     /// The last request, and when it was sent.
     request: Option<(Heartbeat, Instant)>,
-    /// Between the last two requests of the service.
+    /// The time between the service's last two requests.
     interval: Option<Duration>,
 }
 
@@ -34,8 +35,8 @@ impl Heartbeats {
         unanswered.truncate(UNANSWERED_MAX);
     }
 
-    /// Notes a heartbeat that is sent, and returns its sequence number; none for a reply that
-    /// was sent already.
+    /// Records an outgoing heartbeat and returns its sequence number, or `None` for a reply that
+    /// was already sent.
     pub(crate) fn number(&mut self, id: RouteId, heartbeat: Heartbeat) -> Option<u32> {
         let route = self.0.entry(id).or_default();
         if heartbeat.reply {
@@ -54,9 +55,9 @@ impl Heartbeats {
         Some(route.sequence.wrapping_add(u32::from(id.1.number()) << 24))
     }
 
-    /// What a stopped service owes: its last reply again for each open request, and its last
-    /// request once the interval has passed. That keeps its old time, so the reply proves nothing
-    /// to the service when it continues.
+    /// Returns the heartbeats to send for a suspended service: its last reply for each unanswered
+    /// request, and its last request once the interval has passed. That request keeps its old
+    /// timestamp, so the resumed service does not take the reply as fresh.
     pub(crate) fn due(&self) -> Vec<(RouteId, Heartbeat)> {
         let mut due = Vec::new();
         for (id, route) in &self.0 {
@@ -75,7 +76,7 @@ impl Heartbeats {
         due
     }
 
-    /// Nothing more is sent in the name of a service that has ended.
+    /// Clears all but the sequence numbers, so that nothing is sent for a service that has exited.
     pub(crate) fn forget_service(&mut self) {
         for route in self.0.values_mut() {
             *route = Route {

@@ -17,12 +17,12 @@ use tokio::time::{sleep, timeout};
 use crate::agent::Machine;
 use crate::datagrams::PORT;
 
-/// How long a message may take.
+/// The timeout for sending or receiving one message.
 const MESSAGE_TIMEOUT: Duration = Duration::from_secs(5);
 const MESSAGE_BYTES_MAX: u64 = 64 << 10;
-/// Connections that are read at once.
+/// The maximum number of connections that are read concurrently.
 const CONNECTIONS_MAX: usize = 128;
-/// After an error: the service before this one may still have the port.
+/// The delay before listening again after an error: the previous service may still have the port.
 const LISTEN_AGAIN: Duration = Duration::from_millis(50);
 
 pub(crate) fn send([from, to]: [Ipv4Addr; 2], frame: Vec<u8>) {
@@ -37,7 +37,7 @@ pub(crate) fn send([from, to]: [Ipv4Addr; 2], frame: Vec<u8>) {
     }));
 }
 
-/// Listens on one network until it is dropped.
+/// Listens on one network until the future is dropped.
 pub(crate) async fn listen(machine: Arc<Machine>, network: NetworkId, address: Ipv4Addr) {
     while accept(&machine, network, address).await.is_err() {
         sleep(LISTEN_AGAIN).await;
@@ -56,7 +56,7 @@ async fn accept(machine: &Arc<Machine>, network: NetworkId, address: Ipv4Addr) -
         );
         readers.spawn(timeout(MESSAGE_TIMEOUT, async move {
             let mut bytes = Vec::new();
-            // A test of the port sends nothing.
+            // A port check connects without sending anything.
             if stream.read_to_end(&mut bytes).await.is_ok_and(|it| it > 0) {
                 machine.tell_node(FromFabric::Datagram { network, bytes });
             }

@@ -1,15 +1,15 @@
-//! The network adapters of one machine of a lab, and the agent that stands behind them.
+//! The virtual NICs of one lab machine, and the agent that serves them. Start reading at [`run`].
 //!
-//! Duty: where a machine has a network namespace of its own, open one TAP device for each of its
-//! lab networks and one TUN device for the virtual adapter, carry frames to the lab's fabric over
-//! a Unix socket, carry the cluster service's messages on port 3343, and put the addresses of
-//! resources on the adapters, with a probe before and an announcement after. ARP, duplicate
-//! addresses, broadcast and the failover of connections are thereby the kernel's own.
+//! For a machine with its own network namespace, the agent opens a TAP device for each lab network
+//! and a TUN device for the virtual adapter. It carries frames to the lab's fabric over a Unix
+//! socket and the cluster service's messages on port 3343, and it probes, adds and announces the
+//! addresses of resources. The kernel thus handles ARP, duplicate addresses, broadcast and
+//! connection failover.
 //!
-//! The cluster service talks to the agent with the messages that it would send to the fabric, and
-//! resource hosts in those that they say to the lab. Serves HM-2 (port 3343), TM-6 and the IP
-//! Address rows of reference sections 3 and 13. Deliberately not done here: choosing a route, which
-//! is the network driver's affair, and breaking anything, which is the fabric's.
+//! The cluster service sends the agent the messages that it would send to the fabric, and resource
+//! hosts those that they would send to the lab. Implements HM-2 (port 3343), TM-6 and the IP
+//! Address rows of reference sections 3 and 13. Choosing a route is left to the network driver, and
+//! injecting faults to the fabric.
 
 mod addresses;
 mod agent;
@@ -44,32 +44,34 @@ pub use echo::PORT as ECHO_PORT;
 pub use namespace::is_possible;
 pub use portal::PORT as PORTAL_PORT;
 
-/// What an agent is started with.
+/// The start-up options of an agent.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The machine's place among those of the lab, members of the cluster first.
+    /// The machine's index in the lab, with cluster members first.
     pub station: u8,
     /// Its adapters. A second entry for a network is a second address of the same adapter.
     pub adapters: Vec<Adapter>,
-    /// Subnets that routers join with each network, where the machine has no adapter.
+    /// For each network, the remote subnets that its routers reach and where the machine has no
+    /// adapter.
     pub routes: BTreeMap<NetworkId, Vec<(Ipv4Addr, u8)>>,
-    /// Where members of the cluster are on each network, or beyond its routers.
+    /// For each network, the addresses of the cluster members on it or beyond its routers.
     pub members: BTreeMap<NetworkId, BTreeMap<NodeId, Ipv4Addr>>,
-    /// Make a network namespace, or take the one that this process is in.
+    /// Whether to create a network namespace instead of using that of this process.
     pub own_namespace: bool,
     /// The fabric's socket.
     pub fabric: PathBuf,
-    /// Where to listen for the cluster service of this machine; an array has none.
+    /// The socket to listen on for this machine's cluster service; an array has none.
     pub node: Option<PathBuf>,
-    /// Where to listen for its resource hosts.
+    /// The socket to listen on for the machine's resource hosts.
     pub addresses: Option<PathBuf>,
-    /// Time between two of the three probes for an address. RFC 5227 section 1.1 says one to two
-    /// seconds; a lab's machines answer at once. What Windows Server takes is not documented.
+    /// The interval between the three probes for an address. RFC 5227 section 1.1 specifies one to
+    /// two seconds, but a lab's machines answer at once. Windows Server's interval is not
+    /// documented.
     pub probe_every: Duration,
     /// The NetBIOS node type that network names answer with; absent: they do not answer.
     pub netbios: Option<NodeType>,
-    /// For an array: where its target listens, in the network that the agent was started in. The
-    /// addresses of its adapters are then iSCSI portals.
+    /// For an array: the target's address, in the network namespace that the agent was started in.
+    /// The addresses of the adapters are then iSCSI portals.
     pub target: Option<SocketAddr>,
 }
 
@@ -78,15 +80,15 @@ pub struct Options {
 pub struct Adapter {
     /// Its network.
     pub network: NetworkId,
-    /// What it is called: the network's name where the kernel takes it.
+    /// The interface name: the network's name, if the kernel accepts it.
     pub name: String,
     /// Its address.
     pub address: Ipv4Addr,
-    /// Bits of the subnet.
+    /// The prefix length of the subnet.
     pub prefix: u8,
 }
 
-/// The kernel's name for the adapter on a network of this name and number.
+/// Returns the interface name for a network: its name if that is usable, else `net` and its number.
 #[must_use]
 pub fn adapter_name(network: NetworkId, name: &str) -> String {
     let taken = ["lo", VIRTUAL_ADAPTER, ".", "..", "all", "default"];
@@ -101,14 +103,14 @@ pub fn adapter_name(network: NetworkId, name: &str) -> String {
     format!("net{}", network.0)
 }
 
-/// The kernel's name for the virtual adapter.
+/// The interface name of the virtual adapter.
 pub const VIRTUAL_ADAPTER: &str = "netft";
-/// The network between the members and arrays that have no `portals`. It is not one of the lab's,
-/// so the cluster does not know it and no fault reaches it.
+/// The network between the members and arrays that have no `portals`. It is not one of the lab's
+/// networks, so the cluster does not see it and no fault affects it.
 pub const STORAGE_NETWORK: NetworkId = NetworkId(u8::MAX);
-/// The kernel's name for adapters on it; no network of a lab can have this name.
+/// The interface name on the storage network; no network of a lab can have this name.
 pub const STORAGE_ADAPTER: &str = "iscsi.lab";
-/// Longest name of an adapter, without the end that C puts there.
+/// The maximum length of an interface name, without the terminating NUL.
 const NAME_MAX: usize = 15;
 
 #[cfg(test)]

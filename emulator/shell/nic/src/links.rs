@@ -1,4 +1,4 @@
-//! The kernel's adapters and their addresses, over netlink.
+//! Configures network interfaces and their addresses over netlink.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
@@ -10,20 +10,20 @@ use rtnetlink::{Error, Handle, LinkUnspec, RouteMessageBuilder};
 
 use crate::arp::Mac;
 
-/// The kernel's number of an adapter.
+/// An interface index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Index(u32);
 
-/// How an address is on its adapter.
+/// The state of an address on an adapter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Presence {
-    /// It is not there.
+    /// The address is not assigned.
     Absent,
-    /// The kernel still looks for a duplicate.
+    /// Duplicate address detection is still running.
     Tentative,
-    /// The kernel has found one.
+    /// Duplicate address detection has found a duplicate.
     Duplicate,
-    /// It can be used.
+    /// The address can be used.
     Usable,
 }
 
@@ -38,7 +38,7 @@ impl Links {
         Ok(Self(handle))
     }
 
-    /// The number of an adapter.
+    /// Returns the index of the adapter with this name.
     pub(crate) async fn find(&self, name: &str) -> io::Result<Index> {
         let named = self.0.link().get().match_name(name.to_owned()).execute();
         let found = std::pin::pin!(named).try_next().await.map_err(system)?;
@@ -49,7 +49,7 @@ impl Links {
         Ok(Index(found.header.index))
     }
 
-    /// Gives an adapter its Ethernet address, if it has one, and its MTU, and switches it on.
+    /// Sets an adapter's MAC address and MTU, if given, and brings it up.
     pub(crate) async fn switch_on(
         &self,
         Index(index): Index,
@@ -73,13 +73,13 @@ impl Links {
         self.0.link().set(up).execute().await.map_err(system)
     }
 
-    /// The cable of an adapter is there, or not.
+    /// Sets whether an adapter has a carrier.
     pub(crate) async fn set_carrier(&self, Index(index): Index, there: bool) -> io::Result<()> {
         let change = LinkUnspec::new_with_index(index).carrier(there).build();
         self.0.link().set(change).execute().await.map_err(system)
     }
 
-    /// Puts an address on an adapter.
+    /// Adds an address to an adapter.
     pub(crate) async fn add(
         &self,
         Index(index): Index,
@@ -90,7 +90,7 @@ impl Links {
         add.execute().await.map_err(system)
     }
 
-    /// Reaches a subnet over an adapter: what is there answers ARP on it.
+    /// Adds an on-link route to a subnet, whose addresses are then resolved by ARP on the adapter.
     pub(crate) async fn add_route(
         &self,
         Index(index): Index,
@@ -105,7 +105,7 @@ impl Links {
         add.execute().await.map_err(system)
     }
 
-    /// Takes an address from an adapter, if it is there.
+    /// Removes an address from an adapter, if it is there.
     pub(crate) async fn remove(&self, index: Index, address: IpAddr) -> io::Result<()> {
         for message in self.messages(index, address).await? {
             self.0
@@ -118,7 +118,7 @@ impl Links {
         Ok(())
     }
 
-    /// How an address is on an adapter.
+    /// Returns the state of an address on an adapter.
     pub(crate) async fn presence(&self, index: Index, address: IpAddr) -> io::Result<Presence> {
         let Some(message) = self.messages(index, address).await?.pop() else {
             return Ok(Presence::Absent);

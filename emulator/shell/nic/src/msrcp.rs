@@ -1,4 +1,4 @@
-//! What is in a UDP datagram on port 3343: a heartbeat, or an Ethernet frame of the virtual
+//! Encodes and decodes UDP datagrams on port 3343: heartbeats, and Ethernet frames of the virtual
 //! adapter.
 //!
 //! The fields and their numbers are those of Wireshark's protocol `msrcp`, in little-endian order;
@@ -10,29 +10,29 @@ use std::net::Ipv4Addr;
 use base::NodeId;
 use bottom::netft::tunnel;
 
-/// With Ethernet, IPv4 and UDP a heartbeat has 134 bytes.
+/// The payload size. With Ethernet, IPv4 and UDP headers a heartbeat has 134 bytes.
 const HEARTBEAT_BYTES: u16 = 92;
 /// The id, the version and a reserved byte.
 const START: [u8; 6] = *b"LAHB\x01\x00";
-/// Of the header, and of the extension with the addresses.
+/// The size of the header, and also of the extension with the addresses.
 const PART_BYTES: u16 = 16;
-/// Where the content of the second extension begins: a length, and the node's own frame.
+/// The offset of the second extension's content: a length, and the node's own frame.
 const FRAME_AT: usize = 40;
 const EXTENSION_NONE: u16 = 0;
 const EXTENSION_IPV4_PAIR: u16 = 1;
 const EXTENSION_SIGNATURE: u16 = 3;
 
-/// A locally administered MAC address, but for the node's number.
+/// The prefix of a locally administered MAC address; the node number is the last byte.
 const MAC: [u8; 5] = *b"\x02LAF\x00";
 const ETHERTYPE_IPV4: u16 = 0x0800;
 const ETHERTYPE_IPV6: u16 = 0x86dd;
 /// The first local experimental EtherType of IEEE 802, for the messages of the cluster service.
 const ETHERTYPE_OURS: u16 = 0x88b5;
 
-/// What a datagram has brought.
+/// The decoded content of a datagram.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Received {
-    /// The sequence number, which a reply has from its request, and the node's frame.
+    /// A heartbeat's sequence number, which a reply copies from its request, and the node's frame.
     Heartbeat(u32, Vec<u8>),
     Other(Vec<u8>),
 }
@@ -61,7 +61,8 @@ pub(crate) fn heartbeat(
     bytes
 }
 
-/// Packets of programs travel as what they are, so that a capture shows their protocols.
+/// Wraps a datagram in an Ethernet frame. Tunnelled packets get their real EtherType, so that a
+/// capture shows their protocols.
 pub(crate) fn ethernet(from: NodeId, to: NodeId, datagram: &[u8]) -> Vec<u8> {
     let (ethertype, payload) = match tunnel::unwrap(to, datagram) {
         Some(packet @ [0x40..=0x4f, ..]) => (ETHERTYPE_IPV4, packet),

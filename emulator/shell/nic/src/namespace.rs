@@ -1,4 +1,4 @@
-//! Network namespaces: making one for a machine.
+//! Creates the network namespace of a machine.
 
 use std::fs::File;
 use std::io;
@@ -12,15 +12,15 @@ use rustix::thread::{UnshareFlags, unshare_unsafe};
     reason = "the system call can take memory away, with other flags"
 )]
 pub(crate) fn leave() -> io::Result<()> {
-    // SAFETY: only the network is left behind; memory and open files stay as they are.
+    // SAFETY: only the network namespace is unshared; memory and open files are unaffected.
     unsafe { unshare_unsafe(UnshareFlags::NEWNET) }?;
     Ok(())
 }
 
-/// Whether machines can have network namespaces and adapters of their own here; why not.
+/// Checks that this process can create network namespaces and virtual NICs.
 ///
 /// # Errors
-/// What is missing, and what repairs it.
+/// A message that names the missing device or privilege, and the fix.
 pub fn is_possible() -> Result<(), String> {
     let open = File::options().read(true).write(true).open(TUN);
     if let Err(error) = open {
@@ -30,7 +30,7 @@ pub fn is_possible() -> Result<(), String> {
         };
         return Err(format!("{TUN}: {error}; fix it with: {fix}"));
     }
-    // In a thread of its own, which takes the namespace with it.
+    // Test in a separate thread, so that the namespace ends with that thread.
     let left = std::thread::spawn(leave).join();
     match left {
         Ok(Ok(())) => Ok(()),
@@ -42,5 +42,5 @@ pub fn is_possible() -> Result<(), String> {
     }
 }
 
-/// Where TAP and TUN devices come from.
+/// The device file that creates TAP and TUN devices.
 const TUN: &str = "/dev/net/tun";

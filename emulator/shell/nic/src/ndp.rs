@@ -1,6 +1,6 @@
-//! Who has an address of IPv6 now, told to everybody on the network (RFC 4861 section 7.2.6).
+//! Announces the new owner of an IPv6 address to the network (RFC 4861 section 7.2.6).
 //!
-//! Looking for duplicates is the kernel's work; it announces nothing where an address moves.
+//! The kernel detects duplicates, but does not announce an address that has moved.
 
 use std::net::Ipv6Addr;
 
@@ -11,18 +11,18 @@ use pnet_packet::util::ipv6_checksum;
 
 use crate::arp::Mac;
 
-/// All nodes of a network, and their Ethernet address (RFC 2464 section 7).
+/// The all-nodes multicast address, and its MAC address (RFC 2464 section 7).
 const EVERYBODY: Ipv6Addr = Ipv6Addr::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
 const EVERYBODY_MAC: Mac = [0x33, 0x33, 0, 0, 0, 1];
-/// A packet that a router passed on is ignored (RFC 4861 section 7.1.2).
+/// Receivers ignore any lower hop limit, which shows forwarding (RFC 4861 section 7.1.2).
 const HOP_LIMIT: u8 = 255;
-/// Neighbor Advertisement, and its flag that says to forget what was known (section 4.4).
+/// The Neighbor Advertisement type, and its flag that overrides cached entries (section 4.4).
 const ADVERTISEMENT: u8 = 136;
 const OVERRIDE: u8 = 0x20;
 /// The option that holds the Ethernet address, and its length in units of eight bytes (4.6.1).
 const TARGET_LINK_LAYER_ADDRESS: [u8; 2] = [2, 1];
 
-/// Tells everybody who has an address now: an unsolicited advertisement.
+/// Builds an unsolicited Neighbor Advertisement for an address.
 pub(crate) fn advertisement(mac: Mac, address: Ipv6Addr) -> Vec<u8> {
     let mut body = vec![ADVERTISEMENT, 0, 0, 0, OVERRIDE, 0, 0, 0];
     body.extend(address.octets());

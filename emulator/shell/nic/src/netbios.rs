@@ -1,4 +1,4 @@
-//! The NetBIOS names of virtual servers answer at their addresses: name queries, direct or by
+//! Answers for the NetBIOS names of virtual servers at their addresses: name queries, direct or by
 //! broadcast, and node status requests such as `nmblookup -A` (RFC 1002 sections 4.2.12 to 4.2.18).
 //!
 //! Registration with a name server is not done here.
@@ -18,16 +18,16 @@ use top::rcm::ResourceParameters;
 
 use crate::{Adapter, Options};
 
-/// Workstation and file server.
+/// The name suffixes of the workstation and file server services.
 const SUFFIXES: [u8; 2] = [0x00, 0x20];
 /// The longest packet of the name service (RFC 1002 section 4.2.1.1).
 const PACKET_BYTES_MAX: usize = 576;
 
-/// The addresses of a machine that have names.
+/// The responder for each of the machine's addresses that has names.
 #[derive(Debug, Default)]
 pub(crate) struct Responders(Mutex<BTreeMap<Ipv4Addr, Weak<Responder>>>);
 
-/// A name at one address. It answers until this is dropped.
+/// A name registered at one address. Queries are answered until this is dropped.
 #[derive(Debug)]
 pub(crate) struct Answering {
     label: String,
@@ -42,7 +42,7 @@ struct Responder {
 }
 
 impl Responders {
-    /// Lets a network name answer at its addresses, if they have NetBIOS.
+    /// Starts answering for a network name at its addresses, if NetBIOS is enabled.
     pub(crate) fn answer_for(&self, name: &ResourceParameters, of: &Options) -> Vec<Answering> {
         let ResourceParameters::NetworkName {
             name,
@@ -128,7 +128,7 @@ impl Adapter {
         Ipv4Addr::from_bits(self.address.to_bits() | self.host_bits())
     }
 
-    /// Whether an address is in this adapter's subnet.
+    /// Returns whether an address is in this adapter's subnet.
     fn is_beside(&self, address: Ipv4Addr) -> bool {
         address.to_bits() | self.host_bits() == self.broadcast().to_bits()
     }
@@ -136,7 +136,7 @@ impl Adapter {
 
 fn bind(address: Ipv4Addr) -> io::Result<UdpSocket> {
     let socket = Socket::new(Domain::IPV4, Type::DGRAM, None)?;
-    // All addresses of a subnet listen to its broadcasts.
+    // The responders of a subnet all bind its broadcast address.
     socket.set_reuse_address(true)?;
     // One of a name's several addresses may come online later than the name.
     socket.set_freebind_v4(true)?;

@@ -1,4 +1,4 @@
-//! The cluster service's end of the agent: it says what it would say to the fabric.
+//! Serves the cluster service's connection to the agent, which uses the fabric's protocol.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use tokio::task::JoinSet;
 use crate::agent::Machine;
 use crate::{joins, service};
 
-/// Serves one incarnation of the cluster service after the other.
+/// Accepts the connection of each successive incarnation of the cluster service.
 pub(crate) async fn serve(machine: Arc<Machine>, listener: UnixListener) {
     loop {
         let stream = stream::accept(&listener).await;
@@ -33,7 +33,7 @@ async fn live(machine: Arc<Machine>, stream: UnixStream) {
         return;
     };
     machine.datagrams.forget_service();
-    // These end with the service.
+    // These tasks are aborted when the service disconnects.
     let mut tasks = JoinSet::new();
     tasks.spawn(tell(writer, machine.attach()));
     let hang_timeout = watch::Sender::new(None);
@@ -75,7 +75,7 @@ async fn carry_out(
                 }
             }
             ToFabric::Share { .. } => machine.ask_fabric(message).await,
-            // Nothing that a cluster service says.
+            // A cluster service never sends these here.
             ToFabric::Hello { .. } | ToFabric::Machine { .. } | ToFabric::Ethernet { .. } => {
                 return;
             }

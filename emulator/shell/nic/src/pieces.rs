@@ -1,21 +1,20 @@
-//! Frames of the cluster service that are longer than a datagram: cut into pieces, and put
-//! together again where all of them arrive.
+//! Fragments and reassembles cluster service frames that are too long for one datagram.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 /// `LAP` and the version.
 const MAGIC: [u8; 4] = *b"LAP\x01";
-/// Magic, number of the whole, number of the piece, how many there are.
+/// The header size: magic, frame number, fragment index and fragment count.
 const HEADER: usize = 4 + 4 + 2 + 2;
-/// What goes into a piece. The kernel cuts it further, for the network's MTU.
+/// The payload size of a fragment. The kernel fragments it further, to the network's MTU.
 const PIECE: usize = 32 << 10;
-/// Frames up to here travel whole.
+/// The maximum size of a frame that is sent unfragmented.
 const WHOLE_MAX: usize = 60_000;
-/// Frames that are put together at a time; the oldest is given up for a new one.
+/// The maximum number of frames in reassembly; a new one evicts the oldest.
 const OPEN_MAX: usize = 16;
 
-/// The datagrams that a frame becomes.
+/// Splits a frame into datagrams.
 pub(crate) fn cut(number: u32, frame: Vec<u8>) -> Vec<Vec<u8>> {
     if frame.len() <= WHOLE_MAX {
         return vec![frame];
@@ -29,7 +28,7 @@ pub(crate) fn cut(number: u32, frame: Vec<u8>) -> Vec<Vec<u8>> {
     (0..count).zip(frame.chunks(PIECE)).map(piece).collect()
 }
 
-/// Frames that have not arrived as a whole.
+/// The frames that are being reassembled.
 #[derive(Debug, Default)]
 pub(crate) struct Pieces {
     open: BTreeMap<(SocketAddr, u32), Open>,
@@ -44,7 +43,7 @@ struct Open {
 }
 
 impl Pieces {
-    /// Takes a datagram in; the frame that it is, or completes.
+    /// Accepts a datagram, and returns a frame if the datagram is a whole one or completes one.
     pub(crate) fn take(&mut self, from: SocketAddr, datagram: &[u8]) -> Option<Vec<u8>> {
         let Some(rest) = datagram.strip_prefix(&MAGIC) else {
             return Some(datagram.to_vec());

@@ -1,9 +1,8 @@
-//! The iSCSI portals of an array: connections that arrive on its adapters are relayed to its
-//! target.
+//! The iSCSI portals of an array, which relay connections from its adapters to its target.
 //!
-//! The target itself stays where it is without virtual NICs, so its loopback portal keeps working
-//! and it can be an external one. The relay runs in the agent, which is awake for each frame
-//! anyway.
+//! The target listens at the same address as without virtual NICs, so its loopback portal keeps
+//! working and it can be an external target. The relay runs in the agent, which wakes for each
+//! frame anyway.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -17,13 +16,13 @@ use tokio::sync::{Semaphore, broadcast, mpsc, oneshot};
 
 /// The port of iSCSI (RFC 7143 section 13).
 pub const PORT: u16 = 3_260;
-/// Connections of one portal at a time; more wait.
+/// The maximum number of concurrent connections per portal; more wait.
 const CONNECTIONS_MAX: usize = 256;
-/// What is relayed at once, in bytes.
+/// The size of a relay buffer.
 const BUFFER_BYTES: usize = 256 << 10;
 /// How long the target may take to accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a listener waits after it could not accept.
+/// The delay after a failed `accept`.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// The relay to one target.
@@ -34,7 +33,7 @@ pub(crate) struct Portals {
 }
 
 impl Portals {
-    /// A relay to a target in the network that the calling thread is in now.
+    /// Creates a relay to a target in the calling thread's current network namespace.
     pub(crate) fn to(target: SocketAddr) -> Self {
         let (dialer, mut requests) = mpsc::channel::<oneshot::Sender<_>>(CONNECTIONS_MAX);
         // A socket belongs to the network namespace of the thread that makes it.

@@ -1,11 +1,10 @@
-//! What routers do to Ethernet frames: they answer for the addresses beyond them, and pass packets
-//! on to the segment where their destination is.
+//! Emulates routers: answers ARP for addresses on other segments, and forwards packets to them.
 //!
-//! Routers of a lab have no addresses of their own: a machine's route to a subnet beyond names its
-//! own adapter, and the router answers its ARP requests there (proxy ARP, RFC 1027). Whose Ethernet
-//! address a packet goes to at the other end, it has learned from what machines send, from the
-//! announcements of resources above all. Deliberately not done: IPv6, fragments that do not fit the
-//! next segment, and ICMP about packets that go nowhere; they are dropped, as behind a filter.
+//! A lab's routers have no IP addresses. A machine has an on-link route to each remote subnet, and
+//! the router answers its ARP requests (proxy ARP, RFC 1027). The router learns destination MAC
+//! addresses from the ARP packets that machines send, above all the announcements of resources. Not
+//! supported: IPv6, fragmentation for the next segment, and ICMP errors; undeliverable packets are
+//! dropped, as by a filter.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -19,19 +18,19 @@ use pnet_packet::{MutablePacket, Packet};
 
 use crate::arp::{self, Mac};
 
-/// Addresses that are remembered; later ones are not routed to.
+/// The capacity of the ARP cache; further addresses are unreachable.
 const NEIGHBOURS_MAX: usize = 1 << 12;
-/// Where router addresses end, in the place of a machine's number.
+/// The last byte of a router's MAC address, which for a machine is its index.
 const ROUTER: u8 = u8::MAX;
 
-/// A segment as routers see it.
+/// A network segment in the routing table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Segment {
     /// First address of its subnet.
     pub base: Ipv4Addr,
-    /// Bits of the subnet.
+    /// The prefix length of its subnet.
     pub prefix: u8,
-    /// The segments that routers join with it, in ascending order.
+    /// The segments that are routable from this one, in ascending order.
     pub beyond: Vec<NetworkId>,
 }
 
@@ -43,23 +42,23 @@ impl Segment {
     }
 }
 
-/// What becomes of a frame.
+/// The routing decision for a frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Routed {
-    /// It is no affair of a router's.
+    /// The frame is not for a router, and stays on its segment.
     Stays,
-    /// The router answers its sender with this.
+    /// The router replies to the sender with this frame.
     Answered(Vec<u8>),
-    /// It goes on to another segment, to the machine at a place of the lab.
+    /// The frame is forwarded to a machine on another segment.
     Onward {
         /// The segment.
         network: NetworkId,
-        /// The machine.
+        /// The machine's index in the lab.
         station: u8,
-        /// As it is sent there.
+        /// The rewritten frame.
         frame: Vec<u8>,
     },
-    /// It was for a router and goes nowhere.
+    /// The frame was sent to a router, which drops it.
     Lost,
 }
 
@@ -71,7 +70,7 @@ pub struct Routers {
 }
 
 impl Routers {
-    /// Routers among these segments.
+    /// Creates the routers between these segments.
     #[must_use]
     pub fn among(segments: BTreeMap<NetworkId, Segment>) -> Self {
         Self {
@@ -80,12 +79,12 @@ impl Routers {
         }
     }
 
-    /// The machine at a place of the lab has an address on a segment.
+    /// Adds the address of the machine with index `station` to a segment's ARP cache.
     pub fn introduce(&mut self, network: NetworkId, address: Ipv4Addr, station: u8) {
         self.learn(network, address, (arp::mac_of(network.0, station), station));
     }
 
-    /// Looks at a frame that the machine at a place of the lab sends.
+    /// Routes a frame that the machine with index `station` has sent.
     pub fn look(&mut self, network: NetworkId, station: u8, frame: &[u8]) -> Routed {
         let joined = |it: &Segment| !it.beyond.is_empty();
         if !self.segments.get(&network).is_some_and(joined) {
@@ -142,7 +141,7 @@ impl Routers {
         }
     }
 
-    /// The segment beyond a router that an address belongs to.
+    /// Returns the remote segment, routable from `network`, that contains an address.
     fn beyond(&self, network: NetworkId, address: Ipv4Addr) -> Option<NetworkId> {
         let here = self.segments.get(&network)?;
         let mut there = here.beyond.iter();
@@ -162,12 +161,12 @@ impl Routers {
     }
 }
 
-/// The Ethernet address of the routers on a segment.
+/// Returns the MAC address of the routers on a segment.
 fn mac_of(network: NetworkId) -> Mac {
     arp::mac_of(network.0, ROUTER)
 }
 
-/// Takes one from the packet's time to live; where it goes. Nothing when it has lived too long.
+/// Decrements a packet's TTL and returns its destination, or `None` if the TTL has expired.
 fn hop(frame: &mut [u8]) -> Option<Ipv4Addr> {
     let mut ethernet = MutableEthernetPacket::new(frame)?;
     let mut packet = MutableIpv4Packet::new(ethernet.payload_mut())?;

@@ -1,4 +1,4 @@
-//! The process of the cluster service, as the network driver watches it.
+//! Watches the cluster service's process for hangs, as the network driver does.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,20 +9,20 @@ use tokio::sync::watch::Receiver;
 
 use crate::agent::Machine;
 
-/// How often the process is looked at.
+/// The interval at which the process state is polled.
 const TICK: Duration = Duration::from_millis(50);
 
-/// Sends the heartbeats of a service that is stopped, and kills it after `hang_timeout`, if any.
+/// Sends heartbeats for a suspended service, and kills it after `hang_timeout`, if that is set.
 pub(crate) async fn watch(
     machine: Arc<Machine>,
     (node, process): (NodeId, Pid),
     hang_timeout: Receiver<Option<Duration>>,
 ) {
-    // In ticks, so that a pause of the whole machine does not count.
+    // Counted in ticks, so that a pause of the whole machine does not count.
     let mut stopped_for = Duration::ZERO;
     loop {
         tokio::time::sleep(TICK).await;
-        // By a signal or a debugger.
+        // States `T` and `t`: stopped by a signal or a debugger.
         if !matches!(rhs::family::thread_states(process).next(), Some('T' | 't')) {
             stopped_for = Duration::ZERO;
             continue;

@@ -1,5 +1,4 @@
-//! What a third party sees of an address: whether it answers a ping, or takes a connection, at
-//! each of many moments.
+//! Probes an address periodically, by ping or TCP connection, as an outside client would.
 
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
@@ -15,17 +14,17 @@ use socket2::{Domain, Protocol, Socket, Type};
 
 use crate::ECHO_PORT;
 
-/// How somebody looks.
+/// The kind of probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Look {
-    /// An echo request of ICMP.
+    /// An ICMP echo request.
     Ping,
-    /// A new connection to the echo service, and a byte there and back.
+    /// A new connection to the echo service, and a round trip of one byte.
     Connect,
 }
 
-/// Looks at an address every so often, for as long as `seen` says yes; it is told when the look
-/// began, and whether the address answered before the next one was due.
+/// Probes an address at the interval `every` until `seen` returns false. `seen` gets each probe's
+/// start time, and whether the address answered before the next probe was due.
 ///
 /// # Errors
 /// When this process may not ping.
@@ -69,7 +68,7 @@ struct Pings {
     sequence: u16,
 }
 
-/// Type, code, checksum, identifier and sequence number.
+/// The size of an echo request: type, code, checksum, identifier and sequence number.
 const ECHO_LEN: usize = 8;
 
 impl Pings {
@@ -83,7 +82,7 @@ impl Pings {
         })
     }
 
-    /// Whether an address answers in time.
+    /// Returns whether an address answers a ping within `timeout`.
     fn ping(&mut self, address: Ipv4Addr, timeout: Duration) -> bool {
         self.sequence = self.sequence.wrapping_add(1);
         let until = Instant::now() + timeout;

@@ -1,23 +1,23 @@
-//! What stands between a node and its machine: nothing, unless a test plants a fault there.
+//! A hook between a node and its driver, through which tests inject bugs.
 
 use std::fmt::Debug;
 
 use node::{Effect, NodeSnapshot};
 
-/// Sees what a node wants and shows before its machine does.
+/// A hook that intercepts a node's effects and snapshots before the driver uses them.
 pub trait Between: Debug + Send {
-    /// What becomes of an effect; none when it is swallowed.
+    /// Returns the effect to perform instead, or `None` to drop it.
     fn effect(&mut self, effect: Effect) -> Option<Effect> {
         Some(effect)
     }
 
-    /// What the node is said to be.
+    /// Returns the snapshot to report instead.
     fn snapshot(&mut self, snapshot: NodeSnapshot) -> NodeSnapshot {
         snapshot
     }
 }
 
-/// Nothing stands there.
+/// The default hook, which changes nothing.
 #[derive(Debug)]
 pub(crate) struct Nothing;
 

@@ -6,11 +6,11 @@ use base::{Now, Timestamp, WallTime};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::time::Instant;
 
-/// A clock that shows the time since an epoch. All processes of one machine read the same
-/// monotonic clock, so those that share an epoch and a speed show the same time.
+/// A clock that shows the time since an epoch. All processes of one machine read the same monotonic
+/// clock, so those that share an epoch and a speed show the same time.
 ///
-/// A lab may let it run faster than the time of the world around: then every interval and timeout
-/// of the cluster passes so much faster, and only what computing takes does not.
+/// A lab may run it faster than real time. All intervals and timeouts of the cluster then shrink by
+/// that factor, but CPU time does not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Clock {
     epoch_nanos: u64,
@@ -18,7 +18,7 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// A clock whose epoch is so many nanoseconds of the system's monotonic clock.
+    /// Creates a clock whose epoch is `epoch_nanos` on the system's monotonic clock.
     #[must_use]
     pub fn since(epoch_nanos: u64) -> Self {
         Self {
@@ -27,44 +27,44 @@ impl Clock {
         }
     }
 
-    /// The same clock at so many times the speed, once at least.
+    /// Returns this clock running at `speed` times real time; 0 counts as 1.
     #[must_use]
     pub fn at_speed(self, speed: u32) -> Self {
         let speed = speed.max(1);
         Self { speed, ..self }
     }
 
-    /// How many times faster than the world around it runs.
+    /// Returns the clock's speed as a multiple of real time.
     #[must_use]
     pub fn speed(self) -> u32 {
         self.speed
     }
 
-    /// How long a time of this clock is in the world around.
+    /// Converts a duration of this clock to real time.
     #[must_use]
     pub fn real(self, span: Duration) -> Duration {
         span / self.speed
     }
 
-    /// A clock that starts now.
+    /// Creates a clock whose epoch is the current time.
     #[must_use]
     pub fn start() -> Self {
         Self::since(monotonic_nanos())
     }
 
-    /// Its epoch, for other processes.
+    /// Returns the epoch, to pass to other processes.
     #[must_use]
     pub fn epoch_nanos(self) -> u64 {
         self.epoch_nanos
     }
 
-    /// Time since the epoch.
+    /// Returns the time since the epoch.
     #[must_use]
     pub fn mono(self) -> Timestamp {
         self.at(monotonic_nanos())
     }
 
-    /// What it showed when the system's monotonic clock showed so many nanoseconds.
+    /// Converts a reading of the system's monotonic clock to a time of this clock.
     #[must_use]
     pub fn at(self, monotonic_nanos: u64) -> Timestamp {
         let real = monotonic_nanos.saturating_sub(self.epoch_nanos);
@@ -75,7 +75,7 @@ impl Clock {
         monotonic_nanos().saturating_sub(self.epoch_nanos)
     }
 
-    /// Both clocks.
+    /// Returns the current monotonic and wall-clock times.
     #[must_use]
     pub fn now(self) -> Now {
         let wall = SystemTime::now().duration_since(UNIX_EPOCH);
@@ -89,7 +89,7 @@ impl Clock {
         }
     }
 
-    /// The runtime's word for a time of this clock.
+    /// Converts a time of this clock to a Tokio `Instant`.
     pub(crate) fn instant(self, at: Timestamp) -> Instant {
         Instant::now() + self.real(at.since(self.mono()))
     }

@@ -16,36 +16,36 @@ use top::api::{AdminCommand, AdminReply};
 use crate::driver::Input;
 use crate::stream;
 
-/// A request.
+/// A request to a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// Of an administrator, with the id that [`node::Event::Admin`] describes.
+    /// An administrator's command, with the id that [`node::Event::Admin`] describes.
     Admin {
         request: RequestId,
         command: AdminCommand,
     },
-    /// From now on these disks are like this, all others are well.
+    /// Sets the conditions of these disks; all other disks become healthy.
     Disks(Vec<(DiskId, DiskCondition)>),
-    /// From now on the node's own disk refuses every write, or no longer.
+    /// Sets whether every write to the node's local disk fails.
     OwnDiskFails(bool),
-    /// Its resource hosts end at once, and what runs in them.
+    /// Kills the node's resource hosts and their child processes.
     EndHosts,
-    /// How many reports it has made on its standard output.
+    /// Returns the number of telemetry records sent to the node's standard output.
     CountReports,
-    /// From now on the service hangs and only its drivers go on, or it goes on.
+    /// Sets whether the cluster service hangs. Its drivers keep running during a hang.
     Hang(bool),
-    /// From now on entry points have these faults; see [`node::Event::Faults`].
+    /// Sets the faults of resource entry points; see [`node::Event::Faults`].
     Faults(EntryScripts),
 }
 
-/// How a clustered disk is, as this node sees it.
+/// The condition of a clustered disk, as seen from this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiskCondition {
-    /// There is no path to it.
+    /// There is no path to the disk.
     Unreachable,
-    /// It answers nothing.
+    /// The disk does not respond to commands.
     Silent,
-    /// It answers every command with a hardware error.
+    /// The disk fails every command with a hardware error.
     Broken,
     /// Its array has several portals, and the one at this IPv4 address is to be used. A disk can
     /// have another condition as well.
@@ -55,14 +55,14 @@ pub enum DiskCondition {
     Stuck,
 }
 
-/// An answer.
+/// A node's response to a [`Request`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// To an administrator.
+    /// The reply to an administrator's command.
     Admin(AdminReply),
-    /// The fault is made or healed.
+    /// The fault was injected or healed.
     Done,
-    /// So many reports were made.
+    /// The number of telemetry records.
     Reports(u64),
 }
 
@@ -84,10 +84,10 @@ wire::codec!(enum DiskCondition {
 });
 wire::codec!(enum Answer { 0 = Admin(reply), 1 = Done, 2 = Reports(count) });
 
-/// Asks a node and waits for its answer, at most so long.
+/// Sends a request to a node and waits up to `timeout` for the response.
 ///
 /// # Errors
-/// When nobody listens there, or no answer comes: then the outcome is unknown.
+/// When the connection fails or no response arrives. The outcome is then unknown.
 pub fn ask(path: &Path, request: &Request, timeout: Duration) -> io::Result<Answer> {
     let mut stream = BlockingStream::connect(path)?;
     stream.set_read_timeout(Some(timeout))?;
@@ -99,7 +99,7 @@ pub fn ask(path: &Path, request: &Request, timeout: Duration) -> io::Result<Answ
 /// Listens for requests.
 pub(crate) fn listen(path: &Path, inbox: mpsc::Sender<Input>) -> io::Result<()> {
     match std::fs::remove_file(path) {
-        // Left by an earlier incarnation of this node.
+        // A stale socket from an earlier incarnation of this node.
         Ok(()) => {}
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(error),

@@ -1,7 +1,7 @@
-//! The node's own disk: one folder, a thread for each file, real syncs.
+//! The node's local disk: one folder, with a thread for each file and real syncs.
 //!
-//! Operations on one file are carried out in their order; those on different files are not held
-//! up by each other. What was synced survives the death of the process and of the machine.
+//! Operations on one file run in order; those on different files do not block each other. Synced
+//! data survives a crash of the process or the machine.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -20,10 +20,10 @@ use tokio::sync::mpsc as events;
 use crate::driver::Input;
 use crate::incarnation::replace;
 
-/// Operations that may wait for one file; the transaction log has fewer under way.
+/// The maximum number of queued operations per file; the transaction log has fewer in flight.
 const QUEUE_MAX: usize = 4_096;
 
-/// The disk.
+/// The node's local disk, which holds the cluster database.
 #[derive(Debug)]
 pub(crate) struct Database {
     folder: PathBuf,
@@ -42,7 +42,7 @@ impl Database {
         }
     }
 
-    /// From now on every write fails, or no longer.
+    /// Sets whether every write fails.
     pub(crate) fn set_failing(&self, failing: bool) {
         self.failing.store(failing, Ordering::SeqCst);
     }
@@ -104,7 +104,7 @@ impl OwnFile {
             DiskRequest::Append { bytes, .. } => self.file()?.write_all(bytes)?,
             DiskRequest::Sync { .. } => self.file()?.sync_data()?,
             DiskRequest::Replace { bytes, .. } => {
-                // What was open is no longer the file of this name.
+                // The open handle would refer to the replaced file.
                 self.open = None;
                 let folder = self.path.parent().unwrap_or(Path::new("."));
                 let name = self.path.file_name().unwrap_or_default();
@@ -121,7 +121,8 @@ impl OwnFile {
         }
     }
 
-    /// A file that is made here is not there after a crash until its folder is synced as well.
+    /// Opens the file for appending. A new file survives a crash only once its folder is synced
+    /// too.
     fn file(&mut self) -> io::Result<&mut File> {
         if self.open.is_none() {
             let is_new = !self.path.exists();

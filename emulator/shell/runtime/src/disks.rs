@@ -1,4 +1,5 @@
-//! Clustered disks: the node's own initiator, one path to each target, and what faults make of it.
+//! Access to clustered disks through the node's iSCSI initiator, with one path to each target, and
+//! the effects of disk faults.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
@@ -20,7 +21,7 @@ use crate::control::DiskCondition;
 use crate::driver::Input;
 use crate::options::{DiskPath, initiator_port};
 
-/// How soon an initiator knows that it has no path; unsourced, as in the simulator.
+/// The delay before an initiator reports that it has no path; unsourced, as in the simulator.
 const NO_PATH_AFTER: Duration = Duration::from_secs(1);
 /// How long an initiator waits for an outcome; unsourced, as in the simulator.
 const ANSWER_DEADLINE: Duration = Duration::from_secs(5);
@@ -54,13 +55,13 @@ impl Disks {
         Self { inbox, ways }
     }
 
-    /// The ways to the disks, for whoever reads and writes what is on them.
+    /// Returns a handle to the disks' paths, for tasks that read and write their contents.
     pub(crate) fn ways(&self) -> Ways {
         self.ways.clone()
     }
 
-    /// From now on these disks are like this. The session of a target that has no reachable disk
-    /// left ends.
+    /// Replaces the conditions of all disks. Closes the session of any target that has no reachable
+    /// disk left.
     pub(crate) fn set_conditions(&mut self, conditions: Vec<(DiskId, DiskCondition)>) {
         let mut known = self.ways.0.lock();
         known.conditions.clear();
@@ -76,7 +77,7 @@ impl Disks {
         known.stuck.send_replace(stuck);
     }
 
-    /// Begins a command, or a reset of the unit where there is none; the outcome goes to the inbox.
+    /// Starts a command, or a LUN reset if `command` is `None`. The outcome goes to the inbox.
     pub(crate) fn submit(&self, io: IoId, disk: DiskId, command: Option<Command>) {
         let outcome = self.ways.execute(disk, command);
         let inbox = self.inbox.clone();
@@ -88,7 +89,7 @@ impl Disks {
     }
 }
 
-/// The ways to the clustered disks, and what faults make of them at the moment.
+/// A shared handle to the paths to the clustered disks, and their current faults.
 #[derive(Clone, Debug)]
 pub(crate) struct Ways(Arc<Mutex<Known>>);
 
@@ -101,13 +102,13 @@ struct Known {
     conditions: BTreeMap<DiskId, DiskCondition>,
     /// The portal in use, for disks of arrays that have several.
     portals: BTreeMap<DiskId, watch::Sender<IpAddr>>,
-    /// The disks whose reads and writes wait.
+    /// The disks whose reads and writes are blocked by a fault.
     stuck: watch::Sender<BTreeSet<DiskId>>,
 }
 
 impl Ways {
-    /// Begins a command, or a reset of the unit where there is none; its outcome. If the disk
-    /// changes portals meanwhile, the command is sent again through the new one, as MPIO does.
+    /// Executes a command, or a LUN reset if `command` is `None`. If the disk changes portals
+    /// meanwhile, the command is sent again through the new one, as MPIO does.
     pub(crate) fn execute(
         &self,
         disk: DiskId,
@@ -136,12 +137,12 @@ impl Ways {
     }
 }
 
-/// The way to a disk at one moment.
+/// A snapshot of the path to a disk and its condition.
 struct Route {
     condition: Option<DiskCondition>,
     path: Option<(Path, Lun)>,
     clock: Clock,
-    /// Hears of a change of portals, if the array has several.
+    /// Signals a change of portal, if the array has several.
     portal: Option<watch::Receiver<IpAddr>>,
 }
 
@@ -191,7 +192,7 @@ impl Known {
         portal.send_if_modified(|it| std::mem::replace(it, address) != address);
     }
 
-    /// Paths to all targets that have a disk with a way to it, and to no others.
+    /// Opens paths to all targets that have a reachable disk, and closes all others.
     fn connect(&mut self) {
         let conditions = &self.conditions;
         let usable = |(disk, _): &(&DiskId, &DiskPath)| {

@@ -1,6 +1,7 @@
-//! The loop: one task owns the node, gives it events and lets the ports carry out its effects.
+//! The node's event loop: one task owns the node, feeds it events and passes its effects to the
+//! ports.
 //!
-//! The driving rule: after any call, drain the effects to the end, then sleep until the node's
+//! After every call into the node, the loop drains all effects, then sleeps until the node's
 //! deadline or the next event.
 
 use std::collections::BTreeMap;
@@ -30,26 +31,26 @@ use crate::server::ServerService;
 use crate::telemetry::{RecordKind, Sent, Telemetry};
 use crate::volumes::Message;
 
-/// How many events are taken in at a time.
+/// The maximum number of events received in one batch.
 const BATCH: usize = 256;
-/// How many events may wait; whoever brings more waits with them.
+/// The capacity of the inbox; senders wait when it is full.
 const INBOX_MAX: usize = 4_096;
 
 /// Folder of the node's own files, below that of its database.
 const OWN_FILES: &str = "files";
 
-/// What comes in.
+/// An input to the event loop.
 #[derive(Debug)]
 pub(crate) enum Input {
-    /// Something for the node.
+    /// An event for the node.
     Event(Event),
-    /// Bytes came in on a network.
+    /// A datagram received on a network.
     Bytes(NetworkId, Vec<u8>),
     /// The machine sends a packet through its virtual adapter.
     Packet(Vec<u8>),
-    /// The I/O of a shared volume, or its reply, is to go to a node: this one or another.
+    /// A shared volume request or reply to deliver to a node, which may be this one.
     Volume(NodeId, Message),
-    /// Somebody asks through the control socket.
+    /// A request from the control socket, with the channel for its response.
     Asked(Request, oneshot::Sender<Answer>),
     /// The fabric has ended, and with it all networks.
     FabricGone,
@@ -58,12 +59,12 @@ pub(crate) enum Input {
 /// Runs a node until it halts.
 ///
 /// # Errors
-/// When its machine lacks something that it needs: its folder, the fabric, a socket.
+/// When the node's folder, the fabric or a socket is unavailable.
 pub async fn run(options: Options) -> io::Result<HaltReason> {
     run_behind(options, Box::new(Nothing)).await
 }
 
-/// As [`run`], with something between the node and its machine.
+/// Runs a node like [`run`], with a hook that intercepts its effects and snapshots.
 ///
 /// # Errors
 /// As [`run`].
@@ -114,19 +115,19 @@ struct Driver {
     disks: Disks,
     mounts: Mounts,
     hosts: Hosts,
-    /// Serves as long as the node runs.
+    /// The server service, which runs as long as the node.
     _server: Option<ServerService>,
     telemetry: Telemetry,
     trace_frames: bool,
     mark: String,
     asked: BTreeMap<RequestId, oneshot::Sender<Answer>>,
     shown: Option<NodeSnapshot>,
-    /// What the network driver was last told.
+    /// The hang policy last sent to the network driver.
     hang_policy: Option<HangPolicy>,
-    /// Something happened that may have changed the snapshot.
+    /// Whether the snapshot may have changed since it was last taken.
     touched: bool,
     halted: Option<HaltReason>,
-    /// While the service hangs: the events that wait for it.
+    /// The events queued while the service hangs; `None` if it does not hang.
     held: Option<Vec<Event>>,
 }
 
@@ -274,8 +275,8 @@ impl Driver {
         }
     }
 
-    /// Frames beyond the bound are lost, as in a full socket. Every other event answers something
-    /// that the node or the lab has asked for.
+    /// Handles or queues an event during a hang. Frames beyond the limit are dropped, as by a full
+    /// socket. Other events need no limit: each answers a request of the node or the lab.
     fn hold(&mut self, event: Event) {
         let is_frame = matches!(event, Event::Frame { .. });
         if let Event::Frame {
@@ -328,7 +329,7 @@ impl Driver {
         }
     }
 
-    /// Carries out what the node wants, and shows what it has become.
+    /// Performs the node's pending effects, and reports its snapshot if that may have changed.
     fn settle(&mut self) {
         let mut effects = std::mem::take(&mut self.effects);
         self.node.swap_effects(&mut effects);
@@ -390,7 +391,7 @@ impl Driver {
             "answered"
         );
         if let Some(answer) = self.asked.remove(&request) {
-            // Whoever asked may have gone away.
+            // The requester may have disconnected.
             let _gone = answer.send(Answer::Admin(reply));
         }
     }
@@ -421,7 +422,7 @@ impl Driver {
         self.shown = Some(snapshot);
     }
 
-    /// The process ends, and with it everything that it has started.
+    /// Shuts down the ports and kills all processes that the node has started.
     async fn end(mut self) {
         // Programs that wait for I/O cannot be killed.
         self.mounts.abort_all();
@@ -432,7 +433,7 @@ impl Driver {
     }
 }
 
-/// Frames are left out: they carry keys while a connection is secured.
+/// Logs an effect. Frames are omitted, because they carry keys during the handshake.
 fn log(effect: &Effect) {
     match effect {
         Effect::Halt(reason) => tracing::info!(%reason, "the cluster service ends"),

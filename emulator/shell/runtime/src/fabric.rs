@@ -1,9 +1,9 @@
-//! The node's end of the lab's networks, and of the file server of the witness share.
+//! The node's connection to the lab's networks and to the file server of the witness share.
 //!
-//! The fabric is another process that carries datagrams between nodes and breaks them as the lab
-//! file says. A node without a fabric has no network at all, so it ends when the fabric does. On a
-//! machine with adapters of its own, their agent stands here in the fabric's place and sends the
-//! same messages; between the agent and the fabric the messages are those for whole machines.
+//! The fabric is another process that carries datagrams between nodes and applies the lab's network
+//! faults. A node without a fabric has no network, so it exits when the fabric does. On a machine
+//! with virtual NICs, the node exchanges the same messages with the NIC agent instead, and the
+//! agent exchanges the machine-level messages (`Machine`, `Ethernet`) with the fabric.
 
 use std::io;
 use std::path::Path;
@@ -27,10 +27,10 @@ use wire::Codec;
 use crate::driver::Input;
 use crate::stream;
 
-/// From a node to the fabric.
+/// A message from a node to the fabric.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ToFabric {
-    /// First: who this is.
+    /// The first message of a connection, which identifies the node.
     Hello {
         /// The node.
         node: NodeId,
@@ -46,61 +46,61 @@ pub enum ToFabric {
     },
     /// A request to the file server of the witness share.
     Share {
-        /// Answered under this number.
+        /// The id that the response will carry.
         io: IoId,
         /// The operation on the share.
         request: ShareRequest,
     },
-    /// The machine's virtual adapter is to have these addresses. A machine without adapters of its
-    /// own ignores it.
+    /// Sets the addresses of the machine's virtual adapter. A machine without virtual NICs ignores
+    /// it.
     Adapter(VirtualAdapter),
-    /// For how long the network driver lets the service stand still; absent: for ever.
+    /// Sets how long the network driver lets the service hang; `None` means no limit.
     HangTimeout(Option<Duration>),
     /// A packet for the machine, through its virtual adapter.
     Packet(Vec<u8>),
-    /// First, instead of `Hello`: the adapters of a whole machine.
+    /// The first message of a machine's NIC agent, instead of `Hello`.
     Machine {
-        /// Its place among the lab's machines, members first.
+        /// The machine's index in the lab, with cluster members first.
         station: u8,
     },
     /// Carry an Ethernet frame.
     Ethernet {
         /// On this network.
         network: NetworkId,
-        /// As the adapter sent it.
+        /// The frame, as the adapter sent it.
         frame: Vec<u8>,
     },
 }
 
-/// From the fabric to a node.
+/// A message from the fabric to a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FromFabric {
     /// A datagram came in.
     Datagram {
         /// On this network.
         network: NetworkId,
-        /// As it was sent.
+        /// The datagram's content.
         bytes: Vec<u8>,
     },
-    /// The link of an adapter came or went.
+    /// The link of an adapter went up or down.
     Link {
         /// On this network.
         network: NetworkId,
-        /// Whether there is one now.
+        /// Whether the link is up.
         up: bool,
     },
     /// The hosts outside the cluster have stopped or begun to answer pings.
     OutsideHosts {
         /// On this network.
         network: NetworkId,
-        /// There are some, and none answers.
+        /// Whether there are such hosts and none of them answers.
         silent: bool,
     },
-    /// The answer of the file server.
+    /// The response of the witness share's file server.
     Share {
-        /// To this request.
+        /// The id of the request.
         io: IoId,
-        /// What became of it.
+        /// The result of the request.
         outcome: ShareOutcome,
     },
     /// The machine sends a packet through its virtual adapter.
@@ -109,17 +109,17 @@ pub enum FromFabric {
     Ethernet {
         /// On this network.
         network: NetworkId,
-        /// As it was sent.
+        /// The frame, as it was sent.
         frame: Vec<u8>,
     },
-    /// To the adapters of an array: a node has lost its power or its path, so its connections end.
+    /// For an array's NIC agent: close the connections of a node that has lost power or its path.
     Disconnect {
         /// The node.
         node: NodeId,
     },
 }
 
-/// What the network driver sees in a datagram of a node.
+/// The kind of a node's datagram, as the network driver classifies it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Content {
     /// A heartbeat of this node.
@@ -131,7 +131,7 @@ pub enum Content {
 }
 
 impl Content {
-    /// Of the bytes of [`ToFabric::Send`].
+    /// Classifies the bytes of a [`ToFabric::Send`].
     #[must_use]
     pub fn of(bytes: &[u8]) -> Self {
         match read_open_frame(bytes).map(|(from, body)| (from, Frame::from_bytes(&body))) {
@@ -142,7 +142,7 @@ impl Content {
     }
 }
 
-/// The bytes of a heartbeat, as the node `from` sends them.
+/// Encodes a heartbeat as the node `from` would send it.
 #[must_use]
 pub fn heartbeat_frame(from: NodeId, heartbeat: Heartbeat) -> Vec<u8> {
     open_frame(from, &Frame::Heartbeat(heartbeat).to_bytes())
@@ -168,13 +168,13 @@ wire::codec!(enum FromFabric {
     6 = OutsideHosts { network, silent },
 });
 
-/// Datagrams that wait for the fabric; more are lost, as on a full network card.
+/// The capacity of the send queue; further datagrams are dropped, as by a full NIC.
 const QUEUE_MAX: usize = 1_024;
 
-/// How long what was sent last may take to leave.
+/// The timeout for flushing the send queue at shutdown.
 const LEAVE_MAX: Duration = Duration::from_secs(1);
 
-/// The node's end.
+/// The node's connection to the fabric.
 #[derive(Debug)]
 pub(crate) struct Port {
     queue: mpsc::Sender<ToFabric>,
@@ -182,7 +182,7 @@ pub(crate) struct Port {
 }
 
 impl Port {
-    /// Connects to the fabric; what comes in goes to `inbox`.
+    /// Connects to the fabric. Received messages go to `inbox`.
     pub(crate) async fn connect(
         path: &Path,
         node: NodeId,
@@ -196,13 +196,13 @@ impl Port {
         Ok(Self { queue, sender })
     }
 
-    /// Sends something. Datagrams are lost when the fabric does not keep up.
+    /// Queues a message, or drops it if the queue is full.
     pub(crate) fn send(&self, message: ToFabric) {
         let _lost = self.queue.try_send(message);
     }
 
-    /// What was sent leaves although the node ends, as it would from a socket of the system: others
-    /// wait for its last message.
+    /// Flushes the send queue at shutdown, as the kernel would for a socket: other nodes wait for
+    /// this node's last message.
     pub(crate) async fn finish(self) {
         drop(self.queue);
         let _late = timeout(LEAVE_MAX, self.sender).await;
@@ -210,7 +210,7 @@ impl Port {
 }
 
 async fn send(writer: OwnedWriteHalf, outgoing: mpsc::Receiver<ToFabric>) {
-    // The reader tells the driver that the fabric is gone.
+    // The receiving task reports a closed connection to the driver.
     let _gone = stream::write_each(writer, outgoing, |it| frames::encode(&it)).await;
 }
 
@@ -227,7 +227,7 @@ async fn receive(reader: OwnedReadHalf, inbox: mpsc::Sender<Input>) {
     let _ended = inbox.send(Input::FabricGone).await;
 }
 
-/// What a message is to the driver; nothing for what only a machine's adapters have use for.
+/// Converts a message to a driver input. Returns `None` for messages meant for a NIC agent.
 fn input(message: FromFabric) -> Option<Input> {
     Some(match message {
         FromFabric::Datagram { network, bytes } => Input::Bytes(network, bytes),

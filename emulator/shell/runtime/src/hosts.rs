@@ -1,4 +1,4 @@
-//! Resource hosts: child processes that speak frames on standard input and output.
+//! Runs resource hosts: child processes that exchange frames on standard input and output.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -15,7 +15,7 @@ use top::rcm::{HostCommand, HostReport};
 use crate::driver::Input;
 use crate::stream;
 
-/// How hosts are started.
+/// The settings for starting resource hosts.
 #[derive(Clone, Debug)]
 pub(crate) struct Starter {
     pub(crate) node: NodeId,
@@ -24,11 +24,11 @@ pub(crate) struct Starter {
     pub(crate) working_directory: Option<std::path::PathBuf>,
     pub(crate) outside: Option<std::path::PathBuf>,
     pub(crate) server_service: Option<std::path::PathBuf>,
-    /// Mark of the node's processes.
+    /// The environment marker that identifies the node's processes.
     pub(crate) mark: String,
 }
 
-/// The hosts that run.
+/// The running resource hosts.
 #[derive(Debug)]
 pub(crate) struct Hosts {
     starter: Starter,
@@ -39,7 +39,7 @@ pub(crate) struct Hosts {
 #[derive(Debug)]
 struct Host {
     commands: mpsc::UnboundedSender<HostCommand>,
-    /// Dropped or used to kill the process.
+    /// Kills the process when it is signalled or dropped.
     kill: Option<oneshot::Sender<()>>,
 }
 
@@ -72,7 +72,7 @@ impl Hosts {
         }
     }
 
-    /// Ends all of them, as a fault of their own would.
+    /// Kills all resource hosts, as if they had crashed.
     pub(crate) fn end_all(&mut self) {
         for kill in self.hosts.values_mut().filter_map(|it| it.kill.take()) {
             let _ended = kill.send(());
@@ -90,7 +90,7 @@ impl Hosts {
                 tracing::error!("resource host {host} cannot be started: {error}");
             }
             let mark = starter.mark_of(host);
-            // Programs of a host that died at once are its children no longer.
+            // A killed host's programs are reparented, so find them by their marker.
             let swept = tokio::task::spawn_blocking(move || family::kill(family::HOST, &mark));
             let _swept = swept.await;
             report(&inbox, host, HostReport::Exited).await;
@@ -121,7 +121,7 @@ impl Starter {
             .stdout(Stdio::piped())
             .kill_on_drop(true);
         if let Some(directory) = &self.working_directory {
-            // Programs that trust PWD would otherwise believe to be where the lab was started.
+            // Otherwise programs that trust PWD would use the directory where the lab was started.
             command.current_dir(directory).env("PWD", directory);
         }
         if let Some(outside) = &self.outside {
@@ -134,7 +134,7 @@ impl Starter {
     }
 }
 
-/// One host from its start to its end.
+/// Runs one resource host until it exits or is killed.
 async fn live(
     starter: &Starter,
     host: HostId,
@@ -162,7 +162,7 @@ async fn live(
         _ = killed => {}
     }
     writer.abort();
-    // A host that has closed its output does nothing any more, whether it has ended or not.
+    // A host that has closed its output is useless, so kill it if it still runs.
     let _gone = child.start_kill();
     child.wait().await.map(|_| ())
 }

@@ -1,4 +1,4 @@
-//! The number of a node's incarnation: one more than that of the incarnation before, kept on disk.
+//! Persists the node's incarnation number, which increases by one at each start.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -6,12 +6,11 @@ use std::path::Path;
 
 use base::Incarnation;
 
-/// The file in the node's folder that holds it. It belongs to the machine: an evicted node's next
-/// incarnation must not pass for an old one, so it outlives the cluster database.
+/// The file in the node's folder that holds the number. It outlives the cluster database, so that
+/// an evicted node's next incarnation is not mistaken for an old one.
 const FILE: &str = "incarnation";
 
-/// Begins a new incarnation. It counts only once it is on disk, so no two incarnations share a
-/// number.
+/// Returns the next incarnation number, after persisting it so that it is never reused.
 pub(crate) fn next(folder: &Path) -> io::Result<Incarnation> {
     let last = match fs::read_to_string(folder.join(FILE)) {
         Ok(text) => text.trim().parse().map_err(|_| damaged(folder))?,
@@ -23,7 +22,7 @@ pub(crate) fn next(folder: &Path) -> io::Result<Incarnation> {
     Ok(Incarnation(next))
 }
 
-/// Replaces a file so that, whatever happens, it is the old one or the new one.
+/// Replaces a file atomically and durably.
 pub(crate) fn replace(folder: &Path, name: &str, content: &[u8]) -> io::Result<()> {
     let beside = folder.join(format!("{name}.new"));
     let mut file = File::create(&beside)?;

@@ -1,12 +1,12 @@
-//! One cluster node as a process: a driver around the node, and ports that carry out its effects.
+//! Runs one cluster node as a process: a driver around the node, and ports that perform its
+//! effects. Start reading at [`run`].
 //!
-//! The second shell around the very same node that the simulator attacks. One task owns the node;
-//! the ports are thin and decide nothing: datagrams and the witness share go to the lab's fabric
-//! over a Unix socket, the database is files with real syncs, clustered disks are reached by the
-//! node's own iSCSI initiator, resource hosts are child processes, a server service offers the
-//! shares of virtual servers to clients, administrators come in over a Unix socket, and what the
-//! node says about itself goes to standard output. Deliberately not done here:
-//! starting a node again after it has ended, which is the service control manager's affair.
+//! The node is the same one that the simulator runs. One task owns it, and the ports make no
+//! decisions: datagrams and the witness share go to the lab's fabric over a Unix socket, the
+//! database is files with real syncs, clustered disks are reached by the node's iSCSI initiator,
+//! resource hosts are child processes, a server service offers the shares of virtual servers,
+//! administrators connect over a Unix socket, and telemetry goes to standard output. Restarting a
+//! node that has exited is left to the service control manager.
 
 mod between;
 mod clock;

@@ -1,4 +1,4 @@
-//! What a node is started with.
+//! The start-up options of a node.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -10,46 +10,46 @@ use node::NodeConfig;
 use scsi::iscsi::chap::Credentials;
 use scsi::{InitiatorPort, Isid, Lun};
 
-/// What a node is started with.
+/// The start-up options of a node.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// What the node knows before it reads its database.
+    /// The configuration that the node has before it reads its database.
     pub config: NodeConfig,
     /// Folder of the cluster database.
     pub folder: PathBuf,
     /// The fabric's socket.
     pub fabric: PathBuf,
-    /// Where to listen for administrators and faults.
+    /// The path of the control socket, for administrators and faults.
     pub control: PathBuf,
-    /// Where each clustered disk is.
+    /// The iSCSI address of each clustered disk.
     pub disks: BTreeMap<DiskId, DiskPath>,
-    /// How the disks of `config.file_systems` are mounted.
+    /// The settings for mounting the disks of `config.file_systems`.
     pub mounts: MountOptions,
-    /// The command that starts a resource host; its numbers are appended.
+    /// The command that starts a resource host; `--node` and `--host` are appended.
     pub rhs: Vec<OsString>,
-    /// Where resource hosts and their programs start; absent: where this process runs. With it,
-    /// the paths that hosts are given have to be absolute.
+    /// The working directory of resource hosts and their programs; by default that of this process.
+    /// If it is set, paths given to hosts must be absolute.
     pub working_directory: Option<PathBuf>,
-    /// The lab's socket for what resources serve.
+    /// The lab's socket, at which resource hosts acquire addresses, names and other lab services.
     pub outside: Option<PathBuf>,
-    /// Whether it says what it sends, heartbeats apart.
+    /// Whether telemetry includes the frames that the node sends, except heartbeats.
     pub trace_frames: bool,
-    /// The server service of its machine; absent: it has none.
+    /// The options of the machine's server service, if it has one.
     pub server: Option<ServerOptions>,
-    /// Mark of this node's processes in their environment.
+    /// The environment marker that identifies this node's processes.
     pub mark: String,
     /// Epoch of the node's clock, in nanoseconds of the system's monotonic clock.
     pub epoch_nanos: u64,
-    /// How many times faster than the world around it runs.
+    /// The speed of the node's clock, as a multiple of real time.
     pub speed: u32,
 }
 
-/// How a node mounts disks.
+/// The settings with which a node mounts disks.
 #[derive(Clone, Debug, Default)]
 pub struct MountOptions {
     /// The socket of the lab's mount service.
     pub service: Option<PathBuf>,
-    /// Who owns the root directory of a new file system, as `USER[:GROUP]` of this machine.
+    /// The owner of a new file system's root directory, as `USER[:GROUP]` of this machine.
     pub users: BTreeMap<DiskId, String>,
     /// The cluster shared volumes, which are a folder on every member.
     pub shared: Vec<DiskId>,
@@ -58,32 +58,32 @@ pub struct MountOptions {
 /// The server service of a machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerOptions {
-    /// Where it listens for resource hosts.
+    /// The socket on which it listens for resource hosts.
     pub socket: PathBuf,
-    /// The addresses of virtual servers are those of adapters that this machine has: shares are
-    /// offered there. Otherwise they are on a loopback port that the system chooses.
+    /// Whether the machine has virtual NICs, so that shares listen on the virtual servers'
+    /// addresses. Otherwise they listen on an ephemeral loopback port.
     pub has_adapters: bool,
     /// The machine's network namespace, if it is not that of this process.
     pub namespace: Option<PathBuf>,
 }
 
-/// Where a clustered disk is.
+/// The iSCSI address of a clustered disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiskPath {
     /// Address of the target.
     pub portal: SocketAddr,
     /// Its iSCSI name.
     pub target: String,
-    /// What the target wants to be proved, if anything.
+    /// The CHAP credentials, if the target requires them.
     pub credentials: Option<Credentials>,
-    /// The disk's number there.
+    /// The disk's LUN at the target.
     pub lun: Lun,
 }
 
-/// The nodes' iSCSI names, but for the number at their end.
+/// The prefix of the nodes' iSCSI names; the node number is appended.
 pub const INITIATOR_NAME: &str = "iqn.2026-01.example.looksalive:node-";
 
-/// The initiator port of a node; always the same, so that a node finds its registrations again.
+/// Returns a node's initiator port. It is constant, so a restarted node keeps its registrations.
 #[must_use]
 pub fn initiator_port(node: NodeId) -> InitiatorPort {
     InitiatorPort::new(

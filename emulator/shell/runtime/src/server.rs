@@ -1,14 +1,14 @@
-//! The server service of the machine (LanManServer): virtual servers with the shares that resource
-//! hosts have it offer, and what their health rests on.
+//! The machine's server service (LanManServer): hosts the virtual servers and shares that resource
+//! hosts publish, and answers their health checks.
 //!
-//! Facts: MS-SRVS 4.3; reference section 2, rows of File Share. A virtual
-//! server is there from the moment when its network name is, with a share or without. A share's
-//! contents stand on the clustered disk that it depends on, in the folder that Path names, and
-//! reach it through the node's own initiator: whoever takes the disk away takes them too. Without
-//! such a disk they stand in a folder of the node's own. Clients need no account; who has one in
-//! the domain logs on with a ticket for the name's computer object, whose password the name brings.
+//! Sources: MS-SRVS 4.3; reference section 2, rows of File Share. A virtual server exists as soon
+//! as its network name is online, even without a share. A share's files are in the folder `Path` on
+//! the clustered disk that it depends on. They are accessed through the node's initiator, so losing
+//! the disk loses access to them. Without such a disk they are in a local folder of the node.
+//! Clients need no account; domain users log on with a ticket for the name's computer object, whose
+//! password the network name resource supplies.
 //!
-//! Not done here: more than one address of a name.
+//! Not supported: listening on more than one address of a name.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -32,12 +32,12 @@ use crate::stream;
 
 /// The port of SMB.
 const PORT: u16 = 445;
-/// Threads that serve clients.
+/// The number of threads that serve clients.
 const WORKERS: usize = 2;
-/// Most connections of resource hosts and people at a time.
+/// The maximum number of concurrent connections from resource hosts and administrators.
 const CONNECTIONS_MAX: usize = 1_024;
 
-/// The service. It ends with this value.
+/// The running service. It stops when dropped.
 #[derive(Debug)]
 pub(crate) struct ServerService {
     runtime: Option<Runtime>,
@@ -59,7 +59,7 @@ impl ServerService {
         if let Some(namespace) = options.namespace.clone() {
             check(namespace.clone())?;
             builder.on_thread_start(move || {
-                // It was possible a moment ago; without it nothing can be listened at.
+                // `check` has just succeeded. If this fails anyway, binding addresses fails later.
                 let _checked = rhs::enter(&namespace);
             });
         }
@@ -85,7 +85,7 @@ impl ServerService {
     }
 }
 
-/// Whether threads of this process may enter a namespace.
+/// Checks that threads of this process may enter a network namespace.
 fn check(namespace: PathBuf) -> io::Result<()> {
     let tried = thread::spawn(move || rhs::enter(&namespace)).join();
     tried.unwrap_or_else(|_| Err(io::Error::other("a thread ended early")))
@@ -106,7 +106,7 @@ async fn accept(listener: UnixListener, service: Arc<Service>) {
     }
 }
 
-/// Serves one connection; what it had offered goes with it.
+/// Serves one connection, and withdraws its name or share when it closes.
 async fn serve(mut stream: UnixStream, service: &Service) {
     let mut offer = None;
     while let Ok(Some(request)) = stream::read(&mut stream).await {
@@ -118,12 +118,12 @@ async fn serve(mut stream: UnixStream, service: &Service) {
     service.withdraw(offer.take()).await;
 }
 
-/// What a connection offers.
+/// The name or share that a connection has published.
 #[derive(Debug)]
 enum Offer {
     /// A virtual server.
     Name(String),
-    /// A share of one.
+    /// A share of a virtual server.
     Share(OfferedShare),
 }
 
@@ -140,17 +140,17 @@ struct Service {
     shares: Shares,
     clients: Everybody,
     has_adapters: bool,
-    /// What stands for the node's own disks.
+    /// The folder that emulates the node's local disks.
     own: PathBuf,
     ways: Ways,
-    /// Volumes that are mounted, with how many shares have their folders on each. Held while
-    /// shares come and go.
+    /// The mounted volumes, each with the number of shares on it. Locked while shares are added or
+    /// removed.
     mounted: Mutex<Mounted>,
 }
 
 type Mounted = BTreeMap<DiskId, (Mount, usize)>;
 
-/// A mounted volume goes with the last share that has its folder there.
+/// Decrements a volume's share count, and unmounts the volume when that reaches zero.
 async fn leave(mounted: &mut Mounted, disk: Option<DiskId>) {
     let Some((disk, (_, shares))) = disk.and_then(|it| Some((it, mounted.get_mut(&it)?))) else {
         return;
@@ -245,7 +245,7 @@ impl Service {
         }
     }
 
-    /// Clients may come with tickets for the name, if it has a computer object.
+    /// Enables Kerberos logons to the name, if it has a computer object.
     async fn take_tickets(&self, server: &str, account: NameAccount) {
         let Some((_, domain)) = account.creating_dc.split_once('.') else {
             return;
@@ -275,8 +275,8 @@ impl Service {
         Ok(share)
     }
 
-    /// A virtual server listens at the first of its addresses that this machine has, or on loopback
-    /// where they are not those of machines.
+    /// Starts a virtual server on the first of its addresses that can be bound, or on loopback if
+    /// the machine has no virtual NICs.
     async fn bring_online(&self, name: &str, addresses: &[String]) -> Result<(), u32> {
         let places: Vec<SocketAddr> = match self.has_adapters {
             true => addresses.iter().filter_map(|it| at_port(it)).collect(),
@@ -325,7 +325,7 @@ impl Service {
         mount.map_err(|it| it.to_string())
     }
 
-    /// What stands for a folder of the node's own disks.
+    /// Maps a Windows path on the node's local disks to a folder of this machine.
     fn own_folder(&self, path: &str) -> PathBuf {
         let parts = path.split(['\\', '/', ':']);
         let named = parts.filter(|it| !matches!(*it, "" | "." | ".."));
@@ -339,7 +339,7 @@ impl Service {
             }
             Some(Offer::Share(share)) => {
                 let mut mounted = self.mounted.lock().await;
-                // Somebody may have removed it behind our back, or its server has gone before.
+                // The share may have been removed externally, or its server may be offline already.
                 let _gone = self.shares.remove(&share.server, &share.share).await;
                 leave(&mut mounted, share.disk).await;
             }
@@ -369,7 +369,7 @@ impl Service {
         Ok(())
     }
 
-    /// Whether the folder of a share is there, or its first file can be opened.
+    /// Checks that a share's folder exists or, with `opens`, that its first file can be opened.
     async fn looks_into(&self, offer: &OfferedShare, opens: bool) -> Result<(), u32> {
         let Some(disk) = offer.disk else {
             let folder = self.own_folder(&offer.path);
@@ -406,7 +406,7 @@ fn at_port(address: &str) -> Option<SocketAddr> {
     Some(SocketAddr::new(address, PORT))
 }
 
-/// Whether the first file of a folder of this machine can be opened; yes when it has none.
+/// Returns whether the first file of a local folder can be opened; true if it has no files.
 fn first_opens(folder: &Path) -> bool {
     let Ok(entries) = std::fs::read_dir(folder) else {
         return false;
@@ -420,7 +420,7 @@ fn first_opens(folder: &Path) -> bool {
         .is_none_or(|it| std::fs::File::open(it).is_ok())
 }
 
-/// The Windows number for what went wrong with a share.
+/// Returns the Windows error code for a share error.
 fn code(error: &ShareError) -> u32 {
     match error {
         ShareError::NoServer(_) | ShareError::NoShare(..) => code::SHARE_NOT_FOUND,

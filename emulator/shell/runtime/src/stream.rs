@@ -9,13 +9,13 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::mpsc;
 use wire::Codec;
 
-/// How long a listener waits after it could not accept.
+/// The delay after a failed `accept`.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
-/// How many frames are written at a time.
+/// The maximum number of frames in one write.
 const BURST_MAX: usize = 128;
 
-/// The next connection. Out of descriptors nothing can be accepted, so others get a moment to close
-/// some; a listener that took that for its end would never be reached again.
+/// Accepts the next connection, retrying after errors. When file descriptors run out, the pause
+/// lets other tasks close some; giving up would leave the listener unreachable for good.
 pub async fn accept(listener: &UnixListener) -> UnixStream {
     loop {
         match listener.accept().await {
@@ -49,8 +49,8 @@ pub async fn write<T: Codec>(stream: &mut (impl AsyncWrite + Unpin), value: &T) 
     stream.write_all(&frames::encode(value)).await
 }
 
-/// Writes what comes in until nothing more can, all that waits in one call: heartbeats come in
-/// bursts, and a call of the system costs more than anything else on their way.
+/// Writes values from `outgoing` until the channel closes. Queued values share one write, because
+/// heartbeats come in bursts and the system call is their largest cost.
 ///
 /// # Errors
 /// When the stream fails.

@@ -1,6 +1,6 @@
-//! What a node says about itself, as frames on its standard output.
+//! A node's telemetry: records that it writes as frames to its standard output.
 //!
-//! A full queue drops reports, and what is still queued is lost with the process.
+//! A full queue drops records, and queued records are lost if the process dies.
 
 use std::cell::Cell;
 use std::io;
@@ -11,35 +11,35 @@ use base::{NetworkId, NodeId, Notice, Timestamp};
 use node::{Frame, NodeSnapshot};
 use rhs::frames;
 
-/// One thing that a node says.
+/// The content of a telemetry record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RecordKind {
     /// A notice for the event log.
     Notice(Notice),
     /// The node's state has changed to this.
     NodeSnapshot(Box<NodeSnapshot>),
-    /// The node's own disk refused an operation, and the node knows.
+    /// An operation on the node's local disk failed, and the node was notified.
     DiskRefused,
-    /// The node has sent this, where it was told to say so.
+    /// A frame that the node has sent; recorded only if frames are traced.
     Sent(Box<Sent>),
 }
 
-/// A frame on its way.
+/// A frame that a node has sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sent {
-    /// Over which network.
+    /// The network that it was sent on.
     pub network: NetworkId,
     /// The receiver.
     pub to: NodeId,
-    /// What it says.
+    /// The decoded frame.
     pub frame: Frame,
-    /// What it is on the network.
+    /// The frame's bytes on the wire.
     pub bytes: Vec<u8>,
 }
 
 wire::codec!(struct Sent { network, to, frame, bytes });
 
-/// One thing that a node says, with the time of its clock.
+/// A telemetry record, with the time of the node's clock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
     /// When it was recorded, by the node's clock.
@@ -86,10 +86,10 @@ impl wire::Codec for Record {
     }
 }
 
-/// Sayings that wait for a reader; a reader that is so far behind misses some.
+/// The capacity of the queue; further records are dropped if the reader falls this far behind.
 const QUEUE_MAX: usize = 1 << 16;
 
-/// Writes what a node says.
+/// The writer of a node's telemetry.
 #[derive(Debug)]
 pub(crate) struct Telemetry {
     queue: SyncSender<Record>,
@@ -122,12 +122,12 @@ impl Telemetry {
         }
     }
 
-    /// How many reports were written, or wait to be.
+    /// Returns the number of records written or queued.
     pub(crate) fn count(&self) -> u64 {
         self.count.get()
     }
 
-    /// Says the rest, for a node that ends.
+    /// Writes the queued records, when the node shuts down.
     pub(crate) fn finish(self) {
         drop(self.queue);
         let _ended = self.writer.join();

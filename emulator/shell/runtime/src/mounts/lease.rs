@@ -1,4 +1,4 @@
-//! The lease on which a mounted file system does its I/O.
+//! The lease that permits a mounted file system to do I/O.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,15 +11,15 @@ use tokio::time::{Instant, sleep};
 
 use crate::disks::Ways;
 
-/// The pause before a command is repeated whose path was lost.
+/// The delay before a command is retried after its path was lost.
 const RETRY_AFTER: Duration = Duration::from_millis(100);
 
-/// Until when commands may be sent; `None` once it is revoked, which is final.
+/// The time until which commands may be sent; `None` once the lease is revoked, which is final.
 #[derive(Clone, Debug)]
 pub(super) struct Lease(Arc<watch::Sender<Option<Instant>>>);
 
 impl Lease {
-    /// One that has to be renewed before anything is sent.
+    /// Creates a lease that must be renewed before any command is sent.
     pub(super) fn expired() -> Self {
         Self(Arc::new(watch::Sender::new(Some(Instant::now()))))
     }
@@ -32,12 +32,12 @@ impl Lease {
         self.0.borrow().is_some_and(|until| Instant::now() < until)
     }
 
-    /// All commands fail from now on, also those that wait for an answer.
+    /// Revokes the lease, which fails all pending and future commands.
     pub(super) fn revoke(&self) {
         self.0.send_replace(None);
     }
 
-    /// Sends commands to a disk through the node's session while the lease is valid.
+    /// Returns a function that sends commands through the node's session while the lease is valid.
     pub(super) fn guard(&self, ways: Ways, disk: DiskId) -> Execute {
         let lease = self.clone();
         Arc::new(move |command| {
@@ -52,7 +52,8 @@ impl Lease {
         })
     }
 
-    /// A lost path is no error yet: the cluster decides whether the disk is lost.
+    /// Executes a command, retrying after a lost path: the cluster decides whether the disk is
+    /// lost.
     async fn execute(&self, ways: &Ways, disk: DiskId, command: Command) -> Outcome {
         loop {
             self.wait_for(|it| it.is_some_and(|until| Instant::now() < until))

@@ -57,11 +57,11 @@ pub(crate) struct Mounts {
     volumes: Volumes,
 }
 
-/// Work for the thread of a mount.
+/// A job for a mount's worker thread.
 #[derive(Debug)]
 enum Job {
     Own(IoId, Request),
-    /// The I/O of one of these members of a shared volume.
+    /// A redirected call to a shared volume, with the volume's current members.
     Redirected(NodeSet, Call),
 }
 
@@ -69,9 +69,9 @@ enum Job {
 #[derive(Debug)]
 struct Mount {
     lease: Lease,
-    /// To its worker. The node has at most a check and an unmount outstanding.
+    /// The worker's queue. The node has at most a check and an unmount outstanding.
     requests: Sender<Job>,
-    /// The members with a call in that queue. Their repetitions are dropped, which bounds it.
+    /// The members with a call in `requests`. Their retries are dropped, which bounds the queue.
     callers: Arc<Mutex<NodeSet>>,
     service: Option<Arc<UnixStream>>,
 }
@@ -108,7 +108,8 @@ impl Mounts {
         &self.volumes
     }
 
-    /// A call is served only with a valid lease: the cache of a former coordinator is out of date.
+    /// Handles a shared volume message. A call is served only under a valid lease, because a former
+    /// coordinator's cache is stale.
     pub(crate) fn receive(&self, message: Message) {
         let (disk, call) = match message {
             Message::Call(disk, call) => (disk, call),
@@ -148,7 +149,8 @@ impl Mounts {
         self.volumes = Volumes::default();
     }
 
-    /// A user that the machine lacks is reported when its resource starts.
+    /// Returns the uid and gid for a disk's root. An unknown user is reported when its resource
+    /// starts.
     fn owner(&self, disk: DiskId) -> Option<(u32, u32)> {
         let user = User::find(self.options.users.get(&disk)?);
         user.ok().map(|it| it.ids())
@@ -189,7 +191,7 @@ impl Mounts {
     }
 }
 
-/// Carries out the requests for one mount, which block.
+/// The thread that executes the blocking requests of one mount.
 struct Worker {
     node: NodeId,
     disk: DiskId,
@@ -198,7 +200,7 @@ struct Worker {
     callers: Arc<Mutex<NodeSet>>,
     execute: Execute,
     runtime: Handle,
-    /// Some I/O of the file system has failed.
+    /// Whether any I/O of the file system has failed.
     failed: Arc<AtomicBool>,
 }
 
@@ -227,8 +229,8 @@ impl Worker {
         }
     }
 
-    /// After a failure of the disk nothing is answered, so the caller waits for the next
-    /// coordinator.
+    /// Serves a redirected call. After a disk failure it returns `None`, so the caller waits for
+    /// the next coordinator.
     fn serve(&self, members: NodeSet, call: Call) -> Option<Reply> {
         let mut service = self.service.as_deref()?;
         frames::write(&mut service, &Request::Serve(members, call)).ok()?;

@@ -18,7 +18,8 @@ use parking_lot::Mutex;
 use shares::BlockDisk;
 use volume::{KIND_LINUX, Table};
 
-/// The kernel never asks again, so that `losetup` does not hang on the file of a frozen node.
+/// Long enough that the kernel never asks again, so `losetup` does not hang on a frozen node's
+/// file.
 const ATTRIBUTES_TTL: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
 /// A partition as a range of bytes.
@@ -32,7 +33,7 @@ pub(super) struct Partition<D> {
 }
 
 impl<D: BlockDisk> Partition<D> {
-    /// The Linux partition of a disk.
+    /// Opens the Linux partition of a disk.
     pub(super) fn find(mut disk: D, failed: Arc<AtomicBool>) -> io::Result<Self> {
         let block_bytes = u64::from(disk.block_bytes());
         let mut first = vec![0; length(block_bytes)?];
@@ -51,8 +52,8 @@ impl<D: BlockDisk> Partition<D> {
         work(&mut self.disk.lock())
     }
 
-    /// The blocks that hold a range of bytes: the first one's number, their content, and where the
-    /// range is in it.
+    /// Reads the blocks that hold a byte range. Returns the first LBA, the blocks' content, and the
+    /// position of the range in that content.
     fn blocks_of(&self, bytes: Range<u64>) -> io::Result<(u64, Vec<u8>, Range<usize>)> {
         let skip = bytes.start % self.block_bytes;
         let within = length(skip)?..length(skip + bytes.end - bytes.start)?;
@@ -95,7 +96,7 @@ impl<D: BlockDisk> Partition<D> {
     }
 }
 
-/// Returns the bytes of the Linux partition in the image of a clustered disk.
+/// Returns the byte range of the Linux partition in the image of a clustered disk.
 ///
 /// # Errors
 /// The image cannot be read, or has no such partition.
@@ -105,7 +106,7 @@ pub fn linux_partition(image: &Path, block_bytes: u64) -> io::Result<Range<u64>>
     bytes_of_linux(&first)
 }
 
-/// Returns the bytes of the Linux partition, given the first block of its disk.
+/// Returns the byte range of the Linux partition, given the first block of its disk.
 fn bytes_of_linux(first: &[u8]) -> io::Result<Range<u64>> {
     let mut partitions = Table::parse(first).into_iter().flat_map(|it| it.partitions);
     let linux = partitions.find(|it| it.kind == KIND_LINUX);

@@ -1,4 +1,4 @@
-//! What a node and the lab's mount service say to each other.
+//! The protocol between a node and the lab's mount service.
 //!
 //! Mounting needs privileges that a node in a container lacks, so the lab does it. One connection
 //! stands for one mount, which ends with it:
@@ -17,29 +17,29 @@ use base::{DiskId, NodeId, NodeSet};
 
 use crate::volumes::Call;
 
-/// From a node.
+/// A request from a node to the mount service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
     /// Open a FUSE connection for this node's mount of a disk.
     Attach {
-        /// Who asks.
+        /// The requesting node.
         node: NodeId,
         /// The disk.
         disk: DiskId,
     },
     /// Mount the file system, and create it first if the disk never had one.
     Mount {
-        /// User and group id of the root directory of a new file system; absent: anybody may
-        /// write there.
+        /// User and group id of a new file system's root directory; `None` makes it writable for
+        /// all.
         owner: Option<(u32, u32)>,
     },
     /// List its root directory.
     Check,
-    /// Write out what is cached and unmount it.
+    /// Flush the file system's cache and unmount it.
     Unmount,
     /// Instead of `Attach`: open a FUSE connection for this node's folder of a shared volume.
     AttachFolder {
-        /// Who asks.
+        /// The requesting node.
         node: NodeId,
         /// The volume's disk.
         disk: DiskId,

@@ -1,9 +1,9 @@
 //! The log of a mounted disk's writes and flushes, from which the lab builds crash states.
 //!
 //! An entry is three little-endian `u64` (time, byte offset on the disk, length) and then the data;
-//! a flush has the length 0. It is written after the disk has done the work and before the kernel
-//! hears of that, so whatever a program acknowledges after a flush comes after it in time. The log
-//! lives only as long as its lab.
+//! a flush has the length 0. An entry is written after the disk completes the operation and before
+//! the kernel gets the reply, so anything that a program acknowledges after a flush has a later
+//! time. The log lasts only as long as its lab.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -22,11 +22,11 @@ const BYTES_MAX: u64 = 1 << 30;
 /// An entry of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// When the disk had done it.
+    /// The time at which the disk completed the operation.
     pub at: Timestamp,
     /// The bytes of the disk that were written; empty for a flush.
     pub bytes: Range<u64>,
-    /// Where their content is in the log.
+    /// The offset of the written data in the log.
     pub position: u64,
 }
 
@@ -58,7 +58,7 @@ pub fn entries(log: &File) -> io::Result<Vec<Entry>> {
 pub(super) struct Recorded<D> {
     disk: D,
     clock: Clock,
-    /// Absent if nothing is recorded, or no more.
+    /// The log file; `None` if recording is off or has ended.
     log: Option<File>,
     /// Reused for each entry.
     buffer: Vec<u8>,
@@ -76,7 +76,8 @@ impl<D> Recorded<D> {
         }
     }
 
-    /// A log with a gap would be wrong, so the first entry that does not fit ends it.
+    /// Appends an entry. A log with a gap would be wrong, so the first entry that does not fit ends
+    /// it.
     fn record(&mut self, offset: u64, data: &[u8]) {
         let Some(log) = &mut self.log else {
             return;

@@ -8,7 +8,7 @@ use std::io;
 
 use shares::BlockDisk;
 
-/// Most bytes that are held.
+/// The capacity of the cache.
 const BYTES_MAX: usize = 64 << 10;
 
 /// A disk with the cache in front of it.
@@ -16,10 +16,10 @@ pub(super) struct WriteCache<D> {
     disk: D,
     /// The first block of `held`.
     lba: u64,
-    /// Consecutive blocks that the disk does not have yet. They stay here if it refuses them, so
-    /// that no later flush can succeed without them.
+    /// Consecutive blocks not yet written to the disk. They stay cached if the write fails, so that
+    /// no later flush can succeed without them.
     held: Vec<u8>,
-    /// The disk may have writes that are not durable, at first those of its last owner.
+    /// Whether the disk may have unflushed writes; initially those of its previous owner.
     needs_sync: bool,
 }
 
@@ -33,7 +33,7 @@ impl<D: BlockDisk> WriteCache<D> {
         }
     }
 
-    /// The block after these bytes.
+    /// Returns the first block after `bytes` written at `lba`.
     fn end(&self, lba: u64, bytes: &[u8]) -> u64 {
         lba + bytes.len() as u64 / u64::from(self.block_bytes())
     }

@@ -1,4 +1,4 @@
-//! The attributes of files in the types of FUSE.
+//! Converts file attributes to and from the types of FUSE.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -6,7 +6,7 @@ use fuser::{Errno, FileAttr, FileType, INodeNo, TimeOrNow};
 
 use super::protocol::{Answer, TRANSFER_MAX};
 
-/// The attributes that an answer has found. The time of the last access is not kept.
+/// Converts an `Answer::Found` to FUSE attributes. The access time is not stored.
 pub(super) fn found(answer: Answer) -> Result<FileAttr, Errno> {
     let Answer::Found(file, it) = answer else {
         return Err(Errno::EIO);

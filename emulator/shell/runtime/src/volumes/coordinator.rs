@@ -1,4 +1,4 @@
-//! The sessions of the members with one mount of a volume.
+//! The coordinator of a shared volume, which serves the members' sessions during one mount.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -20,11 +20,11 @@ const FATAL: [Errno; 4] = [Errno::IO, Errno::ROFS, Errno::UCLEAN, Errno::BADMSG]
 pub struct Coordinator {
     store: Store,
     sessions: BTreeMap<NodeId, Session>,
-    /// Until every member has brought its locks and unsynced writes, nothing else is served.
+    /// Whether members are still resuming their locks and unsynced writes; other requests wait.
     is_recovering: bool,
     has_failed: bool,
     unsynced: Unsynced,
-    /// A node has lost power as the last to use a file that it had written.
+    /// Whether a node has lost power while it was the last user of a file that it had written.
     has_dropped_cache: bool,
 }
 
@@ -32,14 +32,14 @@ pub struct Coordinator {
 struct Session {
     holdings: Holdings,
     has_resumed: bool,
-    /// Its unsynced writes are lost when it ends.
+    /// Whether the node has lost power, so that its unsynced writes are lost when the session ends.
     has_lost_power: bool,
-    /// Sent again if its request is repeated.
+    /// The last reply, which is sent again if its request is repeated.
     last: Reply,
 }
 
 impl Coordinator {
-    /// For the file system that is mounted at a path.
+    /// Creates the coordinator for the file system mounted at `mount`.
     ///
     /// # Errors
     /// The file system cannot be written.
@@ -54,21 +54,22 @@ impl Coordinator {
         })
     }
 
-    /// Whether the file system has failed. Nothing is answered after that.
+    /// Returns whether the file system has failed. No call is answered after that.
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.has_failed
     }
 
-    /// Notes that these nodes have lost power. Their unsynced writes are taken back when the
-    /// cluster has removed them, or they start again.
+    /// Records that these nodes have lost power. Their unsynced writes are rolled back when the
+    /// cluster removes them or they restart.
     pub fn note_power_loss(&mut self, nodes: NodeSet) {
         for (node, session) in &mut self.sessions {
             session.has_lost_power |= nodes.contains(*node);
         }
     }
 
-    /// Returns whether a node has lost power as the last to use a file that it had written.
+    /// Returns whether a node has lost power while it was the last user of a file that it had
+    /// written.
     #[must_use]
     pub fn has_dropped_cache(&self) -> bool {
         self.has_dropped_cache
@@ -164,7 +165,8 @@ impl Coordinator {
         Some(done.map(|()| Answer::Done))
     }
 
-    /// Whoever comes after the recovery has lost what it held: others have gone on without it.
+    /// Starts a member's session. After recovery has ended, resuming with locks or unsynced writes
+    /// fails, because other members have continued without them.
     fn resume(&mut self, id: CallId, holdings: Holdings, has_writes: bool) -> io::Result<()> {
         let has_resumed = self.sessions.get(&id.node).is_some_and(|it| it.has_resumed);
         if !has_resumed && !self.is_recovering && (has_writes || !holdings.locks.is_empty()) {

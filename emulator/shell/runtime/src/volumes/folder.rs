@@ -92,7 +92,7 @@ fn has(flags: i32, any: OFlags) -> bool {
 
 impl Filesystem for Folder {
     fn init(&mut self, _: &Request, config: &mut KernelConfig) -> io::Result<()> {
-        // A read may be as large as the larger of these.
+        // The kernel limits reads to the larger of `max_readahead` and `max_write`.
         let _smaller = config.set_max_readahead(TRANSFER_MAX);
         let locks =
             config.add_capabilities(InitFlags::FUSE_POSIX_LOCKS | InitFlags::FUSE_FLOCK_LOCKS);
@@ -194,7 +194,7 @@ impl Filesystem for Folder {
         let made = self.make(entry(parent, name), mode, owner, &[]);
         match made.and_then(|it| self.member.lock().open(FileId(it.ino.0)).map(|()| it)) {
             Ok(it) => reply.created(TTL, &it, Generation(0), FileHandle(0), UNCACHED),
-            // Another node was first. This makes the kernel look the name up again.
+            // Another node created the file first. ESTALE makes the kernel look the name up again.
             Err(errno) if errno.code() == Errno::EEXIST.code() && !has(flags, OFlags::EXCL) => {
                 reply.error(Errno::ESTALE)
             }
@@ -303,7 +303,7 @@ impl Filesystem for Folder {
         finish(reply, self.member.lock().sync(FileId(ino.0)));
     }
 
-    /// Every change of a directory is durable already.
+    /// Does nothing: every change of a directory is durable already.
     fn fsyncdir(&self, _: &Request, _: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
         reply.ok();
     }
@@ -356,7 +356,7 @@ impl Filesystem for Folder {
         self.locking.test(wanted, reply);
     }
 
-    /// flock(2) comes here too, as a lock of the whole file.
+    /// Sets a lock. flock(2) also arrives here, as a lock of the whole file.
     fn setlk(
         &self,
         request: &Request,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::protocol::{FileId, Lock, LockKind, Request};
 
-/// Most locks of a member, and most files that it has open; all of them fit into one datagram.
+/// The maximum number of a member's locks, and of its open files; all fit into one datagram.
 const HELD_MAX: usize = 2_048;
 
 #[derive(Clone, Debug, Default)]
@@ -14,7 +14,7 @@ pub(super) struct Holdings {
 }
 
 impl Holdings {
-    /// A lock of another holder that stands in the way.
+    /// Returns a lock of another holder that conflicts with `wanted`.
     pub(super) fn conflict(&self, wanted: &Lock) -> Option<Lock> {
         self.locks.iter().copied().find(|held| {
             overlap(held, wanted)
@@ -32,7 +32,7 @@ impl Holdings {
         }
     }
 
-    /// Follows a request that was granted.
+    /// Applies a request that was granted.
     pub(super) fn apply(&mut self, request: &Request) {
         match request {
             Request::Open(file) => drop(self.open.insert(*file)),
@@ -45,7 +45,7 @@ impl Holdings {
         }
     }
 
-    /// A lock replaces those of its holder in its range, as fcntl(2) says.
+    /// Sets a lock, which replaces those of its holder in its range, as in fcntl(2).
     fn set(&mut self, new: Lock) {
         let is_replaced = |it: &mut Lock| it.holder == new.holder && overlap(it, &new);
         for old in Vec::from_iter(self.locks.extract_if(.., is_replaced)) {

@@ -12,9 +12,9 @@ use parking_lot::Mutex;
 use super::member::Member;
 use super::protocol::{Answer, FileId, Lock, LockKind, Request};
 
-/// How often a program that waits for a lock asks for it.
+/// The polling interval of a blocked lock request.
 const ASK_EVERY: Duration = Duration::from_millis(20);
-/// Programs of a node that may wait for locks at once; each has a thread.
+/// The maximum number of blocked lock requests per node; each has a thread.
 const WAITING_MAX: usize = 256;
 // As in fcntl.h of Linux.
 const F_RDLCK: i32 = 0;
@@ -58,7 +58,7 @@ impl Locking {
         }
     }
 
-    /// The holder's process may be on another node, so none is named.
+    /// Tests a lock. The holder may be on another node, so the reply has the PID 0.
     pub(super) fn test(&self, wanted: Lock, reply: ReplyLock) {
         match self.member.lock().ask(&Request::TestLock(wanted)) {
             Ok(Answer::Conflict(it)) => {
@@ -74,8 +74,8 @@ impl Locking {
         }
     }
 
-    /// With a `waiter` a conflict is waited out on another thread, since its end may come from
-    /// here.
+    /// Sets a lock. With a `waiter`, a conflict blocks on another thread, because the unlock may
+    /// arrive on this one.
     pub(super) fn set(&self, wanted: Lock, waiter: Option<RequestId>, reply: ReplyEmpty) {
         match (self.try_set(wanted), waiter) {
             (Some(result), _) => finish(reply, result),

@@ -1,4 +1,4 @@
-//! What a member has to remember so that its programs do not notice a new coordinator.
+//! A member's state for a shared volume, which hides a change of coordinator from its programs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,22 +7,22 @@ use fuser::Errno;
 use super::holdings::Holdings;
 use super::protocol::{Answer, FileId, FileRequest, Lock, LockKind, Request};
 
-/// Unsynced writes that are kept for a replay; with more, they are synced.
+/// The maximum number of unsynced writes kept for replay; more force a sync.
 const UNSYNCED_MAX: usize = 1_024;
 
-/// Sends a request to whoever coordinates; nothing if no answer comes in time.
+/// Sends a request to the current coordinator. Returns `None` on a timeout.
 pub(super) type Exchange = Box<dyn FnMut(&Request) -> Option<Answer> + Send>;
 
 pub(super) struct Member {
     exchange: Exchange,
     holdings: Holdings,
-    /// How often each file is open.
+    /// The number of open handles of each file.
     handles: BTreeMap<FileId, usize>,
-    /// The replay of each write that is not known to be durable, oldest first.
+    /// A replay request for each write that is not known to be durable, oldest first.
     unsynced: Vec<(FileId, Request)>,
     /// Files that have lost locks or writes. Their I/O fails until they are closed.
     lost: BTreeSet<FileId>,
-    /// Whether the coordinator has the same holdings.
+    /// Whether the coordinator has this member's open files and locks.
     has_resumed: bool,
 }
 
@@ -42,7 +42,7 @@ impl Member {
         if !self.holdings.has_room_for(request) {
             return Err(Errno::ENFILE);
         }
-        // What a program gives up is gone even if no coordinator hears of it.
+        // A close or unlock takes effect locally even if no coordinator receives it.
         if let Request::Close(_)
         | Request::Lock(Lock {
             kind: LockKind::Unlock,
@@ -61,7 +61,7 @@ impl Member {
             }
             match self.send(request)? {
                 Answer::NoSession => is_repeated = true,
-                // The last coordinator has done it, and ended before it could answer.
+                // The previous coordinator executed the request, but ended before it replied.
                 Answer::Error(errno)
                     if is_repeated && takes_a_name(request) && errno == Errno::ENOENT.code() =>
                 {
@@ -94,7 +94,7 @@ impl Member {
         self.ask(&Request::Close(file)).map(drop)
     }
 
-    /// Ends the locks of one owner on a file.
+    /// Releases the locks of one owner on a file.
     pub(super) fn unlock(&mut self, file: FileId, owner: u64) -> Result<(), Errno> {
         let mut locks = self.holdings.locks.iter();
         let Some(held) = locks.find(|it| it.file == file && it.holder.1 == owner) else {
@@ -155,7 +155,7 @@ impl Member {
         answer.ok_or(Errno::EIO)
     }
 
-    /// One attempt; the coordinator may change again during it.
+    /// Tries once to resume the session; the coordinator may change again meanwhile.
     fn resume(&mut self) -> Result<(), Errno> {
         let resume = Request::Resume {
             open: self.holdings.open.iter().copied().collect(),
@@ -184,7 +184,7 @@ impl Member {
     }
 }
 
-/// The file whose content or locks a request relies on.
+/// Returns the file whose content or locks a request relies on.
 fn used_file(request: &Request) -> Option<FileId> {
     match request {
         Request::Lock(Lock { file, .. })

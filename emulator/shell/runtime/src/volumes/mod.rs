@@ -46,14 +46,14 @@ use protocol::{Answer, CallId, Request};
 
 /// How long redirected synchronous I/O waits for an answer (reference section 16, event 5120).
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
-/// When a request without an answer is sent again.
+/// The interval at which an unanswered request is resent.
 const REPEAT_AFTER: Duration = Duration::from_millis(100);
 /// How often an idle member checks its session; a new coordinator waits for all of them.
 const PING_EVERY: Duration = Duration::from_secs(1);
-/// Replies that wait for their thread. Only the latest request needs one.
+/// The capacity of the reply queue. Only the latest request needs a reply.
 const REPLIES_MAX: usize = 8;
 
-/// Where the I/O of a volume goes.
+/// The destination of a volume's I/O.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Access {
     #[default]
@@ -63,7 +63,7 @@ enum Access {
     Via(NodeId, NodeSet),
 }
 
-/// The node's folders. Dropping them fails their I/O, and has the lab unmount them.
+/// The node's shared volume folders. Dropping them fails their I/O, and has the lab unmount them.
 #[derive(Debug, Default)]
 pub(crate) struct Volumes(BTreeMap<DiskId, Volume>);
 
@@ -130,7 +130,7 @@ impl Volumes {
         Ok(volumes)
     }
 
-    /// Takes over what the node has decided.
+    /// Updates each volume's I/O destination from the node's state.
     pub(crate) fn follow(&self, node: &Node, snapshot: &NodeSnapshot) {
         for (disk, volume) in &self.0 {
             let role = node.volume_role(*disk).unwrap_or_default();
@@ -147,7 +147,7 @@ impl Volumes {
         }
     }
 
-    /// The members that `me` serves, if it is the coordinator.
+    /// Returns the members that `me` serves, if it is the coordinator.
     pub(crate) fn served_by(&self, me: NodeId, disk: DiskId) -> Option<NodeSet> {
         match *self.0.get(&disk)?.access.lock() {
             Access::Via(coordinator, members) if coordinator == me => Some(members),
@@ -162,7 +162,7 @@ impl Volumes {
     }
 }
 
-/// A member's way to the coordinator.
+/// A member's channel to the coordinator.
 struct Link {
     disk: DiskId,
     last: CallId,

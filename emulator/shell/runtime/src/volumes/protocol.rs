@@ -1,17 +1,16 @@
-//! What a member asks of the coordinator of a volume, and what it is answered.
+//! The requests and replies between the members and the coordinator of a shared volume.
 
 use base::{DiskId, Incarnation, NodeId};
 use wire::{Codec, checksum};
 
 /// `LAV` and the version.
 const MAGIC: [u8; 4] = *b"LAV\x01";
-/// Most bytes of one read or write. A datagram of this size fits into the default buffer of a
-/// socket.
+/// The maximum size of a read or write. Such a datagram fits into a socket's default buffer.
 pub(super) const TRANSFER_MAX: u32 = 128 << 10;
-/// The root directory; FUSE knows it by the same number.
+/// The root directory; FUSE uses the same inode number.
 pub(super) const ROOT: FileId = FileId(1);
 
-/// A file, directory or symbolic link. It keeps its id for life, whoever coordinates.
+/// The id of a file, directory or symbolic link. It never changes, even with the coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct FileId(pub u64);
 
@@ -22,7 +21,7 @@ pub(super) struct Entry {
     pub name: Vec<u8>,
 }
 
-/// As stat(2) has them; times are nanoseconds since 1970.
+/// File attributes as in stat(2); times are nanoseconds since 1970.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Attributes {
     pub mode: u32,
@@ -55,14 +54,14 @@ pub(super) enum LockKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Lock {
     pub file: FileId,
-    /// The node, and what its kernel calls the owner.
+    /// The node, and its kernel's lock owner id.
     pub holder: (NodeId, u64),
     pub first: u64,
     pub last: u64,
     pub kind: LockKind,
 }
 
-/// An entry of a directory, and where the listing goes on after it.
+/// A directory entry, with the position at which the listing continues.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Listed {
     pub name: Vec<u8>,
@@ -77,7 +76,7 @@ pub(super) enum FileRequest {
     Lookup(Entry),
     Stat(FileId),
     Set(FileId, Change),
-    /// The member chooses the id, so a repeated request finds its own file.
+    /// Creates a file. The member chooses the id, so a repeated request recognises its own file.
     Create {
         entry: Entry,
         file: FileId,
@@ -101,7 +100,7 @@ pub(super) enum FileRequest {
         offset: u64,
         size: u32,
     },
-    /// Without an offset it appends.
+    /// Writes at an offset, or appends if there is none.
     Write {
         file: FileId,
         offset: Option<u64>,
@@ -113,7 +112,7 @@ pub(super) enum FileRequest {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Request {
-    /// Begins a session with all that the member holds.
+    /// Begins a session with the member's open files and locks.
     Resume {
         open: Vec<FileId>,
         locks: Vec<Lock>,
@@ -126,13 +125,13 @@ pub(super) enum Request {
         offset: u64,
         data: Vec<u8>,
     },
-    /// All is replayed.
+    /// Ends the replay of writes.
     Resumed,
     /// Finds out whether the session still exists.
     Ping,
-    /// The first program of the node opens a file.
+    /// The node opens its first handle to a file.
     Open(FileId),
-    /// The last one closes it.
+    /// The node closes its last handle to a file.
     Close(FileId),
     Lock(Lock),
     TestLock(Lock),
@@ -148,13 +147,13 @@ pub(super) enum Answer {
     NoSession,
     Found(FileId, Attributes),
     Data(Vec<u8>),
-    /// Where, and in which write epoch of the file.
+    /// The offset of a write, and the file's write epoch.
     Written {
         offset: u64,
         epoch: u64,
     },
     Listing(Vec<Listed>),
-    /// In bytes.
+    /// The total and free space, in bytes.
     Space {
         total: u64,
         free: u64,
@@ -162,7 +161,7 @@ pub(super) enum Answer {
     Conflict(Lock),
 }
 
-/// Which request of which member. A member has one under way, and its numbers ascend.
+/// The id of a member's request. A member has one in flight, and its numbers ascend.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CallId {
     pub node: NodeId,
@@ -184,7 +183,7 @@ pub struct Reply {
     pub(super) answer: Answer,
 }
 
-/// What travels between nodes.
+/// A message between nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Message {
     Call(DiskId, Call),
@@ -207,7 +206,7 @@ impl Message {
         [&MAGIC, &checksum(&[&body]).to_be_bytes(), body.as_slice()].concat()
     }
 
-    /// Nothing if the datagram is damaged.
+    /// Decodes a datagram. Returns `None` if it is corrupt.
     pub(crate) fn read(datagram: &[u8]) -> Option<Self> {
         let (sum, body) = datagram.strip_prefix(&MAGIC)?.split_first_chunk()?;
         let is_whole = u32::from_be_bytes(*sum) == checksum(&[body]);

@@ -1,9 +1,9 @@
-//! The files of a volume in the file system that its coordinator has mounted.
+//! Stores the files of a shared volume in the file system that its coordinator has mounted.
 //!
 //! Each file, directory and symbolic link is `live/ID`, so any coordinator finds an open file by
-//! its id. An entry of a directory is a symbolic link whose text is that id. A file that has lost
-//! its name is `deleted/ID` until nobody has it open. All but writes is durable before it is
-//! answered.
+//! its id. A directory entry is a symbolic link whose text is that id. An unlinked file is
+//! `deleted/ID` until its last handle closes. Every change except a write is durable before the
+//! reply.
 
 use std::ffi::OsStr;
 use std::fs::{self, File, Metadata, Permissions};
@@ -27,7 +27,7 @@ use super::protocol::{
 /// unsynced, and only they are replayed: so a replay never overwrites what another node wrote
 /// later.
 const EPOCH: &str = "user.looksalive.epoch";
-/// Entries of a directory in one answer.
+/// The maximum number of directory entries in one reply.
 const LISTED_MAX: usize = 128;
 
 type Writer = (NodeId, Incarnation);
@@ -39,7 +39,7 @@ pub(super) struct Store {
 }
 
 impl Store {
-    /// A new volume's root directory gets the owner and mode of `mount`.
+    /// Opens the store. A new volume's root directory gets the owner and mode of `mount`.
     pub(super) fn open(mount: &Path) -> io::Result<Self> {
         let store = Self {
             live: mount.join("live"),
@@ -125,7 +125,7 @@ impl Store {
         Ok(self.find(file)?.1.len())
     }
 
-    /// Gives a file these pieces and then this length, unless it is gone.
+    /// Writes `pieces` to a file and then sets its length. Does nothing if the file is gone.
     pub(super) fn restore<'a>(
         &self,
         file: FileId,
@@ -176,7 +176,7 @@ impl Store {
         Ok(rustix::fs::open(self.find(file)?.0, flags, Mode::empty())?.into())
     }
 
-    /// Never a symbolic link, which would lead out of the volume.
+    /// Returns a directory's path. Refuses a symbolic link, which could lead out of the volume.
     fn directory(&self, directory: FileId) -> io::Result<PathBuf> {
         let (path, metadata) = self.find(directory)?;
         metadata
@@ -255,7 +255,7 @@ impl Store {
         writer: Writer,
     ) -> io::Result<()> {
         let (path, kind) = (self.live.join(name_of(file)), FileType::from_raw_mode(mode));
-        // The last coordinator may have got as far as this.
+        // The previous coordinator may have created the file without linking it.
         if_found(remove(&path))?;
         match kind {
             FileType::RegularFile => set_epoch(&File::create_new(&path)?, (0, writer))?,
@@ -289,7 +289,7 @@ impl Store {
         self.commit(to, replaced)
     }
 
-    /// Makes the change of an entry durable; the journal of ext4 takes earlier ones along.
+    /// Makes the change of an entry durable; ext4's journal commits earlier changes with it.
     fn commit(&self, entry: &Entry, unnamed: Option<FileId>) -> io::Result<Answer> {
         if let Some(name) = unnamed.map(name_of) {
             fs::rename(self.live.join(&name), self.deleted.join(name))?;
@@ -298,7 +298,8 @@ impl Store {
         Ok(Answer::Done)
     }
 
-    /// The positions are those of ext4, which stay valid while entries come and go.
+    /// Lists a directory. The positions are ext4's, which stay valid as entries are added or
+    /// removed.
     fn list(&self, directory: FileId, from: u64) -> io::Result<Answer> {
         let mut opened = File::open(self.directory(directory)?)?;
         opened.seek(SeekFrom::Start(from))?;
@@ -384,7 +385,7 @@ fn epoch_for(file: &File, writer: Writer) -> io::Result<u64> {
     }
 }
 
-/// The old epoch's writes have to be durable before its end is.
+/// Starts a new write epoch. The old epoch's writes must be durable before the new number is.
 fn begin_epoch(file: &File, writer: Writer) -> io::Result<u64> {
     let number = epoch(file)?.0.wrapping_add(1);
     file.sync_data()?;

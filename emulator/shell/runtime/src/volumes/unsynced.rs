@@ -1,8 +1,8 @@
-//! The writes that a member would still have in its cache, and so loses with its power.
+//! Tracks the writes that a member would still have in its cache, and so lose in a power loss.
 //!
-//! The coordinator applies every write at once, and remembers how to take it back. A sync ends
-//! that, and so does another node that reads or writes the file: Windows then breaks the first
-//! node's oplock, which makes it write its cache out.
+//! The coordinator applies every write at once, and keeps undo data for it. A sync discards the
+//! undo data, and so does a read or write by another node: Windows then breaks the first node's
+//! oplock, which flushes its cache.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -12,16 +12,16 @@ use base::{NodeId, NodeSet};
 use super::protocol::{FileId, FileRequest};
 use super::store::Store;
 
-/// With more files, those without unsynced writes are forgotten.
+/// The number of tracked files above which those without unsynced writes are dropped.
 const FILES_MAX: usize = 65_536;
 
-/// A file that one node was the last to use, and has written.
+/// A file whose last user has also written to it.
 #[derive(Debug)]
 struct Cached {
     writer: NodeId,
     /// Its length before the unsynced writes; absent if there are none.
     length: Option<u64>,
-    /// What they have overwritten, by offset, oldest first. A member syncs after 1,024 writes.
+    /// The overwritten data, by offset, oldest first. A member syncs after 1,024 writes.
     overwritten: Vec<(u64, Vec<u8>)>,
 }
 
@@ -33,7 +33,7 @@ pub(super) struct Unsynced {
 }
 
 impl Unsynced {
-    /// Takes note of a request before it is carried out.
+    /// Updates the undo data before a request is executed.
     pub(super) fn before(
         &mut self,
         node: NodeId,
@@ -76,8 +76,8 @@ impl Unsynced {
         Ok(())
     }
 
-    /// Takes back the unsynced writes of a node. Returns whether it was the last to use a file that
-    /// it has written, synced or not.
+    /// Rolls back the unsynced writes of a node. Returns whether it was the last user of a file
+    /// that it has written, synced or not.
     pub(super) fn lose(&mut self, node: NodeId, store: &Store) -> io::Result<bool> {
         let own: Vec<_> = self
             .files
@@ -91,7 +91,7 @@ impl Unsynced {
         Ok(!own.is_empty())
     }
 
-    /// Keeps the unsynced writes of a node that has left with its power on.
+    /// Keeps the unsynced writes of a node that has left without losing power.
     pub(super) fn keep(&mut self, node: NodeId) {
         self.files.retain(|_, it| it.writer != node);
     }
