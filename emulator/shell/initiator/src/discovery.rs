@@ -1,4 +1,4 @@
-//! Asking a portal which targets there are (SendTargets).
+//! Discovers the targets of a portal (SendTargets).
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use scsi::iscsi::login::Identity;
 
 use crate::link::{Link, LinkError};
 
-/// A target that a portal knows.
+/// A discovered target.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Found {
     /// Its iSCSI name.
@@ -16,10 +16,10 @@ pub struct Found {
     pub portals: Vec<String>,
 }
 
-/// Asks a portal which targets there are.
+/// Returns the targets that a portal reports.
 ///
 /// # Errors
-/// When it cannot be reached, does not let this initiator in, or does not answer in time.
+/// When the portal is unreachable, refuses the login, or does not answer in time.
 pub async fn discover(
     portal: SocketAddr,
     identity: Identity,

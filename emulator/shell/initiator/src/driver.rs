@@ -1,4 +1,4 @@
-//! The task behind a path: connects, sends, keeps deadlines, connects again.
+//! The task behind a path: connects, sends requests, enforces deadlines, and reconnects.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::Future;
@@ -14,7 +14,7 @@ use crate::link::{Link, LinkError};
 use crate::path::{PathState, Request, Work};
 use crate::settings::Settings;
 
-/// How many requests wait in a path's queue, and how many more in its driver.
+/// The capacity of a path's request channel, and also of its driver's queue.
 pub(crate) const REQUESTS_MAX: usize = 256;
 /// ABORT TASK and LOGICAL UNIT RESET (RFC 7143 11.5.1).
 const ABORT_TASK: u8 = 1;
@@ -25,7 +25,7 @@ const NO_SUCH_TASK: u8 = 1;
 /// A deadline that is never reached.
 const FOR_EVER: Duration = Duration::from_secs(1 << 30);
 
-/// What the target has been sent.
+/// The kind of a request that was sent to the target.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Sent {
     Command,
@@ -34,25 +34,25 @@ enum Sent {
     Abort(Tag),
 }
 
-/// Something that the target has been sent and has not answered.
+/// A request that was sent to the target and has not been answered.
 #[derive(Debug)]
 struct Flight {
     sent: Sent,
     lun: Lun,
     deadline: Instant,
-    /// Gone when whoever waited has been told.
+    /// The channel for the outcome; `None` after a timeout, and for an abort.
     answer: Option<oneshot::Sender<Outcome>>,
 }
 
-/// What a turn of the serving loop was about.
+/// The event that woke the serving loop.
 enum Turn {
-    /// Bytes moved; `true`: from the target.
+    /// Bytes were received (`true`) or sent (`false`).
     Stepped(Result<bool, LinkError>),
-    /// A request came, or nobody holds the path any more.
+    /// A request arrived, or the last handle to the path was dropped (`None`).
     Asked(Option<Request>),
     /// A deadline passed.
     Late,
-    /// Nothing was heard for long.
+    /// The connection has been idle for too long.
     Quiet,
 }
 
@@ -62,12 +62,12 @@ pub(crate) struct Driver {
     settings: Settings,
     incoming: mpsc::Receiver<Request>,
     state: watch::Sender<PathState>,
-    /// Not sent yet, oldest first.
+    /// The requests that are not sent yet, oldest first.
     waiting: VecDeque<Request>,
     flights: BTreeMap<Tag, Flight>,
     /// The portal that is tried next.
     portal: usize,
-    /// Nobody holds the path any more.
+    /// Whether the last handle to the path was dropped.
     closed: bool,
 }
 
@@ -88,7 +88,7 @@ impl Driver {
         }
     }
 
-    /// Runs until nobody holds the path any more.
+    /// Runs until the last handle to the path is dropped.
     pub(crate) async fn run(mut self) {
         let mut pause = self.settings.timeouts.retry;
         while !self.closed {
@@ -123,8 +123,8 @@ impl Driver {
         }
     }
 
-    /// Takes requests and keeps their deadlines while something else is under way. `None`: the
-    /// path was closed first.
+    /// Awaits `work` while queueing requests and enforcing their deadlines. Returns `None` if the
+    /// path is closed first.
     async fn meanwhile<T>(&mut self, work: impl Future<Output = T>) -> Option<T> {
         let mut work = pin!(work);
         loop {
@@ -147,13 +147,13 @@ impl Driver {
         !self.closed && self.waiting.len() < REQUESTS_MAX
     }
 
-    /// Whoever waits too long is told by the drop of the answer's sender.
+    /// Drops expired requests; their callers see the closed channel as a lost path.
     fn expire_waiting(&mut self) {
         let now = Instant::now();
         self.waiting.retain(|request| request.deadline > now);
     }
 
-    /// Serves a connection until it ends; says why it did.
+    /// Serves a connection until it ends, and returns the reason.
     async fn serve(&mut self, mut link: Link) -> LinkError {
         self.state.send_replace(PathState::Connected);
         let silence = self.settings.timeouts.silence;
@@ -198,8 +198,8 @@ impl Driver {
         }
     }
 
-    /// Sends what waits, as far as the target takes it; nothing while a command is alive that was
-    /// given up, so that it is not carried out after what comes later.
+    /// Sends queued requests while the command window is open. Sends nothing while a timed-out
+    /// command is still outstanding, so that it cannot execute after later ones.
     fn submit(&mut self, link: &mut Link) {
         let given_up = |it: &Flight| it.sent == Sent::Command && it.answer.is_none();
         if self.flights.values().any(given_up) {
@@ -248,13 +248,14 @@ impl Driver {
     fn land(&mut self, tag: Tag, outcome: Outcome) {
         let flight = self.flights.remove(&tag);
         if let Some(answer) = flight.and_then(|flight| flight.answer) {
-            // Whoever asked may have gone away.
+            // The caller may have stopped waiting.
             let _ = answer.send(outcome);
         }
     }
 
-    /// A function was carried out or refused: a reset has an outcome, an aborted command needs
-    /// none. One whose abort was refused is alive, and is answered or ends with the connection.
+    /// Handles a task management response. A reset gets an outcome, and an aborted command is
+    /// dropped. A command whose abort was refused stays outstanding until its response or a
+    /// reconnect.
     fn managed(&mut self, link: &mut Link, tag: Tag, response: u8) {
         let sent = self.flights.get(&tag).map(|flight| flight.sent);
         if let (Some(Sent::Abort(aborted)), COMPLETE | NO_SUCH_TASK) = (sent, response) {
@@ -274,8 +275,8 @@ impl Driver {
         waiting.chain(flying).min().unwrap_or_else(never)
     }
 
-    /// Aborts commands whose time is up. When that takes too long in turn, or what is late is no
-    /// command, the connection goes: a new session ends what the old one left.
+    /// Aborts timed-out commands. If an abort or a reset times out, it fails the connection: the
+    /// new session then ends the old one's tasks.
     fn expire(&mut self, link: &mut Link) -> Result<(), LinkError> {
         self.expire_waiting();
         let now = Instant::now();
@@ -303,7 +304,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Says farewell, as long as the target listens.
+    /// Logs out, waiting at most the abort timeout for the response.
     async fn log_out(&mut self, link: Link) -> LinkError {
         let timeouts = self.settings.timeouts.abort;
         match timeout(timeouts, link.log_out()).await {
@@ -313,7 +314,7 @@ impl Driver {
         }
     }
 
-    /// Whether anybody still waits for something that was sent.
+    /// Returns whether any caller still waits for a request that was sent.
     fn is_awaited(&self) -> bool {
         let mut flights = self.flights.values();
         flights.any(|it| it.answer.as_ref().is_some_and(|answer| !answer.is_closed()))

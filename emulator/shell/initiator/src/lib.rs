@@ -1,10 +1,11 @@
-//! The nodes' iSCSI initiator on sockets: one path from an initiator port to a target port.
+//! The nodes' iSCSI initiator on sockets: one path from an initiator port to a target port. Start
+//! reading at [`Path`].
 //!
-//! Serves nodes, and whoever wants a unit of an array. The session machine is `scsi`'s;
-//! here are the socket, the clock, deadlines and reconnecting. Every command gets exactly one
-//! outcome: what the target said, or [`scsi::Outcome::PathLost`]. A reconnect uses the same ISID,
-//! so that the nexus finds its registrations again. Not done here: choosing among paths, retrying
-//! after unit attentions, deciding anything about reservations.
+//! Nodes and other users of an array's LUNs use it. The session state machine is in `scsi`; this
+//! crate adds the socket, the clock, deadlines and reconnecting. Every command gets exactly one
+//! outcome: the target's response, or [`scsi::Outcome::PathLost`]. A reconnect uses the same ISID,
+//! so that the nexus keeps its registrations. Choosing among paths, retrying after unit attentions
+//! and managing reservations are left to the caller.
 
 mod discovery;
 mod driver;

@@ -1,4 +1,4 @@
-//! One connection: socket and session machine. It is not made again when it is lost.
+//! One iSCSI connection: its socket and session state machine. It does not reconnect.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -9,12 +9,12 @@ use scsi::{Command, Lun, Outcome};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-/// What is read at once.
+/// The size of a read.
 const READ_BYTES: usize = 64 << 10;
-/// What is kept for the next write.
+/// The output buffer capacity that is retained between writes.
 const OUTPUT_BYTES_KEPT: usize = 1 << 20;
 
-/// Why a connection ended or did not come about.
+/// The reason why a connection ended or could not be established.
 #[derive(Debug, thiserror::Error)]
 pub enum LinkError {
     /// The network failed.
@@ -38,22 +38,22 @@ pub enum LinkError {
     /// There is no portal to connect to.
     #[error("there is no portal to connect to")]
     NoPortal,
-    /// The target takes no more commands now.
+    /// The target's command window is closed.
     #[error("the target takes no more commands now")]
     WindowClosed,
 }
 
-/// One connection. Every call may be dropped while it waits, which is how deadlines are kept: what
-/// comes later stays for the call that asks for it.
+/// One connection. Every call is cancel-safe, which is how callers enforce deadlines: a late
+/// response is kept for the call that asks for it.
 #[derive(Debug)]
 pub struct Link {
     stream: TcpStream,
     pub(crate) session: Initiator,
-    /// Read and not yet done with.
+    /// The received bytes that are not consumed yet.
     input: Vec<u8>,
-    /// How much of the session's output is sent.
+    /// The number of bytes of the session's output that were sent.
     sent: usize,
-    /// What happened and was not asked for yet.
+    /// The session's events that no call has taken yet.
     events: VecDeque<Event>,
 }
 
@@ -61,7 +61,7 @@ impl Link {
     /// Connects and logs in.
     ///
     /// # Errors
-    /// When the portal cannot be reached or does not let this initiator in.
+    /// When the portal is unreachable or refuses the login.
     pub async fn connect(portal: SocketAddr, identity: Identity) -> Result<Self, LinkError> {
         let stream = TcpStream::connect(portal).await?;
         stream.set_nodelay(true)?;
@@ -91,7 +91,7 @@ impl Link {
     /// Sends a command without waiting for its outcome.
     ///
     /// # Errors
-    /// When the target takes no more now, or the connection fails.
+    /// When the command window is closed, or the connection fails.
     pub async fn submit(&mut self, lun: Lun, command: &Command) -> Result<Tag, LinkError> {
         let tag = self.session.submit(lun, command);
         let tag = tag.ok_or(LinkError::WindowClosed)?;
@@ -125,7 +125,7 @@ impl Link {
         .await
     }
 
-    /// The targets that a discovery session is told of: names and addresses.
+    /// Returns the names and addresses of the targets, in a discovery session.
     ///
     /// # Errors
     /// When the connection fails.
@@ -148,7 +148,7 @@ impl Link {
             .await
     }
 
-    /// Takes the first event that `wanted` picks out; others stay for who waits for them.
+    /// Waits for the first event that `wanted` selects; other events stay queued.
     async fn wait<T>(&mut self, wanted: impl Fn(&Event) -> Option<T>) -> Result<T, LinkError> {
         loop {
             let mut found = self.events.iter().enumerate();
@@ -161,8 +161,7 @@ impl Link {
         }
     }
 
-    /// Sends or receives something; `true` when it received, and what happened is then among the
-    /// events.
+    /// Sends or receives once. Returns `true` if it received, which may have queued events.
     pub(crate) async fn step(&mut self) -> Result<bool, LinkError> {
         let (mut reader, mut writer) = self.stream.split();
         let unsent = self.session.output.get(self.sent..).unwrap_or_default();
@@ -189,7 +188,7 @@ impl Link {
         }
     }
 
-    /// What happened since the last call.
+    /// Removes and returns the queued events.
     pub(crate) fn events(&mut self) -> Vec<Event> {
         self.events.drain(..).collect()
     }

@@ -1,4 +1,4 @@
-//! The handle of a path: what the rest of a node holds.
+//! The handle of a path, through which the rest of a node sends commands.
 
 use std::time::Duration;
 
@@ -9,10 +9,10 @@ use tokio::time::Instant;
 use crate::driver::{Driver, REQUESTS_MAX};
 use crate::settings::Settings;
 
-/// How a path is.
+/// The connection state of a path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PathState {
-    /// It is being connected; why the last attempt or connection ended, if there was one.
+    /// The path is connecting, with the reason why any previous attempt or connection ended.
     Connecting(Option<String>),
     /// Commands are carried out.
     Connected,
@@ -20,7 +20,7 @@ pub enum PathState {
     Closed,
 }
 
-/// What is asked of the driver.
+/// An operation for the driver.
 #[derive(Debug)]
 pub(crate) enum Work {
     Command(Lun, Command),
@@ -28,7 +28,7 @@ pub(crate) enum Work {
     Reset(Lun),
 }
 
-/// A piece of work with its deadline and whoever waits for its outcome.
+/// An operation with its deadline and the channel for its outcome.
 #[derive(Debug)]
 pub(crate) struct Request {
     pub work: Work,
@@ -66,9 +66,9 @@ impl Path {
         self.ask(Work::Command(lun, command), self.timeout).await
     }
 
-    /// Carries out a command; its path counts as lost when there is no outcome in time. Whether
-    /// it was carried out is then not known, but it no longer will be once anything else is sent on
-    /// this path: it is aborted or answered first, or its session is replaced.
+    /// Executes a command, and returns `PathLost` if there is no outcome within `time`. The command
+    /// may then have executed, but cannot do so after any later one on this path: it is aborted or
+    /// answered first, or its session is replaced.
     pub async fn execute_within(&self, lun: Lun, command: Command, time: Duration) -> Outcome {
         self.ask(Work::Command(lun, command), time).await
     }
@@ -79,7 +79,7 @@ impl Path {
         matches!(outcome, Outcome::Good(_))
     }
 
-    /// How the path is now.
+    /// Returns the current connection state.
     #[must_use]
     pub fn state(&self) -> PathState {
         self.state.borrow().clone()

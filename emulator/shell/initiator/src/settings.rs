@@ -1,37 +1,36 @@
-//! What a path is made of, and how long it waits for what.
+//! The settings and timeouts of a path.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use scsi::iscsi::login::Identity;
 
-/// What a path is made of.
+/// The settings of a path.
 #[derive(Debug, Clone)]
 pub struct Settings {
     /// The portals of the target's portal group, tried in turn.
     pub portals: Vec<SocketAddr>,
-    /// Who logs in, to which target, with which proof.
+    /// The initiator, the target's name, and the credentials.
     pub identity: Identity,
-    /// How long to wait for what.
+    /// The timeouts and retry intervals.
     pub timeouts: Timeouts,
 }
 
-/// How long a path waits for what. Unsourced values, chosen to be well below the cluster's own
-/// limits for a disk that does not answer.
+/// The timeouts of a path. The defaults are unsourced, and well below the cluster's own limits for
+/// an unresponsive disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timeouts {
-    /// For a connection and its login.
+    /// The timeout for connecting and logging in.
     pub connect: Duration,
-    /// For the outcome of a command, the time until there is a connection included.
+    /// The timeout for a command's outcome, including any wait for a connection.
     pub command: Duration,
-    /// For the answer to ABORT TASK, before the connection is given up.
+    /// The timeout for ABORT TASK, after which the connection is closed.
     pub abort: Duration,
-    /// A connection that is silent for so long is pinged, and given up after as
-    /// long again.
+    /// The idle time after which a connection is pinged; it is closed after twice this time.
     pub silence: Duration,
-    /// Between two attempts to connect, at first; doubled each time up to [`Self::retry_max`].
+    /// The initial delay between connection attempts; it doubles up to [`Self::retry_max`].
     pub retry: Duration,
-    /// Between two attempts to connect, at most.
+    /// The maximum delay between connection attempts.
     pub retry_max: Duration,
 }
 

@@ -1,4 +1,4 @@
-//! What the file of a DLL says: its width, and whether we provide what it imports.
+//! Inspects a DLL's file for its width (32 or 64 bits) and for imports that looksalive lacks.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -7,7 +7,7 @@ use std::{fmt, fs};
 use object::{Architecture, NameOrOrdinal, Object};
 
 const HEADER: &str = include_str!("../windows/resource.h");
-/// The libraries that are ours. All others are Wine's or the DLL's own.
+/// The libraries that looksalive provides. All others come from Wine or with the DLL.
 const OURS: [&str; 2] = ["clusapi.dll", "resutils.dll"];
 
 /// The processor that a DLL is built for.
@@ -31,7 +31,7 @@ impl fmt::Display for Width {
 struct Image {
     architecture: Architecture,
     has_startup: bool,
-    /// Library and function, delayed imports included.
+    /// The imports as library and function, including delay-loaded ones.
     imports: Vec<(String, String)>,
 }
 
@@ -44,11 +44,11 @@ pub fn inspect(path: &Path) -> Result<Width, String> {
     missing.map_or(Ok(width), Err)
 }
 
-/// Returns the width of a resource DLL. With it comes a message that names every cluster function
-/// that we lack and that the DLL imports, itself or through libraries in its directory.
+/// Returns the width of a resource DLL and, if it or the libraries in its directory import cluster
+/// functions that looksalive lacks, a message that names them.
 ///
 /// # Errors
-/// Why the monitor cannot load it.
+/// When the file is not a resource DLL that the monitor can load.
 pub fn examine(path: &Path) -> Result<(Width, Option<String>), String> {
     let (image, shown) = (read(path)?, path.display());
     let width = match image.architecture {

@@ -1,8 +1,9 @@
-//! Resource DLLs of Windows, in a resource monitor of their width under Wine.
+//! Runs Windows resource DLLs under Wine, in a 32-bit or 64-bit resource monitor. Start reading at
+//! [`Tools`] and [`protocol`].
 //!
-//! Serves PLUG-1 and PLUG-2; the manual is docs/resource-dlls.md. The monitor, `clusapi.dll` and
-//! `resutils.dll` are the C in `windows`, built on first use. Not done here: starting the monitor
-//! and answering its requests, which the resource host and the conformance cases do.
+//! Implements PLUG-1 and PLUG-2; the manual is docs/resource-dlls.md. The monitor, `clusapi.dll`
+//! and `resutils.dll` are the C code in `windows`, built on first use. Starting the monitor and
+//! answering its requests is left to the resource host and the conformance cases.
 
 mod image;
 pub mod protocol;

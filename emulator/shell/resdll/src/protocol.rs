@@ -29,7 +29,7 @@ pub mod state {
     pub const PENDING: u32 = 128;
 }
 
-/// What a monitor is told. All but `Reply` are answered by [`Message::Returned`].
+/// A call to a monitor. All but `Reply` are answered by [`Message::Returned`].
 #[derive(Clone, Copy, Debug)]
 pub enum Call<'a> {
     /// Run the batch file, load the DLL, and offer it exactly this version.
@@ -42,9 +42,9 @@ pub enum Call<'a> {
     Offline,
     /// Terminate
     Terminate,
-    /// LooksAlive; "no" is an error.
+    /// LooksAlive; a result of FALSE is returned as an error.
     LooksAlive,
-    /// IsAlive; "no" is an error.
+    /// IsAlive; a result of FALSE is returned as an error.
     IsAlive,
     /// Close
     Close,
@@ -59,24 +59,24 @@ pub enum Call<'a> {
     VirtualServer(&'a VirtualServer),
     /// Makes later calls go to the monitor's second resource, or again to its first.
     Select { second: bool },
-    /// Lists the services that run, as texts that each end in a zero. A name follows a `+` if its
-    /// service starts at boot, or else a `-`.
+    /// Lists the running services as NUL-terminated names. Each has the prefix `+` if its service
+    /// starts at boot, and `-` otherwise.
     ListServices,
     /// The reply to the request whose ticket is the frame's id.
     Reply(&'a Reply),
 }
 
-/// How a call has ended.
+/// The result of a call.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Returned {
     /// The id of the call.
     pub id: u32,
     /// A Windows error number, or 0.
     pub error: u32,
-    /// Measured in the monitor.
+    /// The duration of the call, measured in the monitor.
     pub took: Duration,
     /// Startup: 1 if the DLL was loaded. Open: 1 if the other resource has the same identifier.
-    /// Online: 1 with an event handle. A control: its size.
+    /// Online: 1 if it returned an event handle. A control code: the size of its output.
     pub detail: u32,
     /// The output of a control code.
     pub output: Vec<u8>,
@@ -87,17 +87,17 @@ pub struct Returned {
 pub struct Status {
     /// One of [`state`].
     pub state: u32,
-    /// Its measure of progress.
+    /// The progress counter.
     pub checkpoint: u32,
-    /// It has an event handle.
+    /// Whether the status has an event handle.
     pub is_watched: bool,
     /// Terminate was called since the last Online.
     pub is_late: bool,
-    /// It has the handle of the monitor's second resource.
+    /// Whether the status has the handle of the monitor's second resource.
     pub is_of_second: bool,
 }
 
-/// What a monitor reports.
+/// A message from a monitor.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
     /// A call has ended.
@@ -114,13 +114,13 @@ pub enum Message {
     Request {
         ticket: u32,
         request: Request,
-        /// It is about a key of the monitor's second resource.
+        /// Whether the request is about a key of the monitor's second resource.
         is_of_second: bool,
     },
 }
 
 impl Call<'_> {
-    /// Its frame.
+    /// Encodes the call as a frame with this id.
     #[must_use]
     pub fn encode(self, id: u32) -> Vec<u8> {
         let plain = |kind| (kind, [0, 0], "", "", Vec::new());
@@ -156,10 +156,10 @@ impl Call<'_> {
 }
 
 impl Message {
-    /// Reads the next one.
+    /// Reads the next message.
     ///
     /// # Errors
-    /// When the stream ends or carries something else.
+    /// When the stream ends or the frame is invalid.
     pub fn read(from: &mut impl Read) -> io::Result<Self> {
         let mut head = [[0; 4]; 8];
         from.read_exact(head.as_flattened_mut())?;

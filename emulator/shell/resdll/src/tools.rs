@@ -1,5 +1,5 @@
-//! What is built on first use and kept in the user's cache: the monitor, and a prefix of Wine from
-//! which those of nodes are copied.
+//! Builds the monitor and the template Wine prefix, from which those of nodes are copied, on first
+//! use. Both are kept in the user's cache.
 
 use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -24,7 +24,7 @@ const SOURCES: &[(&str, &str)] = sources!(
     "resutils.c"
 );
 
-/// All that a DLL of one width needs.
+/// The monitor and the template prefix for DLLs of one width.
 #[derive(Clone, Debug)]
 pub struct Tools {
     monitor: PathBuf,
@@ -32,7 +32,7 @@ pub struct Tools {
 }
 
 impl Tools {
-    /// Builds what is not yet below `caches`, the user's cache directory, and tells `progress` so.
+    /// Builds any tools missing from `caches`, the user's cache directory, and reports `progress`.
     ///
     /// # Errors
     /// When Wine or the compiler is missing or fails.
@@ -60,8 +60,8 @@ impl Tools {
         Ok(Self { monitor, template })
     }
 
-    /// The command of a monitor: `files` are the absolute paths of its DLL and, optionally, of a
-    /// batch file. Without files it only starts Wine's services.
+    /// Returns the command line of a monitor. `files` are the absolute paths of its DLL and,
+    /// optionally, of a batch file. Without files it only starts Wine's services.
     #[must_use]
     pub fn monitor(&self, files: &[PathBuf]) -> Vec<String> {
         let of_windows = |it: &PathBuf| format!("Z:{}", it.display()).replace('/', "\\");
@@ -70,10 +70,10 @@ impl Tools {
     }
 }
 
-/// Whether this computer has Wine and mingw-w64 for a width.
+/// Checks that this computer has Wine and mingw-w64 for a width.
 ///
 /// # Errors
-/// What is missing.
+/// A message that names the missing program or libraries.
 pub fn is_installed(width: Width) -> Result<(), String> {
     for program in ["wine", "wineserver", compiler(width)] {
         find(program).ok_or_else(|| format!("`{program}` is not on the PATH"))?;
@@ -83,7 +83,7 @@ pub fn is_installed(width: Width) -> Result<(), String> {
         .ok_or_else(|| format!("Wine has no {width} libraries"))
 }
 
-/// The command that installs them on Debian.
+/// Returns the command that installs Wine and mingw-w64 on Debian.
 #[must_use]
 pub fn install_hint(width: Width) -> &'static str {
     match width {
@@ -107,7 +107,7 @@ fn find(program: &str) -> Option<PathBuf> {
     env::split_paths(&path).find_map(|it| it.join(program).canonicalize().ok())
 }
 
-/// Wine's `ntdll.dll` of a width, in any of the places where distributions put it.
+/// Finds Wine's `ntdll.dll` of a width, in any of the places where distributions put it.
 fn wine_library(width: Width) -> Option<PathBuf> {
     let machine = match width {
         Width::Bits64 => "x86_64",
@@ -120,7 +120,7 @@ fn wine_library(width: Width) -> Option<PathBuf> {
     files.into_iter().find(|it| it.is_file())
 }
 
-/// The directory for `inputs`. One process makes it while others wait, and it appears complete.
+/// Returns the cache directory for `inputs`. One process creates it atomically while others wait.
 fn cached(
     folder: &Path,
     name: &str,
@@ -156,7 +156,7 @@ pub(crate) fn make_once(
     })
 }
 
-/// Runs a command to its end; the error has what it printed.
+/// Runs a command to completion; on failure, the error contains its standard error.
 pub(crate) fn run(command: &mut Command) -> io::Result<()> {
     let output = command.stdin(Stdio::null()).output()?;
     if output.status.success() {

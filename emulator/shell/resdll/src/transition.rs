@@ -8,9 +8,9 @@ use crate::protocol::{PENDING, Returned, Status, state};
 /// One Online or Offline, from its call to its result.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Transition {
-    /// The call, until it has returned.
+    /// The id of the call, until it has returned.
     call: Option<u32>,
-    /// The state that it is to reach, until it has a result.
+    /// The target state, until the transition has a result.
     goal: Option<u32>,
     /// The last state that was reported and is not a pending one.
     reported: Option<u32>,
@@ -19,7 +19,7 @@ pub struct Transition {
 }
 
 impl Transition {
-    /// The call `id` is to reach `goal`, one of [`state`].
+    /// Begins the transition of the call `id` to `goal`, one of [`state`].
     #[must_use]
     pub fn begin(id: u32, goal: u32) -> Self {
         Self {
@@ -29,7 +29,7 @@ impl Transition {
         }
     }
 
-    /// The result of any call.
+    /// Handles the return of any call, and returns its result.
     pub fn returned(&mut self, it: &Returned) -> EntryResult {
         let is_own = self.call.take_if(|id| *id == it.id).is_some();
         self.is_watched |= is_own && it.detail != 0;
@@ -47,7 +47,8 @@ impl Transition {
         }
     }
 
-    /// What a status means now; nothing before the call has returned, or after its result.
+    /// Handles a status report and returns the transition's result. Returns `None` before the call
+    /// has returned, and after the transition has ended.
     pub fn status(&mut self, it: Status) -> Option<EntryResult> {
         self.goal.filter(|_| !it.is_late)?;
         self.is_watched |= it.is_watched;
@@ -55,12 +56,12 @@ impl Transition {
         self.call.is_none().then(|| self.result())
     }
 
-    /// The event handle is signalled.
+    /// Records that the event handle was signalled.
     pub fn signal(&mut self) {
         self.is_signalled = true;
     }
 
-    /// Whether a signal is to be passed on now.
+    /// Returns whether a recorded signal can be passed on, which is once the transition has ended.
     pub fn take_signal(&mut self) -> bool {
         self.goal.is_none() && std::mem::take(&mut self.is_signalled)
     }

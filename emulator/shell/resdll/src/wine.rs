@@ -1,4 +1,4 @@
-//! A prefix of Wine: the drive C, the registry and the services of one node.
+//! A Wine prefix: the drive C, the registry and the services of one node.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::{MetadataExt, symlink};
@@ -9,7 +9,8 @@ use std::{fs, io};
 use crate::Tools;
 use crate::tools::{make_once, run};
 
-/// Wine's own programs are nearly all of a prefix's size, so they are linked and not copied.
+/// The extensions of files that are linked, not copied: Wine's binaries are most of a prefix's
+/// size.
 const LINKED: [&str; 7] = ["acm", "cpl", "dll", "drv", "exe", "ocx", "sys"];
 
 /// The directory of a prefix.
@@ -17,7 +18,7 @@ const LINKED: [&str; 7] = ["acm", "cpl", "dll", "drv", "exe", "ocx", "sys"];
 pub struct Prefix(PathBuf);
 
 impl Prefix {
-    /// The prefix in the directory of a node, which need not exist yet.
+    /// Returns the prefix in the directory of a node, which need not exist yet.
     #[must_use]
     pub fn of_node(directory: &Path) -> Self {
         Self(directory.join("wine"))
@@ -27,8 +28,8 @@ impl Prefix {
         Self(path.to_owned())
     }
 
-    /// The variables of every process in it. Wine gets no display and no home of the user's, and
-    /// does not offer to download Mono or Gecko.
+    /// Returns the environment for processes in the prefix. Wine gets neither a display nor the
+    /// user's home, and does not offer to download Mono or Gecko.
     #[must_use]
     pub fn environment(&self) -> BTreeMap<String, String> {
         let path = &*self.0.to_string_lossy();
@@ -48,7 +49,7 @@ impl Prefix {
             .into()
     }
 
-    /// A command in it, as a plain child process.
+    /// Returns a command that runs in the prefix, as a plain child process.
     #[must_use]
     pub fn command(&self, argv: &[impl AsRef<str>]) -> Command {
         let mut argv = argv.iter().map(AsRef::as_ref);
@@ -57,9 +58,9 @@ impl Prefix {
         command
     }
 
-    /// Creates it if need be, and starts Wine's server and services unless they run. They stay for
-    /// `idle_seconds` after the last monitor, or until they are killed. `command` makes their
-    /// processes, so that they belong to the node and not to the first monitor.
+    /// Creates the prefix if needed, and starts Wine's server and services unless they run. They
+    /// stay for `idle_seconds` after the last monitor, or until they are killed. `command` creates
+    /// their processes, so that they belong to the node and not to the first monitor.
     ///
     /// # Errors
     /// When it cannot be created, or Wine does not run the monitor.
@@ -70,7 +71,7 @@ impl Prefix {
         command: impl Fn(&[String]) -> Command,
     ) -> io::Result<()> {
         let _lock = make_once(&self.0, |new| copy(&tools.template, new))?;
-        // Not a pipe, which the services would keep open.
+        // Log to a file, because the services would keep a pipe open.
         let log = self.0.join("wine.log");
         let status = |argv: &[String]| {
             let log = fs::File::options().create(true).append(true).open(&log)?;
@@ -91,7 +92,7 @@ impl Prefix {
         )))
     }
 
-    /// Ends all its processes.
+    /// Kills all processes in the prefix.
     pub fn stop(&self) {
         for flag in ["-k", "-w"] {
             let _not_running = run(&mut self.command(&["wineserver", flag]));
@@ -110,13 +111,13 @@ impl Prefix {
         }
     }
 
-    /// Lets Wine fill it, as the template of others.
+    /// Initialises the prefix with `wineboot`, as the template for others.
     pub(crate) fn initialise(&self) -> io::Result<()> {
         let filled = run(&mut self.command(&["wine", "wineboot", "--init"]));
         self.stop();
         // Debian's Wine notes its socket directory there, which copies must not share.
         let _absent = fs::remove_file(self.0.join("wineserver"));
-        // An update would write through the links of a copy.
+        // Disable updates, which would write through a copy's links into the template.
         filled.and(fs::write(self.0.join(".update-timestamp"), "disable\n"))
     }
 }

@@ -10,7 +10,7 @@ use rustix::net::{
     SendAncillaryMessage, SendFlags, recvmsg, sendmsg,
 };
 
-/// Room for the three standard streams.
+/// The size of a control message with the three standard streams.
 const SPACE: usize = rustix::cmsg_space!(ScmRights(3));
 
 /// Sends up to three descriptors.

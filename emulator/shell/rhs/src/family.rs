@@ -1,10 +1,11 @@
-//! Processes that belong together, known by a mark in their environment that children inherit.
+//! Finds and signals process families: processes that share a marker variable in their environment.
 //!
-//! A process that dies at once cannot end its children, and a process group ends where a program
-//! starts a session of its own. The mark stays readable for everyone of the same user, so what is
-//! left of a lab, a node or a program is found whoever started it. A process without the variable,
-//! such as a server that overwrites its environment, has the mark of its nearest ancestor. The
-//! supervisor of every command (see [`crate::launch`]) makes sure that there is one.
+//! A killed process cannot stop its children, and a program leaves its process group by starting a
+//! new session. A marker is inherited and readable by every process of the same user, so the
+//! remaining processes of a lab, node or program can always be found. A process without the
+//! variable, such as a server that overwrites its environment, has the marker of its nearest
+//! ancestor. The supervisor of every command (see [`crate::launch`]) ensures that such an ancestor
+//! exists.
 
 use std::collections::BTreeMap;
 use std::ffi::CStr;
@@ -27,10 +28,10 @@ pub const PROGRAM: &str = "LOOKSALIVE_PROGRAM";
 
 /// The process name of a command's supervisor.
 pub(crate) const SUPERVISOR: &CStr = c"lab-supervisor";
-/// The process name of the proxy that stands for a command.
+/// The process name of a command's proxy, the process that the caller waits for.
 pub(crate) const PROXY: &CStr = c"lab-command";
 
-/// The other processes of this computer that have not ended, as they were at one time.
+/// A snapshot of the live processes of this computer.
 #[derive(Debug)]
 pub struct Processes(BTreeMap<i32, Process>);
 
@@ -43,14 +44,14 @@ struct Process {
 }
 
 impl Processes {
-    /// Reads them from `/proc`.
+    /// Reads the snapshot from `/proc`.
     #[must_use]
     pub fn read() -> Self {
         let all = processes().chain([getpid()]).filter_map(Process::read);
         Self(all.map(|it| (it.pid.as_raw_pid(), it)).collect())
     }
 
-    /// The members of a family, parents before their children.
+    /// Returns the other processes whose marker `variable` has `value`, parents before children.
     #[must_use]
     pub fn members(&self, variable: &str, value: &str) -> Vec<Pid> {
         let others = self
@@ -64,7 +65,7 @@ impl Processes {
         members
     }
 
-    /// As [`Self::members`], without supervisors and proxies.
+    /// Returns [`Self::members`] without supervisors and proxies.
     #[must_use]
     pub fn programs(&self, variable: &str, value: &str) -> Vec<Pid> {
         let mut members = self.members(variable, value);
@@ -72,27 +73,27 @@ impl Processes {
         members
     }
 
-    /// The mark of a process, or else of its nearest ancestor that has one.
+    /// Returns the marker of a process, or else of its nearest ancestor that has one.
     #[must_use]
     pub fn mark(&self, pid: Pid, variable: &str) -> Option<&str> {
         self.lineage(pid)
             .find_map(|it| find(&it.environment, variable))
     }
 
-    /// The resource whose program a process belongs to.
+    /// Returns the resource whose program a process belongs to.
     #[must_use]
     pub fn resource_of(&self, pid: Pid) -> Option<ResourceId> {
         let number = self.mark(pid, PROGRAM)?.split('/').nth(1)?.parse();
         number.ok().map(ResourceId)
     }
 
-    /// A process and its ancestors. The bound is for numbers that were reused during the scan.
+    /// Returns a process and its ancestors. The limit guards against cycles from reused PIDs.
     fn lineage(&self, pid: Pid) -> impl Iterator<Item = &Process> {
         let first = self.0.get(&pid.as_raw_pid());
         std::iter::successors(first, |it| self.0.get(&it.parent)).take(self.0.len())
     }
 
-    /// The name of a process, cut to 15 bytes as the kernel keeps it.
+    /// Returns the name of a process, which the kernel truncates to 15 bytes.
     pub(crate) fn name(&self, pid: Pid) -> Option<String> {
         let process = self.0.get(&pid.as_raw_pid())?;
         Some(String::from_utf8_lossy(&process.name).into_owned())
@@ -103,7 +104,7 @@ impl Processes {
         process.is_some_and(|it| it.name == name.to_bytes())
     }
 
-    /// Whether somebody in this process has started it and waits for its exit code.
+    /// Returns whether `pid` is a proxy started by this process, whose exit code a thread awaits.
     #[must_use]
     pub fn is_awaited(&self, pid: Pid) -> bool {
         let parent = self.0.get(&pid.as_raw_pid()).map(|it| it.parent);
@@ -112,7 +113,7 @@ impl Processes {
 }
 
 impl Process {
-    /// From proc_pid_stat(5); nothing for one that has ended with all its threads.
+    /// Parses proc_pid_stat(5). Returns `None` if the process and all its threads have exited.
     fn read(pid: Pid) -> Option<Self> {
         let stat = fs::read(format!("/proc/{}/stat", pid.as_raw_pid())).ok()?;
         let stat = String::from_utf8_lossy(&stat);
@@ -131,13 +132,13 @@ impl Process {
     }
 }
 
-/// The members of a family but for this process, parents before their children.
+/// Returns the members of a family except this process, parents before children.
 #[must_use]
 pub fn members(variable: &str, value: &str) -> Vec<Pid> {
     Processes::read().members(variable, value)
 }
 
-/// Every value of `variable` among the processes of this user, each once.
+/// Returns the distinct values of `variable` among the processes of this user.
 #[must_use]
 pub fn values(variable: &str) -> Vec<String> {
     let mut values: Vec<String> = processes().filter_map(|it| value(it, variable)).collect();
@@ -146,25 +147,25 @@ pub fn values(variable: &str) -> Vec<String> {
     values
 }
 
-/// The value of `variable` in the environment of a process.
+/// Returns the value of `variable` in the environment of a process.
 #[must_use]
 pub fn value(pid: Pid, variable: &str) -> Option<String> {
     find(&environment(pid)?, variable).map(str::to_owned)
 }
 
-/// A value of [`PROGRAM`] for one command that is not a resource's program.
+/// Returns a new value of [`PROGRAM`] for a command that is not a resource's program.
 pub(crate) fn command_mark() -> String {
     static COMMANDS: AtomicU64 = AtomicU64::new(0);
     let number = COMMANDS.fetch_add(1, Ordering::Relaxed);
     format!("{}/command/{number}", std::process::id())
 }
 
-/// The value of [`PROGRAM`] for one run of a resource's program in this resource host.
+/// Returns the value of [`PROGRAM`] for one run of a resource's program in this resource host.
 pub(crate) fn program_mark(resource: ResourceId, run: u64) -> String {
     format!("{}/{resource}/{run}", std::process::id())
 }
 
-/// The children of this process, adopted ones included, that have not ended.
+/// Returns the running children of this process, including adopted ones.
 #[must_use]
 pub fn children() -> Vec<Pid> {
     let parent = format!("PPid:\t{}", std::process::id());
@@ -178,7 +179,7 @@ pub fn children() -> Vec<Pid> {
         .collect()
 }
 
-/// The state of each thread of a process, as proc(5) spells it; none if the process has ended.
+/// Returns the proc(5) state letter of each thread of a process; empty if the process has exited.
 pub fn thread_states(process: Pid) -> impl Iterator<Item = char> {
     let threads = fs::read_dir(format!("/proc/{}/task", process.as_raw_pid()));
     threads
@@ -195,13 +196,13 @@ pub fn thread_states(process: Pid) -> impl Iterator<Item = char> {
         })
 }
 
-/// Whether a process has neither ended nor been killed.
+/// Returns whether a process has neither exited nor been killed.
 #[must_use]
 pub fn is_running(pid: Pid) -> bool {
     !is_ending(pid.as_raw_nonzero().get().unsigned_abs())
 }
 
-/// Sends a signal to each of these, in this order.
+/// Sends a signal to each process, in order.
 pub fn signal<'a>(processes: impl IntoIterator<Item = &'a Pid>, signal: Signal) {
     for pid in processes {
         // One that has ended meanwhile needs no signal.
@@ -209,8 +210,8 @@ pub fn signal<'a>(processes: impl IntoIterator<Item = &'a Pid>, signal: Signal) 
     }
 }
 
-/// Kills every member, and those that they start while this goes on; those that are this
-/// process's own children, by birth or because their parents have ended, are waited for.
+/// Kills every member of a family, including those started meanwhile, and reaps those that are
+/// direct or adopted children of this process.
 pub fn kill(variable: &str, value: &str) {
     // Supervisors go last: without them, children that are started meanwhile would not be found.
     kill_all(
@@ -222,13 +223,14 @@ pub fn kill(variable: &str, value: &str) {
     );
 }
 
-/// As [`kill`], without supervisors and proxies.
+/// Kills a family like [`kill`], but spares supervisors and proxies.
 pub(crate) fn kill_programs(variable: &str, value: &str) {
     let programs = |all: &Processes| all.programs(variable, value);
     kill_all(programs, programs);
 }
 
-/// Kills those that are `next` until there are none, and waits for those that were ever `ours`.
+/// Kills the processes that `next` returns until there are none, then reaps all that `ours`
+/// returned.
 fn kill_all(next: impl Fn(&Processes) -> Vec<Pid>, ours: impl Fn(&Processes) -> Vec<Pid>) {
     let mut seen = Vec::new();
     for _round in 0..ROUNDS_MAX {
@@ -246,15 +248,15 @@ fn kill_all(next: impl Fn(&Processes) -> Vec<Pid>, ours: impl Fn(&Processes) -> 
     bury(&seen);
 }
 
-/// Waits for members that [`members`] has shown and that have ended since, for example with their
-/// parent: nobody else does where this process has adopted them.
+/// Reaps those of `members` that have exited, for example with their parent. No other process reaps
+/// the orphans that this one has adopted.
 pub fn bury(members: &[Pid]) {
     for pid in members {
         let _not_a_child = waitpid(Some(*pid), WaitOptions::NOHANG);
     }
 }
 
-/// Whether a process has ended, or was killed and is about to.
+/// Returns whether a process has exited, or was killed and is about to.
 #[must_use]
 pub fn is_ending(pid: u32) -> bool {
     let Ok(status) = fs::read_to_string(format!("/proc/{pid}/status")) else {
@@ -265,20 +267,20 @@ pub fn is_ending(pid: u32) -> bool {
         let set = value(name).and_then(|it| u64::from_str_radix(it.trim(), 16).ok());
         set.is_some_and(|it| it & SIGKILL_BIT != 0)
     };
-    // Without memory of its own it is on its way out (proc(5)).
+    // A process without an address space is exiting (proc(5)).
     value("VmSize:").is_none() || pending("SigPnd:") || pending("ShdPnd:")
 }
 
-/// Signal 9 in a set of signals.
+/// The bit of SIGKILL in a signal mask.
 const SIGKILL_BIT: u64 = 1 << 8;
 
-/// From now on, descendants of this process whose parents end become its own children.
+/// Makes this process a subreaper, so that orphaned descendants become its children.
 pub fn adopt() {
-    // Where the system cannot do that, the first process of the machine adopts them.
+    // If that is not supported, the machine's init process adopts them.
     let _unable = set_child_subreaper(Some(getpid()));
 }
 
-/// A family that breeds faster than this is not ours to end.
+/// The maximum number of kill rounds; a family that forks faster than it is killed is abandoned.
 const ROUNDS_MAX: usize = 500;
 
 fn processes() -> impl Iterator<Item = Pid> {
@@ -289,7 +291,7 @@ fn processes() -> impl Iterator<Item = Pid> {
         .filter(|pid| *pid != getpid())
 }
 
-/// Empty for a process that has ended; absent for one of somebody else.
+/// Returns a process's environment: empty if it has exited, `None` if it belongs to another user.
 fn environment(pid: Pid) -> Option<Vec<u8>> {
     fs::read(format!("/proc/{}/environ", pid.as_raw_nonzero())).ok()
 }

@@ -1,4 +1,4 @@
-//! Frames on streams between processes of ours: a length of four bytes, then so many bytes.
+//! Frames on streams between looksalive processes: a four-byte big-endian length, then the body.
 
 use std::io::{self, Read, Write};
 
@@ -29,10 +29,10 @@ pub fn write<T: Codec>(stream: &mut impl Write, value: &T) -> io::Result<()> {
     stream.flush()
 }
 
-/// How long the body of a frame is.
+/// Returns the body length in a frame header.
 ///
 /// # Errors
-/// When it is longer than any of ours.
+/// When it exceeds the maximum frame length.
 pub fn body_len(head: [u8; 4]) -> io::Result<usize> {
     let len = usize::try_from(u32::from_be_bytes(head)).unwrap_or(usize::MAX);
     if len > FRAME_LEN_MAX {
@@ -41,15 +41,15 @@ pub fn body_len(head: [u8; 4]) -> io::Result<usize> {
     Ok(len)
 }
 
-/// The value in the body of a frame.
+/// Decodes the body of a frame.
 ///
 /// # Errors
-/// When it is something else.
+/// When the body is not a valid `T`.
 pub fn decode<T: Codec>(body: &[u8]) -> io::Result<T> {
     T::from_bytes(body).map_err(|error| foreign(error.to_string()))
 }
 
-/// A whole frame.
+/// Encodes a value as a frame, with its header.
 #[must_use]
 pub fn encode<T: Codec>(value: &T) -> Vec<u8> {
     let body = value.to_bytes();

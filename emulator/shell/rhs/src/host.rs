@@ -1,4 +1,5 @@
-//! The process: reads commands, hands each to the thread of its resource, writes reports.
+//! The resource host's main loop: reads commands, passes each to its resource's thread, and writes
+//! reports.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -22,23 +23,23 @@ use crate::outside::{FromLab, ToLab};
 use crate::registry::{Registry, Watched};
 use crate::{family, frames};
 
-/// What a host is started with.
+/// The start-up options of a resource host.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The node that it runs for.
     pub node: NodeId,
-    /// Its number there.
+    /// The host's id on that node.
     pub host: HostId,
-    /// The lab's socket for what resources serve; absent: every hold is granted.
+    /// The lab's socket, where resources acquire addresses and names; without it every request
+    /// succeeds.
     pub outside: Option<PathBuf>,
-    /// The socket of the agent behind the machine's adapters; absent: addresses are the lab's
-    /// affair alone.
+    /// The socket of the machine's NIC agent; without it addresses exist only in the lab's model.
     pub adapters: Option<PathBuf>,
     /// The folder of the machine's registry; absent: it has none.
     pub registry: Option<PathBuf>,
-    /// Services that the machine knows: command lines by name.
+    /// The command line of each service that is installed on the machine, by name.
     pub services: BTreeMap<String, String>,
-    /// The socket of the machine's server service; absent: shares are the lab's affair alone.
+    /// The socket of the machine's server service; without it shares exist only in the lab's model.
     pub server_service: Option<PathBuf>,
     /// The machine's network namespace, in which programs run; absent: that of this process.
     pub namespace: Option<PathBuf>,
@@ -46,7 +47,7 @@ pub struct Options {
     pub caches: Option<PathBuf>,
 }
 
-/// What the threads of a host share.
+/// The state that the threads of a host share.
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) options: Options,
@@ -57,11 +58,10 @@ pub(crate) struct Shared {
     pub(crate) monitor: Mutex<Weak<Monitor>>,
 }
 
-/// Serves the node on standard input and output until it closes them; everything that runs then
-/// ends.
+/// Serves the node on standard input and output until it closes them, then kills all programs.
 ///
 /// # Errors
-/// When the lab cannot be reached, or the node says something else than commands.
+/// When the lab cannot be reached, or the node sends an invalid command.
 pub fn run(options: Options) -> io::Result<()> {
     // Even a frozen host ends when its node does.
     set_parent_process_death_signal(Some(Signal::KILL))?;
@@ -118,7 +118,7 @@ fn serve(shared: &Arc<Shared>, command: HostCommand) {
                 monitor.send(ticket, Call::Reply(&reply));
             }
         }
-        // The node's own affair.
+        // The node handles these itself.
         HostCommand::Start | HostCommand::Kill => {}
     }
 }
@@ -147,11 +147,11 @@ fn pass_on(shared: &Arc<Shared>, call: CallId, resource: ResourceId, entry: Entr
     }
 }
 
-/// A resource as its host has it.
+/// The host's handle to an open resource.
 #[derive(Debug)]
 struct Opened {
     work: Sender<Work>,
-    /// Set once it is closed: what has not returned by then is given up.
+    /// Set when the resource is closed; script calls that are still running are then killed.
     closing: Arc<AtomicBool>,
 }
 
@@ -172,7 +172,7 @@ fn open(shared: &Arc<Shared>, resource: ResourceId, spec: ResourceSpec) -> io::R
     Ok(())
 }
 
-/// Hears of faults until the lab is gone, and then ends: a host without a lab is a stray.
+/// Receives faults from the lab on a thread, and exits the process when the lab disconnects.
 fn listen_to_lab(shared: &Arc<Shared>) -> io::Result<()> {
     let Options {
         node,
@@ -186,7 +186,7 @@ fn listen_to_lab(shared: &Arc<Shared>) -> io::Result<()> {
     let mut lab = UnixStream::connect(path)?;
     let (node, host) = (*node, *host);
     frames::write(&mut lab, &ToLab::Host { node, host })?;
-    // No call is taken before the faults in force are known, or the first one would escape them.
+    // Receive the active faults before accepting any call, or the first call would miss them.
     loop {
         match frames::read(&mut lab)?.ok_or(io::ErrorKind::UnexpectedEof)? {
             FromLab::Answer(_) => break,
@@ -219,7 +219,7 @@ fn watch_registry(shared: &Arc<Shared>) {
     });
 }
 
-/// How often checkpoints are looked at; Windows Server hears of every write.
+/// The polling interval for checkpoints; Windows Server is notified of every write instead.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
 impl Shared {
@@ -227,7 +227,7 @@ impl Shared {
         self.options.registry.as_deref().map(Registry::of)
     }
 
-    /// Reports what has changed of a resource's checkpoints, which is watched no longer.
+    /// Reports the changed checkpoints of a resource, and stops watching them.
     pub(crate) fn save(&self, resource: ResourceId) {
         if let Some(registry) = self.registry() {
             let mut watched = self.watched.lock();
@@ -238,7 +238,7 @@ impl Shared {
         }
     }
 
-    /// What the lab wants an entry point of the resource to do instead of behaving.
+    /// Returns the fault script that the lab has set for an entry point of the resource.
     pub(crate) fn script(&self, resource: ResourceId, entry: EntryName) -> EntryScript {
         let scripts = self.scripts.lock();
         scripts.get(&(resource, entry)).copied().unwrap_or_default()
@@ -252,7 +252,7 @@ impl Shared {
         });
     }
 
-    /// A pending resource has finished.
+    /// Reports the result of a pending Online or Offline.
     pub(crate) fn finished(&self, resource: ResourceId, result: EntryResult) {
         self.report(&HostReport::Status {
             resource,
@@ -269,7 +269,7 @@ impl Shared {
     fn heard(&self, message: FromLab) {
         let tell = |resource: ResourceId, work: Work| {
             if let Some(instance) = self.instances.lock().get(&resource) {
-                // It may have closed at this moment.
+                // The resource may have just been closed.
                 let _closed = instance.work.send(work);
             }
         };
@@ -284,7 +284,7 @@ impl Shared {
             FromLab::Recover(resource) => tell(resource, Work::Recover),
             FromLab::RemoveShare(resource) => tell(resource, Work::RemoveShare),
             FromLab::Name { resource, report } => {
-                // Every host of the node hears it; one of them runs the name.
+                // All hosts of the node receive the report; only the one with the resource acts.
                 if self.instances.lock().contains_key(&resource) {
                     if let Some(account) = &report.account {
                         tell(resource, Work::Account(account.clone()));

@@ -1,5 +1,5 @@
-//! One resource in a host: its entry points, carried out one after the other on its own thread, so
-//! that one that does not return holds up nobody else.
+//! One resource in a host. Its entry points run in order on the resource's own thread, so a hung
+//! call does not block other resources.
 
 mod failures;
 mod health;
@@ -26,38 +26,38 @@ use crate::plug_in::{Heard, PlugIn};
 use crate::program::{Program, Start};
 use crate::server::Published;
 
-/// From here on an entry point answers ERROR_IO_PENDING and reports later, as Windows Server
-/// advises for anything above 300 ms (reference section 1.4).
+/// The time after which an entry point returns ERROR_IO_PENDING and reports later, as Windows
+/// Server advises for anything above 300 ms (reference section 1.4).
 const PENDING_FROM: Duration = Duration::from_millis(300);
-/// How long a program may take to end after it was asked to; unsourced.
+/// The time that a program gets to exit after it was asked to; unsourced.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What the thread of a resource has to do.
+/// A message to the thread of a resource.
 #[derive(Debug)]
 pub(crate) enum Work {
     /// An entry point is called.
     Call(CallId, EntryPoint),
-    /// The program of so many starts has ended.
+    /// The program of this run number has exited.
     Ended(u64),
     /// The next health check of a pending Online is due.
     Probe(u64),
-    /// The next look at the processes that a DLL has left running is due.
+    /// The next poll for processes that a DLL has left running is due.
     LookAtLeftovers,
-    /// The plug-in of so many starts has said something.
+    /// The plug-in of this run number has sent a message.
     Heard(u64, Heard),
-    /// What it stands for stops working until it is started again.
+    /// A fault: the resource fails until it is brought online again.
     Break,
-    /// Its entry points do not return any more.
+    /// A fault: calls of its entry points block.
     Hang,
-    /// They return again.
+    /// The hang ends, and blocked calls proceed.
     Recover,
-    /// Held calls may be able to go on: its script has changed, or a delay is over.
+    /// Blocked calls may be able to proceed: the fault script has changed, or a delay is over.
     GoOn,
-    /// Somebody removes the share that it offers.
+    /// A fault: its share is removed externally.
     RemoveShare,
-    /// The computer object of a network name is another one, or has another password.
+    /// A network name's computer object or its password has changed.
     Account(NameAccount),
-    /// A virtual server came, went or changed.
+    /// A virtual server was added, removed or changed.
     VirtualServer(VirtualServer),
 }
 
@@ -66,11 +66,11 @@ pub(crate) struct Instance {
     resource: ResourceId,
     shared: Arc<Shared>,
     to_myself: Sender<Work>,
-    /// What the lab's model knows of it.
+    /// The resource's registration in the lab's model.
     hold: Hold,
-    /// What is really on the machine's adapters.
+    /// The resource's address or names on the machine's virtual NICs.
     adapters: Hold,
-    /// What the machine's server service offers for it.
+    /// The resource's name or share at the machine's server service.
     offered: Published,
     spec: ResourceSpec,
     program: Option<Program>,
@@ -80,23 +80,23 @@ pub(crate) struct Instance {
     online: bool,
     broken: bool,
     hung: bool,
-    /// Its programs are stopped, because their I/O is stuck.
+    /// Whether its programs are suspended to emulate stuck I/O.
     is_stuck: bool,
     /// Calls that hang or are slow, each with the end of its delay.
     held: HeldCalls<(CallId, EntryPoint, Instant)>,
-    /// The node has closed the resource, whatever has not returned by then.
+    /// Whether the node has closed the resource, possibly with calls still running.
     closing: Arc<AtomicBool>,
-    /// A call of its script was given up, and nothing of it is run any more.
+    /// Whether a script call was abandoned; the script is then not run again.
     given_up: bool,
     runs: u64,
-    /// The start whose end was reported last.
+    /// The last run number whose exit was reported.
     reported: u64,
     checks: u64,
-    /// How many Online calls were pending.
+    /// The number of Online calls that have returned pending.
     probes: u64,
-    /// The one of them that still is.
+    /// The number of the Online call that is still pending, if any.
     awaited: Option<u64>,
-    /// The lab's model of it is still starting, and is asked again with each probe.
+    /// Whether the lab's model of the resource is still starting; each probe then queries it again.
     is_starting: bool,
 }
 
@@ -139,7 +139,7 @@ impl Instance {
         })
     }
 
-    /// Works until the resource is closed or the host ends.
+    /// Processes messages until the resource is closed or the host exits.
     pub(crate) fn serve(mut self, inbox: &Receiver<Work>) {
         while let Ok(work) = inbox.recv() {
             match work {
@@ -179,7 +179,7 @@ impl Instance {
             return self.shared.returned(call, self.resource, result);
         }
         if script.crashing && entry.name() == EntryName::Online {
-            // What a fault of a resource DLL does to its host.
+            // Emulates a crash in a resource DLL, which takes its host down.
             std::process::abort();
         }
         if let EntryPoint::Open(spec) | EntryPoint::Online(spec) = &entry {
@@ -254,7 +254,7 @@ impl Instance {
             self.runs += 1;
             let (run, told) = (self.runs, self.to_myself.clone());
             let ended = move || {
-                // Nobody listens when the host ends.
+                // The receiver is gone when the host exits.
                 let _gone = told.send(Work::Ended(run));
             };
             let program = Program::start(&self.program_start(None), ended);
@@ -263,7 +263,7 @@ impl Instance {
         self.adapters.acquire(&self.spec.parameters)
     }
 
-    /// Takes what the lab's model and the server service have for it.
+    /// Registers the resource with the lab's model and the server service.
     fn acquire(&mut self) -> Result<(), u32> {
         let held = self.hold.acquire(&self.spec.parameters);
         self.is_starting = held == Err(code::IO_PENDING);
@@ -271,8 +271,8 @@ impl Instance {
         self.offered.acquire(&self.spec.parameters)
     }
 
-    /// Whether a program runs as long as the resource is online. Only what comes with Windows
-    /// Server does without one: then the service is held with the lab, as an address is.
+    /// Returns whether a program runs while the resource is online. Only a built-in Windows Server
+    /// service may lack one; it then exists only in the lab's model, like an address.
     fn is_program(&self) -> Result<bool, u32> {
         let parameters = &self.spec.parameters;
         let Some(service) = parameters.service() else {
@@ -287,7 +287,7 @@ impl Instance {
         Ok(known)
     }
 
-    /// How the program that the resource stands for is started.
+    /// Returns the settings for starting the resource's program.
     fn program_start<'a>(&'a self, argument: Option<&'a str>) -> Start<'a> {
         let folder = match self.spec.parameters.runner() {
             Runner::Program { directory, .. } => self.value(directory),
@@ -309,7 +309,7 @@ impl Instance {
         }
     }
 
-    /// What the machine has under a service's name, with the parameters of this start.
+    /// Returns the command line of the resource's service, with the resource's start parameters.
     fn service_command(&self) -> Cow<'_, str> {
         let (parameters, services) = (&self.spec.parameters, &self.shared.options.services);
         let command = parameters.service().and_then(|name| services.get(name));
@@ -322,20 +322,20 @@ impl Instance {
         }
     }
 
-    /// A private property that the resource is started with.
+    /// Returns the value of a private property, or an empty string.
     fn value(&self, name: &str) -> &str {
         let hosted = self.spec.parameters.hosted();
         hosted.map_or("", |it| it.value(name))
     }
 
-    /// A generic script is called with the entry point's name; zero is yes. Nothing to do for any
-    /// other type.
+    /// Runs a generic script with the entry point's name as its argument; exit code 0 is success.
+    /// Does nothing for other resource types.
     fn run_script(&mut self, entry: &str) -> EntryResult {
         if !self.spec.parameters.kind().is_script() || self.given_up {
             return EntryResult::Success;
         }
         self.runs += 1;
-        // A resource is closed when its last call has returned, or has hung for too long.
+        // Close arrives during a call only if that call has hung for too long, so abandon it.
         let closing = Arc::clone(&self.closing);
         let is_late = || entry != "Close" && closing.load(Ordering::Relaxed);
         let started = Program::start(&self.program_start(Some(entry)), || {});
@@ -361,13 +361,13 @@ impl Instance {
         )
     }
 
-    /// Asks a program to end before it is killed; that may take long and is then reported later.
+    /// Asks the program to exit before killing it. If that is slow, Offline returns pending.
     fn offline(&mut self, call: CallId) {
         if let failed @ EntryResult::Failure { .. } = self.run_script("Offline") {
             return self.shared.returned(call, self.resource, failed);
         }
         if self.is_machine() {
-            // Without the notice the guest is turned off, and the resource goes offline as well.
+            // If this control fails the guest is turned off, and the resource still goes offline.
             let _unheard = self
                 .hold
                 .control(PREPARE_OFFLINE, Vec::new(), &self.spec.parameters);
@@ -390,7 +390,7 @@ impl Instance {
         }
     }
 
-    /// A fault: a program dies, anything else stops to work.
+    /// Injects a failure: kills the resource's program, if any, and fails its health checks.
     fn fail(&mut self) {
         self.broken = true;
         if let Some(program) = &self.program {
@@ -424,7 +424,7 @@ impl Instance {
         self.hold.release();
     }
 
-    /// What a check says; an error is the Windows number.
+    /// Runs IsAlive if `thorough`, else LooksAlive. The error is a Windows error code.
     fn check(&mut self, thorough: bool) -> Result<(), u32> {
         self.checks += 1;
         let entry = EntryName::of_check(thorough);
@@ -445,7 +445,7 @@ impl Instance {
         alive
     }
 
-    /// What the resource stands for, where it is.
+    /// Checks the resource at its adapter, the lab, its script, its check command and its share.
     fn look(&mut self, thorough: bool) -> Result<(), u32> {
         self.adapters.works()?;
         self.hold.works()?;
@@ -461,7 +461,7 @@ impl Instance {
         })
     }
 
-    /// A network name tells that it is no longer registered.
+    /// Reports that a network name has lost its registration.
     fn report_lost(&self) {
         if let Some(report) = self.spec.lost_registration() {
             let (resource, report) = (self.resource, Box::new(report));

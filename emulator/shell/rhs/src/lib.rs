@@ -1,12 +1,13 @@
 //! The resource host: a process that runs resources for one node and answers entry-point calls.
+//! Start reading at [`run`].
 //!
-//! Serves ARCH-4, MON-1 and RCM-12: resources run apart from the cluster service, and the end of a
-//! host takes only its own resources with it. Generic applications, generic scripts and plug-ins
-//! are real child processes; registry and key containers are files. Addresses, names, servers and
-//! shares are kept with the lab, which knows who serves what on its networks; a host that dies
-//! loses what it held there. Where the machine has adapters of its own, addresses go onto them as
-//! well, and its server service offers names and shares to clients. Deliberately not done here:
-//! assessing slowness and deciding what a failure leads to, which is resource control's affair.
+//! Implements ARCH-4, MON-1 and RCM-12: resources run apart from the cluster service, and a host's
+//! crash affects only its own resources. Generic applications, generic scripts and plug-ins are
+//! real child processes; registry and key containers are files. Addresses, names, servers and
+//! shares are registered with the lab, which tracks their owners; a host that dies loses its
+//! registrations. If the machine has virtual NICs, addresses are also added to them, and its server
+//! service offers names and shares to clients. Timeouts and the reaction to failures are left to
+//! resource control.
 
 pub mod descriptors;
 pub mod family;

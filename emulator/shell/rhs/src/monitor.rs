@@ -18,10 +18,10 @@ use crate::family;
 use crate::host::Shared;
 use crate::launch::{self, Launch};
 
-/// LOG_ERROR
+/// The log level `LOG_ERROR`.
 const ERROR_LEVEL: u32 = 2;
 
-/// A monitor that runs.
+/// A running resource monitor.
 #[derive(Debug)]
 pub(crate) struct Monitor {
     to: Mutex<ChildStdin>,
@@ -31,7 +31,7 @@ pub(crate) struct Monitor {
 #[derive(Debug, Default)]
 struct Calls {
     last: u32,
-    /// By the ids of their frames: the node's number, and whether the answer has an output.
+    /// The unanswered calls by frame id: the node's call number, and whether the reply has output.
     open: BTreeMap<u32, (u64, bool)>,
     transition: Transition,
 }
@@ -103,7 +103,7 @@ impl Monitor {
             EntryPoint::Close => Call::Close,
             EntryPoint::ResourceControl { code, input } => control(false, *code, input),
             EntryPoint::ResourceTypeControl { code, input } => control(true, *code, input),
-            // Resource control calls these only for a witness, which no plug-in is.
+            // Resource control calls these only for a witness, and a plug-in cannot be one.
             EntryPoint::Arbitrate | EntryPoint::Release => return,
         };
         let mut calls = self.calls.lock();
@@ -188,7 +188,8 @@ impl Monitor {
     }
 }
 
-/// To the node, a monitor and this process are one resource host, so they end together.
+/// Exits this process. The node treats it and its monitor as one resource host, so they end
+/// together.
 pub(crate) fn end_host() -> ! {
     std::process::exit(1)
 }

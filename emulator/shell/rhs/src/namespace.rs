@@ -1,4 +1,4 @@
-//! The network of a machine, for the programs that run on it.
+//! Enters a machine's network namespace, for the programs that run on the machine.
 
 use std::fs::File;
 use std::io;

@@ -1,4 +1,4 @@
-//! The output of a command, with a bound.
+//! Captures the last bytes of a command's output.
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 /// How long the output of a command that has exited may stay open.
 const OUTPUT_GRACE: Duration = Duration::from_millis(500);
 
-/// The end of a stream, which a thread reads for as long as it is open: a background process
-/// that writes to it must not die of SIGPIPE.
+/// The last bytes of a stream. A thread reads the stream until it closes, so that a background
+/// process that writes to it does not die of SIGPIPE.
 #[derive(Debug)]
 pub struct Tail {
     bytes: Arc<Mutex<Vec<u8>>>,
@@ -31,7 +31,7 @@ impl Tail {
             while let Ok(length @ 1..) = stream.read(&mut buffer) {
                 let mut bytes = shared.lock();
                 bytes.extend(&buffer[..length]);
-                // One byte too many stays, to show that some are missing.
+                // Keep more than `bytes_max`, so that `text` can detect the truncation.
                 if let Some(excess) = bytes.len().checked_sub(2 * bytes_max + 1) {
                     bytes.drain(..excess + bytes_max);
                 }
@@ -44,13 +44,13 @@ impl Tail {
         }
     }
 
-    /// What was read from a command that has exited, and whether that is not all.
+    /// Returns the output of a command that has exited, and whether it is incomplete.
     #[must_use]
     pub fn text(&self) -> (String, bool) {
         self.text_after(OUTPUT_GRACE)
     }
 
-    /// What was read so far from a command that still runs.
+    /// Returns the output so far of a command that still runs.
     pub(crate) fn so_far(&self) -> String {
         self.text_after(Duration::ZERO).0
     }

@@ -1,8 +1,8 @@
-//! What a resource host says to the lab around it, and hears from it.
+//! The protocol between a resource host and the lab.
 //!
-//! A lab knows who answers for which address and name on its networks. Each resource holds what it
-//! serves through a connection of its own, so whatever ends the process ends the hold. A second
-//! kind of connection, one for each host, carries what a lab breaks on purpose.
+//! The lab tracks which node serves each address and name on its networks. Each resource registers
+//! through its own connection, so the registration ends when the process does. A second kind of
+//! connection, one per host, carries injected faults.
 
 use std::io;
 use std::os::unix::net::UnixStream;
@@ -13,31 +13,32 @@ use top::rcm::{NameReport, ResourceParameters};
 
 use crate::frames;
 
-/// From a host to the lab.
+/// A message from a host to the lab.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ToLab {
-    /// First on a connection that hears of faults. It is answered after those in force.
+    /// The first message of a host's fault connection. The lab sends the active faults, then
+    /// answers.
     Host {
-        /// Where it runs.
+        /// The node that the host runs on.
         node: NodeId,
-        /// Which host.
+        /// The host's id.
         host: HostId,
     },
-    /// First on a connection of one resource.
+    /// The first message of a resource's connection.
     Resource {
-        /// Where it runs.
+        /// The node that the resource runs on.
         node: NodeId,
         /// The resource that the connection is for.
         resource: ResourceId,
     },
-    /// Serve this from now on. Answered.
+    /// Registers the resource as online with these parameters. The lab answers.
     Acquire(ResourceParameters),
-    /// Serve it no longer. Answered.
+    /// Removes the registration. The lab answers.
     Release,
-    /// Does it work for those that use it? Answered.
+    /// Checks whether the resource works for its clients. The lab answers.
     Works,
-    /// Carry out a control code of what it serves, or served last. Answered by `Controlled`, or by
-    /// the error.
+    /// Executes a control code on the resource's current or last registration. The lab answers with
+    /// `Controlled` or an error.
     Control {
         /// The control code.
         code: u32,
@@ -46,25 +47,25 @@ pub enum ToLab {
         /// The resource as its host knows it.
         parameters: ResourceParameters,
     },
-    /// Its program does not work, for the report. Not answered.
+    /// Reports a failure of the resource's program, for the lab's report. The lab does not answer.
     Failed(Failure),
 }
 
-/// How the program, the script or the health check of a resource has failed.
+/// A failure of a resource's program, script or health check.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Failure {
-    /// What happened, to follow the resource's name: `exited with 42`.
+    /// The description that follows the resource's name, such as `exited with 42`.
     pub what: String,
     /// The exit code, if there was one.
     pub exit_code: Option<i32>,
-    /// The end of what was printed.
+    /// The tail of the output.
     pub output: String,
-    /// It is a health check of a program that is not online yet, and may still succeed.
+    /// Whether this is a health check of a program that is still starting, and may yet succeed.
     pub is_starting: bool,
 }
 
 impl Failure {
-    /// One without exit code or output.
+    /// Creates a failure without exit code or output.
     pub(crate) fn of(what: String) -> Self {
         Self {
             what,
@@ -73,33 +74,33 @@ impl Failure {
     }
 }
 
-/// From the lab to a host.
+/// A message from the lab to a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FromLab {
     /// The answer: zero, or the Windows error number.
     Answer(u32),
-    /// What a control code answers.
+    /// The output of a control code.
     Controlled(Vec<u8>),
-    /// From now on the resource behaves like this.
+    /// Sets the fault scripts of a resource's entry points.
     Script {
         /// The resource to change.
         resource: ResourceId,
-        /// What calls of its entry points do from now on.
+        /// The new behaviour of each entry point.
         script: Vec<(EntryName, EntryScript)>,
     },
-    /// What the resource stands for stops working until it is started again.
+    /// Makes the resource fail until it is brought online again.
     Break(ResourceId),
-    /// The resource's entry points do not return any more until the host ends.
+    /// Blocks calls of the resource's entry points until `Recover`, or until the host exits.
     Hang(ResourceId),
-    /// They return again, those that were called meanwhile first.
+    /// Ends a hang; the blocked calls return first.
     Recover(ResourceId),
-    /// The share that the resource offers is removed, and it does not know.
+    /// Removes the resource's share without notifying the resource.
     RemoveShare(ResourceId),
-    /// What became of a network name in the directory, for the host that runs it.
+    /// The result of a network name's directory registration, for the host that runs the name.
     Name {
         /// The Network Name resource.
         resource: ResourceId,
-        /// What its host reports.
+        /// The report that the host passes on to its node.
         report: NameReport,
     },
 }
@@ -125,7 +126,7 @@ wire::codec!(enum FromLab {
     7 = Recover(resource),
 });
 
-/// One resource's hold in the lab. Without a lab everything is granted.
+/// One resource's connection to the lab. Without a lab every request succeeds.
 #[derive(Debug)]
 pub(crate) struct Hold {
     lab: Option<UnixStream>,
@@ -144,18 +145,18 @@ impl Hold {
         })
     }
 
-    /// Serves something; an error is the Windows number.
+    /// Registers the resource as online. The error is a Windows error code.
     pub(crate) fn acquire(&mut self, parameters: &ResourceParameters) -> Result<(), u32> {
         self.ask(&ToLab::Acquire(parameters.clone()))
     }
 
-    /// Serves it no longer.
+    /// Removes the registration.
     pub(crate) fn release(&mut self) {
-        // A lab that is gone has forgotten it already.
+        // If the lab is gone, so is the registration.
         let _gone = self.ask(&ToLab::Release);
     }
 
-    /// Whether it works; an error is the Windows number.
+    /// Checks that the resource works for its clients. The error is a Windows error code.
     pub(crate) fn works(&mut self) -> Result<(), u32> {
         self.ask(&ToLab::Works)
     }
@@ -167,7 +168,7 @@ impl Hold {
         }
     }
 
-    /// Carries out a control code. Without a lab there is nobody to ask.
+    /// Executes a control code in the lab. Without a lab it fails with `INVALID_FUNCTION`.
     pub(crate) fn control(
         &mut self,
         code: u32,

@@ -1,4 +1,4 @@
-//! A program that speaks the plug-in protocol: lines there and back, calls under way.
+//! A running plug-in program: exchanges protocol lines with it, and tracks its unanswered calls.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -19,7 +19,7 @@ use crate::monitor::{self, Monitor};
 use crate::program::{Program, Start};
 use crate::started::Started;
 
-/// The number of calls that nobody waits for.
+/// The call id for calls whose reply is ignored.
 const OWN_CALL: u64 = 0;
 
 /// A running program.
@@ -27,9 +27,9 @@ const OWN_CALL: u64 = 0;
 pub(crate) struct PlugIn {
     pub(crate) program: Program,
     to: Channel,
-    /// It is open, and neither online nor on its way there.
+    /// Whether the resource is open, but neither online nor coming online.
     pub(crate) is_standing_by: bool,
-    /// What a DLL has started; absent before its first Online.
+    /// The processes that a DLL has started; absent before its first Online.
     pub(crate) started: Option<Started>,
     /// Calls that it has not answered.
     calls: BTreeMap<CallId, EntryPoint>,
@@ -42,7 +42,8 @@ enum Channel {
 }
 
 impl PlugIn {
-    /// Starts a program and greets it; what it says comes as work of run `run`.
+    /// Starts a program and sends `Hello`. Its messages arrive at `told` as `Work::Heard` for
+    /// `run`.
     pub(crate) fn start(start: &Start<'_>, run: u64, told: &Sender<Work>) -> io::Result<Self> {
         let (program, mut to, from) = Program::talk(start, &start.launch()?, ended(run, told))?;
         hear(from, run, told.clone());
@@ -50,7 +51,7 @@ impl PlugIn {
         Ok(Self::new(program, Channel::Lines(to)))
     }
 
-    /// As [`Self::start`], for the monitor of a resource DLL.
+    /// Starts the monitor of a resource DLL, like [`Self::start`].
     pub(crate) fn load(
         dll: Dll<'_>,
         mut start: Start<'_>,
@@ -58,7 +59,7 @@ impl PlugIn {
         run: u64,
         told: &Sender<Work>,
     ) -> io::Result<Self> {
-        // The program of its type is no command line.
+        // A DLL type has no command line, but `launch` needs one; `prepare` replaces it.
         start.command_line = "wine".into();
         let mut launch = start.launch()?;
         monitor::prepare(dll, shared.options.caches.as_deref(), &mut launch)?;
@@ -84,7 +85,7 @@ impl PlugIn {
         }
     }
 
-    /// Calls an entry point; the answer comes as work.
+    /// Calls an entry point; the reply arrives as `Work::Heard`.
     pub(crate) fn call(&mut self, call: CallId, entry: EntryPoint) {
         self.is_standing_by &= !matches!(entry, EntryPoint::Online(_));
         if !self.is_standing_by && self.started.is_none() && matches!(self.to, Channel::Monitor(_))
@@ -100,7 +101,7 @@ impl PlugIn {
         self.send(OWN_CALL, entry);
     }
 
-    /// Tells it about a virtual server; nothing is answered.
+    /// Notifies the plug-in of a virtual server; there is no reply.
     pub(crate) fn virtual_server(&mut self, server: &VirtualServer) {
         match &mut self.to {
             Channel::Lines(to) => say(to, &ToPlugIn::virtual_server(server)),
@@ -108,17 +109,17 @@ impl PlugIn {
         }
     }
 
-    /// Whether a call waits for its answer.
+    /// Returns whether any call is unanswered.
     pub(crate) fn is_busy(&self) -> bool {
         !self.calls.is_empty()
     }
 
-    /// The call that an answer ends.
+    /// Removes and returns the call that a reply belongs to.
     pub(crate) fn answered(&mut self, call: u64) -> Option<(CallId, EntryPoint)> {
         self.calls.remove_entry(&CallId(call))
     }
 
-    /// Calls that will never be answered.
+    /// Removes and returns all unanswered calls.
     pub(crate) fn unanswered(&mut self) -> impl Iterator<Item = CallId> + use<> {
         std::mem::take(&mut self.calls).into_keys()
     }
@@ -133,20 +134,20 @@ impl PlugIn {
 
 fn say(to: &mut ChildStdin, message: &ToPlugIn) {
     let line = plugin::render(message) + "\n";
-    // One that has ended is heard of.
+    // A write to an exited program fails; its exit is reported separately.
     let _ended = to.write_all(line.as_bytes());
 }
 
-/// What reports the end of a program.
+/// Returns a callback that reports the program's exit.
 fn ended(run: u64, told: &Sender<Work>) -> impl FnOnce() + use<> {
     let told = told.clone();
     move || {
-        // Nobody listens when the host ends.
+        // The receiver is gone when the host exits.
         let _gone = told.send(Work::Ended(run));
     }
 }
 
-/// Reads lines until the program ends, or says one that is not understood.
+/// Reads lines on a thread until the program exits or sends an invalid one.
 fn hear(from: ChildStdout, run: u64, told: Sender<Work>) {
     thread::spawn(move || {
         let mut from = BufReader::new(from);
@@ -164,7 +165,7 @@ fn hear(from: ChildStdout, run: u64, told: Sender<Work>) {
     });
 }
 
-/// The next line; one that is too long is cut, which its reader notices.
+/// Reads the next line. An overlong line is cut just past the limit, so that parsing rejects it.
 fn next(from: &mut impl BufRead) -> io::Result<Option<String>> {
     let max = u64::try_from(LINE_BYTES_MAX).unwrap_or(u64::MAX);
     let mut line = String::new();
@@ -172,5 +173,5 @@ fn next(from: &mut impl BufRead) -> io::Result<Option<String>> {
     Ok((read > 0).then_some(line))
 }
 
-/// What a program said, or why that was not understood.
+/// A message from a plug-in, or the reason why it could not be parsed.
 pub(crate) type Heard = Result<FromPlugIn, String>;

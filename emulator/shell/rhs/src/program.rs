@@ -23,22 +23,22 @@ use crate::output::{Logged, Tail};
 use crate::registry::REGISTRY;
 use crate::server::SERVER_SERVICE;
 
-/// How often a program that was asked to end is looked at.
+/// The polling interval while waiting for a program to exit.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 
 /// Bytes at the end of its output that are kept for reports.
 const OUTPUT_BYTES: usize = 4_096;
 
-/// What a program is started with.
+/// The settings for starting a program.
 #[derive(Debug)]
 pub(crate) struct Start<'a> {
     /// The program and its arguments, as a shell would read them.
     pub(crate) command_line: Cow<'a, str>,
-    /// One more argument, read by no shell.
+    /// An extra argument, which is appended without shell parsing.
     pub(crate) argument: Option<&'a str>,
-    /// Where it works; empty: where its host does.
+    /// The working directory; empty: that of the host.
     pub(crate) folder: &'a str,
-    /// Who runs it; empty: the user of its machine.
+    /// The user to run as; empty: the machine's user.
     pub(crate) user: &'a str,
     /// More environment variables as a JSON object, or empty.
     pub(crate) environment: &'a str,
@@ -48,7 +48,7 @@ pub(crate) struct Start<'a> {
     pub(crate) registry: Option<&'a Path>,
     /// The socket of the machine's server service.
     pub(crate) server_service: Option<&'a Path>,
-    /// Mark of its processes.
+    /// The value of [`family::PROGRAM`] that marks its processes.
     pub(crate) mark: String,
 }
 
@@ -64,7 +64,7 @@ impl Start<'_> {
         Ok(command)
     }
 
-    /// What its machine gives every program, with the resource's own settings.
+    /// Returns the machine's launch settings, combined with those of the resource.
     pub(crate) fn launch(&self) -> io::Result<Launch> {
         let machine = std::env::var_os(launch::MACHINE).map(|it| Launch::read(it.as_ref()));
         let machine = machine.transpose()?.unwrap_or_default();
@@ -109,7 +109,7 @@ pub(crate) struct Program {
 }
 
 impl Program {
-    /// The value of [`family::PROGRAM`] in its processes.
+    /// Returns the value of [`family::PROGRAM`] in its processes.
     pub(crate) fn mark(&self) -> &str {
         &self.mark
     }
@@ -126,7 +126,7 @@ impl Program {
         Self::of(&start.mark, command.spawn()?, output, ended)
     }
 
-    /// As [`Self::start`], with the program's standard input and output.
+    /// Starts a program like [`Self::start`], and also returns its standard input and output.
     pub(crate) fn talk(
         start: &Start<'_>,
         launch: &Launch,
@@ -159,7 +159,8 @@ impl Program {
         let child = Arc::new(Mutex::new(child));
         let reaper = Arc::clone(&child);
         thread::spawn(move || {
-            // Without reaping, so that the number stays its own while somebody may signal it.
+            // Wait without reaping, so that the PID is not reused while another thread may signal
+            // it.
             let exited = WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
             let _status = waitid(WaitId::Pid(pid), exited);
             let _reaped = reaper.lock().wait();
@@ -174,7 +175,7 @@ impl Program {
         })
     }
 
-    /// The end of what it has printed.
+    /// Returns the tail of the program's output.
     pub(crate) fn output(&self) -> String {
         match self.runs() {
             true => self.output.so_far(),
@@ -182,8 +183,8 @@ impl Program {
         }
     }
 
-    /// Waits until it has ended, and says with what; none when a signal ended it, such as ours once
-    /// it is given up.
+    /// Waits for the program and returns its exit code, or `None` if a signal ended it. Kills the
+    /// program as soon as `is_given_up` returns true.
     pub(crate) fn exit_code(&self, is_given_up: impl Fn() -> bool) -> Option<i32> {
         while self.runs() {
             if is_given_up() {
@@ -195,18 +196,17 @@ impl Program {
         self.child.lock().try_wait().ok().flatten()?.code()
     }
 
-    /// Whether it runs.
     pub(crate) fn runs(&self) -> bool {
         self.child.lock().try_wait().is_ok_and(|it| it.is_none())
     }
 
-    /// Asks it to end and waits so long; whether it has ended.
+    /// Sends SIGTERM and waits up to `timeout`. Returns whether the program has exited.
     pub(crate) fn ask_to_end(&self, timeout: Duration) -> bool {
         self.signal(Signal::TERM);
         self.wait(timeout)
     }
 
-    /// Waits until it has ended, at most so long; whether it has.
+    /// Waits up to `timeout` for the program to exit, and returns whether it has.
     pub(crate) fn wait(&self, timeout: Duration) -> bool {
         let until = Instant::now() + timeout;
         while self.runs() {
@@ -218,7 +218,7 @@ impl Program {
         true
     }
 
-    /// Stops it and everything that it has started, or lets them go on.
+    /// Suspends or resumes the program and all its descendants.
     pub(crate) fn set_stopped(&self, is_stopped: bool) {
         let signal = if is_stopped {
             Signal::STOP
@@ -231,10 +231,10 @@ impl Program {
         );
     }
 
-    /// Ends it and everything that it has started.
+    /// Kills the program and all its descendants.
     pub(crate) fn kill(&self) {
         family::kill(family::PROGRAM, &self.mark);
-        // One that was started this moment may not show its mark yet.
+        // A process that has only just started may not show its marker yet.
         self.signal(Signal::KILL);
         self.wait(Duration::from_secs(10));
     }
@@ -242,14 +242,14 @@ impl Program {
     fn signal(&self, signal: Signal) {
         let mut child = self.child.lock();
         if child.try_wait().is_ok_and(|it| it.is_none()) {
-            // It may end at this very moment, which is what the signal is for.
+            // The process may have just exited, which is the aim anyway.
             let _ended = kill_process(self.pid, signal);
         }
     }
 }
 
-/// Becomes a program that ends with the resource host `host`, in a network namespace. Returns only
-/// when that fails.
+/// Replaces this process with a program that dies with the resource host `host`, optionally in a
+/// network namespace. Returns only on failure.
 #[must_use]
 pub fn execute(host: i32, namespace: Option<&Path>, argv: &[OsString]) -> io::Error {
     if let Some(Err(error)) = namespace.map(crate::enter) {

@@ -1,8 +1,8 @@
-//! The registry and the key containers of a machine: files that the programs of resources reach,
-//! and checkpoints of resources among them.
+//! The registry and key containers of a machine, as files that the programs of resources use, and
+//! the checkpoints of those files.
 //!
-//! A registry key `HKLM/Software/Demo` is the file `HKLM/Software/Demo.reg` below the folder, a key
-//! container `Demo` the file `keys/Demo.key`; what is in them is the programs' own affair.
+//! A registry key `HKLM/Software/Demo` is the file `HKLM/Software/Demo.reg` below the folder, and a
+//! key container `Demo` is the file `keys/Demo.key`. The programs define the files' content.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,7 +16,7 @@ use top::restype::{Checkpoint, CheckpointKey, CheckpointKind};
 /// Environment variable with the folder, for programs of resources.
 pub const REGISTRY: &str = "LOOKSALIVE_REGISTRY";
 
-/// Longest content of a checkpoint; what is longer is left where it is.
+/// The maximum size of a checkpoint; larger files are not checkpointed.
 const CONTENT_MAX: u64 = 1 << 20;
 
 /// A machine's registry.
@@ -26,14 +26,14 @@ pub struct Registry {
 }
 
 impl Registry {
-    /// The registry in a folder, which need not be there yet.
+    /// Returns the registry in a folder, which need not exist yet.
     #[must_use]
     pub fn of(folder: &Path) -> Self {
         let folder = folder.to_owned();
         Self { folder }
     }
 
-    /// What a key has; nothing when it is not there, or too long for a checkpoint.
+    /// Returns a key's content, or `None` if it is missing or too large for a checkpoint.
     #[must_use]
     pub fn read(&self, key: &CheckpointKey) -> Option<Vec<u8>> {
         let path = self.path(key)?;
@@ -41,10 +41,10 @@ impl Registry {
         fits.then(|| fs::read(path).ok()).flatten()
     }
 
-    /// Gives a key a content, as a whole or not at all.
+    /// Replaces a key's content atomically.
     ///
     /// # Errors
-    /// When the key has no place here, or the disk does not take it.
+    /// When the key's name is invalid, or the write fails.
     pub fn write(&self, key: &CheckpointKey, data: &[u8]) -> io::Result<()> {
         let path = self.path(key).ok_or(io::ErrorKind::InvalidInput)?;
         if let Some(folder) = path.parent() {
@@ -55,7 +55,7 @@ impl Registry {
         fs::rename(beside, path)
     }
 
-    /// Where a key is; nowhere for one that would lead out of the folder.
+    /// Returns a key's file, or `None` if the name is empty or would lead out of the folder.
     fn path(&self, key: &CheckpointKey) -> Option<PathBuf> {
         let name = key.name.replace('\\', "/");
         let inside = |it: Component<'_>| matches!(it, Component::Normal(_));
@@ -69,12 +69,12 @@ impl Registry {
     }
 }
 
-/// The checkpoints that are watched, with what each had last.
+/// The watched checkpoints of each resource, with their last known content.
 #[derive(Debug, Default)]
 pub(crate) struct Watched(BTreeMap<ResourceId, BTreeMap<CheckpointKey, Option<Vec<u8>>>>);
 
 impl Watched {
-    /// Puts checkpoints in place and watches them from now on; those that could not be put there.
+    /// Writes checkpoints to the registry and starts watching them. Returns the keys that failed.
     pub(crate) fn restore(
         &mut self,
         registry: Option<&Registry>,
@@ -98,7 +98,7 @@ impl Watched {
         failed
     }
 
-    /// What has changed of one resource's, or of all.
+    /// Returns a report for each changed checkpoint of the resource `only`, or of all resources.
     pub(crate) fn look(
         &mut self,
         registry: &Registry,
@@ -122,7 +122,7 @@ impl Watched {
         reports
     }
 
-    /// One resource's are watched no longer.
+    /// Stops watching a resource's checkpoints.
     pub(crate) fn forget(&mut self, resource: ResourceId) {
         self.0.remove(&resource);
     }

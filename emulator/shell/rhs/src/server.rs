@@ -1,8 +1,8 @@
-//! What resource hosts and people say to the server service of a machine (LanManServer), and hear
-//! from it.
+//! The protocol of a machine's server service (LanManServer), for resource hosts and
+//! administrators.
 //!
-//! Facts: MS-SRVS 4.3. The service runs beside the cluster service. Each share
-//! is offered through a connection of its own, so whatever ends its host ends the share.
+//! Source: MS-SRVS 4.3. The service runs beside the cluster service. Each share is published
+//! through its own connection, so the share ends when its resource host does.
 
 use base::code;
 use std::io;
@@ -17,17 +17,17 @@ use crate::frames;
 /// Environment variable in which programs of resources find the service's socket.
 pub const SERVER_SERVICE: &str = "LOOKSALIVE_SERVER_SERVICE";
 
-/// To the service; everything is answered.
+/// A request to the server service; each gets a response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ToServer {
     /// Offer this Network Name or File Share from now on, until it is withdrawn or the connection
     /// ends.
     Publish(ResourceParameters),
-    /// Offer it no longer.
+    /// Withdraw the name or share that this connection has published.
     Withdraw,
-    /// Is what this connection offers there, and as these checks want it?
+    /// Run these health checks on the name or share that this connection has published.
     Look(Vec<Check>),
-    /// Which shares are there?
+    /// List all shares.
     List,
     /// Change the flags of a share (SHARE_INFO_1005).
     SetFlags {
@@ -38,35 +38,35 @@ pub enum ToServer {
         /// Such as 0x0800 for access-based enumeration.
         flags: u32,
     },
-    /// Remove a share behind the back of its resource.
+    /// Remove a share without notifying its resource.
     Remove {
         /// Its virtual server.
         server: String,
         /// Its name.
         share: String,
     },
-    /// Let only these users read a file or folder of a share; with nobody named, everybody.
+    /// Let only these users read a file or folder of a share; an empty list allows everyone.
     SetReaders {
         /// Its virtual server.
         server: String,
         /// Its name.
         share: String,
-        /// Where in it.
+        /// The path within the share.
         path: String,
         /// Names of the domain's users.
         users: Vec<String>,
     },
-    /// The computer object of the Network Name that this connection offers has another password,
-    /// which clients' tickets are for.
+    /// Set the computer object's password for this connection's Network Name, which is needed to
+    /// verify clients' tickets.
     Account(NameAccount),
 }
 
-/// From the service.
+/// A response of the server service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FromServer {
-    /// It is so.
+    /// The request succeeded.
     Done,
-    /// It is not: the Windows error number.
+    /// The request failed with this Windows error code.
     Failed(u32),
     /// All shares that are online.
     Shares(Vec<Offered>),
@@ -77,7 +77,7 @@ pub enum FromServer {
 pub struct Offered {
     /// Its virtual server.
     pub server: String,
-    /// Where that listens, with the port.
+    /// The virtual server's listen address and port.
     pub at: String,
     /// Its name.
     pub share: String,
@@ -98,10 +98,10 @@ wire::codec!(enum ToServer {
 wire::codec!(enum FromServer { 0 = Done, 1 = Failed(code), 2 = Shares(shares) });
 wire::codec!(struct Offered { server, at, share, flags });
 
-/// Asks the service that listens at a socket.
+/// Sends one request to the service that listens at a socket.
 ///
 /// # Errors
-/// When nobody listens there, or no answer comes.
+/// When the connection fails or no response arrives.
 pub fn ask(path: &Path, request: &ToServer) -> io::Result<FromServer> {
     exchange(&mut UnixStream::connect(path)?, request)
 }
@@ -112,8 +112,8 @@ fn exchange(service: &mut UnixStream, request: &ToServer) -> io::Result<FromServ
     frames::read(service)?.ok_or_else(gone)
 }
 
-/// One resource's name or share at the service. Without a service everything is granted, and so are
-/// all other types and shares that depend on no network name, which no client could reach.
+/// One resource's name or share at the server service. Every operation succeeds if there is no
+/// service, for other resource types, and for shares without a network name, which are unreachable.
 #[derive(Debug)]
 pub(crate) struct Published {
     at: Option<PathBuf>,
@@ -122,7 +122,7 @@ pub(crate) struct Published {
 }
 
 impl Published {
-    /// Nothing yet, with the service that listens at this socket.
+    /// Creates an unpublished entry for the service that listens at this socket.
     pub(crate) fn new(service: Option<&Path>) -> Self {
         Self {
             at: service.map(Path::to_owned),
@@ -130,8 +130,8 @@ impl Published {
         }
     }
 
-    /// Offers what clients of the machine's server service may meet; an error is the Windows
-    /// number.
+    /// Publishes the resource if it is a reachable name or share. The error is a Windows error
+    /// code.
     pub(crate) fn acquire(&mut self, parameters: &ResourceParameters) -> Result<(), u32> {
         let is_met = match parameters {
             ResourceParameters::NetworkName {
@@ -154,15 +154,15 @@ impl Published {
         Ok(())
     }
 
-    /// Tells the service the password of the name that is offered.
+    /// Sends the service the password of the published name.
     pub(crate) fn set_account(&mut self, account: &NameAccount) {
         if let Some(service) = &mut self.offered {
-            // A service that is gone takes no tickets.
+            // If the service is gone, it needs no password.
             let _gone = exchange(service, &ToServer::Account(account.clone()));
         }
     }
 
-    /// Offers it no longer.
+    /// Withdraws the published name or share.
     pub(crate) fn release(&mut self) {
         if let Some(mut service) = self.offered.take() {
             // A service that is gone offers nothing.
@@ -170,19 +170,19 @@ impl Published {
         }
     }
 
-    /// Removes the share as a stranger would, if it is offered.
+    /// Removes the published share through a separate connection, as an administrator would.
     pub(crate) fn remove(&self, parameters: &ResourceParameters) {
         let (Some(at), Some(_)) = (&self.at, &self.offered) else {
             return;
         };
         if let ResourceParameters::FileShare { server, share, .. } = parameters {
             let (server, share) = (server.clone(), share.clone());
-            // Whoever is gone offers nothing.
+            // If the service is gone, so is the share.
             let _gone = ask(at, &ToServer::Remove { server, share });
         }
     }
 
-    /// Whether the name or share is as these checks want it; an error is the Windows number.
+    /// Runs health checks on the name or share. The error is a Windows error code.
     pub(crate) fn look(&mut self, checks: &[Check]) -> Result<(), u32> {
         match &mut self.offered {
             Some(service) => done(exchange(service, &ToServer::Look(checks.to_vec()))),

@@ -35,7 +35,7 @@ impl Started {
         }
     }
 
-    /// Waits at most so long for the processes to end, and returns the names of those that run.
+    /// Waits up to `time` for the processes to exit, and returns the names of those that still run.
     #[must_use]
     pub fn running_after(&self, time: Duration) -> Vec<String> {
         let end = Instant::now() + time;

@@ -1,9 +1,8 @@
-//! The contents of a share as each user sees them: what may be read, and with access-based
-//! enumeration nothing else (ABE-1, ABE-3).
+//! Access checks and access-based enumeration for the contents of a share (ABE-1, ABE-3).
 //!
-//! In a folder of this machine what everyone may not read, by the last three permission bits, is
-//! refused to all; anywhere what is not everybody's has a list of those who may ([`Readers`]). The
-//! flag of the share decides whether it is seen. Names are the same in capitals and small letters.
+//! In a local folder, entries without read permission for "others" are refused to all users. On any
+//! backend, a restricted path has a list of users who may read it ([`Readers`]). The share's flag
+//! decides whether unreadable entries are hidden. Names are case-insensitive.
 
 use std::fs;
 use std::io;
@@ -25,21 +24,21 @@ use crate::readers::{Readers, is_own};
 use crate::server::FLAG_ACCESS_BASED_ENUMERATION;
 use crate::spelling::{name_in, spelled};
 
-/// Everyone may read.
+/// The read permission bit for "others".
 const EVERYONE_READS: u32 = 0o004;
-/// Everyone may enter a folder.
+/// The search permission bit for "others".
 const EVERYONE_ENTERS: u32 = 0o001;
 
-/// The contents of a share. Clones are the same ones.
+/// The contents of a share, with access checks. Clones share their state.
 #[derive(Clone)]
 pub(crate) struct AccessChecked {
     contents: Arc<dyn ShareBackend>,
     rights: Arc<Rights>,
 }
 
-/// What decides who sees what.
+/// The settings that decide which user may see which entry.
 struct Rights {
-    /// Where the contents stand, if that is a folder of this machine.
+    /// The root of the contents, if they are in a local folder.
     root: Option<PathBuf>,
     /// Flags of the share, which may change while it is online.
     flags: AtomicU32,
@@ -54,7 +53,7 @@ impl Rights {
         Some(path.components().iter().fold(root, joined))
     }
 
-    /// The path as the contents spell it.
+    /// Returns the path in the letter case that the contents use.
     async fn spelled(&self, path: &SmbPath) -> SmbPath {
         match &self.root {
             Some(root) => spelled(root, path).await,
@@ -62,7 +61,7 @@ impl Rights {
         }
     }
 
-    /// Whether whoever asks may read what is there.
+    /// Returns whether the user of the current request may read a path.
     fn admit(&self, path: &SmbPath) -> bool {
         let readers = self.readers.read();
         let everyone = self.place(path).is_none_or(|place| is_readable(&place));
@@ -77,14 +76,14 @@ impl Rights {
 }
 
 impl AccessChecked {
-    /// The contents of a folder.
+    /// Opens contents in a local folder.
     pub(crate) async fn folder(root: &Path, flags: u32, asker: Asker) -> io::Result<Self> {
         let contents = LocalFsBackend::new(root)?;
         let opened = Self::new(Arc::new(contents), Some(root.to_owned()), flags, asker).await;
         opened.map_err(|error| io::Error::other(error.to_string()))
     }
 
-    /// Contents that stand on the volume of a disk.
+    /// Opens contents on the volume of a disk.
     pub(crate) async fn volume(contents: Fat, flags: u32, asker: Asker) -> SmbResult<Self> {
         Self::new(Arc::new(contents), None, flags, asker).await
     }
@@ -116,14 +115,14 @@ impl AccessChecked {
         self.rights.flags.store(flags, Ordering::Relaxed);
     }
 
-    /// Only these users may read there from now on; with nobody named, everybody.
+    /// Restricts reading a path to these users; an empty list allows everyone.
     pub(crate) async fn set_readers(&self, path: &SmbPath, users: &[String]) -> SmbResult<()> {
         let ((), readers) = self.rights.change(|it| it.set(path, users));
         readers.store(self.contents.as_ref()).await
     }
 }
 
-/// Whether everyone may read what is there; yes for what is not there.
+/// Returns whether a file or folder is world-readable; true if it does not exist.
 fn is_readable(place: &Path) -> bool {
     let wanted = |is_folder: bool| match is_folder {
         true => EVERYONE_READS | EVERYONE_ENTERS,
@@ -135,7 +134,7 @@ fn is_readable(place: &Path) -> bool {
     })
 }
 
-/// What a client has made is its own: everyone may read it, whatever the process' mask says.
+/// Makes an entry that a client has created world-readable, regardless of the umask.
 fn open_to_everyone(place: &Path) -> io::Result<()> {
     let metadata = fs::symlink_metadata(place)?;
     let enter = if metadata.is_dir() {
@@ -186,7 +185,7 @@ impl ShareBackend for AccessChecked {
             self.rights.spelled(from).await,
             self.rights.spelled(to).await,
         );
-        // Another spelling of the same name is a new name for it.
+        // A rename that changes only the letter case must keep the requested spelling.
         let to = match (there == from, there.parent(), to.file_name()) {
             (true, Some(folder), Some(name)) => folder.join(name)?,
             _ => there,
@@ -213,7 +212,7 @@ impl ShareBackend for AccessChecked {
     }
 }
 
-/// An open file or folder, whose listing leaves out what is not to be seen.
+/// An open file or folder, whose listing omits entries that the user may not see.
 struct Seen {
     handle: Box<dyn Handle>,
     path: SmbPath,
@@ -232,7 +231,7 @@ impl Seen {
 impl Handle for Seen {
     async fn list_dir(&self, pattern: Option<&str>) -> SmbResult<Vec<DirEntry>> {
         let fits = |name: &str| pattern.is_none_or(|pattern| matches(pattern, name));
-        // The machine tells capitals from small letters: it gets a name, or is asked for all.
+        // A local folder is case-sensitive: query it by the exact name, or list all and filter.
         let asked = match (self.rights.place(&self.path), pattern) {
             (Some(folder), Some(pattern)) => name_in(folder, pattern).await,
             _ => pattern.map(str::to_owned),

@@ -1,5 +1,5 @@
-//! Who may log on to the virtual servers of a machine that is no domain controller: everybody, and
-//! whoever has an account of the domain by a ticket, as soon as the server's own password is known.
+//! Logon rules for the virtual servers of a machine that is not a domain controller: anonymous
+//! clients are accepted, and so are Kerberos tickets once the server's own password is known.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,29 +14,29 @@ use parking_lot::Mutex;
 
 use crate::proxy::Admission;
 
-/// The user without an account that has a name all the same.
+/// The name of the guest user, who needs no account.
 pub(crate) const GUEST: &str = "guest";
-/// Passwords whose tickets are taken: the present one, and the one before, which clients may still
-/// have tickets for.
+/// The number of passwords whose tickets are accepted: the current one, and the previous one, for
+/// which clients may still have tickets.
 const PASSWORDS_KEPT: usize = 2;
 
 type Keys = BTreeMap<String, Vec<Kept>>;
 
-/// A password that keys have been worked out from.
+/// A password and the keys derived from it.
 #[derive(Debug, Clone)]
 struct Kept {
     password: String,
     keys: Arc<Member>,
 }
 
-/// Everybody may come.
+/// An [`Admission`] that accepts anonymous clients and guests, as well as valid tickets.
 #[derive(Debug, Clone, Default)]
 pub struct Everybody {
     keys: Arc<Mutex<Keys>>,
 }
 
 impl Everybody {
-    /// The password of a virtual server's computer object. Takes milliseconds when it is new.
+    /// Sets the password of a virtual server's computer object. A new one takes milliseconds.
     pub fn set_password(&self, server: &str, domain: &str, password: &str) {
         let name = server.to_lowercase();
         let is_known = |it: &Keys| {

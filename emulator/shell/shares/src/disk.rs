@@ -1,4 +1,4 @@
-//! A disk of blocks as a place of bytes: what the file system reads and writes.
+//! Block disks, and the byte-stream view of a partition that the file system reads and writes.
 
 use std::cell::{Cell, RefCell};
 use std::fs::{File, OpenOptions};
@@ -7,31 +7,31 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::rc::Rc;
 
-/// A disk, in whole blocks.
+/// A disk that is read and written in whole blocks.
 pub trait BlockDisk: Send {
-    /// How long a block is, in bytes.
+    /// Returns the block size in bytes.
     fn block_bytes(&self) -> u32;
-    /// How many blocks there are.
+    /// Returns the number of blocks.
     fn blocks(&self) -> u64;
     /// Fills `into`, which is whole blocks, from block `lba` on.
     ///
     /// # Errors
-    /// When the disk cannot, or refuses.
+    /// When the disk fails or refuses the read.
     fn read(&mut self, lba: u64, into: &mut [u8]) -> io::Result<()>;
     /// Writes `from`, which is whole blocks, from block `lba` on.
     ///
     /// # Errors
-    /// When the disk cannot, or refuses.
+    /// When the disk fails or refuses the write.
     fn write(&mut self, lba: u64, from: &[u8]) -> io::Result<()>;
-    /// Makes durable what was written.
+    /// Makes all earlier writes durable.
     ///
     /// # Errors
-    /// When the disk cannot, or refuses.
+    /// When the disk fails or refuses the flush.
     fn sync(&mut self) -> io::Result<()>;
-    /// As [`Self::write`], and makes at least these blocks durable.
+    /// Writes like [`Self::write`], and makes at least these blocks durable.
     ///
     /// # Errors
-    /// When the disk cannot, or refuses.
+    /// When the disk fails or refuses the write or the flush.
     fn write_durably(&mut self, lba: u64, from: &[u8]) -> io::Result<()> {
         self.write(lba, from)?;
         self.sync()
@@ -45,11 +45,11 @@ pub struct ImageFile {
     blocks: u64,
 }
 
-/// How long a block of an image is, in bytes.
+/// The block size of an image file.
 const IMAGE_BLOCK_BYTES: u32 = 512;
 
 impl ImageFile {
-    /// Opens an image that is there.
+    /// Opens an existing image.
     ///
     /// # Errors
     /// When it cannot be opened for reading and writing.
@@ -84,7 +84,8 @@ impl BlockDisk for ImageFile {
     }
 }
 
-/// Lays a disk out that has no partition table yet: a table and an empty volume with this label.
+/// Formats a blank disk with a partition table and an empty volume with this label. Does nothing
+/// unless the first block is all zeros.
 ///
 /// # Errors
 /// When the disk is too small, or cannot be read or written.
@@ -107,24 +108,24 @@ pub fn lay_out_blank(disk: &mut dyn BlockDisk, label: &str) -> io::Result<()> {
     disk.sync()
 }
 
-/// What the partition table of a disk that was laid out here calls it.
+/// The disk signature in the partition tables that this module writes.
 const SIGNATURE: u32 = 0x1005_a11e;
 
-/// Blocks that are read ahead: a directory is read entry by entry.
+/// The number of blocks to read ahead, because directories are read entry by entry.
 const AHEAD_BLOCKS: u64 = 64;
 
-/// A disk that a volume and whoever syncs it use in turn.
+/// A disk that is shared between the file system and the code that syncs it.
 pub(crate) type SharedDisk = Rc<RefCell<Box<dyn BlockDisk>>>;
 
 /// The part of a disk that a volume is on. Writes go through to the disk.
 pub(crate) struct Window {
     disk: SharedDisk,
     block_bytes: u32,
-    /// First block of the volume, and how many it has.
+    /// The first block of the volume, and its number of blocks.
     start: u64,
     blocks: u64,
     at: u64,
-    /// Blocks that were read last, and the first of them.
+    /// The read-ahead buffer: its first block number and its data.
     ahead: (u64, Vec<u8>),
     /// Set to have the next read go to the disk.
     stale: Rc<Cell<bool>>,
@@ -144,7 +145,7 @@ impl Window {
         }
     }
 
-    /// A flag that has the next read go to the disk, for those who have given the window away.
+    /// Returns a flag that forces the next read to the disk, usable after the window is moved.
     pub(crate) fn stale_flag(&self) -> Rc<Cell<bool>> {
         Rc::clone(&self.stale)
     }
@@ -157,14 +158,14 @@ impl Window {
         self.blocks * self.block_bytes()
     }
 
-    /// The block at the present place, the place within it, and what is left of the volume.
+    /// Returns the current block, the offset within it, and the bytes left in the volume.
     fn place(&self) -> (u64, usize, u64) {
         let within = usize::try_from(self.at % self.block_bytes()).unwrap_or_default();
         let left = self.size().saturating_sub(self.at);
         (self.at / self.block_bytes(), within, left)
     }
 
-    /// What was read ahead, from the present place on.
+    /// Returns the read-ahead data from the current position on.
     fn ahead(&self) -> &[u8] {
         let (first, bytes) = &self.ahead;
         let begin = first * self.block_bytes();
@@ -189,7 +190,7 @@ impl Window {
         Ok(vec![0; bytes.map_err(io::Error::other)?])
     }
 
-    /// Writes whole blocks; what was read ahead of them is forgotten.
+    /// Writes whole blocks, and updates or discards the read-ahead buffer.
     fn put(&mut self, block: u64, bytes: &[u8]) -> io::Result<()> {
         let (first, ahead) = &mut self.ahead;
         let size = u64::from(self.block_bytes);
@@ -254,7 +255,7 @@ impl Write for Window {
         Ok(count)
     }
 
-    /// What was written is with the disk already; whoever owns the volume syncs it.
+    /// Does nothing: writes go straight to the disk, and the volume's owner syncs it.
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
     }

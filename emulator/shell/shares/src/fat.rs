@@ -1,8 +1,8 @@
-//! A share whose contents stand on the FAT volume of a disk.
+//! A share backend on the FAT volume of a disk.
 //!
-//! An open file is a path to its server, found anew for each request; a rename moves the paths of
-//! open files along. Attributes other than archive are not stored, and access times are the write
-//! times.
+//! An open file is represented by its path, which is looked up for each request; a rename updates
+//! the paths of open files. Attributes other than archive are not stored, and access times equal
+//! the write times.
 
 use std::sync::{Arc, Weak};
 
@@ -15,7 +15,7 @@ use smb_server::{
 
 use crate::volume::{self, Mounted, Volume};
 
-/// The attribute that every file has and no volume needs to keep.
+/// The archive attribute, which every file has, so it need not be stored.
 const ATTRIBUTE_ARCHIVE: u32 = 0x20;
 
 type Place = Arc<Mutex<SmbPath>>;
@@ -23,9 +23,9 @@ type Place = Arc<Mutex<SmbPath>>;
 /// A folder of a volume as the contents of a share.
 pub(crate) struct Fat {
     volume: Volume,
-    /// Where the share begins.
+    /// The share's root folder on the volume.
     root: SmbPath,
-    /// Where the open files are.
+    /// The paths of the open files.
     open: Mutex<Vec<Weak<Mutex<SmbPath>>>>,
 }
 
@@ -35,7 +35,7 @@ impl Fat {
         Self { volume, root, open }
     }
 
-    /// Where a path of the share is on the volume.
+    /// Converts a path in the share to a path on the volume.
     fn place(&self, path: &SmbPath) -> SmbResult<SmbPath> {
         let joined = |at: SmbPath, name: &String| at.join(name);
         path.components().iter().try_fold(self.root.clone(), joined)
@@ -52,7 +52,7 @@ impl Fat {
         })
     }
 
-    /// Moves the paths of open files with what they are in.
+    /// Updates the paths of open files after a rename of them or of a parent folder.
     fn moved(&self, from: &SmbPath, to: &SmbPath) {
         for place in self.open.lock().iter().filter_map(Weak::upgrade) {
             let mut path = place.lock();
@@ -68,7 +68,7 @@ impl Fat {
     }
 }
 
-/// The components of `path` below `folder`.
+/// Returns the components of `path` below `folder`.
 fn below(path: &SmbPath, folder: &SmbPath) -> Option<Vec<String>> {
     let (whole, start) = (path.components(), folder.components());
     let head = whole.get(..start.len())?;
@@ -79,7 +79,7 @@ fn below(path: &SmbPath, folder: &SmbPath) -> Option<Vec<String>> {
         .then(|| whole[start.len()..].to_vec())
 }
 
-/// Opens or creates; on the volume's thread.
+/// Opens or creates a file or folder. Runs on the volume's thread.
 fn open(mounted: &Mounted, path: &SmbPath, options: OpenOptions) -> SmbResult<OpenAction> {
     let there = match volume::stat(&mounted.files, path) {
         Ok(stat) => Some(stat.info),
@@ -163,7 +163,7 @@ impl ShareBackend for Fat {
     }
 }
 
-/// What a client is told that a sector has.
+/// The sector size that is reported to clients.
 const SECTOR_BYTES: u32 = 512;
 
 struct FatHandle {
@@ -172,7 +172,7 @@ struct FatHandle {
 }
 
 impl FatHandle {
-    /// Does something with the file, wherever it is by now.
+    /// Runs `work` on the volume's thread, with the file's current path.
     async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Mounted, &SmbPath) -> SmbResult<T> + Send + 'static,
@@ -238,12 +238,12 @@ impl Handle for FatHandle {
     }
 }
 
-/// Whether a name is what a client looks for: `*` and `?`, and the three of DOS that clients put
-/// in their place (MS-FSA 2.1.4.4).
+/// Returns whether a name matches a pattern with `*`, `?` and the three DOS wildcards that clients
+/// substitute for them (MS-FSA 2.1.4.4).
 pub(crate) fn matches(pattern: &str, name: &str) -> bool {
     let pattern: Vec<char> = pattern.to_lowercase().chars().collect();
     let name: Vec<char> = name.to_lowercase().chars().collect();
-    // For each place in the name: whether the pattern so far may have eaten all before it.
+    // For each position in the name: whether the pattern so far can match everything before it.
     let mut reached = vec![false; name.len() + 1];
     reached[0] = true;
     for sign in pattern {
@@ -252,7 +252,7 @@ pub(crate) fn matches(pattern: &str, name: &str) -> bool {
             let here = name.get(at);
             match sign {
                 '*' => next[at..].fill(true),
-                // Up to the last dot, or all.
+                // DOS_STAR matches up to the last dot, or everything if there is none.
                 '<' => {
                     let dot = name.iter().rposition(|it| *it == '.').unwrap_or(name.len());
                     next[at..=dot.max(at)].fill(true);

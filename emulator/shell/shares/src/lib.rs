@@ -1,13 +1,13 @@
-//! SMB shares of virtual servers: each virtual server listens at its own address and knows its own
-//! shares, which come and go while it runs.
+//! SMB shares of virtual servers. Each virtual server listens at its own address and has its own
+//! shares, which are added and removed while it runs. Start reading at [`Shares`].
 //!
-//! Serves SHARE-1 to SHARE-4, ABE-1 to ABE-3, and MS-SRVS 2.2.4.27
-//! and 4.3. What is in a share stands in a folder of the machine ([`Contents::Folder`]) or on
-//! the FAT volume of a clustered disk ([`Contents::Volume`]), where the next owner finds it. The
-//! protocol is a library's behind a proxy of ours, where clients log on by ticket or
-//! by NTLM (docs/adr/0052). Two names at one address have the same shares.
+//! Implements SHARE-1 to SHARE-4, ABE-1 to ABE-3, and MS-SRVS 2.2.4.27 and 4.3. A share's files are
+//! in a local folder ([`Contents::Folder`]) or on the FAT volume of a clustered disk
+//! ([`Contents::Volume`]), where the next owner finds them. An SMB library implements the protocol
+//! behind our proxy, which handles logons by Kerberos or NTLM (docs/adr/0052). Two names at one
+//! address have the same shares.
 //!
-//! Not done here: deciding whether a share is online. Whoever runs a virtual server says so.
+//! The caller decides when a share is online.
 
 mod access;
 mod admission;

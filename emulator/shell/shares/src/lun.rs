@@ -1,4 +1,4 @@
-//! A unit of an iSCSI target as a disk: the clustered disk that a share's contents stand on.
+//! An iSCSI LUN as a block disk: the clustered disk that holds a share's contents.
 
 use std::future::Future;
 use std::io::{self, ErrorKind};
@@ -15,25 +15,25 @@ use tokio::runtime::Handle;
 
 use crate::disk::BlockDisk;
 
-/// Most bytes of one command.
+/// The maximum transfer size of one command.
 const COMMAND_BYTES_MAX: usize = 64 << 10;
-/// How often a command is repeated that the unit could not take just then.
+/// The maximum number of attempts for a command that gets a check condition or a busy status.
 const ATTEMPTS: u32 = 5;
 
-/// Why a unit cannot be used.
+/// The reason why a LUN cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum LunError {
-    /// There is no way to it.
+    /// The target is unreachable or refuses the login.
     #[error("the target does not answer, or does not let this initiator in")]
     Unreachable,
-    /// It answers otherwise than a disk.
+    /// The LUN does not respond like a disk.
     #[error("the unit cannot be used as a disk: {0}")]
     Unusable(String),
 }
 
-/// What becomes of a command that was begun.
+/// The future outcome of a command.
 pub type Outcomes = Pin<Box<dyn Future<Output = Outcome> + Send>>;
-/// How commands get to a unit, and their outcomes back.
+/// A function that sends a command to a LUN and returns its future outcome.
 pub type Execute = Arc<dyn Fn(Command) -> Outcomes + Send + Sync>;
 
 /// A unit of an iSCSI target. Must be read and written outside of asynchronous tasks.
@@ -52,11 +52,11 @@ impl std::fmt::Debug for Lun {
 }
 
 impl Lun {
-    /// Opens a unit. With a `key` the path is registered with it, so that the owner's reservation
-    /// of the disk lets it write, and whoever takes the disk away takes this path's right too.
+    /// Opens a LUN. With a `key`, the path registers that key, so that the owner's reservation lets
+    /// it write and a preemption of the owner fences this path too.
     ///
     /// # Errors
-    /// When the target does not answer in `time`, or the unit is no disk or refuses the key.
+    /// When the target does not answer in `time`, or the LUN is not a disk or refuses the key.
     pub async fn open(
         settings: Settings,
         lun: scsi::Lun,
@@ -78,10 +78,10 @@ impl Lun {
         Self::over(execute).await
     }
 
-    /// A unit to which somebody else has the way: the disk driver of the node that owns it.
+    /// Opens a LUN over an existing path, such as that of the owning node's disk driver.
     ///
     /// # Errors
-    /// When it does not answer as a disk does.
+    /// When READ CAPACITY fails.
     pub async fn over(execute: Execute) -> Result<Self, LunError> {
         let data = ask(&execute, Command::ReadCapacity16).await;
         let capacity = Capacity::parse(&data.map_err(unusable)?);
@@ -123,7 +123,8 @@ fn unusable(error: io::Error) -> LunError {
     LunError::Unusable(error.to_string())
 }
 
-/// Carries a command out; repeats it while the unit reports something that has just changed.
+/// Executes a command, retrying after a check condition (such as a unit attention) or a busy
+/// status.
 async fn ask(execute: &Execute, command: Command) -> io::Result<Vec<u8>> {
     let mut last = String::from("no outcome");
     for _ in 0..ATTEMPTS {
@@ -197,10 +198,10 @@ impl BlockDisk for Lun {
     }
 }
 
-/// Which unit of which target, and as whom.
+/// The address of a LUN, and the identity to log in with.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LunAddress {
-    /// Where the target listens.
+    /// The target's address.
     pub portal: std::net::SocketAddr,
     /// Its name.
     pub target: String,
@@ -212,16 +213,16 @@ pub struct LunAddress {
     pub key: Option<u64>,
 }
 
-/// The part of an initiator port's name that sets a share's path apart from those of its node.
+/// The ISID that distinguishes a share's initiator port from that of its node.
 const SHARE_ISID: Isid = Isid([0x80, 0, 0, b's', b'm', b'b']);
-/// How long a target may take to let a share in.
+/// The timeout for connecting and logging in to the target.
 const CONNECT_MAX: Duration = Duration::from_secs(10);
 
 impl LunAddress {
-    /// Opens the unit.
+    /// Opens the LUN.
     ///
     /// # Errors
-    /// When the target does not answer, or the unit is no disk or refuses the key.
+    /// When the target does not answer, or the LUN is not a disk or refuses the key.
     pub async fn open(self) -> Result<Lun, LunError> {
         let settings = Settings {
             portals: vec![self.portal],

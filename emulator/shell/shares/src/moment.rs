@@ -1,15 +1,15 @@
-//! Moments as the three sides write them: the system, the protocol and the volume.
+//! Converts timestamps between Unix time, SMB file times and FAT dates.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use chrono::{Datelike, NaiveDate, Timelike};
 use fatfs::{Date, DateTime, Time};
 
-/// Seconds from 1601, where the protocol begins to count, to 1970.
+/// The seconds from 1601, the epoch of SMB file times, to 1970.
 const SECONDS_TO_1970: u64 = 11_644_473_600;
-/// Ticks of the protocol's clock in a second.
+/// The file time ticks per second.
 const TICKS: u64 = 10_000_000;
-/// Years that a volume can write.
+/// The years that FAT can store.
 const YEARS: std::ops::RangeInclusive<u32> = 1980..=2107;
 
 /// The clock that a volume writes into its entries, in UTC.
@@ -30,10 +30,10 @@ impl fatfs::TimeProvider for Clock {
     }
 }
 
-/// A moment of the volume in the protocol's count (100 ns since 1601).
+/// Converts a FAT timestamp to a file time (100 ns ticks since 1601).
 pub(crate) fn ticks(moment: DateTime) -> u64 {
     let DateTime { date, time } = moment;
-    // Entries that other programs wrote may have any numbers, so days and time are added up.
+    // Other programs may have written out-of-range fields, so add them up instead of validating.
     let month = NaiveDate::from_ymd_opt(date.year.into(), date.month.clamp(1, 12).into(), 1);
     let days = u64::try_from(month.unwrap_or_default().to_epoch_days()).unwrap_or(0);
     let days = days + u64::from(date.day.saturating_sub(1));
@@ -42,7 +42,7 @@ pub(crate) fn ticks(moment: DateTime) -> u64 {
     (seconds + SECONDS_TO_1970) * TICKS + u64::from(time.millis) * (TICKS / 1000)
 }
 
-/// A moment of the protocol's count as a volume writes it.
+/// Converts a file time to a FAT timestamp.
 pub(crate) fn from_ticks(ticks: u64) -> DateTime {
     let since = ticks.saturating_sub(SECONDS_TO_1970 * TICKS);
     from_unix(Duration::from_millis(since / (TICKS / 1000)))

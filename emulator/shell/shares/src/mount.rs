@@ -1,5 +1,4 @@
-//! The volume of a clustered disk that a node has mounted: as many shares as there are on the disk
-//! have their folders on it.
+//! The mounted volume of a clustered disk, which all shares on that disk use.
 
 use std::time::Duration;
 
@@ -9,10 +8,10 @@ use tokio::time::timeout;
 use crate::disk::BlockDisk;
 use crate::volume::{self, MountError, Mounted, Unmounted, Volume};
 
-/// How long a volume may take to be unmounted.
+/// The timeout for unmounting a volume.
 pub(crate) const UNMOUNT_MAX: Duration = Duration::from_secs(10);
 
-/// A mounted volume. Clones are the same one.
+/// A mounted volume. Clones refer to the same mount.
 #[derive(Clone)]
 pub struct Mount {
     pub(crate) volume: Volume,
@@ -35,7 +34,7 @@ impl Mount {
         Ok(Self { volume, unmounted })
     }
 
-    /// Whether there is a folder of this Path.
+    /// Returns whether the folder at a share's `Path` exists.
     pub async fn has_folder(&self, path: &str) -> bool {
         let Ok(path) = root_of(path) else {
             return false;
@@ -50,7 +49,7 @@ impl Mount {
             .is_ok_and(|it| it.info.is_directory)
     }
 
-    /// Whether the first file of a folder can be opened and read; yes when it has none.
+    /// Returns whether the first file of a folder can be opened and read; true if it has no files.
     pub async fn first_file_opens(&self, path: &str) -> bool {
         let Ok(path) = root_of(path) else {
             return false;
@@ -67,7 +66,7 @@ impl Mount {
         self.volume.run(open).await.is_ok()
     }
 
-    /// Makes the folder of a Path with those above it, where they are not there yet; its place.
+    /// Creates the folder at a share's `Path` and its parents, and returns its path on the volume.
     pub(crate) async fn folder(&self, path: &str) -> SmbResult<SmbPath> {
         let whole = root_of(path)?;
         let made = whole.clone();
@@ -76,8 +75,9 @@ impl Mount {
         Ok(whole)
     }
 
-    /// Unmounts the volume once nobody else has it, and waits for that. A disk that answers
-    /// nothing is given up after ten seconds; its next owner does not wait for it either.
+    /// Drops this handle and waits until the volume is unmounted, which needs all handles dropped.
+    /// The wait for an unresponsive disk ends after ten seconds; its next owner does not wait
+    /// either.
     pub async fn close(self) {
         let Self {
             volume,
@@ -106,7 +106,7 @@ fn make_folders(mounted: &Mounted, path: &SmbPath) -> SmbResult<()> {
     if is_new { mounted.sync() } else { Ok(()) }
 }
 
-/// Where a Path such as `D:\data` is on its volume.
+/// Converts a share's `Path`, such as `D:\data`, to a path on its volume.
 pub(crate) fn root_of(path: &str) -> SmbResult<SmbPath> {
     let below = match path.split_once(':') {
         Some((drive, below)) if drive.len() == 1 => below,

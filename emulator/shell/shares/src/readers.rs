@@ -1,23 +1,23 @@
-//! Who may read what in a share: a list for each path that is not everybody's.
+//! The read permissions of a share: a list of allowed users for each restricted path.
 //!
-//! Neither a FAT volume nor the permission bits of a folder know users of the domain. The lists
-//! stand in a file at the root of the share, so that the next owner of a clustered disk has them;
-//! no client sees that file.
+//! Neither a FAT volume nor the permission bits of a folder can name domain users. The lists are
+//! stored in a file at the root of the share, so that the next owner of a clustered disk has them.
+//! That file is hidden from clients.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use smb_server::{OpenIntent, OpenOptions, ShareBackend, SmbError, SmbPath, SmbResult};
 
-/// The file that the lists stand in.
+/// The file that stores the lists.
 const FILE: &str = "$Readers";
-/// Longest such file, in bytes.
+/// The maximum size of that file.
 const FILE_BYTES_MAX: u32 = 1 << 20;
 
-/// Paths with those who alone may read there and below; all in small letters.
+/// The users who may read each restricted path and everything below it; all in lower case.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Readers(BTreeMap<String, BTreeSet<String>>);
 
-/// True for the file of the lists.
+/// Returns whether a path is the file that stores the lists.
 pub(crate) fn is_own(path: &SmbPath) -> bool {
     matches!(path.components(), [name] if name.eq_ignore_ascii_case(FILE))
 }
@@ -31,7 +31,7 @@ fn place() -> SmbResult<SmbPath> {
 }
 
 impl Readers {
-    /// Whether a user may read there; clients without an account are nobody.
+    /// Returns whether a user may read a path. A client without an account is on no list.
     pub(crate) fn admit(&self, path: &SmbPath, user: Option<&str>) -> bool {
         let whole = key(path);
         let covers = |at: &str| {
@@ -43,7 +43,7 @@ impl Readers {
         named.all(|is_named| is_named)
     }
 
-    /// Only these may read there from now on; with nobody named, everybody.
+    /// Restricts reading a path to these users; an empty list allows everyone.
     pub(crate) fn set(&mut self, path: &SmbPath, users: &[String]) {
         let users: BTreeSet<_> = users.iter().map(|user| user.to_lowercase()).collect();
         match users.is_empty() {
@@ -52,12 +52,12 @@ impl Readers {
         };
     }
 
-    /// What was there is there no more; whether that changes anything.
+    /// Removes the list of a deleted path, and returns whether it had one.
     pub(crate) fn forget(&mut self, path: &SmbPath) -> bool {
         self.0.remove(&key(path)).is_some()
     }
 
-    /// The lists move with what they are about; whether that changes anything.
+    /// Moves the lists at and below a renamed path, and returns whether there were any.
     pub(crate) fn rename(&mut self, from: &SmbPath, to: &SmbPath) -> bool {
         let (from, to) = (key(from), key(to));
         let moved = |at: &str| {
@@ -87,7 +87,7 @@ impl Readers {
         Ok(Self::read(&String::from_utf8_lossy(&text)))
     }
 
-    /// Writes them down before anybody relies on them.
+    /// Writes the lists to the share; callers do so before they acknowledge a change.
     pub(crate) async fn store(&self, contents: &dyn ShareBackend) -> SmbResult<()> {
         let options = OpenOptions {
             write: true,
@@ -99,7 +99,7 @@ impl Readers {
         file.close().await
     }
 
-    /// One line for each path: the path, a tabulator, and the users, which have no commas in them.
+    /// Formats one line per path: the path, a tab, and the users separated by commas.
     fn text(&self) -> String {
         let line = |(at, users): (&String, &BTreeSet<String>)| {
             let users: Vec<&str> = users.iter().map(String::as_str).collect();

@@ -1,4 +1,4 @@
-//! Virtual servers, each at its own address, and the shares that they have at the moment.
+//! Runs virtual servers, each at its own address, and adds and removes their shares.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -28,20 +28,21 @@ use crate::volume::{MountError, Unmounted, Volume};
 /// The share flag for access-based enumeration (ABE-3; SHARE_INFO_1005).
 pub const FLAG_ACCESS_BASED_ENUMERATION: u32 = 0x0800;
 
-/// Most virtual servers: no cluster has more NetBIOS devices (reference section 2.1).
+/// The maximum number of virtual servers, from the limit on NetBIOS devices (reference section
+/// 2.1).
 const SERVERS_MAX: usize = 64;
-/// Most shares of a virtual server. No document has it for Windows Server.
+/// The maximum number of shares per virtual server; Windows Server documents no limit.
 const SHARES_MAX: usize = 1024;
 
-/// Where the contents of a share stand.
+/// The storage that backs a share.
 pub enum Contents {
     /// In a folder of this machine.
     Folder(PathBuf),
     /// On the first FAT volume of a disk, which nobody else may write as long as the share is
     /// online.
     Volume(Box<dyn BlockDisk>),
-    /// In a folder of a volume that is mounted, named as Path names it; it is made if it is not
-    /// there. Whoever has mounted the volume unmounts it.
+    /// In the folder at this `Path` on a mounted volume, which is created if it is missing. The
+    /// caller unmounts the volume.
     Mounted(Mount, String),
 }
 
@@ -60,29 +61,29 @@ impl std::fmt::Debug for Contents {
 pub struct ShareSpec {
     /// Its name.
     pub name: String,
-    /// What clients are told about it.
+    /// The description that clients see.
     pub remark: String,
     /// Its flags, such as [`FLAG_ACCESS_BASED_ENUMERATION`].
     pub flags: u32,
     /// Nothing may be changed through it.
     pub is_read_only: bool,
-    /// Where its contents stand.
+    /// The storage that backs it.
     pub contents: Contents,
 }
 
-/// Why a share or a virtual server is not as it should be.
+/// An error from an operation on a share or a virtual server.
 #[derive(Debug, thiserror::Error)]
 pub enum ShareError {
     /// There is no such virtual server.
     #[error("there is no virtual server `{0}` here: bring it online first")]
     NoServer(String),
-    /// It is online already.
+    /// The virtual server is online already.
     #[error("the virtual server `{0}` is online already")]
     ServerOnline(String),
-    /// There are too many of them.
+    /// The limit on virtual servers or shares is reached.
     #[error("there is no room for another: {0} are online")]
     Full(usize),
-    /// Its address cannot be had.
+    /// The virtual server's address cannot be bound.
     #[error("cannot listen on {0} for shares: {1}")]
     Listen(SocketAddr, #[source] io::Error),
     /// The virtual server has no such share.
@@ -97,13 +98,13 @@ pub enum ShareError {
     /// The disk cannot be used.
     #[error(transparent)]
     Mount(#[from] MountError),
-    /// What is in it cannot be read.
+    /// The share's contents cannot be read.
     #[error("cannot read the contents of the share `{0}`: {1}")]
     Contents(String, String),
     /// A file or folder of the contents cannot be used.
     #[error("cannot use `{0}` of the share's contents: {1}")]
     Path(String, String),
-    /// A name is none, or a setting is out of range.
+    /// A name is invalid, or a setting is out of range.
     #[error("{0}")]
     Setting(String),
 }
@@ -131,7 +132,7 @@ struct Online {
 pub struct Listed {
     /// Its virtual server.
     pub server: String,
-    /// Where that listens.
+    /// The virtual server's listen address.
     pub at: SocketAddr,
     /// Its name.
     pub share: String,
@@ -146,7 +147,7 @@ struct VirtualServer {
     asker: Asker,
     stop: ShutdownHandle,
     task: JoinHandle<io::Result<()>>,
-    /// Where clients come in.
+    /// The task of the proxy that clients connect to.
     proxy: JoinHandle<()>,
     shares: BTreeMap<String, Online>,
 }
@@ -164,7 +165,7 @@ impl std::fmt::Debug for Shares {
 }
 
 impl Shares {
-    /// No virtual server yet. Whoever is let in may use every share.
+    /// Creates an empty set of virtual servers. Every admitted client may use every share.
     #[must_use]
     pub fn new(admission: Arc<dyn Admission>) -> Self {
         Self {
@@ -173,11 +174,11 @@ impl Shares {
         }
     }
 
-    /// Brings a virtual server online at its address; it has no shares yet. Returns where it
-    /// listens. Must be called within a tokio runtime.
+    /// Brings a virtual server online at its address, without shares, and returns the bound
+    /// address. Must be called within a tokio runtime.
     ///
     /// # Errors
-    /// When it is online already, or its address cannot be had.
+    /// When it is online already, or its address cannot be bound.
     pub async fn bring_online(&self, name: &str, at: SocketAddr) -> Result<SocketAddr, ShareError> {
         let mut servers = self.servers.lock().await;
         if servers.contains_key(&key(name)) {
@@ -243,7 +244,7 @@ impl Shares {
     /// Brings a share online.
     ///
     /// # Errors
-    /// When there is no such virtual server, it has such a share, or its contents cannot be had.
+    /// When the virtual server is unknown, already has the share, or cannot open its contents.
     pub async fn add(&self, server: &str, spec: ShareSpec) -> Result<(), ShareError> {
         let mut servers = self.servers.lock().await;
         let known = servers.get_mut(&key(server));
@@ -306,7 +307,7 @@ impl Shares {
         Ok(())
     }
 
-    /// Changes the flags of a share that is online, for all who list it from now on.
+    /// Changes the flags of a share that is online; they apply to all later listings.
     ///
     /// # Errors
     /// When there is no such share.
@@ -320,11 +321,11 @@ impl Shares {
         Ok(())
     }
 
-    /// Lets only these users read a file or folder of a share, whatever is below it included; with
-    /// nobody named, everybody.
+    /// Lets only these users read a file or folder of a share, and everything below it. An empty
+    /// list allows everyone.
     ///
     /// # Errors
-    /// When there is no such share, the path is none, or the list cannot be written down.
+    /// When there is no such share, the path is invalid, or the list cannot be stored.
     pub async fn set_readers(
         &self,
         server: &str,
@@ -346,14 +347,14 @@ impl Shares {
         set.await.map_err(failed)
     }
 
-    /// The flags of a share, if the virtual server has it at the moment: what its health rests on.
+    /// Returns the flags of a share, or `None` if it is not online. Health checks rely on this.
     pub async fn flags(&self, server: &str, share: &str) -> Option<u32> {
         let servers = self.servers.lock().await;
         let online = servers.get(&key(server))?.shares.get(&key(share))?;
         Some(online.contents.flags())
     }
 
-    /// Every share of every virtual server that is online at the moment.
+    /// Returns every online share of every virtual server.
     pub async fn list(&self) -> Vec<Listed> {
         let servers = self.servers.lock().await;
         let of_server = |server: &VirtualServer| {
@@ -369,7 +370,7 @@ impl Shares {
         servers.values().flat_map(of_server).collect()
     }
 
-    /// Where a virtual server listens, if it is online.
+    /// Returns a virtual server's listen address, if it is online.
     pub async fn address(&self, server: &str) -> Option<SocketAddr> {
         self.servers.lock().await.get(&key(server)).map(|it| it.at)
     }
@@ -384,8 +385,8 @@ impl Drop for Shares {
     }
 }
 
-/// All come in by the proxy. A share that fails over lets nobody keep a file open past its end, or
-/// cache what the next owner may change.
+/// Grants access to the proxy's user, as which all clients arrive. Disables leases and durable
+/// handles: after a failover, clients must not keep files open or cache data that may change.
 fn admit(share: Share, is_read_only: bool) -> Share {
     let share = share.leases(false).durable_handles(false);
     let access = match is_read_only {
@@ -397,12 +398,12 @@ fn admit(share: Share, is_read_only: bool) -> Share {
 
 async fn unmounted(share: Online) {
     if let Some(mut unmounted) = share.unmounted {
-        // A disk that answers nothing is given up; its next owner does not wait for it either.
+        // Stop waiting for an unresponsive disk; its next owner does not wait either.
         let _given_up = timeout(UNMOUNT_MAX, unmounted.wait_for(|it| *it)).await;
     }
 }
 
-/// Tells one incarnation of a server from the next.
+/// Returns a random server GUID, which distinguishes one start of a server from the next.
 fn guid() -> [u8; 16] {
     let mut guid = [0; 16];
     Random.fill(&mut guid);

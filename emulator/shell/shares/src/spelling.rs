@@ -1,4 +1,4 @@
-//! Names in a folder of this machine, which tells capitals from small letters while clients do not.
+//! Resolves clients' case-insensitive names in a case-sensitive local folder.
 
 use std::fs;
 use std::io;
@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 
 use smb_server::SmbPath;
 
-/// What stands for other characters in a pattern (MS-FSA 2.1.4.4).
+/// The wildcard characters of a pattern (MS-FSA 2.1.4.4).
 const WILD: [char; 5] = ['*', '?', '<', '>', '"'];
 
-/// A path of a share as its folder spells it. What is not there stays as it was written.
+/// Returns a path in the letter case that the folder uses. Missing components are unchanged.
 pub(crate) async fn spelled(root: &Path, path: &SmbPath) -> SmbPath {
     let place = path
         .components()
@@ -23,7 +23,7 @@ pub(crate) async fn spelled(root: &Path, path: &SmbPath) -> SmbPath {
     found.unwrap_or_else(|| path.clone())
 }
 
-/// The name that a pattern without wild characters can only mean in this folder.
+/// Returns the name in `folder` that a pattern means, or `None` if the pattern has wildcards.
 pub(crate) async fn name_in(folder: PathBuf, pattern: &str) -> Option<String> {
     if pattern.contains(WILD) {
         return None;
@@ -32,7 +32,7 @@ pub(crate) async fn name_in(folder: PathBuf, pattern: &str) -> Option<String> {
     off_the_way(move || Some(spelling(&folder, &name))).await
 }
 
-/// Folders may have many entries: others are served meanwhile.
+/// Runs `work` on a blocking thread, because scanning a large folder would stall other clients.
 async fn off_the_way<T: Send + 'static>(
     work: impl FnOnce() -> Option<T> + Send + 'static,
 ) -> Option<T> {
@@ -49,8 +49,8 @@ fn walk(mut at: PathBuf, path: &SmbPath) -> Option<SmbPath> {
     Some(found)
 }
 
-/// The entry of a folder that differs from `name` in case alone, else `name`. Of several that do,
-/// the first in the order of their letters.
+/// Returns the entry of a folder that differs from `name` only in case, or else `name`. Of several
+/// such entries, it returns the first in sort order.
 fn spelling(folder: &Path, name: &str) -> String {
     let wanted = name.to_lowercase();
     let is_it = |entry: &String| entry.to_lowercase() == wanted;

@@ -1,8 +1,8 @@
-//! The FAT volume of a disk, and a thread of its own that does all work on it: the file system's
-//! library has no locks, and a disk may take its time.
+//! The FAT volume of a disk. One dedicated thread does all work on it, because the file system
+//! library has no locks and the disk may be slow.
 //!
-//! Every change goes to the disk at once and is durable when its file is closed or flushed, so
-//! that the next owner finds it, whatever became of this one.
+//! Every change is written to the disk at once and is durable when its file is closed or flushed,
+//! so the next owner finds it even if this one crashes.
 
 use std::cell::{Cell, RefCell};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -16,9 +16,9 @@ use tokio::sync::{mpsc, oneshot, watch};
 use crate::disk::{BlockDisk, SharedDisk, Window};
 use crate::moment::{Clock, from_ticks, ticks};
 
-/// Most requests that wait for the disk.
+/// The maximum number of queued requests.
 const WAITING_MAX: usize = 64;
-/// Bytes that are written at a time where a file grows without data.
+/// The size of each write when a file is extended with zeros.
 const ZEROS: usize = 4096;
 /// The longest file of a FAT volume, in bytes.
 const FILE_BYTES_MAX: u64 = u32::MAX as u64;
@@ -30,7 +30,7 @@ pub(crate) type Files = FileSystem<Window>;
 
 type Job = Box<dyn FnOnce(&Mounted) + Send>;
 
-/// What the thread has.
+/// The mounted file system, which the volume's thread owns.
 pub(crate) struct Mounted {
     pub(crate) files: Files,
     disk: SharedDisk,
@@ -38,18 +38,18 @@ pub(crate) struct Mounted {
 }
 
 impl Mounted {
-    /// Drops what was read ahead: a health check has to see the disk as it is now.
+    /// Drops the read-ahead buffer, so that a health check reads from the disk.
     pub(crate) fn drop_cache(&self) {
         self.stale.set(true);
     }
 
-    /// Makes durable what was written; fails where the disk is not this node's any more.
+    /// Makes all writes durable. Fails if this node has lost the disk.
     pub(crate) fn sync(&self) -> SmbResult<()> {
         self.disk.borrow_mut().sync().map_err(SmbError::Io)
     }
 }
 
-/// Why a volume cannot be used.
+/// The reason why a volume cannot be mounted.
 #[derive(Debug, thiserror::Error)]
 pub enum MountError {
     /// The disk has no partition with a FAT volume.
@@ -60,7 +60,7 @@ pub enum MountError {
     Disk(#[from] io::Error),
 }
 
-/// A mounted volume. Clones are the same one; when the last is dropped it is unmounted.
+/// A handle to a mounted volume, which is unmounted when the last clone is dropped.
 #[derive(Clone)]
 pub(crate) struct Volume {
     jobs: mpsc::Sender<Job>,
@@ -87,7 +87,7 @@ impl Volume {
         }
     }
 
-    /// Does something on the volume.
+    /// Runs `work` on the volume's thread.
     pub(crate) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Mounted) -> SmbResult<T> + Send + 'static,
@@ -120,7 +120,7 @@ fn serve(
     while let Some(job) = waiting.blocking_recv() {
         job(&volume);
     }
-    // A disk that another node has by now refuses this, as it should.
+    // If another node owns the disk by now, these writes are refused, as they should be.
     let _refused = volume.files.unmount();
     let _refused = volume.disk.borrow_mut().sync();
 }
@@ -142,7 +142,7 @@ fn open(mut disk: Box<dyn BlockDisk>) -> Result<Mounted, MountError> {
     Ok(Mounted { files, disk, stale })
 }
 
-/// What is at a place of the volume.
+/// The metadata of a file or folder.
 #[derive(Clone, Debug)]
 pub(crate) struct Stat {
     pub(crate) info: FileInfo,
@@ -171,7 +171,7 @@ impl Stat {
     }
 }
 
-/// What is at `path`. `NotFound` when only the last component is missing.
+/// Returns the metadata at `path`. The error is `NotFound` if only the last component is missing.
 pub(crate) fn stat(files: &Files, path: &SmbPath) -> SmbResult<Stat> {
     let Some((last, folders)) = path.components().split_last() else {
         return Ok(Stat::root());
@@ -202,7 +202,7 @@ fn find<'a>(folder: &Dir<'a, Window>, name: &str) -> SmbResult<Option<DirEntry<'
     Ok(None)
 }
 
-/// The folder that a path is in, and its last component.
+/// Returns the folder that a path is in, and the path's last component.
 fn parent<'a, 'b>(files: &'a Files, path: &'b SmbPath) -> SmbResult<(Dir<'a, Window>, &'b str)> {
     let (last, folders) = path.components().split_last().ok_or(SmbError::Exists)?;
     Ok((walk(files, folders)?, last))
@@ -267,7 +267,7 @@ pub(crate) fn truncate(files: &Files, path: &SmbPath, len: u64) -> SmbResult<()>
     file.flush().map_err(failure)
 }
 
-/// Makes a file at least this long, with zeros.
+/// Extends a file with zeros to at least `len` bytes.
 fn grow(file: &mut fatfs::File<'_, Window>, len: u64) -> io::Result<()> {
     let mut size = file.seek(SeekFrom::End(0))?;
     while size < len {
@@ -315,7 +315,7 @@ pub(crate) fn rename(files: &Files, from: &SmbPath, to: &SmbPath, replace: bool)
     source.rename(old, &folder, new).map_err(failure)
 }
 
-/// Writes times; a folder's are the volume's own.
+/// Sets a file's creation and write times. Does nothing for a folder.
 pub(crate) fn set_times(
     files: &Files,
     path: &SmbPath,
@@ -327,7 +327,7 @@ pub(crate) fn set_times(
     }
     let (folder, name) = parent(files, path)?;
     let mut file = folder.open_file(name).map_err(failure)?;
-    // The library would rather have every time from its clock; a client's own are wanted here.
+    // The library prefers times from its clock, but these must be the client's.
     #[allow(
         deprecated,
         reason = "the only way to keep a time that a client has set"
@@ -343,19 +343,19 @@ pub(crate) fn set_times(
     file.flush().map_err(failure)
 }
 
-/// What the protocol calls a failure of the file system.
+/// Converts a file system error to an SMB error.
 fn failure(error: io::Error) -> SmbError {
     match error.kind() {
         ErrorKind::NotFound => SmbError::NotFound,
         ErrorKind::AlreadyExists => SmbError::Exists,
         ErrorKind::InvalidInput => SmbError::NameInvalid,
-        // The library has no kind of its own for this.
+        // The library has no error kind for a full disk.
         ErrorKind::Other if error.to_string().starts_with("No space") => SmbError::DiskFull,
         _ => SmbError::Io(error),
     }
 }
 
-/// Clusters of the volume: all, and free ones.
+/// Returns the volume's total and free clusters, and the cluster size.
 pub(crate) fn clusters(files: &Files) -> SmbResult<(u64, u64, u32)> {
     let stats = files.stats().map_err(failure)?;
     Ok((

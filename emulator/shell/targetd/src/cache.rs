@@ -1,9 +1,8 @@
-//! What a power loss could take from a disk: the writes that no sync has covered.
+//! Tracks a disk's unsynced writes, which a power loss could lose.
 //!
-//! Kept only while a fault asks for it, as each write then reads what it overwrites. At the power
-//! loss a seed decides for each of these writes whether it is kept, lost, or torn at a sector, as
-//! the simulator's disks do. Bounded: what is older than the newest writes is durable, as in a
-//! cache of limited size.
+//! Tracking is on only while a fault requires it, because each write must first read the data that
+//! it overwrites. At a power loss a seed decides whether each write is kept, lost, or torn at a
+//! sector, as on the simulator's disks. The cache is bounded: older writes count as durable.
 
 use std::collections::VecDeque;
 use std::fs::File;
@@ -12,11 +11,11 @@ use std::os::unix::fs::FileExt;
 
 use target::Fate;
 
-/// What a disk writes as one.
+/// The size of an atomic write.
 const SECTOR: u64 = 512;
-/// How many writes wait in the cache.
+/// The maximum number of cached writes.
 const WRITES_MAX: usize = 256;
-/// How many bytes of them.
+/// The maximum size of the cached old and new data.
 const BYTES_MAX: usize = 64 << 20;
 
 /// A write that no sync has covered.
@@ -32,7 +31,7 @@ struct Write {
 pub(crate) struct Cache {
     writes: VecDeque<Write>,
     bytes: usize,
-    /// How many have left at the front.
+    /// The number of writes that have been removed from the front.
     gone: u64,
 }
 
@@ -50,12 +49,12 @@ impl Cache {
         Ok(())
     }
 
-    /// The writes so far, for [`Self::synced`] once a sync that starts now has succeeded.
+    /// Returns a mark for the writes so far, to pass to [`Self::synced`] after a successful sync.
     pub(crate) fn mark(&self) -> u64 {
         self.gone + self.writes.len() as u64
     }
 
-    /// Everything up to the mark is durable.
+    /// Drops the writes up to the mark, which are durable.
     pub(crate) fn synced(&mut self, mark: u64) {
         while self.gone < mark && !self.writes.is_empty() {
             self.forget_oldest();
@@ -69,7 +68,7 @@ impl Cache {
         }
     }
 
-    /// The power goes: each write meets the fate that `decide` has for it and its sectors.
+    /// Applies a power loss. `decide` gets each write's number of sectors and returns its outcome.
     pub(crate) fn lose(
         &mut self,
         file: &File,
@@ -94,9 +93,10 @@ impl Cache {
     }
 }
 
-/// A third each: kept, lost, torn somewhere; what is one sector long cannot tear.
+/// Returns a seeded function that keeps, loses or tears a write, each with probability 1/3. A write
+/// of one sector is lost instead of torn.
 pub(crate) fn fates(seed: u64) -> impl FnMut(u64) -> Fate {
-    // SplitMix64: every seed is a good one, zero too.
+    // SplitMix64, which works with any seed, including zero.
     let mut state = seed;
     let mut next = move || {
         state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);

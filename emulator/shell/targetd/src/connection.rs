@@ -1,4 +1,5 @@
-//! One connection: reads, lets the target answer, syncs where promised, writes.
+//! Serves one connection: reads PDUs, runs them on the target, syncs as needed, and writes
+//! responses.
 
 use std::io::{self, IoSlice, Write};
 use std::net::TcpStream;
@@ -11,17 +12,18 @@ use crate::input::Input;
 use crate::registry::ConnectionId;
 use crate::shared::Shared;
 
-/// What the output keeps for the next answers: one large answer does not hold memory for ever.
+/// The output buffer capacity that is retained, so one large response does not hold memory for
+/// ever.
 const OUTPUT_BYTES_KEPT: usize = 4 << 20;
-/// An initiator that takes nothing for so long is given up.
+/// The write timeout, after which an initiator that does not read is disconnected.
 const DEAF_MAX: Duration = Duration::from_secs(60);
-/// A silent initiator is pinged after this, and given up after as long again.
+/// The idle time after which an initiator is pinged; it is disconnected after twice this time.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 
-/// How often a command is looked after that ends by itself.
+/// The polling interval while a command waits for the target to complete it in the background.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
-/// Why a connection's thread ends.
+/// The reason why a connection's thread ends.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Ended {
     /// The target has closed it.
@@ -47,20 +49,20 @@ pub(crate) enum Ended {
     Network(#[from] io::Error),
 }
 
-/// One connection while it stands.
+/// An open connection.
 pub(crate) struct ServedConnection<'a> {
     pub shared: &'a Shared,
     pub id: ConnectionId,
     pub connection: Connection,
     pub stream: TcpStream,
-    /// Whether the read timeout is the short one.
+    /// Whether the read timeout is the short polling interval.
     pub hurried: bool,
-    /// See [`crate::shared::Core`].
+    /// The target's restart count when the connection began; see [`crate::shared::Core`].
     pub generation: u32,
 }
 
 impl ServedConnection<'_> {
-    /// Runs until the connection ends; cleans up after it.
+    /// Serves the connection until it ends, then cleans up.
     pub(crate) fn run(mut self) -> Ended {
         let ended = match self.serve() {
             Ok(never) => match never {},
@@ -121,7 +123,7 @@ impl ServedConnection<'_> {
         self.flush()
     }
 
-    /// Lets the target answer all that was read, in pieces that fit the memory.
+    /// Has the target process all buffered input, flushing the output in bounded pieces.
     fn answer(&mut self, input: &mut Input) -> Result<(), Ended> {
         loop {
             let before = self.connection.nexus();
@@ -162,7 +164,8 @@ impl ServedConnection<'_> {
         Err(Ended::ColdReset)
     }
 
-    /// A login closes the nexus' older connection, and its own on a path that is lost.
+    /// Handles a completed login: closes the nexus's older connection, or fails if a fault has
+    /// dropped this path.
     fn after(&mut self, was_anonymous: bool) -> Result<(), Ended> {
         if was_anonymous && let Some(nexus) = self.connection.nexus() {
             let port = self.connection.port();
@@ -193,7 +196,7 @@ impl ServedConnection<'_> {
         Ok(())
     }
 
-    /// Commands to a slow unit are answered late.
+    /// Delays the responses to commands for a LUN with a latency fault.
     fn slow_down(&mut self) {
         let touched = self.connection.take_touched();
         let latencies = self.shared.latencies.lock();
@@ -206,7 +209,8 @@ impl ServedConnection<'_> {
         latency.into_iter().for_each(std::thread::sleep);
     }
 
-    /// What responses promise is made durable without holding the target up.
+    /// Syncs the LUNs that pending responses require to be durable, without holding the target's
+    /// lock.
     fn sync(&mut self) {
         for lun in self.connection.unsynced() {
             let store = self.shared.core.lock().target.store_mut(lun).cloned();

@@ -1,7 +1,7 @@
-//! Faults on a running target, as they come through its control socket.
+//! Handles the faults that arrive on a running target's control socket.
 //!
-//! The words are the lab file's: `{"lun":["0"],"do":["slow"],"latency":["900ms"]}`. What may be
-//! asked for is in [`FORMS`].
+//! The keywords are those of lab files: `{"lun":["0"],"do":["slow"],"latency":["900ms"]}`.
+//! [`FORMS`] lists all commands.
 
 use std::sync::{Arc, Weak};
 use std::thread;
@@ -14,7 +14,7 @@ use target::{Fault, Intrusion, PortId};
 use crate::options::check_name;
 use crate::shared::Shared;
 
-/// What the target understands.
+/// Examples of all commands that the target accepts, for usage messages.
 pub const FORMS: &str = "\
 {lun: N, do: offline} | {lun: N, do: slow, latency: 900ms} | {lun: N, do: full} | \
 {lun: N, do: medium-error, blocks: [FIRST, LAST]} | {lun: N, do: save-fails} | \
@@ -25,7 +25,7 @@ pub const FORMS: &str = "\
 {target: restart} | {target: restart, power-loss: true, seed: K} | {heal: all}. \
 What can be healed heals by itself with for: 30s";
 
-/// Every word of [`FORMS`] that is a key.
+/// The keys that occur in [`FORMS`].
 const KEYS: [&str; 14] = [
     "lun",
     "do",
@@ -43,8 +43,8 @@ const KEYS: [&str; 14] = [
     "heal",
 ];
 
-/// Makes a fault or, for `{show: holders}`, replies with the initiator that holds each unit. No
-/// SCSI command reveals who holds a unit by RESERVE.
+/// Injects a fault or, for `{show: holders}`, replies with the initiator that holds each LUN. No
+/// SCSI command reveals the holder of a RESERVE.
 pub(crate) fn answer(shared: &Arc<Shared>, fields: &Fields) -> Result<Fields, String> {
     if fields.len() > 1 || one(fields, "show") != Some("holders") {
         return perform(shared, fields).map(|()| Fields::new());
@@ -72,7 +72,7 @@ fn perform(shared: &Arc<Shared>, fields: &Fields) -> Result<(), String> {
     Ok(())
 }
 
-/// After how long a fault heals; refused where there is nothing to heal.
+/// Parses the `for` duration of a fault. Fails for a fault that cannot be healed.
 fn healing_time(fields: &Fields) -> Result<Duration, String> {
     let heals = [
         "offline",
@@ -120,17 +120,17 @@ fn inject(shared: &Shared, fields: &Fields) -> Result<Option<Undo>, String> {
     Ok(None)
 }
 
-/// What takes a fault back.
+/// The data needed to undo a fault.
 #[derive(Debug)]
 enum Undo {
-    /// A fault of a unit, by its number.
+    /// A LUN fault, by its fault number.
     Fault(u64),
     Slow(Lun, Duration),
     Path(LostPath),
 }
 
 impl Undo {
-    /// Takes the fault back later, unless the target is gone or someone was faster.
+    /// Undoes the fault after `time`, unless the target has stopped or it is already healed.
     fn after(self, time: Duration, shared: Weak<Shared>) {
         thread::spawn(move || {
             thread::sleep(time);
@@ -154,7 +154,7 @@ impl Undo {
     }
 }
 
-/// A unit heals as a whole, so what else is wrong with it is broken again.
+/// Heals one fault. A LUN can only be healed as a whole, so its other faults are injected again.
 fn heal_one(shared: &Shared, number: u64) {
     let mut standing = shared.faults.lock();
     let Some(healed) = standing.remove(&number) else {
@@ -175,7 +175,7 @@ fn number(fields: &Fields, key: &str) -> Result<u64, String> {
     value.ok_or_else(|| format!("`{key}` must be a number"))
 }
 
-/// Has power loss tear the unit's writes, or not.
+/// Sets whether a power loss can lose or tear the LUN's unsynced writes.
 fn set_tearing(shared: &Shared, lun: Lun, tearing: bool) {
     if let Some(store) = shared.core.lock().target.store_mut(lun) {
         store.set_tearing(tearing);
@@ -232,7 +232,7 @@ fn on_unit(shared: &Shared, fields: &Fields) -> Result<Option<Undo>, String> {
     Ok(stand(shared, fault).map(Undo::Fault))
 }
 
-/// The name of whoever is to do it: a node's, which an initiator's name is made of, or a whole one.
+/// Returns the initiator name for `by`, which is a node name or a full iSCSI name.
 fn outsider(fields: &Fields) -> Result<String, String> {
     let name = match (fields.contains_key("by"), one(fields, "by")) {
         (false, _) => "outsider",
@@ -246,10 +246,10 @@ fn outsider(fields: &Fields) -> Result<String, String> {
     check_name(&whole).map(|()| whole)
 }
 
-/// How many faults may stand at a time.
+/// The maximum number of tracked active faults.
 const FAULTS_MAX: usize = 1024;
 
-/// Breaks a unit; returns the number of a fault that stands until it is healed.
+/// Injects a LUN fault. Returns its number if it is tracked until it is healed.
 fn stand(shared: &Shared, fault: Fault) -> Option<u64> {
     let mut standing = shared.faults.lock();
     shared.core.lock().target.fault(fault.clone());
@@ -262,7 +262,7 @@ fn stand(shared: &Shared, fault: Fault) -> Option<u64> {
     Some(number)
 }
 
-/// First and last block, as the lab file counts.
+/// Parses `blocks`, the inclusive first and last block, as in lab files.
 fn blocks(fields: &Fields) -> Result<std::ops::Range<u64>, String> {
     let wrong = || "`blocks` must be [FIRST, LAST]".to_owned();
     let Some([first, last]) = fields.get("blocks").map(Vec::as_slice) else {
@@ -294,7 +294,7 @@ fn on_path(shared: &Shared, fields: &Fields) -> Result<Option<Undo>, String> {
     }
 }
 
-/// A way to the target that is gone: of a portal, of an initiator, or of one at the other.
+/// A path that a fault has dropped, selected by portal, by initiator, or by both.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LostPath {
     pub portal: Option<PortId>,

@@ -1,9 +1,9 @@
-//! What the target tells whoever runs it.
+//! The events that the target reports to its caller.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-/// Something that happened.
+/// An event of a running target.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
     /// The target listens.
@@ -11,7 +11,7 @@ pub enum Event {
         /// The address that it is bound to.
         address: SocketAddr,
     },
-    /// Someone has connected.
+    /// An initiator has connected.
     Connected {
         /// The initiator's address.
         peer: SocketAddr,
@@ -30,17 +30,17 @@ pub enum Event {
         lun: u16,
         /// The iSCSI name of the holder; `None` if the unit is not reserved.
         holder: Option<String>,
-        /// A fault or a restart of the target caused it, and no initiator.
+        /// Whether a fault or a restart of the target caused it, rather than an initiator.
         by_fault: bool,
     },
     /// A connection has ended.
     Closed {
-        /// From where it was.
+        /// The initiator's address.
         peer: SocketAddr,
-        /// The cause, for people.
+        /// The reason, as readable text.
         why: String,
     },
 }
 
-/// Who is told; called from the connections' threads.
+/// A callback for events; called from the connections' threads.
 pub type Listener = Arc<dyn Fn(&Event) + Send + Sync>;

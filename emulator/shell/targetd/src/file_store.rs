@@ -1,4 +1,4 @@
-//! Blocks in a sparse file, or nowhere.
+//! The backing store of a LUN: a sparse file, or a null device.
 
 use std::fs::{File, OpenOptions};
 use std::io;
@@ -12,21 +12,21 @@ use target::{Extent, Fate, Store, StoreError};
 
 use crate::cache::Cache;
 
-/// Where a unit's blocks are kept. Written data is in the page cache at once, so it survives the
-/// end of the process; a sync brings it to the disk.
+/// The backing store of a LUN. Written data is in the page cache at once, so it survives the end of
+/// the process; a sync writes it to the disk.
 #[derive(Debug, Clone)]
 pub(crate) enum FileStore {
-    /// In a file.
+    /// A sparse file.
     File(Disk),
-    /// Nowhere: writes vanish and reads are zeros, for measuring.
+    /// A null device for benchmarks: writes are discarded and reads return zeros.
     Null,
 }
 
-/// A file, and what a power loss could take of it.
+/// A file, with its unsynced writes.
 #[derive(Debug, Clone)]
 pub(crate) struct Disk {
     file: Arc<File>,
-    /// Absent while power loss takes nothing.
+    /// The unsynced writes; tracked only while a power loss may lose them.
     cache: Option<Arc<Mutex<Cache>>>,
 }
 
@@ -54,11 +54,11 @@ impl Disk {
 
     fn discard(&self, offset: u64, bytes: u64) -> io::Result<()> {
         if self.cache.is_some() && bytes <= DISCARD_CACHED_MAX {
-            // Reads the same afterwards; where the room is given back is seen by nobody.
+            // Write zeros, which the cache can undo. Initiators read the same data as from a hole.
             let zeros = vec![0; usize::try_from(bytes).unwrap_or_default()];
             return self.write(offset, &zeros);
         }
-        // A long one is durable at once, and so is what was written before it.
+        // A large discard is durable at once, and so are the writes before it.
         self.sync_before_discard()?;
         let hole = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
         match fallocate(&*self.file, hole, offset, bytes) {
@@ -75,18 +75,18 @@ impl Disk {
     }
 }
 
-/// Longer discards are not held back.
+/// The maximum size of a discard that goes through the cache.
 const DISCARD_CACHED_MAX: u64 = 1 << 20;
 
 impl FileStore {
-    /// From now on power loss takes or tears what no sync has covered, or takes nothing.
+    /// Sets whether a power loss can lose or tear unsynced writes.
     pub(crate) fn set_tearing(&mut self, tearing: bool) {
         if let Self::File(disk) = self {
             disk.cache = tearing.then(Arc::default);
         }
     }
 
-    /// The power goes; `decide` has the fate of each write that no sync has covered.
+    /// Applies a power loss; `decide` returns the outcome of each unsynced write.
     pub(crate) fn lose_power(&mut self, decide: impl FnMut(u64) -> Fate) -> io::Result<()> {
         let Self::File(disk) = self else {
             return Ok(());
@@ -125,7 +125,7 @@ impl FileStore {
     /// Makes all writes so far durable.
     ///
     /// # Errors
-    /// When the disk says that it could not.
+    /// When the sync fails.
     pub(crate) fn sync(&self) -> Result<(), StoreError> {
         match self {
             Self::File(disk) => disk.sync().map_err(|_| StoreError::Write),
@@ -170,7 +170,8 @@ impl Store for FileStore {
         }
     }
 
-    /// File systems that do not tell holes report everything as kept, which is always allowed.
+    /// Returns the extent at `offset`. If the file system cannot report holes, all blocks count as
+    /// mapped, which is always allowed.
     fn extent(&mut self, offset: u64, bytes: u64) -> Extent {
         let kept = Extent {
             mapped: true,
@@ -200,7 +201,7 @@ impl Store for FileStore {
     }
 }
 
-/// For file systems that cannot make holes.
+/// Zeroes a range, for file systems that cannot punch holes.
 fn write_zeros(file: &File, offset: u64, bytes: u64) -> io::Result<()> {
     let zeros = vec![0; 1 << 20];
     let mut done = 0;

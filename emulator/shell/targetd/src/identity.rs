@@ -1,4 +1,4 @@
-//! What makes the disks of one state folder different from those of every other.
+//! The salt that makes the disk identities of each state folder unique.
 //!
 //! Serial numbers follow from the target's name and the folder's salt. The file `identity` has the
 //! line `1 SALT`: the version of the format, and 16 hexadecimal digits. Folders of releases that
@@ -13,7 +13,7 @@ use crate::vault::replace_file;
 const FILE: &str = "identity";
 const VERSION: &str = "1";
 
-/// Whether a target has used this folder before. Every release creates `lock` first.
+/// Returns whether a target has used this folder before. Every release creates `lock` first.
 pub(crate) fn is_used(folder: &Path) -> bool {
     let mut entries = fs::read_dir(folder).into_iter().flatten().flatten();
     entries.any(|entry| {
@@ -33,7 +33,7 @@ pub(crate) fn create(folder: &Path, salt: Option<&[u8]>) -> io::Result<()> {
     replace_file(&path, format!("{}\n", line.trim_end()).as_bytes())
 }
 
-/// The folder's salt; empty for a folder of an earlier release.
+/// Returns the folder's salt; empty for a folder of an earlier release.
 pub(crate) fn salt(folder: &Path) -> io::Result<String> {
     let text = fs::read_to_string(folder.join(FILE))?;
     let is_salt = |it: &str| it.len() == 16 && it.bytes().all(|it| it.is_ascii_hexdigit());

@@ -1,20 +1,20 @@
-//! Bytes read from a connection and not yet done with.
+//! The receive buffer of a connection.
 
 use std::io::{self, IoSliceMut, Read};
 
-/// What is read at once, and room for a few of the longest PDUs.
+/// The size of the buffer, which has room for a few of the longest PDUs.
 const BUFFER_BYTES: usize = 1 << 20;
-/// What is read at once where long data is received straight to where it belongs: a header, and
-/// little of the data behind it.
+/// The read size while large payloads are received directly into their destination: a header, and
+/// little of the data after it.
 const SIP_BYTES: usize = 4 << 10;
 
-/// Bytes read and not yet done with.
+/// The bytes that were read and are not consumed yet.
 #[derive(Debug)]
 pub(crate) struct Input {
     bytes: Vec<u8>,
     start: usize,
     end: usize,
-    /// Long data has landed of late, so more may follow.
+    /// Whether a large payload was recently received directly, so that reads stay small.
     sips: bool,
 }
 
@@ -32,7 +32,7 @@ impl Input {
         &self.bytes[self.start..self.end]
     }
 
-    /// So many bytes are done with.
+    /// Removes `bytes` bytes from the front.
     pub(crate) fn consume(&mut self, bytes: usize) {
         self.start += bytes;
         if self.start == self.end {
@@ -40,7 +40,8 @@ impl Input {
         }
     }
 
-    /// Makes room for `need` bytes from the front of what is left, and for something more.
+    /// Makes room for `need` bytes from the start of the unconsumed data, and at least a small
+    /// read.
     pub(crate) fn make_room(&mut self, need: usize) {
         if self.start + need.max(SIP_BYTES) > self.bytes.len() {
             self.bytes.copy_within(self.start..self.end, 0);
@@ -49,14 +50,14 @@ impl Input {
         if need > self.bytes.len() {
             self.bytes.resize(need, 0);
         }
-        // What is needed is more than a sip: no long data lands here.
+        // More than a small read must be buffered, so return to full-size reads.
         if need > self.end - self.start + SIP_BYTES {
             self.sips = false;
         }
     }
 
-    /// Reads into `landing` first, then into the buffer. Returns how many bytes there were, and
-    /// how many of them are in `landing`.
+    /// Reads into `landing`, a payload's destination, and then into the buffer. Returns the total
+    /// number of bytes read, and how many of them are in `landing`.
     pub(crate) fn read(
         &mut self,
         stream: &mut impl Read,
@@ -71,7 +72,8 @@ impl Input {
             };
             let count = stream.read(&mut room[..most])?;
             self.end += count;
-            // A whole sip that brought no long data: there is more, and it is short.
+            // A full small read without a large payload suggests many short PDUs: read more at
+            // once.
             self.sips &= count < SIP_BYTES;
             return Ok((count, 0));
         };

@@ -1,10 +1,9 @@
-//! The iSCSI target on real sockets, over files.
+//! The iSCSI target on real sockets, backed by files. Start reading at [`Server::start`].
 //!
-//! Moves bytes and decides nothing: what a command does is `target`, what a PDU means is `scsi`.
-//! One thread a connection; all of them share the target behind one lock, which is held while
-//! commands are carried out and never while waiting for the network or for a disk to sync. An async
-//! runtime would cost one more call of the system for every small command, and a slow save would
-//! hold up every connection.
+//! This crate only moves bytes: `target` executes commands and `scsi` parses PDUs. Each connection
+//! has a thread. They share the target behind one lock, which is held while commands execute, but
+//! never while waiting for the network or a disk sync. An async runtime would cost one more system
+//! call per small command, and a slow save would block every connection.
 
 mod cache;
 mod connection;

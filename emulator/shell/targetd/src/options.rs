@@ -1,4 +1,4 @@
-//! What a target is started with, and the words that say it.
+//! The start-up options of a target, and their command-line syntax.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -7,13 +7,13 @@ use scsi::Lun;
 use scsi::iscsi::chap::Credentials;
 use target::UnitConfig;
 
-/// What a target is started with.
+/// The start-up options of a target.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// Where to listen; each address is a portal group, that is a target port, of its own.
+    /// The listen addresses; each is a separate portal group, that is, a target port.
     pub listen: Vec<SocketAddr>,
-    /// What discovery calls them, in their order, as `HOST:PORT`; those without a name here are
-    /// told by their addresses.
+    /// The `HOST:PORT` that discovery reports for each listen address, in order. Those without an
+    /// entry are reported by address.
     pub portals: Vec<String>,
     /// The iSCSI name.
     pub name: String,
@@ -21,15 +21,15 @@ pub struct Options {
     pub state: PathBuf,
     /// The units.
     pub units: Vec<UnitOptions>,
-    /// What initiators must prove to know.
+    /// The CHAP credentials that initiators must present.
     pub chap: Option<Credentials>,
-    /// What the target proves in turn.
+    /// The credentials that the target presents for mutual CHAP.
     pub mutual_chap: Option<Credentials>,
-    /// Where to listen for faults.
+    /// The path of the control socket, for faults.
     pub control: Option<PathBuf>,
 }
 
-/// What a unit is started with.
+/// The options of a logical unit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnitOptions {
     /// Its number.
@@ -46,39 +46,39 @@ pub struct UnitOptions {
     pub removable: bool,
     /// Nothing may be written.
     pub read_only: bool,
-    /// Knows no persistent reservations.
+    /// The unit does not support persistent reservations.
     pub no_reservations: bool,
-    /// Keeps no data.
+    /// The unit discards all data.
     pub null: bool,
-    /// Where the blocks are; absent: a file of its own in the state folder.
+    /// The backing file; absent: a file in the state folder.
     pub file: Option<PathBuf>,
 }
 
-/// Why a unit's description cannot be.
+/// An error in the description of a unit.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum OptionsError {
-    /// It has no number and size.
+    /// The description is not of the form `NUMBER=SIZE`.
     #[error("`{0}` is not a unit: write NUMBER=SIZE, such as 0=1GiB,thin")]
     NoNumber(String),
-    /// The number is none.
+    /// The LUN is invalid.
     #[error("`{0}` is not a logical unit number: write 0 to 255")]
     Number(String),
-    /// The size is none.
+    /// The size is invalid.
     #[error("`{0}` is not a size: write a number with B, KiB, MiB, GiB or TiB, or KB to TB")]
     Size(String),
-    /// A word after the size is not known.
+    /// An option after the size is unknown.
     #[error(
         "`{0}` is not known here: block=512, block=4096, physical=K, thin, removable, read-only, \
          no-reservations, null and file=PATH are"
     )]
     Word(String),
-    /// The block size is none that there is.
+    /// The block size is neither 512 nor 4096.
     #[error("blocks have 512 or 4096 bytes, not `{0}`")]
     Block(String),
-    /// The number of logical blocks per physical block cannot be.
+    /// The number of logical blocks per physical block is invalid.
     #[error("physical={0} cannot be: write 1, 2, 4 and so on up to 128 logical blocks")]
     Physical(String),
-    /// A file without a path.
+    /// The option `file=` has no path.
     #[error("file= needs a path behind it")]
     File,
 }
@@ -106,10 +106,10 @@ impl std::str::FromStr for UnitOptions {
 }
 
 impl UnitOptions {
-    /// A plain unit with the number that the text is.
+    /// Creates a unit with default options and the LUN in `number`.
     ///
     /// # Errors
-    /// When it is none between 0 and 255.
+    /// When `number` is not a number from 0 to 255.
     pub fn numbered(number: &str) -> Result<Self, OptionsError> {
         let lun = number.parse().ok().filter(|lun| *lun < 256);
         let lun = lun.ok_or_else(|| OptionsError::Number(number.to_owned()))?;
@@ -131,20 +131,20 @@ impl UnitOptions {
         }
     }
 
-    /// Gives it a size.
+    /// Sets the size from text such as `1GiB`.
     ///
     /// # Errors
-    /// When the text is no size.
+    /// When the text is not a valid size.
     pub fn resize(&mut self, size: &str) -> Result<(), OptionsError> {
         let bytes = parse_size(size).ok_or_else(|| OptionsError::Size(size.to_owned()))?;
         self.bytes = Some(bytes);
         Ok(())
     }
 
-    /// Takes one of the words behind the size, such as `thin` or `block=4096`.
+    /// Applies one of the options after the size, such as `thin` or `block=4096`.
     ///
     /// # Errors
-    /// When it is none of them, or its value cannot be.
+    /// When the option is unknown or its value is invalid.
     pub fn set(&mut self, word: &str) -> Result<(), OptionsError> {
         match word.split_once('=') {
             None => match word {
@@ -170,7 +170,8 @@ impl UnitOptions {
         Ok(())
     }
 
-    /// The unit, `bytes` long, with a serial number that follows from `seed`.
+    /// Returns the configuration of a unit of `bytes` bytes, with a serial number derived from
+    /// `seed`.
     pub(crate) fn config(&self, seed: &str, bytes: u64) -> UnitConfig {
         UnitConfig {
             lun: self.lun,
@@ -186,10 +187,10 @@ impl UnitOptions {
     }
 }
 
-/// Whether a text can be the name of a target (RFC 7143 section 4.2.7).
+/// Checks that a text is a valid iSCSI target name (RFC 7143 section 4.2.7).
 ///
 /// # Errors
-/// Why it cannot, for people.
+/// A message for the user, if it is not.
 pub fn check_name(name: &str) -> Result<(), String> {
     let is_hex = |digits: &str, lengths: &[usize]| {
         lengths.contains(&digits.len()) && digits.bytes().all(|it| it.is_ascii_hexdigit())
@@ -210,10 +211,10 @@ pub fn check_name(name: &str) -> Result<(), String> {
     ))
 }
 
-/// Whether a text can be the address of a portal (RFC 7143 13.8), as `disks.example:3260`.
+/// Checks that a text is a valid portal address (RFC 7143 13.8), such as `disks.example:3260`.
 ///
 /// # Errors
-/// Why it cannot, for people.
+/// A message for the user, if it is not.
 pub fn check_portal(text: &str) -> Result<(), String> {
     let is_plain = |it: char| it.is_ascii_alphanumeric() || it == '.' || it == '-';
     let good = text.parse::<SocketAddr>().is_ok()
@@ -230,10 +231,10 @@ pub fn check_portal(text: &str) -> Result<(), String> {
     }
 }
 
-/// How long an iSCSI name may be, in bytes.
+/// The maximum length of an iSCSI name.
 const NAME_BYTES_MAX: usize = 223;
 
-/// FNV-1a: the same seed gives the same serial number, on every machine.
+/// Hashes with FNV-1a, so that a seed gives the same serial number on every machine.
 fn mix(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3)

@@ -1,22 +1,22 @@
-//! Where discovery sends initiators (RFC 7143 13.8, appendix C).
+//! The portal addresses that discovery reports to initiators (RFC 7143 13.8, appendix C).
 
 use std::net::{IpAddr, SocketAddr};
 
 use target::PortId;
 
-/// The portals of a target: where each listens, and what it is called instead.
+/// The portals of a target: their listen addresses, and any names to report instead.
 #[derive(Debug)]
 pub(crate) struct Portals {
-    /// By port.
+    /// The listen address of each target port.
     pub listening: Vec<SocketAddr>,
-    /// By port, as far as they have names of their own.
+    /// The names to report for the first target ports.
     pub named: Vec<String>,
 }
 
 impl Portals {
-    /// Every portal with its group tag, for whoever has come to `port` at the address `came_to`.
-    /// One that listens on all addresses is told as the one that they have come to; it is left out
-    /// where that is of the wrong kind for it, as nobody knows another.
+    /// Returns every portal with its group tag, for an initiator connected to `port` at `came_to`.
+    /// A wildcard address is reported as the IP address of `came_to`. An IPv4 wildcard is omitted
+    /// if that is IPv6, since no IPv4 address is known.
     pub(crate) fn told(&self, port: PortId, came_to: SocketAddr) -> Vec<String> {
         let here = came_to.ip().to_canonical();
         let portals = (0..).map(PortId).zip(&self.listening);
@@ -31,7 +31,7 @@ impl Portals {
                 all if all.is_unspecified() => here,
                 one => one,
             };
-            // Made anew, an address of version 6 has no zone: that means something here alone.
+            // Rebuilding the address drops any IPv6 zone, which is meaningful only on this host.
             let address = SocketAddr::new(address, listening.port());
             Some(format!("{address},{group}"))
         });

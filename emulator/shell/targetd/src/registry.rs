@@ -1,4 +1,4 @@
-//! Which connections stand, so that they can be closed from elsewhere.
+//! Tracks the open connections, so that other threads can close them.
 
 use std::collections::BTreeMap;
 use std::net::{Shutdown, TcpStream};
@@ -8,14 +8,14 @@ use rustix::process::{Resource, getrlimit};
 use scsi::NexusId;
 use target::PortId;
 
-/// A connection, as the registry numbers it.
+/// The id of a connection in the registry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ConnectionId(u64);
 
 #[derive(Debug)]
 struct Entry {
     stream: TcpStream,
-    /// Once logged in.
+    /// The nexus, target port and initiator name, after login.
     session: Option<(NexusId, PortId, String)>,
 }
 
@@ -26,14 +26,14 @@ struct Table {
     closed: bool,
 }
 
-/// How many connections may stand at once.
+/// The maximum number of open connections.
 const CONNECTIONS_MAX: u64 = 1024;
-/// How many descriptors a connection takes, and how many are kept from them: without one to save
-/// reservations with, a unit fails closed.
+/// The file descriptors per connection, and the number reserved for other uses: a LUN fails closed
+/// if no descriptor is free to save its reservations.
 const DESCRIPTORS: u64 = 2;
 const DESCRIPTORS_KEPT: u64 = 24;
 
-/// Which connections stand.
+/// The open connections.
 #[derive(Debug)]
 pub(crate) struct Registry {
     table: Mutex<Table>,
@@ -41,7 +41,7 @@ pub(crate) struct Registry {
 }
 
 impl Registry {
-    /// As much room as this process has descriptors for, `others` of which are for units and ports.
+    /// Creates a registry sized to the descriptor limit, less `others` for LUNs and ports.
     pub(crate) fn new(others: usize) -> Self {
         let kept = DESCRIPTORS_KEPT + others as u64;
         let limit = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
@@ -74,7 +74,7 @@ impl Registry {
         self.table.lock().entries.remove(&id);
     }
 
-    /// The connection has logged in: an older one of the same nexus is closed.
+    /// Records a connection's login, and closes any older connection of the same nexus.
     pub(crate) fn logged_in(&self, id: ConnectionId, nexus: NexusId, port: PortId, name: &str) {
         let mut table = self.table.lock();
         for (other, entry) in &mut table.entries {
@@ -116,15 +116,15 @@ impl Registry {
             .for_each(|entry| shut(&entry.stream));
     }
 
-    /// Closes all connections and lets no more in.
+    /// Closes all connections and refuses new ones.
     pub(crate) fn close_for_good(&self) {
         self.table.lock().closed = true;
         self.close_all();
     }
 }
 
-/// Its thread reads the end of the stream then, and cleans up.
+/// Shuts a socket down, so that its thread reads EOF and cleans up.
 fn shut(stream: &TcpStream) {
-    // It may have been closed by the other end already, which is just as well.
+    // The peer may have closed it already.
     let _already_closed = stream.shutdown(Shutdown::Both);
 }

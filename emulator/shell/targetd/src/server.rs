@@ -1,4 +1,4 @@
-//! Listening, and a thread for every connection.
+//! Starts and stops a target: opens its disks, listens, and spawns a thread for every connection.
 
 use std::fs;
 use std::io::{self, Read};
@@ -24,7 +24,7 @@ use crate::registry::ConnectionId;
 use crate::shared::{Core, Shared};
 use crate::vault::FileVault;
 
-/// Why a target does not start.
+/// The reason why a target failed to start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The state folder cannot be used.
@@ -35,7 +35,7 @@ pub enum StartError {
         /// The system's error.
         error: io::Error,
     },
-    /// Something that is no folder has the state folder's name.
+    /// The path of the state folder exists, but is not a folder.
     #[error("the state folder {0} is a file: name a folder, which is made if it does not exist")]
     NoFolder(String),
     /// Another target uses the state folder.
@@ -57,7 +57,7 @@ pub enum StartError {
         /// The unit.
         lun: u16,
     },
-    /// The units cannot be.
+    /// The configuration of the units is invalid.
     #[error(transparent)]
     Config(#[from] ConfigError),
     /// Saved reservations cannot be read back.
@@ -68,7 +68,7 @@ pub enum StartError {
     Reservations {
         /// The unit.
         lun: u16,
-        /// What is wrong with the stored reservations.
+        /// The error in the saved reservations.
         error: ImageError,
     },
     /// The control socket cannot be listened on.
@@ -90,7 +90,7 @@ pub enum StartError {
 }
 
 impl StartError {
-    /// Whether what was asked for can be nowhere, rather than not here and now.
+    /// Returns whether the options themselves are invalid, rather than the environment at fault.
     pub fn is_usage(&self) -> bool {
         matches!(self, Self::Size { .. } | Self::Config(_))
     }
@@ -116,10 +116,10 @@ impl std::fmt::Debug for Server {
 }
 
 impl Server {
-    /// Opens disks, reads reservations back, and listens.
+    /// Opens the disks, restores the reservations, and starts listening.
     ///
     /// # Errors
-    /// When any of it is not possible; nothing runs then.
+    /// When any of these steps fails; nothing runs then.
     pub fn start(options: &Options, listener: Listener) -> Result<Self, StartError> {
         let is_used = identity::is_used(&options.state);
         let lock = lock(options)?;
@@ -173,7 +173,7 @@ impl Server {
         Ok(server)
     }
 
-    /// Where it listens.
+    /// Returns the listen addresses.
     pub fn addresses(&self) -> &[SocketAddr] {
         &self.addresses
     }
@@ -197,7 +197,7 @@ impl Server {
             let _woken = TcpStream::connect_timeout(address, Duration::from_secs(1));
         }
         for thread in self.threads.drain(..) {
-            // A thread that panicked has said so on standard error.
+            // A thread that panicked has already printed its message on standard error.
             let _ended = thread.join();
         }
         let mut core = self.shared.core.lock();
@@ -243,7 +243,7 @@ pub(crate) fn open(options: &Options) -> Result<Core, StartError> {
     })
 }
 
-/// Makes the state folder ours.
+/// Creates the state folder and locks it against other targets.
 fn lock(options: &Options) -> Result<fs::File, StartError> {
     let unusable = |error| state_error(options, error);
     if fs::metadata(&options.state).is_ok_and(|it| !it.is_dir()) {
@@ -292,7 +292,7 @@ fn open_unit(
     Ok((unit.config(seed, bytes), store))
 }
 
-/// The portal as a connection finds it that has come to an address of ours.
+/// Returns the portal settings for a connection that arrived at the local address `came_to`.
 fn portal(shared: &Shared, port: PortId, came_to: SocketAddr) -> Portal {
     let options = &shared.options;
     Portal {
@@ -327,7 +327,7 @@ fn accept(shared: &Arc<Shared>, port: PortId, socket: &TcpListener) {
     }
 }
 
-/// How often a part of a sanitize is done.
+/// The interval between the slices of a background SANITIZE.
 const SANITIZE_PAUSE: Duration = Duration::from_millis(100);
 
 fn sanitize(shared: &Shared) {
@@ -337,8 +337,8 @@ fn sanitize(shared: &Shared) {
     }
 }
 
-/// Gives a connection its thread, or closes it, and the initiator tries again. That is decided
-/// before the next one is accepted, or a crowd would take the descriptors that are kept from it.
+/// Spawns a connection's thread, or closes the connection so that the initiator retries. This is
+/// decided before the next accept, or a burst of connections would use up the reserved descriptors.
 fn admit(
     shared: &Arc<Shared>,
     port: PortId,

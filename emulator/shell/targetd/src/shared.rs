@@ -1,4 +1,4 @@
-//! What the threads of a target share.
+//! The state that the threads of a target share.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU16};
@@ -18,17 +18,17 @@ use crate::registry::Registry;
 use crate::server::open;
 use crate::vault::FileVault;
 
-/// What all connections share behind one lock.
+/// The state that all connections share behind one lock.
 pub(crate) struct Core {
     pub target: Target<FileStore>,
     pub vault: FileVault,
-    /// Counts restarts with power loss: nexus numbers of before mean nothing after.
+    /// The number of restarts with power loss; each one invalidates all earlier nexus ids.
     pub generation: u32,
-    /// The holder of each unit that the listener was last told of.
+    /// The holder of each unit, as last reported to the listener.
     pub reported: BTreeMap<Lun, Option<String>>,
 }
 
-/// What all threads share.
+/// The state that all threads share.
 pub(crate) struct Shared {
     pub core: Mutex<Core>,
     pub registry: Registry,
@@ -37,16 +37,16 @@ pub(crate) struct Shared {
     pub next_handle: AtomicU16,
     pub options: Options,
     pub portals: Portals,
-    /// Faults of units that stand, by number. Locked before the core where both are.
+    /// The active LUN faults, by number. Lock this before `core` when both are needed.
     pub faults: Mutex<BTreeMap<u64, Fault>>,
-    /// How late units answer, where a fault makes them.
+    /// The injected latency of each slow LUN.
     pub latencies: Mutex<BTreeMap<Lun, Duration>>,
     /// The paths that faults have taken away.
     pub paths: Mutex<Vec<LostPath>>,
 }
 
 impl Shared {
-    /// A target that nothing has happened to.
+    /// Creates the shared state, without any faults.
     pub(crate) fn new(core: Core, listener: Listener, options: Options, portals: Portals) -> Self {
         let others = options.units.len() + options.listen.len();
         Self {
@@ -63,7 +63,7 @@ impl Shared {
         }
     }
 
-    /// The portal with this number; they count from zero in the order they were given in.
+    /// Parses a portal number; portals count from zero in the order of the options.
     pub(crate) fn portal(&self, number: &str) -> Result<PortId, String> {
         let count = self.options.listen.len();
         let known = number.parse().ok().filter(|it| usize::from(*it) < count);
@@ -72,14 +72,14 @@ impl Shared {
             .ok_or_else(|| format!("there is no portal `{number}`: they are 0 to {}", count - 1))
     }
 
-    /// Takes a path away: its sessions end and cannot come back.
+    /// Drops a path: closes its sessions and refuses new logins on it.
     pub(crate) fn drop_path(&self, lost: LostPath) {
         self.paths.lock().push(lost.clone());
         self.registry
             .close_sessions(|port, initiator| lost.is_of(port, initiator));
     }
 
-    /// Someone from outside takes or clears a reservation.
+    /// Preempts or clears a reservation as an outside initiator called `name`.
     pub(crate) fn intrude(&self, name: &str, lun: Lun, what: Intrusion) -> Result<(), String> {
         let core = &mut *self.core.lock();
         let reservation_state = core.target.reservation_state(lun);
@@ -110,9 +110,9 @@ impl Shared {
         }
     }
 
-    /// The target restarts: sessions end. With power loss it starts from what was saved, and the
-    /// seed decides what becomes of writes that can tear; without it everything but the sessions
-    /// stays.
+    /// Restarts the target, which ends all sessions. With a `power_loss` seed it reloads the saved
+    /// state, and the seed decides which unsynced writes survive; without one all other state is
+    /// kept.
     pub(crate) fn restart(&self, power_loss: Option<u64>) -> Result<(), String> {
         let mut standing = self.faults.lock();
         let mut core = self.core.lock();

@@ -1,7 +1,7 @@
-//! Reservations that survive power loss: one file a unit, replaced atomically.
+//! Persists reservations across power loss, in one atomically replaced file per unit.
 //!
-//! Written anew beside the old one, synced, renamed over it, and the folder synced: whenever the
-//! machine stops, either the old record or the new one is there, never half of one.
+//! The new file is written beside the old one, synced and renamed over it, and then the folder is
+//! synced. After a crash, either the old record or the new one is there in full.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -27,7 +27,7 @@ impl FileVault {
         self.folder.join(format!("lun-{}.reservations", lun.0))
     }
 
-    /// The record of a unit; empty when there is none.
+    /// Returns the record of a unit; empty when there is none.
     pub(crate) fn load(&self, lun: Lun) -> io::Result<Vec<u8>> {
         match fs::read(self.path(lun)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),

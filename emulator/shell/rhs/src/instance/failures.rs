@@ -1,4 +1,4 @@
-//! Why a resource's program does not work, for the node's log and the lab's report.
+//! Reports why a resource's program failed, to the node's log and the lab's report.
 
 use std::io;
 
@@ -9,7 +9,7 @@ use crate::outside::Failure;
 use crate::program::Program;
 
 impl Instance {
-    /// Reports a program that has ended although nobody has stopped it, once for each start.
+    /// Reports a program that has exited unexpectedly, once per run.
     pub(super) fn report_exit(&mut self) {
         let plug_in = self.plug_in.as_ref().map(|it| &it.program);
         let program = self.program.as_ref().or(plug_in).filter(|it| !it.runs());
@@ -32,7 +32,7 @@ impl Instance {
         });
     }
 
-    /// Reports why a program did not start; the error's number.
+    /// Reports why a program did not start, and returns the error code.
     pub(super) fn complain(&self, error: &io::Error) -> u32 {
         self.report(Failure::of(format!("cannot be started: {error}")));
         let code = error.raw_os_error();

@@ -11,15 +11,15 @@ use crate::family;
 use crate::outside::Failure;
 use crate::program::{Program, Start};
 
-/// How long a command may run unless its resource has `check-timeout`.
+/// The timeout of a check command, unless its resource has `check-timeout`.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The pause between two checks while Online is pending.
 const PROBE_EVERY: Duration = Duration::from_millis(200);
 
 impl Instance {
-    /// The result of an Online that has started everything. A program may need a while before it
-    /// serves, so Online is pending until its check first succeeds. Resource control applies the
-    /// pending timeout.
+    /// Returns the result of an Online that has started everything. A program may need a while
+    /// before it serves, so Online is pending until its check first succeeds. Resource control
+    /// applies the pending timeout.
     pub(super) fn await_health(&mut self) -> EntryResult {
         if self.check_command(true).is_empty() {
             return EntryResult::Success;
@@ -82,7 +82,8 @@ impl Instance {
         Err(code::RESOURCE_FAILED)
     }
 
-    /// A failed LooksAlive only leads to IsAlive, which therefore must not check less.
+    /// Returns the check command. IsAlive falls back to that of LooksAlive, because a failed
+    /// LooksAlive only leads to IsAlive, which therefore must not check less.
     fn check_command(&self, thorough: bool) -> &str {
         match self.value(Hosted::IS_ALIVE) {
             command if thorough && !command.is_empty() => command,
@@ -95,7 +96,7 @@ impl Instance {
         let timeout = millis.map_or(TIMEOUT, Duration::from_millis);
         let start = Start {
             command_line: command.into(),
-            // A check is not an instance of the resource.
+            // A check gets its own marker, so it does not count as the resource's program.
             mark: family::command_mark(),
             ..self.program_start(None)
         };

@@ -1,5 +1,5 @@
-//! Calls that a fault delays or lets hang. They do not occupy the resource's thread, so that
-//! Terminate can overlap them.
+//! Queues the calls that a fault delays or blocks. They do not occupy the resource's thread, so
+//! that Terminate can overlap them.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -53,7 +53,7 @@ impl Instance {
         }
     }
 
-    /// Stops the resource's programs while its I/O is stuck, as a driver that never returns does.
+    /// Suspends the resource's programs while its I/O is stuck, as a hung driver would.
     fn follow_stuck_io(&mut self) {
         let is_stuck = self
             .shared

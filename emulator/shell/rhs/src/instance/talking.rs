@@ -1,5 +1,5 @@
-//! Resources that are programs of the plug-in protocol: calls go to the program as they come, so
-//! that one overtakes another, and answers come back as work.
+//! Runs resources that are plug-in programs. Calls are forwarded as they arrive, so one can
+//! overtake another, and replies come back as `Work` messages.
 
 use std::sync::mpsc::Receiver;
 use std::time::{Duration, Instant};
@@ -39,7 +39,7 @@ impl Instance {
         }
         match &mut self.plug_in {
             Some(plug_in) => plug_in.call(call, entry),
-            // Whoever has ended does nothing any more.
+            // The program has exited, so there is nothing left to terminate.
             None if matches!(entry, EntryPoint::Terminate | EntryPoint::Close) => {
                 self.let_go();
                 self.answer(call, EntryResult::Success);
@@ -53,7 +53,7 @@ impl Instance {
         }
     }
 
-    /// Starts the program where it does not run; one that is told to come online is opened first.
+    /// Starts the plug-in unless it runs. If the call is Online, sends Open first.
     fn begin_plug_in(&mut self, entry: &EntryPoint) -> Result<(), u32> {
         if self.plug_in.is_some() {
             return Ok(());
@@ -75,7 +75,7 @@ impl Instance {
         Ok(())
     }
 
-    /// What a check would find without asking the program.
+    /// Returns the result of a health check if it is known without calling the plug-in.
     fn known_health(&mut self, thorough: bool) -> Option<bool> {
         self.checks += 1;
         let entry = EntryName::of_check(thorough);
@@ -125,11 +125,11 @@ impl Instance {
         }
     }
 
-    /// A worker of the program goes on, or has ended.
+    /// Handles a status message about a pending call: progress, or the final result.
     fn status(&mut self, message: &FromPlugIn) {
         let (resource, mut result) = (self.resource, message.result());
         if let Some(ended) = result {
-            // Offline that was pending has ended where it was online.
+            // If the resource is online, the pending call was Offline.
             let entry = if self.online {
                 EntryPoint::Offline
             } else {
@@ -140,7 +140,7 @@ impl Instance {
         self.shared.report(&HostReport::Status { resource, result });
     }
 
-    /// What the end of an entry point means for what runs.
+    /// Updates the resource's state for an entry point's result, and returns the result to report.
     fn settled(&mut self, entry: &EntryPoint, result: EntryResult) -> EntryResult {
         let done = matches!(result, EntryResult::Success | EntryResult::Watched);
         match entry {
@@ -169,7 +169,7 @@ impl Instance {
         result
     }
 
-    /// Releases a resource that has gone offline. One whose DLL has left processes still runs here.
+    /// Releases a resource that has gone offline, unless its DLL has left processes running here.
     fn let_go_unless_running(&mut self) {
         let left = self.leftovers(ENDING_MAX).join(", ");
         if !left.is_empty() {
@@ -195,8 +195,8 @@ impl Instance {
         started.map(|it| it.running_after(wait)).unwrap_or_default()
     }
 
-    /// A fault kills a program, but not on the nodes where it only stands by. A DLL stays loaded
-    /// and fails its checks, so that its Terminate stops what it has started.
+    /// Injects a failure. A program is killed, except on nodes where it only stands by. A DLL stays
+    /// loaded and fails its checks, so that its Terminate stops the processes that it has started.
     pub(super) fn break_plug_in(&mut self) {
         match self.plug_in.as_ref().filter(|it| !it.is_standing_by) {
             Some(_) if self.spec.parameters.dll().is_some() => self.heard(Ok(FromPlugIn::Failed)),
@@ -205,7 +205,7 @@ impl Instance {
         }
     }
 
-    /// The program has ended: it answers nothing any more, and does not work.
+    /// Handles the exit of the plug-in: marks the resource offline and fails its unanswered calls.
     pub(super) fn lose_plug_in(&mut self) {
         let Some(mut plug_in) = self.plug_in.take() else {
             return;
@@ -224,7 +224,7 @@ impl Instance {
         }
     }
 
-    /// Tells the program about a virtual server. One that has ended is opened again for that.
+    /// Notifies the plug-in of a virtual server, restarting the program if it has exited.
     pub(super) fn virtual_server(&mut self, server: &VirtualServer) {
         if self.spec.parameters.is_plug_in() && self.spec.parameters.dll().is_none() {
             let _reported = self.begin_plug_in(&EntryPoint::Online(self.spec.clone()));
@@ -247,7 +247,7 @@ impl Instance {
         }
     }
 
-    /// The resource is closed: its program may end by itself, and is killed if it does not.
+    /// Stops the plug-in of a closed resource: asks it to exit, and kills it if it does not.
     pub(super) fn end_plug_in(&mut self) {
         if let Some(mut plug_in) = self.plug_in.take() {
             for call in plug_in.unanswered() {

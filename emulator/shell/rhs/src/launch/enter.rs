@@ -1,4 +1,4 @@
-//! The last steps before a command starts: into the machine, to its user, and to its directory.
+//! The last steps before a command starts: enters the machine, switches user and changes directory.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -15,7 +15,7 @@ use rustix::thread::move_into_link_name_space;
 
 use super::{LAUNCH, Launch, User, context, mounts};
 
-/// Becomes the command, which ends with `parent`. Returns without an error only from a dry run.
+/// Replaces this process with the command, which dies with `parent`. Only a dry run returns `Ok`.
 pub(super) fn execute(launch: &Launch, parent: Pid) -> io::Result<()> {
     enter_machine(launch)?;
     let user = launch.user.as_deref().map(User::find).transpose()?;
@@ -44,7 +44,7 @@ pub(super) fn execute(launch: &Launch, parent: Pid) -> io::Result<()> {
     ))
 }
 
-/// What to execute: a name that is on the `PATH`, or an absolute path.
+/// Returns the program to execute: a name that is on the `PATH`, or an absolute path.
 pub(super) fn find_program(launch: &Launch) -> io::Result<PathBuf> {
     fs::metadata(&launch.directory).map_err(no_directory(launch))?;
     let name = launch.argv.first().map_or("", String::as_str);

@@ -1,10 +1,9 @@
-//! The one way to start a command as a process of a machine: in its network and its mounts, with
-//! its environment and user, and reached by its power-off and pause.
+//! Starts a command as a process of a machine: in the machine's network and mount namespaces, with
+//! its environment and user, and subject to its power-off and pause.
 //!
-//! A [`Launch`] is carried out by `looksalive supervise`, which behaves like the command itself: it
-//! has its standard streams and its exit code, and passes signals on. Killing it kills everything
-//! that the command has started. What the command leaves running when it ends stays a process of
-//! the machine.
+//! `looksalive supervise` executes a [`Launch`] and behaves like the command itself: it has the
+//! command's standard streams and exit code, and forwards signals. Killing it kills everything that
+//! the command has started. Processes that outlive the command stay processes of the machine.
 
 mod enter;
 pub mod mount_table;
@@ -29,7 +28,7 @@ pub use user::User;
 
 /// Environment variable with the path of the machine's [`Launch`] file.
 pub const MACHINE: &str = "LOOKSALIVE_MACHINE";
-/// Environment variable in which programs find ours, to ask their machine's services.
+/// Environment variable with the path of `looksalive`, for programs that query their machine.
 const LOOKSALIVE: &str = "LOOKSALIVE";
 /// Environment variable that hands a [`Launch`] to its supervisor. It is not an argument, so that
 /// `pgrep -f` and `pkill -f` find only the command itself.
@@ -50,11 +49,11 @@ pub struct Launch {
     pub environment: BTreeMap<String, String>,
     /// Added to the environment of the command and of its supervisor; see [`family`].
     pub marks: BTreeMap<String, String>,
-    /// Who runs it, as `USER[:GROUP]`; absent: the caller.
+    /// The user to run as, as `USER[:GROUP]`; absent: the caller.
     pub user: Option<String>,
     /// Paths that `user` can reach even if a directory above them is closed to others.
     pub reachable: Vec<PathBuf>,
-    /// The process with whose end everything ends that the command has started.
+    /// The PID of the owner. When it exits, the command and all its descendants are killed.
     pub owner: u32,
     /// The machine's network namespace; absent: that of the caller.
     pub network: Option<PathBuf>,
@@ -85,9 +84,9 @@ impl Launch {
         fs::write(path, serde_json::to_vec(self)?)
     }
 
-    /// The process that carries it out; `ours` is the program `looksalive`. A command that cannot
-    /// be started says why on standard error and exits with 127. Variables belong into
-    /// `environment`: those of the returned command do not reach a container.
+    /// Returns the command that executes this launch; `ours` is the program `looksalive`. If the
+    /// launch fails, it prints the reason on standard error and exits with 127. Set variables in
+    /// `environment`: those set on the returned `Command` do not reach a container.
     #[must_use]
     pub fn command(&self, ours: &Path) -> Command {
         let mut command = Command::new(ours);
@@ -99,10 +98,10 @@ impl Launch {
         command
     }
 
-    /// Whether the command can be started; once it is, only its exit code would tell.
+    /// Checks that the command can be started; after a start, only its exit code shows a failure.
     ///
     /// # Errors
-    /// Why not: its program, directory or user is missing, or the machine has no power.
+    /// Its program, directory or user is missing, or the machine has no power.
     pub fn check(&self, ours: &Path) -> io::Result<()> {
         if self.holder.is_none() && self.user.is_none() && self.container.is_none() {
             return enter::find_program(self).map(drop);
@@ -135,7 +134,7 @@ pub fn supervise() -> u8 {
     })
 }
 
-/// Puts what was tried in front of an error.
+/// Returns a function that prefixes an error with the action that failed.
 fn context<E: Into<io::Error>>(what: impl std::fmt::Display) -> impl FnOnce(E) -> io::Error {
     move |error| {
         let error = error.into();
@@ -143,7 +142,7 @@ fn context<E: Into<io::Error>>(what: impl std::fmt::Display) -> impl FnOnce(E) -
     }
 }
 
-/// The exit code of a process as shells give it: 128 and the number of a signal that ended it.
+/// Returns an exit code as shells do: 128 plus the signal number if a signal ended the process.
 #[must_use]
 pub fn exit_code(status: std::process::ExitStatus) -> u8 {
     use std::os::unix::process::ExitStatusExt;

@@ -16,7 +16,7 @@ pub struct Mount {
     pub is_slave: bool,
 }
 
-/// All mounts, each after those that it covers.
+/// Returns all mounts, each after those that it covers.
 ///
 /// # Errors
 /// When `/proc` is not mounted.
@@ -25,7 +25,7 @@ pub fn read() -> io::Result<Vec<Mount>> {
     Ok(table.split(|it| *it == b'\n').filter_map(parse).collect())
 }
 
-/// The mount that a path is on, or would be on once it is created.
+/// Returns the mount that a path is on, or would be on once it is created.
 #[must_use]
 pub fn containing<'a>(table: &'a [Mount], path: &Path) -> Option<&'a Mount> {
     let real = path.ancestors().find_map(|above| {
@@ -48,7 +48,7 @@ fn parse(line: &[u8]) -> Option<Mount> {
     })
 }
 
-/// The kernel writes blanks and backslashes as a backslash and three octal digits.
+/// Decodes a path, in which blanks and backslashes are a backslash and three octal digits.
 fn unescape(field: &[u8]) -> PathBuf {
     let mut parts = field.split(|it| *it == b'\\');
     let mut bytes = parts.next().unwrap_or_default().to_vec();

@@ -29,26 +29,26 @@ const OPEN_TO_READ: Mode = Mode::WGRP.union(Mode::WOTH);
 /// later shows at the target too (`rslave`), if the source is on a shared mount.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Bind {
-    /// On this computer; absolute. It has to exist before the machine is made.
+    /// The absolute path on this computer. It has to exist before the machine is created.
     pub source: PathBuf,
-    /// On the machine; absolute. It need not exist.
+    /// The absolute path on the machine. It need not exist.
     pub target: PathBuf,
     /// The machine cannot change it. Mounts below it keep their own mode.
     pub read_only: bool,
 }
 
-/// What a holder creates.
+/// A machine's view of the file system and its host name, which a holder process creates.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct View {
-    /// The machine's binds; one comes after those above it.
+    /// The machine's bind mounts, parents before children.
     pub binds: Vec<Bind>,
     /// Its host name; absent: that of this computer.
     pub host_name: Option<String>,
     /// Whether it has a `/run` of its own.
     pub has_own_run: bool,
-    /// With these, what it writes outside its binds is its own.
+    /// The overlays, if any, which keep the machine's writes outside its binds private.
     pub overlays: Option<Overlays>,
-    /// An empty directory in which copies of others are put together.
+    /// An empty directory in which copies of directories are assembled before they are mounted.
     pub staging: PathBuf,
 }
 
@@ -74,8 +74,8 @@ pub fn hold() -> io::Result<()> {
     lines.try_for_each(|line| line.map(drop))
 }
 
-/// Lets a user reach these paths, in a mount namespace of this process alone: a directory
-/// above them that is closed to that user is replaced by an open one that has nothing else.
+/// Makes `paths` reachable for a user, in a private mount namespace: an ancestor directory that the
+/// user cannot search is covered by a tmpfs that contains only these paths.
 pub(super) fn make_reachable(paths: &[PathBuf], user: &User) -> io::Result<()> {
     let is_closed = |it: &&Path| fs::metadata(it).is_ok_and(|it| !user.may_search(&it));
     let closed_above = |path: &Path| {
@@ -83,7 +83,7 @@ pub(super) fn make_reachable(paths: &[PathBuf], user: &User) -> io::Result<()> {
         closed.last().map(Path::to_owned)
     };
     let is_needed = paths.iter().any(|it| closed_above(it).is_some());
-    // Where that is not allowed the command may still do without them.
+    // If no namespace can be created, continue: the command may not need the paths.
     if !is_needed || unshare(UnshareFlags::NEWNS).is_err() {
         return Ok(());
     }
@@ -107,8 +107,8 @@ pub(super) fn make_reachable(paths: &[PathBuf], user: &User) -> io::Result<()> {
     Ok(())
 }
 
-/// Moves this process into namespaces of its own; without privileges through a user namespace, in
-/// which it keeps its ids. Returns whether it took that.
+/// Moves this process into new mount and UTS namespaces. Without privileges it also creates a user
+/// namespace, in which it keeps its ids, and then returns true.
 pub(super) fn leave() -> io::Result<bool> {
     let (own, uid, gid) = (
         UnshareFlags::NEWNS | UnshareFlags::NEWUTS,
@@ -128,7 +128,7 @@ pub(super) fn leave() -> io::Result<bool> {
 
 #[expect(unsafe_code, reason = "with other flags it takes open files away")]
 fn unshare(namespaces: UnshareFlags) -> io::Result<()> {
-    // SAFETY: callers leave only namespaces behind; memory and open files stay as they are.
+    // SAFETY: callers unshare only namespaces; memory and open files are unaffected.
     Ok(unsafe { unshare_unsafe(namespaces) }?)
 }
 
@@ -203,7 +203,7 @@ impl Builder<'_> {
     fn copy(&mut self, directory: &Path, is_emptied: impl Fn(&Path) -> bool) -> io::Result<()> {
         let staging = self.staging;
         mount_tmpfs(staging)?;
-        // Otherwise the copy of the entry that it is below would contain it.
+        // Otherwise binding an ancestor of the staging directory would include the staging mount.
         mount_change(staging, Propagation::UNBINDABLE)?;
         self.shadows.push(fs::metadata(staging)?.dev());
         for entry in fs::read_dir(directory)? {
@@ -231,8 +231,8 @@ fn copy_entry(old: &Path, new: &Path, is_emptied: bool) -> io::Result<()> {
     }
 }
 
-/// Whether services keep their sockets and locks in this entry of `/run`: it is a directory that
-/// belongs to one of them, such as `postgresql`, or to everybody, such as `lock`.
+/// Returns whether services keep their sockets and locks in this entry of `/run`: a directory that
+/// belongs to a service, such as `postgresql`, or is writable by all, such as `lock`.
 fn is_for_services(path: &Path) -> bool {
     let id = |path| fs::symlink_metadata(path).ok().map(|it| it.uid());
     let is_of_system = id(path) == id(Path::new("/run")) || path.ends_with("user");
@@ -242,7 +242,7 @@ fn is_for_services(path: &Path) -> bool {
     fs::symlink_metadata(path).is_ok_and(is_shared)
 }
 
-/// The nearest directory above a path that exists, without symbolic links.
+/// Returns the nearest existing ancestor of a path, with symbolic links resolved.
 fn nearest_directory(path: &Path) -> PathBuf {
     let found = path
         .ancestors()
@@ -262,7 +262,7 @@ fn create_like(model: &Path, path: &Path) -> io::Result<()> {
 
 pub(super) fn copy_rights(from: &Path, to: &Path) -> io::Result<()> {
     let rights = fs::metadata(from)?;
-    // A user namespace has no other owners.
+    // This fails in a user namespace, which maps no other owners.
     let _unmapped = chown(to, Some(rights.uid()), Some(rights.gid()));
     fs::set_permissions(to, rights.permissions())
 }
@@ -277,7 +277,7 @@ pub(super) fn mount_tmpfs(at: &Path) -> io::Result<()> {
     )?)
 }
 
-/// The flags of a mount that a remount has to repeat; a user namespace may not drop them.
+/// Returns the flags of a mount that a remount must repeat; a user namespace may not drop them.
 fn locked(path: &Path) -> io::Result<MountFlags> {
     let has = statvfs(path)?.f_flag;
     let flags = [

@@ -1,4 +1,4 @@
-//! A host name and an `/etc/hosts` of its own for a process that otherwise stays on this computer.
+//! Gives a process a private host name and `/etc/hosts`, without isolating it otherwise.
 
 use std::path::Path;
 use std::{fs, io};
@@ -11,13 +11,13 @@ use rustix::thread::{
 use super::context;
 use super::mounts::{leave, mount_tmpfs};
 
-/// Moves this process, which must have one thread, into namespaces of its own. In these `folder`
-/// has the file `hosts`, which is also `/etc/hosts`, and `original` with the text that this had.
+/// Moves this process, which must have one thread, into new namespaces. There `folder` contains
+/// `hosts`, which is bound to `/etc/hosts`, and `original`, with that file's original text.
 /// Programs that the process starts may change their host name.
 ///
 /// # Errors
 /// When this user may not create namespaces. The process may then be left in a user namespace in
-/// which it has no rights, so try it in a process that can be given up.
+/// which it has no rights, so try this in a disposable process.
 pub fn enter(folder: &Path, host_name: Option<&str>) -> io::Result<()> {
     let hosts = fs::read("/etc/hosts").map_err(context("cannot read /etc/hosts"))?;
     let switch = fs::read_to_string("/etc/nsswitch.conf").unwrap_or_default();
@@ -42,7 +42,7 @@ pub fn enter(folder: &Path, host_name: Option<&str>) -> io::Result<()> {
     Ok(())
 }
 
-/// The capability counts only inside the user namespace.
+/// Lets child programs keep `CAP_SYS_ADMIN`, which applies only inside the user namespace.
 fn keep_capability() -> rustix::io::Result<()> {
     let mut sets = capabilities(None)?;
     sets.inheritable |= CapabilitySet::SYS_ADMIN;
@@ -50,7 +50,7 @@ fn keep_capability() -> rustix::io::Result<()> {
     configure_capability_in_ambient_set(CapabilitySet::SYS_ADMIN, true)
 }
 
-/// An `nsswitch.conf` that reads `/etc/hosts` before it asks any service, unless this one does.
+/// Returns an `nsswitch.conf` that consults `/etc/hosts` first, or `None` if `switch` already does.
 fn with_files_first(switch: &str) -> Option<String> {
     switch.lines().find_map(|line| {
         let sources = line.trim_start().strip_prefix("hosts:")?;

@@ -1,4 +1,4 @@
-//! Files of a machine's own: copy-on-write overlays over this computer's directories.
+//! Gives a machine private files, through copy-on-write overlays over this computer's directories.
 //!
 //! Without them all machines on `local` would share a directory such as `/var/lib/db`, and data
 //! that an application keeps beside its clustered disk would seem to survive a failover.
@@ -16,18 +16,18 @@ use super::{context, mount_table};
 /// Directories of the kernel, and one with sockets, which do not work through an overlay.
 const SHARED: [&str; 4] = ["/dev", "/proc", "/run", "/sys"];
 
-/// Where the overlays of a machine are.
+/// The directories for a machine's overlays.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Overlays {
     /// An empty directory, which a tmpfs for the machine's changes will cover.
     pub changes: PathBuf,
-    /// A directory that stays this computer's: that of the lab.
+    /// The lab's directory, which stays shared with this computer.
     pub kept: PathBuf,
 }
 
 impl Overlays {
-    /// Covers every directory of the root, and returns them. File systems that are mounted further
-    /// down stay as they are.
+    /// Overlays every top-level directory and returns them. File systems that are mounted further
+    /// down stay shared.
     pub(super) fn create(&self) -> io::Result<Vec<PathBuf>> {
         mount_tmpfs(&self.changes)?;
         let changes = Source::open(&self.changes)?;
@@ -52,7 +52,7 @@ impl Overlays {
         Ok(covered)
     }
 
-    /// The lab's folder and the topmost mounts inside the covered directories.
+    /// Returns the lab's folder and the topmost mounts inside the overlaid directories.
     fn kept_below(&self, covered: &[PathBuf]) -> io::Result<Vec<(PathBuf, Source)>> {
         let mounts = mount_table::read()?.into_iter().map(|it| it.path);
         let is_inside = |it: &PathBuf| covered.iter().any(|top| it.starts_with(top) && it != top);
@@ -70,7 +70,7 @@ fn cover(directory: &Path, changes: &Path) -> io::Result<()> {
     fs::create_dir_all(&upper)?;
     fs::create_dir(&work)?;
     copy_rights(directory, &upper)?;
-    // By descriptor, because options cannot hold every path.
+    // Refer to the directory by descriptor, because mount options cannot hold every path.
     let lower = Source::open(directory)?;
     let [lower_path, upper, work] = [lower.path(), upper, work].map(|it| it.display().to_string());
     let options = CString::new(format!(

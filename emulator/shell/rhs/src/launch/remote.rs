@@ -26,7 +26,7 @@ const ACCEPT_MAX: Duration = Duration::from_secs(10);
 /// The longest request in bytes; the kernel allows no longer environment variable.
 const REQUEST_MAX: u64 = 128 << 10;
 
-/// Has the container behind a socket run a command; returns its exit code.
+/// Runs a command in the container that listens at `socket`, and returns its exit code.
 pub(super) fn request(socket: &Path, launch: &Launch) -> io::Result<u8> {
     let no_power = |_| io::Error::other("the machine has no power");
     let mut stream = UnixStream::connect(socket).map_err(no_power)?;
@@ -67,7 +67,7 @@ pub fn serve(mut stream: UnixStream, ours: &Path) -> io::Result<()> {
     stream.write_all(&[code])
 }
 
-/// Waits for a command, and kills it when its caller goes.
+/// Waits for a command, and kills it if the caller disconnects.
 fn wait(mut child: Child, mut caller: &UnixStream) -> u8 {
     let (pid, stream) = (Pid::from_child(&child), caller);
     thread::scope(|scope| {
@@ -75,7 +75,7 @@ fn wait(mut child: Child, mut caller: &UnixStream) -> u8 {
             let _closed = caller.read(&mut [0]);
             let _ended = kill_process(pid, Signal::KILL);
         });
-        // Without reaping, so that the number stays its own until the other thread has ended.
+        // Do not reap yet, so that the PID is not reused while the other thread may signal it.
         let _status = waitid(
             WaitId::Pid(pid),
             WaitIdOptions::EXITED | WaitIdOptions::NOWAIT,

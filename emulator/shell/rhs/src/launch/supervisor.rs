@@ -1,4 +1,4 @@
-//! The two processes above a command.
+//! The supervisor and the proxy, the two ancestor processes of a launched command.
 //!
 //! The *supervisor* is the command's parent and a subreaper: a daemon that leaves its session and
 //! overwrites its environment is still its descendant, and so is found. It stays as long as any
@@ -26,7 +26,7 @@ use crate::family;
 
 /// The exit code of a command that was killed.
 pub(super) const KILLED: u8 = 128 + 9;
-/// How often the owner is polled where the kernel cannot report its end.
+/// The polling interval for the owner process, if the kernel cannot report its exit.
 const POLL_EVERY: Timespec = Timespec {
     tv_sec: 0,
     tv_nsec: 100_000_000,
@@ -49,7 +49,7 @@ pub(super) fn run(launch: &Launch) -> io::Result<u8> {
     // A signalfd reports the signals of whichever process reads it.
     let signals = SignalFd::with_flags(&handled, SfdFlags::SFD_CLOEXEC | SfdFlags::SFD_NONBLOCK)?;
     let (near, far) = UnixStream::pair()?;
-    // A pause and a kill spare both by their names, which they take only once their child exists.
+    // Pause and kill spare both processes by name, so each sets its name only after forking.
     if let Some(supervisor) = fork()? {
         thread::set_name(family::PROXY)?;
         drop(far);
@@ -75,7 +75,7 @@ pub(super) fn run(launch: &Launch) -> io::Result<u8> {
     exit(0)
 }
 
-/// The child's number in the parent, nothing in the child.
+/// Forks. Returns the child's PID in the parent, and `None` in the child.
 #[expect(unsafe_code, reason = "a subreaper has to be a process of its own")]
 fn fork() -> io::Result<Option<Pid>> {
     // SAFETY: `supervise` is called in a process with one thread, and starts no other.
@@ -101,13 +101,13 @@ fn proxy(supervisor: Pid, mut line: &UnixStream, signals: &SignalFd) -> io::Resu
 }
 
 struct Supervisor {
-    /// The command and the line to the proxy, until the command has ended.
+    /// The command's PID and the socket to the proxy, until the command has exited.
     running: Option<(Pid, UnixStream)>,
     signals: SignalFd,
 }
 
 impl Supervisor {
-    /// Returns when it has no descendants any more.
+    /// Supervises the command until no descendants are left.
     fn run(mut self, owner: u32) -> io::Result<()> {
         close_streams()?;
         let pid = i32::try_from(owner).ok().and_then(Pid::from_raw);
@@ -127,7 +127,7 @@ impl Supervisor {
         Ok(())
     }
 
-    /// Reaps the children that have ended and reports the command's end; whether any are left.
+    /// Reaps exited children and reports the command's exit. Returns whether any children remain.
     fn reap(&mut self) -> bool {
         let mut code = None;
         let any_left = loop {
@@ -158,7 +158,7 @@ impl Supervisor {
     }
 }
 
-/// Waits until one of these can be read or is closed; which ones.
+/// Waits until any descriptor is readable or closed, and returns which ones are.
 fn wait_for(watched: &[std::os::fd::BorrowedFd<'_>], timeout: Option<&Timespec>) -> Vec<bool> {
     let polled = watched.iter().map(|it| PollFd::new(it, PollFlags::IN));
     let mut polled: Vec<_> = polled.collect();
@@ -177,7 +177,7 @@ fn pass_on(signals: &SignalFd, to: Option<Pid>) {
     }
 }
 
-/// Whoever reads the command's output must see its end when the command closes it.
+/// Redirects the standard streams to `/dev/null`, so readers see EOF when the command closes them.
 fn close_streams() -> io::Result<()> {
     let null = File::options().read(true).write(true).open("/dev/null")?;
     stdio::dup2_stdin(&null)?;

@@ -1,5 +1,5 @@
-//! The user that runs a command. As container engines do, this reads `/etc/passwd` and `/etc/group`
-//! itself: the name service libraries of an image may not fit our C library.
+//! Looks up the user that runs a command. As container engines do, this reads `/etc/passwd` and
+//! `/etc/group` itself: the name service libraries of an image may not fit our C library.
 
 use std::os::unix::fs::MetadataExt;
 use std::{fs, io};
@@ -20,7 +20,7 @@ pub struct User {
 }
 
 impl User {
-    /// The user of `USER[:GROUP]`. Numbers need no entry; the group is then that of root.
+    /// Looks up `USER[:GROUP]`. A numeric user needs no entry; its default group is then root's.
     ///
     /// # Errors
     /// When this machine has no user or group of the name.
@@ -29,19 +29,19 @@ impl User {
         Self::among(text, &read("/etc/passwd"), &read("/etc/group")).map_err(io::Error::other)
     }
 
-    /// Its user id and the id of its primary group.
+    /// Returns the user id and the id of the primary group.
     #[must_use]
     pub fn ids(&self) -> (u32, u32) {
         (self.uid, self.gid)
     }
 
-    /// Whether this process runs as it already.
+    /// Returns whether this process already runs as this user and group.
     #[must_use]
     pub fn is_caller(&self) -> bool {
         (self.uid, self.gid) == (geteuid().as_raw(), getegid().as_raw())
     }
 
-    /// Whether the mode of a directory lets it reach what is below.
+    /// Returns whether a directory's mode gives this user search permission.
     pub(super) fn may_search(&self, directory: &fs::Metadata) -> bool {
         let bit = match (directory.uid(), directory.gid()) {
             _ if self.uid == 0 => return true,
@@ -85,7 +85,7 @@ impl User {
     }
 }
 
-/// The id of a name or number, and its entry if it has one.
+/// Returns the id for a name or number, and the fields of its entry if it has one.
 fn look_up<'a>(table: &'a str, wanted: &str, what: &str) -> Result<(u32, Vec<&'a str>), String> {
     let is_it = |it: &Vec<&str>| it.first() == Some(&wanted) || it.get(2) == Some(&wanted);
     let entry = entries(table).find(is_it).unwrap_or_default();

@@ -1,26 +1,26 @@
-//! Who asks: the library behind the proxy does not tell contents whose request it is, so requests
-//! that depend on it are let through one at a time, each with its user's name put up beside it.
+//! Tracks the user of the current request. The SMB library does not pass the user to the share
+//! backend, so requests that depend on it run one at a time, with the user's name stored here.
 
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 
-/// The user whose request a virtual server works at.
+/// The user whose request a virtual server is processing.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Asker {
     turn: Arc<tokio::sync::Mutex<()>>,
     user: Arc<Mutex<Option<String>>>,
 }
 
-/// The time of one user's request. It ends with this value.
+/// A guard that blocks other user-dependent requests until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Turn {
     _guard: OwnedMutexGuard<()>,
 }
 
 impl Asker {
-    /// Waits for the requests of others, then speaks for this user.
+    /// Waits for other requests to finish, then makes `user` the current user.
     pub(crate) async fn speaks_for(&self, user: Option<&str>) -> Turn {
         let guard = Arc::clone(&self.turn).lock_owned().await;
         let mut named = self.user.lock();
@@ -28,7 +28,7 @@ impl Asker {
         Turn { _guard: guard }
     }
 
-    /// Who asks now, in small letters; nobody for a client without an account.
+    /// Returns the current user in lower case, or `None` for a client without an account.
     pub(crate) fn user(&self) -> Option<String> {
         let named = self.user.lock();
         named.clone()

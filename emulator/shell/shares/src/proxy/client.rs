@@ -1,4 +1,4 @@
-//! The way back to the client, which the answers of all its sessions share.
+//! The sending half of a client's connection and its credits, shared by all its sessions.
 
 use std::io;
 use std::time::Duration;
@@ -10,10 +10,9 @@ use tokio::time::timeout;
 
 use super::link::prefix;
 
-/// Most requests that a client may have under way (credits): fewer than the server behind the proxy
-/// takes.
+/// The maximum credits (requests in flight) of a client; fewer than the SMB backend allows.
 const CREDITS_MAX: i64 = 256;
-/// How long a client may take nothing.
+/// The timeout for sending to a client that does not read.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
@@ -23,7 +22,7 @@ pub(super) struct ToClient {
 }
 
 impl ToClient {
-    /// A client that may ask once.
+    /// Creates the sender for a new client, which starts with one credit.
     pub(super) fn new(stream: OwnedWriteHalf) -> Self {
         Self {
             stream: tokio::sync::Mutex::new(stream),
@@ -41,14 +40,14 @@ impl ToClient {
         timeout(TIMEOUT, sent).await?
     }
 
-    /// Takes the credits of a request; whether the client had them.
+    /// Charges the credits of a request, and returns whether the client had enough.
     pub(super) fn spend(&self, charge: u64) -> bool {
         let mut held = self.credits.lock();
         *held -= i64::try_from(charge.max(1)).unwrap_or(i64::MAX);
         *held >= 0
     }
 
-    /// Grants what was asked for, as far as there is room; a client without credits gets one.
+    /// Grants the requested credits up to the limit; a client without credits gets at least one.
     pub(super) fn grant(&self, asked: u16) -> u16 {
         let mut held = self.credits.lock();
         let least = i64::from(*held <= 0);

@@ -1,4 +1,4 @@
-//! One client's connection: its dialect, its sessions, and which of them a request is of.
+//! Serves one client's connection: negotiates its dialect, and routes requests to its sessions.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -25,18 +25,18 @@ use super::{Proxy, now, now_as_file_time};
 use crate::admission::GUEST;
 use crate::random::Random;
 
-/// Most sessions of a connection, those included that are only beginning.
+/// The maximum number of sessions per connection, including those still logging on.
 const SESSIONS_MAX: usize = 64;
-/// Longest frame before anybody has logged on: a token and its header.
+/// The maximum frame size before any logon: a token and its header.
 const FIRST_FRAME_BYTES_MAX: usize = 128 << 10;
-/// How long a client may take to log on, and how often it may fail.
+/// The timeout for each frame before logon, and the maximum number of failed logons.
 const TIMEOUT: Duration = Duration::from_secs(60);
 const FAILURES_MAX: u32 = 10;
 
 /// Body of the answer to an ECHO.
 const ECHO: &[u8] = &[4, 0, 0, 0];
 
-/// The control that asks whether the negotiation arrived unchanged.
+/// The control code that verifies that the negotiation was not tampered with.
 const VALIDATE_NEGOTIATE_INFO: u64 = 0x0014_0204;
 
 pub(super) struct Connection {
@@ -44,7 +44,7 @@ pub(super) struct Connection {
     reader: OwnedReadHalf,
     client: Arc<ToClient>,
     identity: Identity,
-    /// The client has begun with a message of SMB 1.
+    /// Whether the client has begun with an SMB 1 negotiate message.
     is_greeted: bool,
     negotiated: Option<Negotiated>,
     transcript: Transcript,
@@ -70,7 +70,7 @@ fn broken() -> io::Error {
 
 impl Connection {
     pub(super) fn new(proxy: Arc<Proxy>, stream: TcpStream) -> Self {
-        // Answers are small and waited for.
+        // Responses are small and the client waits for them, so disable Nagle's algorithm.
         let _as_it_is = stream.set_nodelay(true);
         let (reader, writer) = stream.into_split();
         Self {
@@ -88,7 +88,7 @@ impl Connection {
         }
     }
 
-    /// Serves the client until it goes, says something that makes no sense, or the server ends.
+    /// Serves the client until it disconnects or violates the protocol, or the backend closes.
     pub(super) async fn serve(mut self) -> io::Result<()> {
         let ended = Arc::clone(&self.ended);
         while self.sessions.is_empty() {
@@ -149,8 +149,8 @@ impl Connection {
         }
     }
 
-    /// Whoever has agreed on a dialect may ask whether somebody is there, as at servers up to 2008
-    /// R2; later ones may end the connection (MS-SMB2 3.3.5.17, note 405).
+    /// Returns whether an ECHO without a session is answered. It is after negotiation, as on
+    /// servers up to 2008 R2; later ones may end the connection (MS-SMB2 3.3.5.17, note 405).
     fn may_echo(&self, request: &[u8]) -> bool {
         let is_signed = Header::Flags.read(request) & u64::from(FLAG_SIGNED) != 0;
         self.negotiated.is_some() && Header::SessionId.read(request) == 0 && !is_signed
@@ -160,7 +160,7 @@ impl Connection {
         self.answer(request, status, ERROR).await.map(drop)
     }
 
-    /// Answers a request from here, unsigned.
+    /// Answers a request in the proxy, unsigned.
     async fn answer(&self, request: &[u8], status: u32, body: &[u8]) -> io::Result<Vec<u8>> {
         let answer = reply(request, status, self.granted(request), body);
         self.client.send(&answer).await?;
@@ -217,7 +217,7 @@ impl Connection {
         Header::SessionId.write(&mut request, id);
         let mut authority = self.proxy.authority();
         let token = &setup.security_buffer;
-        // Keys from passwords and the directory's disk take their time.
+        // Key derivation and the directory's disk writes may block.
         let progress = tokio::task::block_in_place(|| {
             logon.accept(authority.as_mut(), token, now(), &mut Random)
         });
@@ -250,7 +250,8 @@ impl Connection {
         (Logon::default(), self.transcript.clone())
     }
 
-    /// A client has proven itself: it gets a session with keys, or keeps the one that it has.
+    /// Completes a successful logon: creates a session with keys, or reauthenticates an existing
+    /// one.
     async fn admit(
         &mut self,
         request: &[u8],
@@ -310,7 +311,7 @@ impl Connection {
         self.client.send(&answer).await
     }
 
-    /// Passes what a client with a session says to the server.
+    /// Forwards a request of an established session to the SMB backend.
     async fn pass(&mut self, mut frame: Vec<u8>, is_sealed: bool) -> io::Result<()> {
         let id = Header::SessionId.read(&frame);
         let Some(session) = self.sessions.get(&id).filter(|it| !it.is_over) else {
@@ -339,7 +340,7 @@ impl Connection {
         session.link.send(frame, waits).await
     }
 
-    /// The answer for a client that wants to be sure of the negotiation; none for other requests.
+    /// Returns the response to FSCTL_VALIDATE_NEGOTIATE_INFO, or `None` for other requests.
     fn confirmation(&self, frame: &[u8]) -> io::Result<Option<Vec<u8>>> {
         let is_control = Header::Command.read(frame) == command::IOCTL;
         let control = Control::read(frame).filter(|_| is_control);
@@ -350,15 +351,15 @@ impl Connection {
             .negotiated
             .as_ref()
             .and_then(|it| it.confirm(control.input, &self.identity));
-        // Somebody between the two has changed what they said.
+        // A mismatch means that the negotiation was tampered with: close the connection.
         let response = response.ok_or_else(broken)?;
         Ok(Some(control.answer(&response)))
     }
 }
 
 impl SmbSession {
-    /// Checks and removes the signatures of a frame. Nothing if one is wrong, or missing where the
-    /// client has said that it signs everything.
+    /// Verifies the signatures of a frame and clears the signed flags. Returns `None` if one is
+    /// wrong, or is missing although the session requires signing.
     fn unwrap(&self, frame: &mut [u8], is_sealed: bool) -> Option<Vec<Waiting>> {
         let mut waits = Vec::new();
         for place in chain(frame)? {
@@ -385,7 +386,7 @@ impl SmbSession {
     }
 }
 
-/// Whether contents may answer one user otherwise than another.
+/// Returns whether the response to a frame may depend on the user's access rights.
 fn depends_on_user(frame: &[u8]) -> bool {
     let places = chain(frame).unwrap_or_default();
     let commands = places.into_iter().filter_map(|place| frame.get(place));

@@ -2,22 +2,22 @@
 
 use super::message::{HEADER_BYTES, number};
 
-/// Where the answer's data stands: behind its fixed part.
+/// The offset of the output in a response, after the fixed part.
 const OUTPUT: u32 = 0x70;
 
-/// A control that a client wants done.
+/// An IOCTL request.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Control<'a> {
     pub(super) code: u64,
-    /// The file that it is about.
+    /// The id of the file that it applies to.
     pub(super) file: &'a [u8],
     pub(super) input: &'a [u8],
-    /// Most bytes that the client takes back.
+    /// The maximum output size that the client accepts.
     pub(super) room: u64,
 }
 
 impl<'a> Control<'a> {
-    /// Reads a request whose command is IOCTL; none if its parts are not within it.
+    /// Parses an IOCTL request. Returns `None` if its fields are out of bounds.
     pub(super) fn read(request: &'a [u8]) -> Option<Self> {
         let body = request.get(HEADER_BYTES..)?;
         let place = |at| usize::try_from(number(body, at, 4)).ok();
@@ -34,7 +34,7 @@ impl<'a> Control<'a> {
         })
     }
 
-    /// The body of an answer with this data.
+    /// Returns the body of a response with this output.
     pub(super) fn answer(&self, output: &[u8]) -> Vec<u8> {
         let code = u32::try_from(self.code).unwrap_or_default();
         let length = u32::try_from(output.len()).unwrap_or_default();

@@ -1,5 +1,5 @@
-//! Copying between two files of the server without a way through the client (MS-SMB2 2.2.31.1,
-//! 2.2.32.1, 2.2.32.3 and 3.3.5.15.6).
+//! Server-side copy between two files, without sending the data through the client (MS-SMB2
+//! 2.2.31.1, 2.2.32.1, 2.2.32.3 and 3.3.5.15.6).
 
 use std::io;
 
@@ -9,16 +9,16 @@ use super::control::Control;
 use super::link::Way;
 use super::message::{HEADER_BYTES, Header, command, number, request, status};
 
-/// Most chunks of one request, most bytes of a chunk, and most bytes of all: Windows Server's
-/// limits (MS-SMB2 3.3.3).
+/// Windows Server's limits on chunks per request, bytes per chunk, and bytes per request (MS-SMB2
+/// 3.3.3).
 const CHUNKS_MAX: u32 = 256;
 const CHUNK_BYTES_MAX: u32 = 1 << 20;
 const BYTES_MAX: u32 = 16 << 20;
 
-/// Bytes that are read and written at a time: as many as one credit is good for.
+/// The size of each read and write: the most that one credit covers.
 const PIECE: u32 = 64 << 10;
 
-/// Where the chunks begin behind the key, and how long each is.
+/// The layout of a request: the resume key's size, the offset of the chunks, and a chunk's size.
 const KEY_BYTES: usize = 24;
 const CHUNKS: usize = 32;
 const CHUNK_BYTES: usize = 24;
@@ -26,7 +26,7 @@ const CHUNK_BYTES: usize = 24;
 /// Length of the answer that has a resume key.
 pub(super) const RESUME_KEY_BYTES: u64 = 32;
 
-/// A file as the server knows it: its number, and that of the share it was opened through.
+/// An open file at the SMB backend: its file id, and the tree id of its share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct File {
     id: FileId,
@@ -40,7 +40,7 @@ impl File {
     }
 }
 
-/// The key by which a client names a file as the source of a copy, with an empty context.
+/// Returns the key by which a client names a file as the source of a copy, with an empty context.
 pub(super) fn resume_key(file: &[u8], tree: u64) -> Vec<u8> {
     [file, &tree.to_le_bytes(), &[0; 8]].concat()
 }
@@ -52,7 +52,7 @@ struct Chunk {
     length: u32,
 }
 
-/// What to copy.
+/// The source, target and chunks of a copy.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct CopyRequest {
     source: File,
@@ -60,11 +60,11 @@ pub(super) struct CopyRequest {
     chunks: Vec<Chunk>,
 }
 
-/// How far a copy has come.
+/// The progress of a copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Copied {
     chunks: u32,
-    /// Of the chunk that was not copied whole.
+    /// The bytes copied of the incomplete chunk.
     chunk_bytes: u32,
     bytes: u32,
 }
@@ -72,7 +72,7 @@ pub(super) struct Copied {
 impl Copied {
     /// Length of the answer.
     pub(super) const BYTES: u64 = 12;
-    /// What the server takes, for a client that has asked for more.
+    /// The server's limits, which are returned to a client that exceeds them.
     pub(super) const LIMITS: Self = Self {
         chunks: CHUNKS_MAX,
         chunk_bytes: CHUNK_BYTES_MAX,
@@ -86,7 +86,7 @@ impl Copied {
 }
 
 impl CopyRequest {
-    /// Reads it; none if it is more than the server takes.
+    /// Parses a request. Returns `None` if it is truncated or exceeds the limits.
     pub(super) fn read(control: &Control<'_>, tree: u64) -> Option<Self> {
         let input = control.input;
         let count = u32::try_from(number(input, KEY_BYTES, 4)).ok()?;
@@ -134,7 +134,7 @@ impl CopyRequest {
         Ok((status::SUCCESS, copied))
     }
 
-    /// Copies at most `length` bytes; how many, or the status for the client.
+    /// Copies at most `length` bytes. Returns the count, or the error status for the client.
     async fn copy_piece(
         &self,
         way: &Way,
@@ -143,7 +143,7 @@ impl CopyRequest {
         length: u32,
     ) -> io::Result<Result<u32, u32>> {
         let data = match read(way, self.source, from, length).await? {
-            // Without its source there is nothing that the key could name.
+            // The source is closed, so the resume key is invalid.
             Err(status::FILE_CLOSED | status::NETWORK_NAME_DELETED) => {
                 return Ok(Err(status::OBJECT_NAME_NOT_FOUND));
             }
@@ -170,7 +170,7 @@ async fn read(way: &Way, file: File, offset: u64, length: u32) -> io::Result<Res
         remaining_bytes: 0,
         read_channel_info_offset: 0,
         read_channel_info_length: 0,
-        // One byte that nobody reads (MS-SMB2 2.2.19).
+        // The buffer must have one byte, which is ignored (MS-SMB2 2.2.19).
         buffer: vec![0],
     };
     let mut body = Vec::new();

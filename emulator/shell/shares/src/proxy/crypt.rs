@@ -1,4 +1,4 @@
-//! What protects messages of SMB 2 and 3: keys of a session, signatures and encryption.
+//! Session keys, signing and encryption for SMB 2 and 3 messages.
 //!
 //! Serves MS-SMB2 2.2.41, 3.1.4.1 to 3.1.4.3 and 3.3.5.5.3.
 
@@ -19,10 +19,10 @@ type Aes128Ccm = Ccm<Aes128, U16, U11>;
 /// First octets of an encrypted message.
 const TRANSFORM: &[u8; 4] = b"\xfdSMB";
 const TRANSFORM_HEADER: usize = 52;
-/// The part of its header that is signed and not encrypted.
+/// The offset in the transform header from which it is authenticated, but not encrypted.
 const SIGNED_FROM: usize = 20;
 
-/// The running digest of what both ends said until their keys were made (3.1.1).
+/// The preauthentication integrity hash of SMB 3.1.1, over all messages until the keys are derived.
 #[derive(Clone, Debug)]
 pub(super) struct Transcript([u8; 64]);
 
@@ -45,7 +45,7 @@ pub(super) enum Cipher {
 }
 
 impl Cipher {
-    /// Its number (MS-SMB2 2.2.3.1.2), if it is known here.
+    /// Returns the cipher with this id (MS-SMB2 2.2.3.1.2), if it is supported.
     pub(super) fn of_number(number: u16) -> Option<Self> {
         match number {
             1 => Some(Self::Ccm),
@@ -74,10 +74,10 @@ pub(super) struct Keys {
     dialect: Dialect,
     signing: [u8; 16],
     cipher: Option<Cipher>,
-    /// From the client, and to it.
+    /// The keys that decrypt messages from the client, and encrypt those to it.
     reading: [u8; 16],
     writing: [u8; 16],
-    /// Numbers the messages to the client: no nonce comes twice.
+    /// The number of encrypted messages sent, which is used as a unique nonce.
     sent: u64,
 }
 
@@ -109,7 +109,7 @@ impl Keys {
         }
     }
 
-    /// Signs one message, whose flags say so from now on.
+    /// Signs one message and sets its signed flag.
     pub(super) fn sign(&self, message: &mut [u8]) {
         let flags = Header::Flags.read(message) | u64::from(FLAG_SIGNED);
         Header::Flags.write(message, flags);
@@ -121,7 +121,7 @@ impl Keys {
         message.get(SIGNATURE) == Some(&self.signature(message)[..])
     }
 
-    /// Over the whole message with its signature left zero.
+    /// Computes the signature of a message, with its signature field taken as zero.
     fn signature(&self, message: &[u8]) -> [u8; 16] {
         let (head, tail) = message.split_at(SIGNATURE.start.min(message.len()));
         let tail = tail.get(SIGNATURE.len()..).unwrap_or_default();
@@ -139,7 +139,7 @@ impl Keys {
         }
     }
 
-    /// Opens an encrypted message.
+    /// Decrypts and authenticates a message.
     pub(super) fn open(&self, sealed: &[u8]) -> Option<Vec<u8>> {
         let cipher = self.cipher?;
         let (header, body) = sealed.split_at_checked(TRANSFORM_HEADER)?;
@@ -194,13 +194,13 @@ impl Keys {
     }
 }
 
-/// Whose session an encrypted message is of; none for a message that is not encrypted.
+/// Returns the session id of an encrypted message, or `None` if it is not encrypted.
 pub(super) fn sealed_for(frame: &[u8]) -> Option<u64> {
     let header = header_of(frame, TRANSFORM, TRANSFORM_HEADER)?;
     Some(number(header, 44, 8))
 }
 
-/// The derivation of NIST SP 800-108 in counter mode, one block of it.
+/// Derives a key by NIST SP 800-108 in counter mode, with one block.
 fn derive(key: &[u8], label: &[u8], context: &[u8]) -> [u8; 16] {
     let bits = 128_u32.to_be_bytes();
     let block = digest(key, &[&1_u32.to_be_bytes(), label, &[0], context, &bits]);

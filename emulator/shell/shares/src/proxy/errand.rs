@@ -1,6 +1,5 @@
-//! Requests for which the proxy goes to the server behind it more than once: locks that wait until
-//! others are gone (MS-SMB2 3.3.5.14.2), and copies whose data does not leave the server
-//! (3.3.5.15.5, 3.3.5.15.6).
+//! Errands: client requests that the proxy implements with several requests to the SMB backend.
+//! These are blocking locks (MS-SMB2 3.3.5.14.2) and server-side copies (3.3.5.15.5, 3.3.5.15.6).
 
 use std::collections::BTreeMap;
 use std::io;
@@ -18,15 +17,15 @@ use super::message::{
     ERROR, FLAG_ASYNC, FLAG_RESPONSE, HEADER_BYTES, Header, command, number, put, reply, status,
 };
 
-/// How long a lock that is another's is left alone before it is tried again.
+/// The retry interval for a lock that another client holds.
 const AGAIN: Duration = Duration::from_millis(50);
 
-/// Controls of copies (MS-SMB2 2.2.31).
+/// The control codes for server-side copies (MS-SMB2 2.2.31).
 const REQUEST_RESUME_KEY: u64 = 0x0014_0078;
 const COPY_CHUNK: u64 = 0x0014_40f2;
 const COPY_CHUNK_WRITE: u64 = 0x0014_80f2;
 
-/// What there is to do.
+/// The kind of an errand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Lock,
@@ -34,7 +33,7 @@ pub(super) enum Kind {
     Copy,
 }
 
-/// Whether a request is an errand of the proxy.
+/// Returns the errand that a request needs, or `None` if it is simply forwarded.
 pub(super) fn kind(request: &[u8]) -> Option<Kind> {
     let body = request.get(HEADER_BYTES..)?;
     match Header::Command.read(request) {
@@ -48,24 +47,24 @@ pub(super) fn kind(request: &[u8]) -> Option<Kind> {
     }
 }
 
-/// A request for one lock may wait unless it says otherwise (MS-SMB2 2.2.26).
+/// Returns whether a LOCK may block: it takes one lock, without FAIL_IMMEDIATELY (MS-SMB2 2.2.26).
 fn may_wait(lock: &[u8]) -> bool {
     const UNLOCK: u64 = 0x4;
     const FAIL_IMMEDIATELY: u64 = 0x10;
     number(lock, 2, 2) == 1 && number(lock, 40, 4) & (UNLOCK | FAIL_IMMEDIATELY) == 0
 }
 
-/// Locks of a session that wait, by the numbers of their requests.
+/// The cancellation signals of a session's blocked locks, by message id.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cancelled(Arc<Mutex<BTreeMap<u64, Arc<Notify>>>>);
 
-/// Sets the numbers that the proxy gives to waiting requests apart from those of the server.
+/// The bit that distinguishes the proxy's async ids from those of the backend.
 const OF_PROXY: u64 = 1 << 63;
-/// Where a request that waits has its number (MS-SMB2 2.2.1.1).
+/// The offset of the AsyncId in a header (MS-SMB2 2.2.1.1).
 const ASYNC_ID: usize = 32;
 
 impl Cancelled {
-    /// Ends the lock that a CANCEL names; false for other requests.
+    /// Cancels the blocked lock that a CANCEL names, and returns whether there was one.
     pub(super) fn hear(&self, request: &[u8]) -> bool {
         if Header::Command.read(request) != command::CANCEL {
             return false;
@@ -82,7 +81,7 @@ impl Cancelled {
     }
 }
 
-/// One request on its way.
+/// A client request that the proxy is executing.
 pub(super) struct Errand {
     way: Way,
     to: Arc<Destination>,
@@ -108,7 +107,7 @@ impl Errand {
         }
     }
 
-    /// Does it. A client or a server that has gone meanwhile ends it.
+    /// Executes the request. It ends early if the client or the backend disconnects.
     pub(super) async fn run(mut self, kind: Kind) {
         let _gone = match kind {
             Kind::Lock => self.lock().await,
@@ -128,7 +127,7 @@ impl Errand {
         self.to.answer(answer, &self.waiting).await
     }
 
-    /// The status of the server's answer to the client's own request, and its body.
+    /// Sends the client's request to the backend, and returns the response's status and body.
     async fn attempt(&self) -> io::Result<(u32, Vec<u8>)> {
         let mut answer = self.way.ask(self.request.clone()).await?;
         let status = u32::try_from(Header::Status.read(&answer)).unwrap_or_default();
@@ -161,7 +160,7 @@ impl Errand {
         self.answer_late(status, &body).await
     }
 
-    /// Answers a request that waits, or has waited (MS-SMB2 3.3.4.2).
+    /// Sends the interim or final response of an asynchronous request (MS-SMB2 3.3.4.2).
     async fn answer_late(&mut self, status: u32, body: &[u8]) -> io::Result<()> {
         let mut answer = self.reply(status, body);
         Header::Flags.write(&mut answer, (FLAG_RESPONSE | FLAG_ASYNC).into());
@@ -191,7 +190,7 @@ impl Errand {
             Some(copy_request) => copy_request.carry_out(&self.way).await?,
             None => (status::INVALID_PARAMETER, Copied::LIMITS),
         };
-        // Only what went wrong on the way is told with how far it came.
+        // An invalid resume key gets a plain error; any other status includes the progress.
         let body = match status {
             status::OBJECT_NAME_NOT_FOUND => ERROR.to_vec(),
             _ => control.answer(&copied.bytes()),

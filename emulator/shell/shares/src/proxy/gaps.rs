@@ -1,47 +1,48 @@
-//! What the library behind the proxy lacks, or takes more literally than Windows Server does.
+//! Patches requests and responses where the SMB library lacks a feature or is stricter than Windows
+//! Server.
 
 use super::message::{HEADER_BYTES, Header, command, number, put, status};
 use super::negotiate::Dialect;
 
-/// The rights that a CREATE asks for (MS-SMB2 2.2.13).
+/// The offset of DesiredAccess in a CREATE request (MS-SMB2 2.2.13).
 const DESIRED_ACCESS: usize = HEADER_BYTES + 24;
-/// Kind and class of what a QUERY_INFO asks for, then how long the answer may be (2.2.37).
+/// The offsets of a QUERY_INFO request's type and class, and of its output length (2.2.37).
 const ASKED: usize = HEADER_BYTES + 2;
 const ASKED_LENGTH: usize = HEADER_BYTES + 4;
-/// How long its answer is, and where that begins (2.2.38); so has a listing (2.2.34).
+/// The offsets of the length and the data in a QUERY_INFO (2.2.38) or directory (2.2.34) response.
 const LENGTH: usize = HEADER_BYTES + 4;
 const CONTENTS: usize = HEADER_BYTES + 8;
 
-/// Kind of information that is about a file, and its classes (MS-FSCC 2.4).
+/// The info type for files, and its information classes (MS-FSCC 2.4).
 const FILE: u8 = 1;
 const BASIC: u8 = 4;
 const ALL: u8 = 18;
 const NETWORK_OPEN: u8 = 34;
 const ATTRIBUTE_TAG: u8 = 35;
-/// The attributes in FileBasicInformation, and its length (MS-FSCC 2.4.7).
+/// The offset of the attributes in FileBasicInformation, and its size (MS-FSCC 2.4.7).
 const ATTRIBUTES: usize = 32;
 const BASIC_BYTES: u32 = 40;
 
-/// What an answer lacks.
+/// The patch that a response needs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Gap {
     #[default]
     Nothing,
-    /// The ARCHIVE of a file, whose attributes stand here.
+    /// Set ARCHIVE in the file attributes at this offset.
     Archive(usize),
-    /// The same in every entry of a listing.
+    /// Set ARCHIVE in every entry of a listing.
     ArchiveOfAll,
-    /// FileAttributeTagInformation: the library has given FileBasicInformation.
+    /// Convert the library's FileBasicInformation to FileAttributeTagInformation.
     Tag,
-    /// What kind of share it is.
+    /// Mark the share as a cluster share.
     Share,
 }
 
-/// Puts a request so that the library answers it, and says what the answer will lack.
+/// Rewrites a request so that the library accepts it, and returns the patch for its response.
 pub(super) fn prepare(request: &mut [u8]) -> Gap {
-    /// The class of listings that have names alone (MS-FSCC 2.4.33).
+    /// The information class of listings that have only names (MS-FSCC 2.4.33).
     const NAMES: Option<&u8> = Some(&12);
-    /// Where the answers to CREATE and CLOSE have the attributes (2.2.14, 2.2.16).
+    /// The offset of the attributes in CREATE and CLOSE responses (2.2.14, 2.2.16).
     const OF_FILE: Gap = Gap::Archive(HEADER_BYTES + 56);
     match Header::Command.read(request) {
         command::CREATE => {
@@ -56,8 +57,8 @@ pub(super) fn prepare(request: &mut [u8]) -> Gap {
     }
 }
 
-/// Who may write data may write past the end of the file too, as real file systems have it; the
-/// library asks for the right to append.
+/// Adds APPEND_DATA to a CREATE with WRITE_DATA. Real file systems let any writer extend a file,
+/// but the library requires the right to append.
 fn let_grow(create: &mut [u8]) {
     const WRITE_DATA: u8 = 2;
     const APPEND_DATA: u8 = 4;
@@ -68,8 +69,8 @@ fn let_grow(create: &mut [u8]) {
     }
 }
 
-/// FileAttributeTagInformation is not known to the library. There are no reparse points here, so
-/// FileBasicInformation has all of it.
+/// Returns the patch for a QUERY_INFO. The library lacks FileAttributeTagInformation, so that is
+/// queried as FileBasicInformation, which suffices because there are no reparse points.
 fn ask_for_information(query: &mut [u8]) -> Gap {
     match query.get(ASKED..ASKED + 2) {
         Some([FILE, BASIC | ALL]) => Gap::Archive(CONTENTS + ATTRIBUTES),
@@ -83,7 +84,7 @@ fn ask_for_information(query: &mut [u8]) -> Gap {
     }
 }
 
-/// Puts into an answer what it lacks.
+/// Applies a patch to a successful response.
 pub(super) fn fill(gap: Gap, answer: &mut [u8], dialect: Dialect) {
     if Header::Status.read(answer) != u64::from(status::SUCCESS) {
         return;
@@ -100,14 +101,14 @@ pub(super) fn fill(gap: Gap, answer: &mut [u8], dialect: Dialect) {
     }
 }
 
-/// Whatever is written is to be archived: a file has ARCHIVE from the start (MS-FSA 2.1.5.1.1).
-/// The library keeps nothing but READONLY, and says NORMAL where there is nothing to say.
+/// Sets ARCHIVE in a file's attributes, as every new file has it (MS-FSA 2.1.5.1.1). The library
+/// stores only READONLY, and otherwise reports NORMAL.
 fn archive(answer: &mut [u8], place: usize) {
     const DIRECTORY: u64 = 0x10;
     const ARCHIVE: u64 = 0x20;
     const NORMAL: u64 = 0x80;
     let attributes = number(answer, place, 4);
-    // Without any there is no file: a CLOSE that was not asked for them.
+    // The attributes are zero in a CLOSE response if the client did not request them.
     if attributes != 0 && attributes & DIRECTORY == 0 {
         let attributes = attributes & !NORMAL | ARCHIVE;
         put(answer, place, &attributes.to_le_bytes()[..4]);
@@ -115,7 +116,7 @@ fn archive(answer: &mut [u8], place: usize) {
 }
 
 fn archive_all(listing: &mut [u8]) {
-    /// The attributes in an entry of every class that has them.
+    /// The offset of the attributes in an entry, for every class that has them.
     const OF_ENTRY: usize = 56;
     let mut entry = CONTENTS;
     while entry < listing.len() {
@@ -127,17 +128,17 @@ fn archive_all(listing: &mut [u8]) {
     }
 }
 
-/// Makes FileAttributeTagInformation of an answer that has FileBasicInformation.
+/// Converts a FileBasicInformation response to FileAttributeTagInformation.
 fn as_tag(answer: &mut [u8]) {
-    // Behind the attributes stands the tag of a reparse point, which is none.
+    // The reparse tag follows the attributes, and is zero.
     let attributes = number(answer, CONTENTS + ATTRIBUTES, 4);
     put(answer, CONTENTS, &[0; BASIC_BYTES as usize]);
     put(answer, CONTENTS, &attributes.to_le_bytes());
     put(answer, LENGTH, &8_u32.to_le_bytes());
 }
 
-/// The shares of virtual servers are a cluster's (MS-SMB2 3.3.5.7). Continuously available they are
-/// not: the files that a client has open do not survive a failover.
+/// Marks a disk share as a cluster share (MS-SMB2 3.3.5.7). It is not continuously available: a
+/// client's open files do not survive a failover.
 fn describe_share(answer: &mut [u8], dialect: Dialect) {
     const TYPE: usize = HEADER_BYTES + 2;
     const DISK: Option<&u8> = Some(&1);

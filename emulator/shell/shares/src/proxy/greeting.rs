@@ -1,4 +1,4 @@
-//! The handshake of the proxy with the server behind it: a dialect, and the proxy's own log-on.
+//! The proxy's handshake with the SMB backend: negotiates a dialect and logs on.
 
 use std::io;
 
@@ -15,7 +15,7 @@ use crate::random::Random;
 const DIALECT: u16 = 0x0302;
 const LARGE_TRANSFERS: u32 = 0x4;
 
-/// Logs on as this user: the number of the next request, and of the session.
+/// Logs on as `user`, and returns the next message id and the session id.
 pub(super) async fn log_on(
     reader: &mut OwnedReadHalf,
     writer: &mut OwnedWriteHalf,
@@ -32,7 +32,7 @@ pub(super) async fn log_on(
     Ok((handshake.next_id, handshake.session))
 }
 
-/// The handshake with the server, one answer for each.
+/// The state of a handshake, which awaits each response before sending the next request.
 struct Handshake<'a> {
     reader: &'a mut OwnedReadHalf,
     writer: &'a mut OwnedWriteHalf,

@@ -1,5 +1,5 @@
-//! The way from the proxy to the server behind it: one connection for each session, on which the
-//! proxy has logged on and where nothing is signed or encrypted.
+//! The proxy's connections to the SMB backend: one per client session, logged on as the proxy, and
+//! neither signed nor encrypted.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -22,12 +22,12 @@ use super::greeting::log_on;
 use super::message::{FLAG_ASYNC, Header, SAME_SESSION, UNASKED, chain, command, status};
 use super::negotiate::Dialect;
 
-/// The user that the server behind the proxy knows.
+/// The user name with which the proxy logs on to the backend.
 pub(crate) const USER: &str = "door";
-/// Longest frame: the largest transfer, and as much again for a chain around it.
+/// The maximum frame size: the largest transfer, and as much again for a compound around it.
 pub(super) const FRAME_BYTES_MAX: usize = 2 << 20;
 
-/// Reads a frame of at most so many bytes; none at the end of the stream.
+/// Reads a frame of at most `most` bytes. Returns `None` at the end of the stream.
 pub(super) async fn read_frame(
     stream: &mut (impl AsyncReadExt + Unpin),
     most: usize,
@@ -42,7 +42,7 @@ pub(super) async fn read_frame(
     if length > most {
         return Err(io::ErrorKind::InvalidData.into());
     }
-    // Memory is for what has come, not for what was announced.
+    // Allocate as data arrives, not by the length that the peer announced.
     let mut frame = Vec::new();
     let limit = u64::from(u32::from_be_bytes(header));
     stream.take(limit).read_to_end(&mut frame).await?;
@@ -52,12 +52,12 @@ pub(super) async fn read_frame(
     }
 }
 
-/// The length that goes before a frame.
+/// Returns the length prefix of a frame.
 pub(super) fn prefix(frame: &[u8]) -> [u8; 4] {
     u32::try_from(frame.len()).unwrap_or_default().to_be_bytes()
 }
 
-/// How a request came, so that its answer goes the same way.
+/// The properties of a pending request that its response must match.
 #[derive(Debug)]
 pub(super) struct Waiting {
     pub(super) message_id: u64,
@@ -65,13 +65,13 @@ pub(super) struct Waiting {
     pub(super) is_sealed: bool,
     /// Credits that the client asked for.
     pub(super) credits: u16,
-    /// What the answer lacks.
+    /// The patch that the response needs.
     pub(super) gap: Gap,
-    /// While it is here, contents know who asks.
+    /// The guard that keeps this request's user current for the access checks.
     pub(super) turn: Option<Arc<Turn>>,
 }
 
-/// Who waits for an answer of the server.
+/// The recipient of a response from the backend.
 #[derive(Debug)]
 enum Asked {
     /// The client.
@@ -82,12 +82,12 @@ enum Asked {
 
 type Pending = Arc<Mutex<BTreeMap<u64, Asked>>>;
 
-/// The way to the server on behalf of one session. Clones are the same one.
+/// The sending half of one session's backend connection. Clones share it.
 #[derive(Clone, Debug)]
 pub(super) struct Way {
     writer: Arc<tokio::sync::Mutex<Writer>>,
     pending: Pending,
-    /// The session's number at the server.
+    /// The session id at the backend.
     session: u64,
 }
 
@@ -98,7 +98,7 @@ struct Writer {
 }
 
 impl Writer {
-    /// Numbers a request that is to be answered.
+    /// Assigns the next message id to a request that expects a response.
     fn number(&mut self, message: &mut [u8]) -> u64 {
         let id = self.next_id;
         Header::MessageId.write(message, id);
@@ -127,7 +127,7 @@ impl Way {
             }
             waiting.gap = gaps::prepare(message);
             if Header::Command.read(message) == command::CANCEL {
-                // It names the request that it ends, and is not answered.
+                // A CANCEL carries the id of the request that it cancels, and has no response.
                 let known = self.number_of(waiting.message_id);
                 Header::MessageId.write(message, known.unwrap_or(0));
                 continue;
@@ -138,7 +138,7 @@ impl Way {
         writer.write(&frame).await
     }
 
-    /// The server's number of a client's request that is under way.
+    /// Returns the backend's message id for a client's pending request.
     fn number_of(&self, message_id: u64) -> Option<u64> {
         let pending = self.pending.lock();
         let is_it = |asked: &Asked| match asked {
@@ -149,7 +149,7 @@ impl Way {
         all.find(|(_, asked)| is_it(asked)).map(|(id, _)| *id)
     }
 
-    /// Asks the server something for the proxy itself: one request, one answer.
+    /// Sends one request of the proxy's own to the backend, and returns its response.
     pub(super) async fn ask(&self, mut request: Vec<u8>) -> io::Result<Vec<u8>> {
         let (sender, answer) = oneshot::channel();
         Header::SessionId.write(&mut request, self.session);
@@ -164,7 +164,7 @@ impl Way {
     }
 }
 
-/// The connection behind one session.
+/// The backend connection of one session.
 pub(super) struct Link {
     way: Way,
     to: Arc<Destination>,
@@ -179,13 +179,13 @@ impl Drop for Link {
     }
 }
 
-/// Where answers of a session go.
+/// The client session that responses are sent to.
 pub(super) struct Destination {
     pub(super) client: Arc<ToClient>,
     pub(super) session: u64,
     pub(super) dialect: Dialect,
     pub(super) keys: Option<Arc<Mutex<Keys>>>,
-    /// Told when the server has ended the connection.
+    /// Notified when the backend closes the connection.
     pub(super) ended: Arc<Notify>,
 }
 
@@ -201,7 +201,7 @@ impl Destination {
         self.client.send(&frame).await
     }
 
-    /// Sends one answer of the proxy's own the way that its request came.
+    /// Sends a response of the proxy's own, signed or encrypted as its request was.
     pub(super) async fn answer(&self, mut answer: Vec<u8>, waiting: &Waiting) -> io::Result<()> {
         let is_interim = Header::Status.read(&answer) == u64::from(status::PENDING);
         if let Some(keys) = self
@@ -261,7 +261,7 @@ impl Link {
     }
 }
 
-/// Brings the server's answers to the client until either is gone.
+/// Forwards the backend's responses to the client until either disconnects.
 async fn answers(mut reader: OwnedReadHalf, pending: Pending, to: Arc<Destination>) {
     while let Ok(Some(mut frame)) = read_frame(&mut reader, FRAME_BYTES_MAX).await {
         let sent = match restore(&mut frame, &pending, &to) {
@@ -276,14 +276,14 @@ async fn answers(mut reader: OwnedReadHalf, pending: Pending, to: Arc<Destinatio
     to.ended.notify_one();
 }
 
-/// Whom a frame of the server is for.
+/// The recipient of a frame from the backend.
 enum For {
     Client { is_sealed: bool },
     Proxy,
 }
 
-/// Gives the messages of an answer the numbers that the client knows, and signs them; nothing if
-/// the frame makes no sense.
+/// Restores the client's ids in the messages of a response, and signs them. Returns `None` if the
+/// frame is invalid.
 fn restore(frame: &mut [u8], pending: &Pending, to: &Destination) -> Option<For> {
     let mut is_sealed = false;
     for place in chain(frame)? {
@@ -300,7 +300,7 @@ fn restore(frame: &mut [u8], pending: &Pending, to: &Destination) -> Option<For>
         let mut waiting = match pending.lock().remove(&id)? {
             Asked::Client(waiting) => waiting,
             Asked::Proxy(sender) => {
-                // An errand that has ended wants no answer.
+                // The errand may have ended already.
                 let _ended = sender.send(message.to_vec());
                 return Some(For::Proxy);
             }

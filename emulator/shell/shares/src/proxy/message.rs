@@ -9,9 +9,9 @@ pub(super) const FLAG_RESPONSE: u32 = 0x1;
 pub(super) const FLAG_ASYNC: u32 = 0x2;
 pub(super) const FLAG_SIGNED: u32 = 0x8;
 pub(super) const SIGNATURE: Range<usize> = 48..64;
-/// The session of the request before it in the chain.
+/// The session id that means "the same as the previous request in the chain".
 pub(super) const SAME_SESSION: u64 = u64::MAX;
-/// The number of messages that nobody asked for.
+/// The message id of unsolicited messages.
 pub(super) const UNASKED: u64 = u64::MAX;
 
 /// Numbers of commands (MS-SMB2 2.2.1.2).
@@ -55,7 +55,7 @@ pub(super) mod status {
     pub(in super::super) const USER_SESSION_DELETED: u32 = 0xc000_0203;
 }
 
-/// A number in the header.
+/// A numeric field of the header.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Header {
     CreditCharge,
@@ -64,7 +64,7 @@ pub(super) enum Header {
     /// Credits that are asked for, or granted.
     Credits,
     Flags,
-    /// Where the next message of the chain begins; zero in the last.
+    /// The offset of the next message in the chain; zero in the last.
     Next,
     MessageId,
     TreeId,
@@ -97,7 +97,7 @@ impl Header {
     }
 }
 
-/// A little-endian number; zero where the message ends before it.
+/// Reads a little-endian number; zero if it is out of bounds.
 pub(super) fn number(message: &[u8], at: usize, length: usize) -> u64 {
     let bytes = at.checked_add(length).and_then(|end| message.get(at..end));
     let bytes = bytes.unwrap_or_default().iter().rev();
@@ -113,7 +113,7 @@ pub(super) fn header_of<'a>(frame: &'a [u8], magic: &[u8], length: usize) -> Opt
     frame.get(..length).filter(|it| it.starts_with(magic))
 }
 
-/// Where the messages of a frame stand; none if it is no chain of them.
+/// Returns the byte range of each message in a frame, or `None` if it is not a valid chain.
 pub(super) fn chain(frame: &[u8]) -> Option<Vec<Range<usize>>> {
     let mut messages = Vec::new();
     let mut start = 0;
@@ -134,7 +134,7 @@ pub(super) fn chain(frame: &[u8]) -> Option<Vec<Range<usize>>> {
     }
 }
 
-/// The answer to a request, with this body.
+/// Builds the response to a request, with this body.
 pub(super) fn reply(request: &[u8], status: u32, credits: u16, body: &[u8]) -> Vec<u8> {
     let mut message = vec![0; HEADER_BYTES];
     put(&mut message, 0, MAGIC);
@@ -155,7 +155,7 @@ pub(super) fn reply(request: &[u8], status: u32, credits: u16, body: &[u8]) -> V
     message
 }
 
-/// A request of the proxy's own.
+/// Builds a request of the proxy's own.
 pub(super) fn request(command: u64, message_id: u64, session: u64, body: &[u8]) -> Vec<u8> {
     let mut message = reply(&[], 0, u16::MAX, body);
     Header::Flags.write(&mut message, 0);
@@ -166,7 +166,7 @@ pub(super) fn request(command: u64, message_id: u64, session: u64, body: &[u8]) 
     message
 }
 
-/// Body of an answer that says no (MS-SMB2 2.2.2).
+/// The body of an error response (MS-SMB2 2.2.2).
 pub(super) const ERROR: &[u8] = &[9, 0, 0, 0, 0, 0, 0, 0, 0];
 
 #[cfg(test)]

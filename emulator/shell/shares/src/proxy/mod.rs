@@ -1,9 +1,9 @@
-//! The proxy of a virtual server: clients log on here, by ticket or by NTLM, and what they say is
-//! checked, decrypted and passed on to the library behind it, which knows neither tickets nor whose
-//! request it works at (docs/adr/0052).
+//! The SMB proxy of a virtual server. Clients log on here by Kerberos or NTLM, and their requests
+//! are verified, decrypted and forwarded to the backend: an SMB library that supports neither
+//! Kerberos nor per-user access checks (docs/adr/0052).
 //!
-//! Serves MS-SMB2 3.3.5.2 to 3.3.5.5. Deliberately not done here: several connections of one
-//! session, and sessions that outlive theirs.
+//! Implements MS-SMB2 3.3.5.2 to 3.3.5.5. Not supported: several connections per session, and
+//! sessions that outlive their connection.
 
 mod asker;
 mod client;
@@ -43,14 +43,14 @@ pub(crate) use link::USER;
 use negotiate::Identity;
 pub(crate) use negotiate::TRANSFER_BYTES_MAX;
 
-/// Most clients of a virtual server at a time.
+/// The maximum number of concurrent clients of a virtual server.
 const CLIENTS_MAX: usize = 512;
-/// Pause after a connection could not be taken, as when the process has too many files open.
+/// The delay after a failed `accept`, as when the process has too many files open.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// What a server knows of its clients, asked anew for each of them.
+/// The source of logon authorities, which is queried again for each client.
 pub trait Admission: Send + Sync + 'static {
-    /// Who verifies the clients of this virtual server.
+    /// Returns the authority that authenticates the clients of this virtual server.
     fn authority(&self, server: &str) -> Box<dyn Authority + Send>;
 }
 
@@ -59,7 +59,7 @@ pub(crate) struct Proxy {
     name: String,
     admission: Arc<dyn Admission>,
     guid: [u8; 16],
-    /// Where the library listens, and the hash of the password that it knows the proxy by.
+    /// The backend's address, and the hash of the password that the proxy logs on with.
     behind: SocketAddr,
     hash: Vec<u8>,
     asker: Asker,
@@ -100,7 +100,7 @@ impl Proxy {
         self.sessions.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// Serves clients until it is dropped, and all of them with it.
+    /// Serves clients until the future is dropped, which closes all their connections.
     pub(crate) async fn serve(self: Arc<Self>, listener: TcpListener) {
         let room = Arc::new(Semaphore::new(CLIENTS_MAX));
         let mut clients = JoinSet::new();
@@ -110,11 +110,11 @@ impl Proxy {
                 continue;
             };
             while clients.try_join_next().is_some() {}
-            // Whoever finds no room is told so by the end of the connection.
+            // A connection beyond the limit is closed at once.
             if let Ok(place) = Arc::clone(&room).try_acquire_owned() {
                 let connection = Connection::new(Arc::clone(&self), stream);
                 clients.spawn(async move {
-                    // Why a connection ends matters to nobody: its client will see the same.
+                    // The error needs no report: the client sees the connection close.
                     let _why = connection.serve().await;
                     drop(place);
                 });
@@ -123,7 +123,7 @@ impl Proxy {
     }
 }
 
-/// The machine's clock.
+/// Returns the machine's wall-clock time.
 fn now() -> WallTime {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
     let millis = since.unwrap_or_default().as_millis();

@@ -1,7 +1,7 @@
-//! The first messages of a connection: which dialect is spoken, and what protects it.
+//! Negotiates a connection's dialect and cipher.
 //!
-//! Serves MS-SMB2 2.2.3, 2.2.4, 3.3.5.3, 3.3.5.4 and 3.3.5.15.12. Offered are ciphers with keys of
-//! 128 bits and signatures by AES-CMAC.
+//! Implements MS-SMB2 2.2.3, 2.2.4, 3.3.5.3, 3.3.5.4 and 3.3.5.15.12. The proxy offers ciphers with
+//! 128-bit keys, and signing by AES-CMAC.
 
 use smb_server::wire::messages::{NegotiateContext, NegotiateRequest, NegotiateResponse};
 
@@ -33,45 +33,44 @@ impl Dialect {
     }
 }
 
-/// What was agreed on.
+/// The negotiated dialect and cipher.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Protection {
     pub(super) dialect: Dialect,
     pub(super) cipher: Option<Cipher>,
 }
 
-/// Most bytes that are read or written at a time: what the server behind the proxy takes.
+/// The maximum size of a read or write, which is the SMB backend's limit.
 pub(crate) const TRANSFER_BYTES_MAX: u32 = 1 << 20;
-/// The same for 2.0.2, where a request costs one credit.
+/// The maximum size of a read or write in 2.0.2, where a request costs one credit.
 const TRANSFER_BYTES_SMALL: u32 = 64 << 10;
 
 const SIGNING_ENABLED: u16 = 1;
 const SIGNING_REQUIRED: u16 = 2;
 const LARGE_TRANSFERS: u32 = 0x4;
 const ENCRYPTION: u32 = 0x40;
-/// The dialect of an answer that only asks for a message of SMB 2.
+/// The wildcard dialect, with which the response to SMB 1 asks for an SMB 2 NEGOTIATE.
 const ANY_SMB_2: u16 = 0x02ff;
 
-/// A connection whose dialect is settled, with what its client will ask again to be sure that
-/// nobody has changed it.
+/// The result of a negotiation, with the request that the client later repeats to detect tampering.
 #[derive(Clone, Debug)]
 pub(super) struct Negotiated {
     pub(super) protection: Protection,
     asked: NegotiateRequest,
-    /// Kinds of the contexts that the client sent (3.1.1): it gets answers to these.
+    /// The types of the client's negotiate contexts (3.1.1); only these are answered.
     contexts: Vec<u16>,
 }
 
-/// What a server says of itself.
+/// The server's identity in a NEGOTIATE response.
 #[derive(Clone, Debug)]
 pub(super) struct Identity {
     pub(super) guid: [u8; 16],
-    /// The mechanisms that prove who a client is.
+    /// The security buffer, which lists the authentication mechanisms.
     pub(super) hint: Vec<u8>,
 }
 
 impl Negotiated {
-    /// Reads a request, its header included; an error is the status for the client.
+    /// Parses a request, including its header. The error is the status for the client.
     pub(super) fn read(message: &[u8]) -> Result<Self, u32> {
         let body = message.get(HEADER_BYTES..).unwrap_or_default();
         let asked = NegotiateRequest::parse(body).map_err(|_| status::INVALID_PARAMETER)?;
@@ -96,7 +95,7 @@ impl Negotiated {
         })
     }
 
-    /// What a client that offers 2.0.2 in a message of SMB 1 has settled: it says nothing else.
+    /// Returns the result for a client that offers 2.0.2 in SMB 1, and so sends no SMB 2 NEGOTIATE.
     fn oldest() -> Self {
         let dialect = Dialect::V2_0_2;
         Self {
@@ -118,7 +117,7 @@ impl Negotiated {
         }
     }
 
-    /// The client wants every message signed.
+    /// Returns whether the client requires signing.
     pub(super) fn wants_signatures(&self) -> bool {
         self.asked.security_mode & SIGNING_REQUIRED != 0
     }
@@ -134,7 +133,7 @@ impl Negotiated {
         }
     }
 
-    /// The body of the answer. `now` is a file time, `salt` for the transcript.
+    /// Returns the response's body. `now` is a file time; `salt` is for the preauthentication hash.
     pub(super) fn answer(&self, server: &Identity, now: u64, salt: &[u8; 32]) -> Option<Vec<u8>> {
         let Protection { dialect, cipher } = self.protection;
         // Each names one choice: SHA-512 with its salt, the cipher, AES-CMAC.
@@ -168,8 +167,8 @@ impl Negotiated {
         )
     }
 
-    /// Whether the client has heard what was said to it, and the proof that we have heard it
-    /// (FSCTL_VALIDATE_NEGOTIATE_INFO).
+    /// Returns the response to FSCTL_VALIDATE_NEGOTIATE_INFO, or `None` if `asked` differs from the
+    /// client's original request.
     pub(super) fn confirm(&self, asked: &[u8], server: &Identity) -> Option<Vec<u8>> {
         let NegotiateRequest {
             capabilities,
@@ -200,8 +199,9 @@ impl Negotiated {
     }
 }
 
-/// The body of the answer to a message of SMB 1 that offers SMB 2, and what it settles; none if it
-/// does not offer it. A client that knows 2.0.2 alone goes on with its log-on (MS-SMB2 3.3.5.3.2).
+/// Returns the response body for an SMB 1 message that offers SMB 2, and the result if that ends
+/// the negotiation; `None` without such an offer. A client that supports only 2.0.2 continues with
+/// its logon (MS-SMB2 3.3.5.3.2).
 pub(super) fn answer_to_smb_1(
     frame: &[u8],
     server: &Identity,
@@ -221,7 +221,8 @@ pub(super) fn answer_to_smb_1(
     Some((settled.answer(server, now, &[0; 32])?, Some(settled)))
 }
 
-/// What a client of 3.1.1 says beside its dialects.
+/// Parses the negotiate contexts of a 3.1.1 request, which must include preauthentication
+/// integrity.
 fn contexts(message: &[u8], asked: &NegotiateRequest) -> Result<Vec<NegotiateContext>, u32> {
     let invalid = status::INVALID_PARAMETER;
     let place = asked
@@ -236,7 +237,7 @@ fn contexts(message: &[u8], asked: &NegotiateRequest) -> Result<Vec<NegotiateCon
     list.iter().any(is_hash).then_some(list).ok_or(invalid)
 }
 
-/// The first cipher on a client's list that is known here.
+/// Returns the first supported cipher in the client's list.
 fn cipher_of(contexts: &[NegotiateContext]) -> Option<Cipher> {
     let mut all = contexts.iter();
     let offered = all.find(|it| it.context_type == NegotiateContext::TYPE_ENCRYPTION)?;
@@ -254,7 +255,7 @@ fn context(context_type: u16, data: Vec<u8>) -> NegotiateContext {
     }
 }
 
-/// Fixed part, mechanisms, and contexts on the next multiple of eight.
+/// Builds a response body: the fixed part, the mechanisms, and the contexts aligned to eight bytes.
 fn body(
     server: &Identity,
     now: u64,

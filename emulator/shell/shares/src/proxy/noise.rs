@@ -1,5 +1,5 @@
-//! Clients that have logged on and say what makes no sense: nothing panics, and the next one is
-//! served.
+//! Tests that malformed requests from logged-on clients cause no panic, and that later clients are
+//! still served.
 
 use std::panic;
 use std::sync::Arc;
@@ -13,12 +13,12 @@ use super::talker::{Talker, open_file, open_folder, server, utf16};
 
 const CLIENTS: u64 = 60;
 const REQUESTS: usize = 60;
-/// Length of the answers that are asked for.
+/// The output length that requests ask for.
 const LONG: u32 = 4_096;
-/// To requests that make no sense there may be no answer.
+/// The timeout for malformed requests, which may get no response.
 const SHORT_TIMEOUT: Duration = Duration::from_millis(50);
 
-/// Bodies of MS-SMB2 2.2.9 to 2.2.39, each with its command, for an open file or folder.
+/// Returns valid request bodies (MS-SMB2 2.2.9 to 2.2.39) with their commands, for an open file.
 fn sound(file: &[u8], name: &[u8]) -> Vec<(u64, Vec<u8>)> {
     let opened = [open_file(name), open_folder(name)];
     let closed = [&[24, 0, 1, 0, 0, 0, 0, 0], file].concat();
@@ -37,7 +37,7 @@ fn sound(file: &[u8], name: &[u8]) -> Vec<(u64, Vec<u8>)> {
     all
 }
 
-/// READ, WRITE, LOCK, IOCTL and CHANGE_NOTIFY.
+/// Returns valid bodies of READ, WRITE, LOCK, IOCTL and CHANGE_NOTIFY.
 fn on_contents(file: &[u8]) -> Vec<(u64, Vec<u8>)> {
     let (long, none) = (LONG.to_le_bytes(), [0; 16]);
     let read = [&[49, 0, 0, 0][..], &long, &[0; 8], file, &[0; 17]];
@@ -85,7 +85,7 @@ fn on_contents(file: &[u8]) -> Vec<(u64, Vec<u8>)> {
     ]
 }
 
-/// QUERY_DIRECTORY, QUERY_INFO and SET_INFO.
+/// Returns valid bodies of QUERY_DIRECTORY, QUERY_INFO and SET_INFO.
 fn on_information(file: &[u8], name: &[u8]) -> Vec<(u64, Vec<u8>)> {
     let long = LONG.to_le_bytes();
     let list = |class: u8| {
@@ -115,7 +115,7 @@ fn on_information(file: &[u8], name: &[u8]) -> Vec<(u64, Vec<u8>)> {
     all
 }
 
-/// Changes some bytes, most to the ends of what they can be, and now and then the length.
+/// Corrupts some bytes, mostly to boundary values, and sometimes truncates the body.
 fn spoil(body: &mut Vec<u8>, rng: &mut Rng) {
     for _ in 0..rng.below(4) {
         let at = usize::try_from(rng.below(body.len() as u64)).unwrap();
@@ -139,7 +139,7 @@ async fn whatever_clients_say_nothing_panics_and_the_next_one_is_served() {
     for seed in 0..CLIENTS {
         let mut rng = Rng::new(seed, 0);
         let mut talker = Talker::log_on(at).await;
-        // What another client has locked or deleted is in nobody's way.
+        // Each client uses its own file, so other clients' locks and deletions do not interfere.
         let own = utf16(&format!("file {seed}"));
         let name = if seed % 2 == 0 { &[] } else { &own[..] };
         let mut file = talker.open(name).await.expect("it opens");

@@ -1,4 +1,4 @@
-//! A client for tests: it logs on and says SMB in bytes of its own.
+//! A minimal SMB client for tests, which logs on and sends raw request bodies.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -16,10 +16,10 @@ use super::message::{FLAG_ASYNC, Header, command, put, request};
 use crate::admission::{Everybody, GUEST};
 use crate::server::{Contents, ShareSpec, Shares};
 
-/// Long enough for an answer to what makes sense.
+/// The timeout for the response to a valid request.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The virtual server `FS1` with the share `data`, in a folder that goes with the value.
+/// Starts the virtual server `FS1` with the share `data` in a temporary folder.
 pub(super) async fn server() -> (Shares, TempDir, SocketAddr) {
     let root = tempfile::tempdir().unwrap();
     let shares = Shares::new(Arc::new(Everybody::default()));
@@ -56,7 +56,7 @@ pub(super) fn utf16(text: &str) -> Vec<u8> {
     text.encode_utf16().flat_map(u16::to_le_bytes).collect()
 }
 
-/// One client, without an account, that says what it is told to.
+/// A guest client that sends arbitrary requests.
 pub(super) struct Talker {
     reader: OwnedReadHalf,
     writer: OwnedWriteHalf,
@@ -89,7 +89,7 @@ impl Talker {
         talker
     }
 
-    /// The answer, if there is one.
+    /// Sends a request and returns its response, or `None` if none arrives within `wait`.
     pub(super) async fn say(
         &mut self,
         command: u64,
@@ -114,13 +114,13 @@ impl Talker {
         timeout(wait, answer).await.ok()?
     }
 
-    /// The next frame that the server sends.
+    /// Returns the next frame that the server sends.
     pub(super) async fn hear(&mut self) -> Option<Vec<u8>> {
         let frame = read_frame(&mut self.reader, FRAME_BYTES_MAX);
         timeout(TIMEOUT, frame).await.ok()?.ok()?
     }
 
-    /// Gives up a request that waits, as its interim answer names it.
+    /// Cancels the pending request that an interim response names.
     pub(super) async fn cancel(&mut self, interim: &[u8]) {
         let mut frame = request(command::CANCEL, 0, self.session, &[4, 0, 0, 0]);
         Header::Flags.write(&mut frame, FLAG_ASYNC.into());
@@ -129,7 +129,7 @@ impl Talker {
         self.writer.write_all(&sent).await.unwrap();
     }
 
-    /// Opens the root of the share, or a file in it: the number that it has.
+    /// Opens the root of the share, or a file in it, and returns the file id.
     pub(super) async fn open(&mut self, name: &[u8]) -> Result<Vec<u8>, String> {
         let body = match name.is_empty() {
             true => open_folder(name),
