@@ -1,6 +1,6 @@
-//! Running one case: its attempts, and the one result that they come to.
+//! Runs one case, and combines its attempts into one result.
 //!
-//! No attempt improves the verdict of an earlier one that counts.
+//! A later attempt never improves the verdict of an earlier valid one.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
@@ -15,14 +15,14 @@ use crate::timed::Timed;
 use crate::trial::Trial;
 use crate::words::Worded;
 
-/// How often a case is tried at most where its subject asks for that.
+/// The maximum number of attempts of a case whose subject asks for retries.
 const TRIES_MAX: usize = 4;
 
 /// Runs one case for one generation on a fresh subject.
 ///
-/// A case that does not pass is run again where the factory has a lower speed. That only tells a
-/// flaky case from a broken one: the first result stands. A case that violates an invariant is
-/// never run again.
+/// A case that does not pass is rerun at a lower speed, if the factory has one. The rerun only
+/// distinguishes a flaky case from a broken one: the first result stands. A case that violates an
+/// invariant is never rerun.
 #[must_use]
 pub fn run_case(case: &Case, generation: Generation, factory: &dyn Factory) -> Row {
     let start = Instant::now();
@@ -46,13 +46,14 @@ pub fn run_case(case: &Case, generation: Generation, factory: &dyn Factory) -> R
     row
 }
 
-/// The times that a case measures on the simulator, or on one of a given shape.
+/// Returns the times that a case measures on the simulator, which may be shaped like a real
+/// cluster.
 #[must_use]
 pub fn simulated_times(case: &Case, generation: Generation, on: &dyn Factory) -> Vec<Timed> {
     guarded(case, generation, on).row.times
 }
 
-/// Puts the prediction beside each time that has a bound.
+/// Adds the simulator's prediction to each time that has a bound.
 fn with_predictions(times: &[Timed], predict: impl FnOnce() -> Vec<Timed>) -> Vec<Timed> {
     let mut times = times.to_vec();
     let has_bound = times.iter().any(|it| it.bound.is_some());
@@ -64,10 +65,10 @@ fn with_predictions(times: &[Timed], predict: impl FnOnce() -> Vec<Timed>) -> Ve
     times
 }
 
-/// Whether a case that takes so long applies.
+/// Checks that a case of duration `takes` fits the subject's timeout.
 ///
 /// # Errors
-/// When it takes longer than it is given.
+/// Not applicable when it takes longer.
 pub fn in_time(takes: Duration, timeout: Duration) -> Result<(), Refusal> {
     if takes <= timeout {
         return Ok(());
@@ -91,13 +92,14 @@ impl Attempt {
     }
 }
 
-/// Returns the row of a case that has ended in this way.
+/// Returns the report row for a case's result.
 fn row_of(case: &Case, generation: Generation, ended: Result<(), Stop>) -> Row {
     let (verdict, why) = Verdict::of(ended);
     Row::new(case, generation, verdict, why, Duration::ZERO)
 }
 
-/// The first attempt that the subject does not declare void, and why those before it were.
+/// Returns the first attempt that the subject does not declare void, and the reasons for the void
+/// ones.
 fn first_valid(case: &Case, generation: Generation, on: &dyn Factory) -> (Attempt, Vec<String>) {
     let mut voided = Vec::new();
     loop {
@@ -130,7 +132,7 @@ fn with_rerun(first: Row, rerun: &Row) -> Row {
     }
 }
 
-/// Runs a case; a panic, of the subject's own assertions for example, is a failure of the case.
+/// Runs a case, and turns a panic (for example from the subject's own assertions) into a failure.
 fn guarded(case: &Case, generation: Generation, factory: &dyn Factory) -> Attempt {
     let attempt = AssertUnwindSafe(|| attempt(case, generation, factory));
     let attempt = catch_unwind(attempt).unwrap_or_else(|panic| {
@@ -196,7 +198,8 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     })
 }
 
-/// How a case ended, given what its subject says about it afterwards.
+/// Combines a case's result with that of `Subject::finish`. A case without assertions is
+/// inconclusive.
 fn concluded(
     ended: Result<(), Stop>,
     finished: Result<(), Refusal>,
@@ -214,7 +217,7 @@ fn concluded(
     }
 }
 
-/// A violated invariant fails a case, however its steps ended.
+/// Fails a case if an invariant was violated, whatever the result of its steps.
 fn with_violations(ended: Result<(), Stop>, violations: &[Violation]) -> Result<(), Stop> {
     if violations.is_empty() {
         return ended;
@@ -232,18 +235,18 @@ fn violation_text(violation: &Violation) -> String {
     format!("invariant {checker} violated after {at}: {what}")
 }
 
-/// The name that [`run_case`] was released under.
+/// The released name of [`run_case`].
 #[deprecated(note = "use `run_case`")]
 #[must_use]
 pub fn judge(case: &Case, generation: Generation, factory: &dyn Factory) -> Row {
     run_case(case, generation, factory)
 }
 
-/// Whether a case is short enough: the simulator tells how long it takes without taking that long.
+/// Checks that a case fits the timeout, by measuring its virtual duration in the simulator.
 fn check_time(case: &Case, generation: Generation, timeout: Duration) -> Result<(), Stop> {
     let mut subject = Simulator.make()?;
     let mut trial = Trial::new(subject.as_mut(), generation);
-    // How it ends there says nothing about how it ends here.
+    // Only the duration matters; the simulator's verdict does not apply to the real subject.
     let _elsewhere = (case.run)(&mut trial);
     Ok(in_time(subject.elapsed(), timeout)?)
 }

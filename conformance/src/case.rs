@@ -1,4 +1,5 @@
-//! A case: one sentence about behaviour, the clauses it shows, and the code that shows it.
+//! Conformance cases and their verdicts. A case is one statement about behaviour, the clauses that
+//! it covers, and the code that tests it.
 
 use crate::subject::Refusal;
 use crate::trial::Trial;
@@ -12,7 +13,7 @@ pub struct Case {
     pub id: String,
     /// What must be true, as a sentence.
     pub title: String,
-    /// Clauses of the register that this case shows.
+    /// The clauses of the register that this case covers.
     pub clauses: &'static [&'static str],
     /// Rows of the reference that its assertions rest on, besides the clauses.
     pub source: &'static [Source],
@@ -34,10 +35,10 @@ impl fmt::Debug for Case {
     }
 }
 
-/// A row of the reference: section and how sure it is.
+/// A source in the reference: its section and its reliability.
 pub type Source = (&'static str, Mark);
 
-/// How sure a row of the reference is. There is no word for rows without a source, because
+/// The reliability of a row of the reference. There is no variant for unsourced rows, because
 /// nothing may be asserted from them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub enum Mark {
@@ -55,12 +56,12 @@ pub enum Mark {
     Inferred,
 }
 
-/// Why a case ended before its last step.
+/// The reason why a case ended before its last step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Stop {
     /// An assertion did not hold.
     Failed(String),
-    /// The case could not get to the point where it would have shown something.
+    /// The case could not reach the state that it tests.
     Inconclusive(String),
     /// The subject lacks something that the case needs.
     NotApplicable(String),
@@ -79,7 +80,7 @@ impl From<Refusal> for Stop {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
-    /// The subject cannot have this.
+    /// The subject lacks something that the case needs.
     NotApplicable,
     /// Every assertion held.
     Passed,
@@ -90,7 +91,7 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// Returns the verdict of a case that has ended in this way, with the reason unless it passed.
+    /// Returns the verdict for a case's result, with the reason unless it passed.
     #[must_use]
     pub fn of(ended: Result<(), Stop>) -> (Self, Option<String>) {
         match ended {
@@ -101,7 +102,7 @@ impl Verdict {
         }
     }
 
-    /// The word as people and tables have it.
+    /// Returns the verdict's name for reports.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -112,13 +113,13 @@ impl Verdict {
         }
     }
 
-    /// The label, marked if the case passed only when it was run again.
+    /// Returns the label, marked if the case passed only when it was rerun.
     pub(crate) fn label_with(self, flaky: bool) -> String {
         let mark = if flaky { " (flaky)" } else { "" };
         format!("{self}{mark}")
     }
 
-    /// The process exit code that a run of this verdict asks for: 0, 1 or 2.
+    /// Returns the process exit code for a run with this verdict: 0, 1 or 2.
     #[must_use]
     pub fn exit_code(self) -> u8 {
         match self {

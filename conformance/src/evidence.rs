@@ -10,7 +10,7 @@ pub enum Evidence {
     Observed,
     /// Microsoft states it.
     Documented,
-    /// It is our conclusion. A real cluster with another value differs, and does not fail.
+    /// The value is our inference. Another value on a real cluster is a difference, not a failure.
     Inferred,
 }
 
@@ -19,7 +19,7 @@ pub enum Evidence {
 pub struct Exact<T> {
     /// The expected value.
     pub value: T,
-    /// Why it is expected.
+    /// The evidence for the value.
     pub evidence: Evidence,
 }
 

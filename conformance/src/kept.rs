@@ -1,5 +1,5 @@
-//! Runs as they are kept between processes: what each came to, without what the suite itself knows
-//! of its case. Shards of a run, and a run that was ended, are joined by them.
+//! Stored results of runs, without the data that the suite has for each case. They are used to
+//! merge the shards of a run, and to resume an interrupted one.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -17,7 +17,7 @@ use crate::timed::Timed;
 const FIRST_LOST: &str =
     "it passed only when rerun at a lower speed; the first result was not stored";
 
-/// What one case on one generation came to.
+/// The stored result of one case on one generation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Kept {
@@ -27,7 +27,7 @@ pub struct Kept {
     pub generation: String,
     /// The verdict.
     pub verdict: Verdict,
-    /// Why it is not `passed`.
+    /// The reason, unless the verdict is `passed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
     /// As [`Row::slower`].
@@ -80,7 +80,7 @@ impl From<&Row> for Kept {
 }
 
 impl Kept {
-    /// Which run it was, as [`Selection::done`](crate::Selection) has it.
+    /// Returns the case id and generation, as in [`Selection::done`](crate::Selection).
     ///
     /// # Errors
     /// When there is no such generation.
@@ -130,11 +130,10 @@ impl fmt::Display for UnknownRun {
 impl std::error::Error for UnknownRun {}
 
 impl Report {
-    /// The report of runs that were kept; one that was kept twice counts once, with its
-    /// worse verdict.
+    /// Builds a report from stored results. A run stored twice counts once, with its worse verdict.
     ///
     /// # Errors
-    /// When one is of a case or a generation that this suite does not have.
+    /// When a result names a case or a generation that this suite does not have.
     pub fn of_kept(subject: &str, kept: &[Kept]) -> Result<Self, UnknownRun> {
         let cases = cases::all();
         let mut all: BTreeMap<String, &Case> = BTreeMap::new();

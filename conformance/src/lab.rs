@@ -5,10 +5,10 @@ mod needs;
 use base::{Feature, Generation};
 use std::fmt::Write;
 
-/// What casts the extra vote of a case's cluster.
+/// The witness of a case's cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Witness {
-    /// Nothing: Node Majority.
+    /// No witness: Node Majority.
     None,
     /// A disk: Node and Disk Majority.
     Disk,
@@ -16,12 +16,12 @@ pub enum Witness {
     Share,
     /// A blob in a cloud.
     Cloud,
-    /// A disk that counts alone: No Majority, Disk Only.
+    /// A disk with the only vote: No Majority, Disk Only.
     DiskOnly,
 }
 
 impl Witness {
-    /// How messages name it.
+    /// Returns the description that messages use.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -34,13 +34,13 @@ impl Witness {
     }
 }
 
-/// A lab in the making. Nodes are `n1`, `n2`, …; the network is `lan`.
+/// A builder for a lab. Nodes are `n1`, `n2`, …; the network is `lan`.
 #[derive(Debug, Clone)]
 pub struct Lab {
     nodes: u8,
     witness: Witness,
     networks: usize,
-    /// Absent where only a cluster of exactly this shape will do.
+    /// The requirements on a real cluster; absent if it must have exactly this shape.
     needs: Option<needs::Needs>,
     dynamic: bool,
     heartbeat: Option<String>,
@@ -49,7 +49,7 @@ pub struct Lab {
     enforced_anti_affinity: bool,
     /// Nodes without a configured vote.
     voteless: Vec<String>,
-    /// Further words of the cluster's `quorum`, each as the lab file has it.
+    /// Further entries of the cluster's `quorum`, in lab file syntax.
     quorum: Vec<&'static str>,
     two_sites: bool,
     memory: Option<&'static str>,
@@ -59,7 +59,7 @@ pub struct Lab {
     /// The domain controller is a machine of its own, `dc`.
     controller: bool,
     restricted: bool,
-    /// Machines have adapters of their own where the backend can give them some.
+    /// Machines have virtual NICs, if the backend supports them.
     adapters: bool,
     /// The disks are virtual disks of Storage Spaces Direct.
     spaces_direct: bool,
@@ -67,7 +67,7 @@ pub struct Lab {
 }
 
 impl Lab {
-    /// A cluster of exactly this many nodes without a witness, votes fixed.
+    /// Returns a cluster of exactly this many nodes, without a witness and with fixed votes.
     #[must_use]
     pub fn of(nodes: u8) -> Self {
         Self {
@@ -94,112 +94,112 @@ impl Lab {
         }
     }
 
-    /// With this witness.
+    /// Sets the witness.
     #[must_use]
     pub fn witness(mut self, witness: Witness) -> Self {
         self.witness = witness;
         self
     }
 
-    /// With a second network, `heart`, for cluster traffic only.
+    /// Adds a second network, `heart`, for cluster traffic only.
     #[must_use]
     pub fn second_network(mut self) -> Self {
         self.networks = 2;
         self
     }
 
-    /// With a further network, `aside`, that the cluster may not use.
+    /// Adds a network, `aside`, that the cluster may not use.
     #[must_use]
     pub fn restricted_network(mut self) -> Self {
         self.restricted = true;
         self
     }
 
-    /// Machines have adapters of their own, for cases about the sockets and addresses on them.
+    /// Gives the machines virtual NICs, for cases about the sockets and addresses on them.
     #[must_use]
     pub fn adapters(mut self) -> Self {
         self.adapters = true;
         self
     }
 
-    /// Votes follow the membership where the generation knows that.
+    /// Enables dynamic quorum, if the generation has it.
     #[must_use]
     pub fn dynamic(mut self) -> Self {
         self.dynamic = true;
         self
     }
 
-    /// Heartbeat on one subnet, as the lab file words it: `{ every: 2s, missed: 4 }`.
+    /// Sets the same-subnet heartbeat, in lab file syntax: `{ every: 2s, missed: 4 }`.
     #[must_use]
     pub fn heartbeat(mut self, same_subnet: &'static str) -> Self {
         self.heartbeat = Some(same_subnet.to_owned());
         self
     }
 
-    /// This node has no configured vote.
+    /// Removes this node's configured vote.
     #[must_use]
     pub fn voteless(mut self, node: &'static str) -> Self {
         self.voteless.push(node.to_owned());
         self
     }
 
-    /// A further word of the cluster's `quorum`, as the lab file has it.
+    /// Adds an entry to the cluster's `quorum`, in lab file syntax.
     #[must_use]
     pub fn quorum(mut self, word: &'static str) -> Self {
         self.quorum.push(word);
         self
     }
 
-    /// The first half of the nodes stands in site `east`, the rest in `west`; each site has a
-    /// subnet of its own, and a router joins them. A second network stretches over both.
+    /// Puts the first half of the nodes in site `east` and the rest in `west`. Each site has its
+    /// own subnet, and a router joins them. A second network stretches over both.
     #[must_use]
     pub fn two_sites(mut self) -> Self {
         self.two_sites = true;
         self
     }
 
-    /// Groups stay offline rather than share a node with one that they avoid.
+    /// Enforces anti-affinity: a group stays offline rather than share a node with its class.
     #[must_use]
     pub fn enforced_anti_affinity(mut self) -> Self {
         self.enforced_anti_affinity = true;
         self
     }
 
-    /// With so much memory on every node, as the lab file words it.
+    /// Sets the memory of every node, in lab file syntax.
     #[must_use]
     pub fn memory(mut self, memory: &'static str) -> Self {
         self.memory = Some(memory);
         self
     }
 
-    /// With the domain `corp.example`.
+    /// Adds the domain `corp.example`.
     #[must_use]
     pub fn domain(mut self) -> Self {
         self.domain = true;
         self
     }
 
-    /// With a domain whose controller is a machine of its own, `dc`, on the first network.
+    /// Adds a domain whose controller is a separate machine, `dc`, on the first network.
     #[must_use]
     pub fn controller(mut self) -> Self {
         self.controller = true;
         self.domain()
     }
 
-    /// A group with its settings, as the lab file words them.
+    /// Adds a group with these settings, in lab file syntax.
     #[must_use]
     pub fn group(mut self, name: &str, settings: &str) -> Self {
         self.groups.push((name.to_owned(), settings.to_owned()));
         self
     }
 
-    /// A group `app` with one program `prog` that has this policy.
+    /// Adds a group `app` with one program `prog` that has this policy.
     #[must_use]
     pub fn program(self, policy: &str) -> Self {
         self.program_in_group("", policy)
     }
 
-    /// As [`Self::program`], with further settings of the group, each ending in a comma.
+    /// Adds a program like [`Self::program`], with further group settings, each ending in a comma.
     #[must_use]
     pub fn program_in_group(self, group: &str, policy: &str) -> Self {
         let program = "type: generic-application, command: sleep 86400";
@@ -210,7 +210,7 @@ impl Lab {
         )
     }
 
-    /// A group `svc` with a service `spooler`.
+    /// Adds a group `svc` with a service `spooler`.
     #[must_use]
     pub fn service(mut self) -> Self {
         self.services = true;
@@ -218,7 +218,7 @@ impl Lab {
         self.group("svc", &format!("{{ resources: {{ spooler: {spooler} }} }}"))
     }
 
-    /// A group `fs` with a disk, an address and a name that depends on the address.
+    /// Adds a group `fs` with a disk, an address, a name and a file server.
     #[must_use]
     pub fn file_group(mut self) -> Self {
         self.disks.push("data");
@@ -229,28 +229,28 @@ impl Lab {
         self.group("fs", &format!("{{ resources: {{ {resources} }} }}"))
     }
 
-    /// `san` is a pool of Storage Spaces Direct.
+    /// Makes `san` a pool of Storage Spaces Direct.
     #[must_use]
     pub fn spaces_direct(mut self) -> Self {
         self.spaces_direct = true;
         self
     }
 
-    /// The nodes stand in racks of two, and virtual disks have four copies.
+    /// Puts the nodes in racks of two, and gives virtual disks four copies.
     #[must_use]
     pub fn campus(mut self) -> Self {
         self.campus = true;
         self
     }
 
-    /// With a disk `san/spare` that nothing uses.
+    /// Adds a disk `san/spare` that nothing uses.
     #[must_use]
     pub fn spare_disk(mut self) -> Self {
         self.disks.push("spare");
         self
     }
 
-    /// A group `vol` with a cluster shared volume `csv` on the unit `san/csv`.
+    /// Adds a group `vol` with a cluster shared volume `csv` on the LUN `san/csv`.
     #[must_use]
     pub fn shared_volume(mut self) -> Self {
         self.disks.push("csv");
@@ -262,8 +262,8 @@ impl Lab {
         )
     }
 
-    /// For each name a group with a shared volume `csv` on a LUN of that name, and no preferred
-    /// owners.
+    /// Adds for each name a group with a shared volume `csv` on a LUN of that name, and no
+    /// preferred owners.
     #[must_use]
     pub fn shared_volumes(mut self, names: &[&'static str]) -> Self {
         self.disks.extend(names);
@@ -273,7 +273,7 @@ impl Lab {
         })
     }
 
-    /// Names of all nodes, in order.
+    /// Returns the names of all nodes, in order.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
         (1..=self.nodes)
@@ -281,17 +281,17 @@ impl Lab {
             .collect()
     }
 
-    /// Its nodes and witness, for messages.
+    /// Describes the nodes and witness, for messages.
     pub(crate) fn summary(&self) -> String {
         format!("{} nodes and {}", self.nodes, self.witness.label())
     }
 
-    /// The names of the groups.
+    /// Returns the names of the groups.
     pub fn group_names(&self) -> impl Iterator<Item = &str> {
         self.groups.iter().map(|(name, _)| name.as_str())
     }
 
-    /// The text of the lab file.
+    /// Returns the text of the lab file.
     #[must_use]
     pub fn text(&self, generation: Generation) -> String {
         let adapters = match self.adapters {
@@ -458,7 +458,7 @@ impl Lab {
         };
         writeln!(text, "  witness: {witness}")?;
         let mut quorum = Vec::new();
-        // The quorum disk of 2003 is a model of its own, and what its disk means by default.
+        // In 2003 a witness disk means the quorum disk model by default, so no model is named.
         if self.witness == Witness::DiskOnly && !generation.has(Feature::QuorumDevice) {
             quorum.push("model: disk-only");
         }

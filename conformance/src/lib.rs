@@ -1,9 +1,10 @@
-//! The conformance suite: what a failover cluster must do, written once and run on any subject.
+//! The conformance suite: the required behaviour of a failover cluster, written once and run on any
+//! subject. Start reading at [`Case`] and [`Subject`].
 //!
 //! A [`Case`] drives a [`Subject`] in the lab file's syntax and checks only what can be seen from
-//! outside: an [`Observation`]. It names the clauses of the register that it shows and the rows of
-//! the reference that it rests on. Facts that nobody could source are not asserted anywhere: the
-//! marks of [`Mark`] leave no word for them.
+//! outside: an [`Observation`]. It names the clauses of the register that it covers and the rows of
+//! the reference that it rests on. Unsourced facts are never asserted: [`Mark`] has no variant for
+//! them.
 //!
 //! Invariants are checked by the subject, after every event; a violation fails the case.
 

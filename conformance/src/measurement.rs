@@ -1,11 +1,11 @@
-//! The one comparison that stands for a run in a summary.
+//! Comparisons of expected and measured values, and the choice of the one that summarises a run.
 
 use serde::{Deserialize, Serialize};
 
-/// What a case expected, and what it found.
+/// An expected value and the measured one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Measurement {
-    /// What was compared.
+    /// The quantity that was compared.
     pub what: String,
     /// The expected value or range, with its unit.
     pub expected: String,
@@ -18,28 +18,28 @@ pub struct Measurement {
 pub struct NodeMeasurement {
     /// The node's name.
     pub node: String,
-    /// What was expected and measured there.
+    /// The expected and measured values on that node.
     #[serde(flatten)]
     pub measurement: Measurement,
-    /// What is wrong, if the comparison did not hold.
+    /// The problem, if the comparison did not hold.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
 }
 
-/// How much a comparison says about its case.
+/// The priority of a comparison as the headline of its case, lowest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Weight {
-    /// A state or value. Cases end with the one that they are about, so the last counts.
+    /// A state or value. A case ends with its main one, so the last counts.
     State,
     /// An interval or a delay. Later ones are details of the first, so the first counts.
     Time,
     /// A phase of a failover. Its time includes those before, so the last counts.
     Phase,
-    /// It did not hold.
+    /// A comparison that did not hold.
     Failure,
 }
 
-/// The comparison that says most so far.
+/// The comparison with the highest priority so far.
 #[derive(Debug, Default)]
 pub(crate) struct Headline(Option<(Weight, Measurement)>);
 

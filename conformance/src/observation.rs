@@ -1,7 +1,7 @@
-//! What can be seen of a cluster from outside, as plain data.
+//! The externally observable state of a cluster, as plain data.
 //!
-//! Names are those of the lab file. What a node claims and what it really does are kept apart:
-//! [`GroupSeen::owner`] is the cluster's table, [`ResourceSeen::running_on`] is the truth.
+//! Names are those of the lab file. Claimed and actual state are separate: [`GroupSeen::owner`]
+//! comes from the cluster's table, and [`ResourceSeen::running_on`] is the ground truth.
 
 use base::{
     EntryName, GroupState, NodeId, NodeState, Notice, PaxosTag, QuorumModel, ResourceId,
@@ -22,16 +22,18 @@ pub struct Observation {
     pub groups: BTreeMap<String, GroupSeen>,
     /// The witness, when one is configured.
     pub witness: Option<WitnessSeen>,
-    /// Holder of the reservation of each clustered disk, by `array/lun`; absent: nobody.
+    /// The holder of each clustered disk's reservation, by `array/lun`; `None` if it is not
+    /// reserved.
     pub holders: BTreeMap<String, Option<String>>,
-    /// Everything that nodes have said since the lab was formed, oldest first.
+    /// All notices that nodes have logged since the lab was formed, oldest first.
     pub events: Vec<Event>,
-    /// Frames between nodes since the lab was formed, heartbeats left out, in the order in which
-    /// they were sent; nothing where the subject cannot look into them.
+    /// The frames between nodes since the lab was formed, without heartbeats, in sending order;
+    /// `None` if the subject cannot inspect them.
     pub frames: Option<Vec<Frame>>,
-    /// Instead of `events`, where nodes are seen from outside alone: signs and their nodes.
+    /// The signs and their nodes, instead of `events`, for subjects that are seen only from
+    /// outside.
     pub outward: Vec<(String, Sign)>,
-    /// Whether a case has read `events`, and so needs to hear what nodes say to themselves.
+    /// Whether a case has read `events`, and so needs the nodes' internal notices.
     pub overheard: Cell<bool>,
     /// The calls that Generic Script resources have received; those of one node are in order. On
     /// a real cluster the resource records them itself.
@@ -41,7 +43,7 @@ pub struct Observation {
 /// One call of an entry point of a resource.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Call {
-    /// When it began, since the lab was formed. Only times of one node can be compared exactly.
+    /// The start time, since the lab was formed. Only times of one node can be compared exactly.
     pub at: Duration,
     /// The node on which it was made.
     pub node: String,
@@ -49,18 +51,18 @@ pub struct Call {
     pub resource: String,
     /// The entry point.
     pub entry: EntryName,
-    /// It is a health check that has reported a failure.
+    /// Whether it is a health check that has reported a failure.
     pub failed: bool,
 }
 
-/// Something that happened and that shows outside the cluster service: real clusters have it too.
+/// An occurrence that is visible outside the cluster service, and so on real clusters too.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sign {
     /// An event of this number is in the node's logs.
     Logged(u16),
     /// The node has noticed that a resource is broken.
     Failure(ResourceId),
-    /// A group has come to the node.
+    /// A group has moved to the node.
     Moved,
 }
 
@@ -77,37 +79,37 @@ impl Sign {
 /// A frame that one node sent to another.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Frame {
-    /// When, since the lab was formed.
+    /// The time at which it was sent, since the lab was formed.
     pub at: Duration,
     /// The sender's name.
     pub from: String,
     /// The receiver's name.
     pub to: String,
-    /// By which service of messaging: `unicast`, `multicast`, `causal`, `request`, `reply`,
-    /// `acknowledge`, `repair` or `forward`; or `membership`, `host`, `security`.
+    /// The messaging service: `unicast`, `multicast`, `causal`, `request`, `reply`, `acknowledge`,
+    /// `repair` or `forward`; or `membership`, `host`, `security`.
     pub service: &'static str,
-    /// What it says, as `manager word`.
+    /// The manager and type of its message, such as `gum prepare`.
     pub word: String,
-    /// Its number among the sender's.
+    /// The sender's sequence number.
     pub sequence: Option<u64>,
     /// Epoch of the view that it belongs to.
     pub view: Option<u64>,
     /// Id of the round that it belongs to.
     pub request: Option<u64>,
-    /// How many multicasts its time stamp names.
+    /// The number of multicasts that its causal time stamp names.
     pub after: Option<u64>,
-    /// Its protection on the way.
+    /// Its protection on the wire.
     pub protection: Option<Protection>,
-    /// The sender's node name can be read in it.
+    /// Whether the sender's node name is readable in it.
     pub is_named: bool,
-    /// A certificate can be found in it.
+    /// Whether it contains a certificate.
     pub has_certificate: bool,
 }
 
-/// How a frame is protected.
+/// The protection of a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Protection {
-    /// Not at all.
+    /// Neither signed nor encrypted.
     Open,
     /// Signed.
     Signed,
@@ -120,23 +122,22 @@ pub enum Protection {
 pub struct NodeSeen {
     /// Its number in the configuration.
     pub id: NodeId,
-    /// Whether anything runs on it.
+    /// The state of its cluster service.
     pub service: Service,
     /// Its state as the cluster shows it: by its own report while it runs, else
     /// [`NodeState::Down`].
     pub state: NodeState,
     /// Members of the view that this node has installed; empty without one.
     pub view: BTreeSet<String>,
-    /// The votes as this node counts them; nothing while it has no view.
+    /// The votes as this node counts them; `None` while it has no view.
     pub votes: Option<Votes>,
-    /// Tag of its replica of the cluster database; nothing while it does not run.
+    /// The tag of its replica of the cluster database; `None` while it does not run.
     pub tag: Option<PaxosTag>,
-    /// What its machine answers when it is asked for its cluster service (GetNodeClusterState),
-    /// where the subject can ask it.
+    /// The result of GetNodeClusterState on its machine, if the subject can query it.
     pub cluster_state: Option<u32>,
-    /// Its event log while it runs: who noticed what, by the Windows numbers.
+    /// Its event log while it runs: the originating node and the Windows event id of each entry.
     pub log: Vec<(String, u16)>,
-    /// It has the hive of the copy on the witness disk loaded, `0.Cluster`.
+    /// Whether it has loaded `0.Cluster`, the hive of the copy on the witness disk.
     pub has_witness_hive: bool,
     /// Its registry, as text, by key.
     pub registry: BTreeMap<String, String>,
@@ -149,20 +150,20 @@ pub enum Service {
     Stopped,
     /// It runs.
     Running,
-    /// The machine is frozen and will go on where it was.
+    /// The machine is frozen, and will resume where it stopped.
     Frozen,
 }
 
 /// A count of votes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Votes {
-    /// How they are counted.
+    /// The quorum model.
     pub model: QuorumModel,
     /// Votes present, the witness included when it votes for this view.
     pub have: u32,
     /// Votes that quorum needs.
     pub needed: u32,
-    /// All votes there are.
+    /// The total number of votes.
     pub total: u32,
     /// Whether the view has quorum.
     pub held: bool,
@@ -175,7 +176,7 @@ pub struct WitnessSeen {
     pub state: WitnessState,
     /// The node that owns it.
     pub owner: Option<String>,
-    /// Tag of the copy of the cluster database on it; nothing when it keeps none.
+    /// The tag of the witness's copy of the cluster database; `None` if it has no copy.
     pub tag: Option<PaxosTag>,
 }
 
@@ -214,31 +215,31 @@ pub struct ResourceSeen {
     pub share_flags: Option<u32>,
 }
 
-/// Something that a node said.
+/// A notice that a node logged.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Event {
-    /// When, since the lab was formed.
+    /// The time since the lab was formed.
     pub at: Duration,
-    /// Which node.
+    /// The node that logged it.
     pub node: String,
     /// The notice that it logged.
     pub notice: Notice,
 }
 
 impl Observation {
-    /// Whether some running node says that it belongs to a view with quorum.
+    /// Returns whether any running node reports that it belongs to a view with quorum.
     #[must_use]
     pub fn quorate(&self) -> bool {
         self.nodes.values().any(NodeSeen::holds_quorum)
     }
 
-    /// Whether every one of these nodes is an active member of a view with quorum.
+    /// Returns whether all these nodes are active members of a view with quorum.
     #[must_use]
     pub fn all_up<'a>(&self, nodes: impl IntoIterator<Item = &'a str>) -> bool {
         nodes.into_iter().all(|node| self.up(node))
     }
 
-    /// Whether the group is online, all of its resources running on exactly its owner.
+    /// Returns whether the group is online, with all its resources running only on its owner.
     #[must_use]
     pub fn online(&self, group: &str) -> bool {
         let resources = self.groups.get(group).map(|it| it.resources.values());
@@ -249,7 +250,7 @@ impl Observation {
                 .all(|it| it.running_on.len() == 1)
     }
 
-    /// Returns whether a group is online on its owner, whatever other nodes still run of it.
+    /// Returns whether a group is online on its owner, even if its resources still run elsewhere.
     pub(crate) fn runs_on_owner(&self, group: &str) -> bool {
         let Some(group) = self.groups.get(group) else {
             return false;
@@ -261,13 +262,13 @@ impl Observation {
         group.state == GroupState::Online && group.resources.values().all(runs)
     }
 
-    /// The owner of a group in the cluster's table.
+    /// Returns the owner of a group in the cluster's table.
     #[must_use]
     pub fn owner(&self, group: &str) -> Option<&str> {
         self.groups.get(group)?.owner.as_deref()
     }
 
-    /// Derived state of a group; offline when there is none.
+    /// Returns the derived state of a group; offline if there is no such group.
     #[must_use]
     pub fn group_state(&self, group: &str) -> GroupState {
         self.groups
@@ -275,46 +276,46 @@ impl Observation {
             .map_or(GroupState::Offline, |group| group.state)
     }
 
-    /// Whether this one node is an active member of a view with quorum.
+    /// Returns whether this node is an active member of a view with quorum.
     #[must_use]
     pub fn up(&self, node: &str) -> bool {
         self.nodes.get(node).is_some_and(NodeSeen::holds_quorum)
     }
 
-    /// Tag of a node's replica of the cluster database.
+    /// Returns the tag of a node's replica of the cluster database.
     #[must_use]
     pub fn tag(&self, node: &str) -> Option<PaxosTag> {
         self.nodes.get(node)?.tag
     }
 
-    /// How many live nodes really run a resource, by `group/resource`.
+    /// Returns how many live nodes really run the resource `group/resource`.
     #[must_use]
     pub fn running(&self, path: &str) -> usize {
         self.resource(path)
             .map_or(0, |resource| resource.running_on.len())
     }
 
-    /// A resource by `group/resource`.
+    /// Returns the resource `group/resource`.
     #[must_use]
     pub fn resource(&self, path: &str) -> Option<&ResourceSeen> {
         let (group, resource) = path.split_once('/')?;
         self.groups.get(group)?.resources.get(resource)
     }
 
-    /// State of a resource by `group/resource`; offline when there is none.
+    /// Returns the state of the resource `group/resource`; offline if there is no such resource.
     #[must_use]
     pub fn state(&self, path: &str) -> ResourceState {
         self.resource(path)
             .map_or(ResourceState::Offline, |resource| resource.state)
     }
 
-    /// Events from this place in the list on.
+    /// Returns the events from index `mark` on.
     pub fn since(&self, mark: usize) -> impl Iterator<Item = &Event> {
         self.overheard.set(true);
         self.events.iter().skip(mark)
     }
 
-    /// Signs after the mark, each with its node.
+    /// Returns the signs after the mark, each with its node.
     pub fn signs(&self, mark: usize) -> impl Iterator<Item = (&str, Sign)> {
         let logged = self.events.iter().skip(mark);
         let logged = logged.filter_map(|it| Some((it.node.as_str(), Sign::of(&it.notice)?)));
@@ -322,7 +323,7 @@ impl Observation {
         logged.chain(outward.map(|(node, sign)| (node.as_str(), *sign)))
     }
 
-    /// The node of each such sign after the mark.
+    /// Returns the node of each occurrence of `sign` after the mark.
     #[must_use]
     pub fn showing(&self, mark: usize, sign: Sign) -> Vec<String> {
         let such = self.signs(mark).filter(|(_, it)| *it == sign);
@@ -331,7 +332,7 @@ impl Observation {
 }
 
 impl NodeSeen {
-    /// Whether the node is an active member (paused counts) of a view that has quorum.
+    /// Returns whether the node is an active member (up or paused) of a view that has quorum.
     #[must_use]
     pub fn holds_quorum(&self) -> bool {
         self.service == Service::Running

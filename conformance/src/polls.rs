@@ -18,16 +18,16 @@ const ONE_PRIMARY: Invariant = ("one-primary", "MM-10, QRM-1");
 /// How long a node that is cut off may take to stop, with default heartbeats: their 10 s, and
 /// the 135 s of ClusSvcHangTimeout.
 const STOP_MAX: Duration = Duration::from_secs(145);
-/// How long a process may run against the states that the cluster shows, which lag behind.
+/// How long a running process may contradict the cluster's resource states, which lag behind.
 const STATE_LAG_MAX: Duration = Duration::from_secs(10);
 
-/// Checks the polls of one case.
+/// The invariant checks for the polls of one case.
 ///
-/// A poll reads one node after the other, so a program that moves can show on two of them. What
-/// two polls in a row show has really happened.
+/// A poll reads one node after the other, so a program that moves can appear on two of them. A
+/// condition counts only if two consecutive polls show it.
 #[derive(Debug, Default)]
 pub struct PollChecks {
-    /// When each condition was first seen that the last poll has shown.
+    /// The conditions that the last poll showed, each with the time when it was first seen.
     open: BTreeMap<String, Duration>,
     /// How long an overlap may last; zero until the case takes a node or a link away.
     allowance: Duration,
@@ -60,7 +60,7 @@ impl PollChecks {
         let before = std::mem::take(&mut self.open);
         let overlaps = running_twice(seen).chain(two_quorums(seen));
         let overlaps = overlaps.map(|(invariant, what)| (invariant, what, self.allowance));
-        // Without quorum the cluster shows no states to compare with.
+        // After a node or link fault, the cluster may lack quorum and show no states to compare.
         let strays = strays(seen).filter(|_| self.allowance.is_zero());
         let all: Vec<_> = overlaps
             .chain(strays.map(|what| (SINGLE_OWNER, what, STATE_LAG_MAX)))

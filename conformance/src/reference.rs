@@ -1,9 +1,8 @@
 //! The register of reference rows: every fact that the vendor states, by section, with the cases
 //! that show it or the reason why none does.
 //!
-//! `xtask clauses` reads the same file through this module. The sources themselves are named in
-//! docs/sources.md; a row here says in our own words what must be so. Facts that nobody could
-//! source have no row.
+//! `xtask clauses` reads the same file through this module. docs/sources.md names the sources; a
+//! row here states the required behaviour in our own words. Unsourced facts have no row.
 
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,47 +12,47 @@ use std::fmt::Write;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Reference {
-    /// In the order of the reference.
+    /// The rows, in the order of the reference.
     #[serde(default)]
     pub row: Vec<Fact>,
 }
 
-/// One fact, in our own words, with what becomes of it here.
+/// One fact, in our own words, with its test coverage.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Fact {
-    /// Section and a word, as `1.1/pending-timeout`.
+    /// The section and a short name, such as `1.1/pending-timeout`.
     pub id: String,
-    /// What it says.
+    /// The statement.
     pub text: String,
-    /// How sure it is: `MS`, `MSx`, `SEC` or `INF`.
+    /// The reliability of its source: `MS`, `MSx`, `SEC` or `INF`.
     pub mark: String,
     /// Cases that show it: an id, or all below `name/`.
     #[serde(default)]
     pub cases: Vec<String>,
-    /// What shows it beside the suite: a test, a table, a rule of lab files.
+    /// Its coverage outside the suite: a test, a table, or a rule of lab files.
     pub elsewhere: Option<String>,
-    /// What it waits for; beside cases, what they leave open.
+    /// The reason why it is not covered yet; with cases, the part that they leave open.
     pub later: Option<String>,
-    /// Why nothing here can show it.
+    /// The reason why the emulator cannot show it.
     pub not_here: Option<String>,
 }
 
-/// What becomes of a fact.
+/// The coverage of a fact.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Answer {
     /// A case shows it.
     Shown,
-    /// A test beside the suite shows it.
+    /// A test outside the suite shows it.
     Elsewhere,
-    /// It waits for something.
+    /// It is not covered yet.
     Later,
-    /// It is nothing that an emulator could show.
+    /// An emulator cannot show it.
     NotHere,
 }
 
 impl Fact {
-    /// What becomes of it; nothing where the register does not say.
+    /// Returns the fact's coverage, or `None` if the register gives none.
     #[must_use]
     pub fn answer(&self) -> Option<Answer> {
         let has_text =
@@ -69,7 +68,7 @@ impl Fact {
         }
     }
 
-    /// The section that it stands in.
+    /// Returns the fact's section.
     #[must_use]
     pub fn section(&self) -> &str {
         self.id.split('/').next().unwrap_or_default()
@@ -95,15 +94,15 @@ impl Fact {
 }
 
 impl Reference {
-    /// Reads the text of a register.
+    /// Parses the text of a register.
     ///
     /// # Errors
-    /// Where and why the text is not a register.
+    /// When the text is not a valid register.
     pub fn parse(text: &str) -> Result<Self, toml::de::Error> {
         toml::from_str(text)
     }
 
-    /// What is wrong with the rows by themselves.
+    /// Returns the problems of the rows that can be found without the list of cases.
     #[must_use]
     pub fn problems(&self) -> Vec<String> {
         let mut known = BTreeSet::new();
@@ -117,7 +116,7 @@ impl Reference {
         found
     }
 
-    /// Cases that rows name and that are not among these.
+    /// Returns a message for each case that a row names and that is not in `ids`.
     #[must_use]
     pub fn unknown_cases(&self, ids: &BTreeSet<String>) -> Vec<String> {
         let mut unknown = Vec::new();
@@ -132,8 +131,8 @@ impl Reference {
         unknown
     }
 
-    /// A line for each section with the number of its rows by what becomes of them, and one for
-    /// the rows that the vendor states.
+    /// Returns a table of row counts by coverage: a line for each section, and one for the rows
+    /// that the vendor states.
     #[must_use]
     pub fn table(&self) -> String {
         let mut sections: BTreeMap<Vec<u32>, (&str, [usize; 5])> = BTreeMap::new();
@@ -163,7 +162,7 @@ impl Reference {
         text + &line("marked MS", stated.map(|count| count.to_string()))
     }
 
-    /// Every row in one paragraph, those first that a filter names.
+    /// Formats each row whose id contains `filter` as a paragraph; all rows without a filter.
     #[must_use]
     pub fn rows(&self, filter: Option<&str>) -> String {
         let mut text = String::new();

@@ -8,7 +8,7 @@ use serde::Deserialize;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Register {
-    /// In the order of the file.
+    /// The clauses, in the order of the file.
     #[serde(default)]
     pub clause: Vec<Clause>,
 }
@@ -19,43 +19,43 @@ pub struct Register {
 pub struct Clause {
     /// For example `GUM-4`.
     pub id: String,
-    /// What it says.
+    /// The statement.
     pub text: String,
-    /// Whether it speaks of something that the emulator is to do.
+    /// Whether the emulator is meant to implement it.
     pub scope: Scope,
-    /// Whether that is built; clauses in scope only.
+    /// Whether it is implemented; only for clauses in scope.
     pub status: Option<Status>,
-    /// Why it is out of scope, or not built yet.
+    /// The reason why it is out of scope, or not implemented yet.
     pub why: Option<String>,
-    /// What the vendor documents, where that is not what the text says.
+    /// The vendor's documented behaviour, where that differs from the text.
     pub correction: Option<String>,
 }
 
-/// Whether a clause speaks of something that the emulator is to do.
+/// Whether the emulator is meant to implement a clause.
 #[derive(Debug, Deserialize, PartialEq, Eq, Clone, Copy)]
 #[serde(rename_all = "lowercase")]
 pub enum Scope {
-    /// It does.
+    /// The clause is in scope.
     In,
-    /// It does not, and the clause says why.
+    /// The clause is out of scope, and gives the reason.
     Out,
 }
 
-/// Whether the part of Windows Server that a clause speaks of is built.
+/// Whether a clause is implemented.
 #[derive(Debug, Deserialize, PartialEq, Eq, Clone, Copy)]
 #[serde(rename_all = "lowercase")]
 pub enum Status {
-    /// It is, and at least one case shows it.
+    /// It is implemented, and at least one case shows it.
     Now,
-    /// It is not yet, and the clause says why.
+    /// It is not implemented yet, and the clause gives the reason.
     Later,
 }
 
 impl Register {
-    /// Reads the text of a register.
+    /// Parses the text of a register.
     ///
     /// # Errors
-    /// Where and why the text is not a register.
+    /// When the text is not a valid register.
     pub fn parse(text: &str) -> Result<Self, toml::de::Error> {
         toml::from_str(text)
     }

@@ -1,4 +1,4 @@
-//! What a run of the suite found, as a table for people and as JSON for machines.
+//! The results of a run of the suite, as a text table and as JSON.
 
 mod chart;
 mod cluster;
@@ -19,12 +19,12 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-/// One case on one generation.
+/// The result of one case on one generation.
 #[derive(Debug, Clone, Serialize)]
 pub struct Row {
     /// Id of the case.
     pub case: String,
-    /// Its sentence.
+    /// The title of the case.
     pub title: String,
     /// The generation that this run was for, in the lab file's syntax; absent where there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -35,35 +35,36 @@ pub struct Row {
     pub source: &'static [(&'static str, Mark)],
     /// The verdict.
     pub verdict: Verdict,
-    /// Why it is not `passed`.
+    /// The reason, unless the verdict is `passed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
-    /// It did not pass, and was run again at a lower speed.
+    /// Whether it did not pass, and was rerun at a lower speed.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub slower: bool,
-    /// That second run passed. The verdict is still the first run's.
+    /// Whether that rerun passed. The verdict is still the first run's.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub flaky: bool,
-    /// Why the subject declared earlier attempts void, such as a quarantine caused by other cases.
+    /// The reasons why the subject declared earlier attempts void, such as a quarantine caused by
+    /// other cases.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub voided: Vec<String>,
     /// Invariants that the subject did not check; absent if the case did not get to an assertion.
     /// Left out of JSON, which has them once for the report.
     #[serde(skip)]
     pub unchecked: Option<Vec<String>>,
-    /// Remarks that are no verdict, such as a tuned setting.
+    /// Remarks that do not affect the verdict, such as a tuned setting.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
-    /// Where the subject has another value than the case expects, without failing it.
+    /// Values in which the subject differs from the case's expectation, without failing it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub differences: Vec<String>,
-    /// What was measured on each node.
+    /// The measurements on each node.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<NodeMeasurement>,
-    /// What was measured.
+    /// The measured times.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub times: Vec<Timed>,
-    /// The comparison that says most about it: the one that failed, or else its main time or state.
+    /// The headline comparison: the one that failed, or else the case's main time or state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub measurement: Option<Measurement>,
     /// Wall time; left out of JSON, which is equal for equal runs.
@@ -86,7 +87,7 @@ impl Row {
         }
     }
 
-    /// Of a case that has an id and a title, but no release and no clauses.
+    /// Returns the row of a case that has an id and a title, but no release and no clauses.
     #[must_use]
     pub fn plain(
         (case, title): (&str, &str),
@@ -115,13 +116,13 @@ impl Row {
         }
     }
 
-    /// The verdict as people read it, such as `failed (flaky)`.
+    /// Returns the verdict for display, such as `failed (flaky)`.
     #[must_use]
     pub fn label(&self) -> String {
         self.verdict.label_with(self.flaky)
     }
 
-    /// Everything before the behaviour.
+    /// Returns the component: the case id up to its last slash.
     fn component(&self) -> &str {
         self.case
             .rsplit_once('/')
@@ -129,12 +130,12 @@ impl Row {
     }
 }
 
-/// Everything that one run found.
+/// The results of one run of the suite.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
     /// Version of this document.
     pub version: u32,
-    /// The subject, in the word under which it was chosen.
+    /// The name by which the subject was chosen.
     pub subject: String,
     /// The real cluster that was tested.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -144,7 +145,7 @@ pub struct Report {
     pub profile: Option<&'static str>,
     /// Verdict of the run as a whole.
     pub verdict: Verdict,
-    /// Number of runs by verdict, in words.
+    /// The number of runs, by verdict label.
     pub counts: BTreeMap<&'static str, usize>,
     /// How many of the failed and inconclusive runs are flaky.
     pub flaky: usize,
@@ -158,7 +159,7 @@ pub struct Report {
 }
 
 impl Report {
-    /// The report of these runs.
+    /// Builds the report of these runs.
     #[must_use]
     pub fn new(subject: impl Into<String>, cases: Vec<Row>) -> Self {
         let mut counts = BTreeMap::new();
@@ -179,33 +180,33 @@ impl Report {
         }
     }
 
-    /// The same with the runs in the order of the suite, whichever ended first.
+    /// Builds a report with the runs sorted by case and generation, not by completion.
     pub(crate) fn in_order(subject: &str, mut cases: Vec<Row>) -> Self {
         cases.sort_by(|one, two| (&one.case, &one.generation).cmp(&(&two.case, &two.generation)));
         Self::new(subject, cases)
     }
 
-    /// The process exit code that this report asks for: 0, 1 or 2.
+    /// Returns the process exit code for this report: 0, 1 or 2.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
         self.verdict.exit_code()
     }
 
-    /// The report as one JSON document.
+    /// Returns the report as one JSON document.
     ///
     /// # Errors
-    /// Never in practice: nothing in it can refuse to be JSON.
+    /// Never in practice: every field can be serialised.
     pub fn json(&self) -> Result<String, serde_json::Error> {
         serde_json::to_string_pretty(self)
     }
 
-    /// One line that names the invariants that were not checked; none if all were.
+    /// Returns a line that names the unchecked invariants, or `None` if all were checked.
     #[must_use]
     pub fn unchecked_line(&self) -> Option<String> {
         unchecked_line(&self.subject, &self.unchecked)
     }
 
-    /// Returns the verdict as people read it, such as `passed, with 2 differences`.
+    /// Returns the verdict for display, such as `passed, with 2 differences`.
     #[must_use]
     pub fn label(&self) -> String {
         match self.differences {
@@ -215,7 +216,7 @@ impl Report {
         }
     }
 
-    /// What the verdicts alone do not say.
+    /// Writes the notes, differences, void attempts, flaky count and unchecked invariants.
     fn write_notes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for row in &self.cases {
             if !row.notes.is_empty() {
@@ -239,7 +240,8 @@ impl Report {
             .map_or(Ok(()), |line| writeln!(f, "{line}"))
     }
 
-    /// Reasons that so many cases do not apply for that they are told together.
+    /// Returns the "not applicable" reasons that are frequent enough to be listed once, with
+    /// counts.
     fn told_together(&self) -> BTreeMap<&str, usize> {
         let mut reasons = BTreeMap::new();
         for row in &self.cases {
@@ -267,7 +269,7 @@ fn is_zero(count: &usize) -> bool {
     *count == 0
 }
 
-/// As bad as the worst run; a run of nothing but *not applicable*, or of nothing, proved nothing.
+/// Returns the worst verdict, or inconclusive if there are no applicable runs.
 fn overall(cases: &[Row]) -> Verdict {
     let worst = cases.iter().map(|row| row.verdict).max();
     match worst {
@@ -276,7 +278,7 @@ fn overall(cases: &[Row]) -> Verdict {
     }
 }
 
-/// Invariants that some run did not check; all of them if no run says.
+/// Returns the invariants that any run did not check; all of them if no run has a list.
 fn unchecked(cases: &[Row]) -> Vec<String> {
     let lists: Vec<_> = cases.iter().flat_map(|row| &row.unchecked).collect();
     let is_unchecked = |name: &String| lists.is_empty() || lists.iter().any(|it| it.contains(name));
@@ -289,7 +291,7 @@ pub(crate) fn unchecked_line(subject: &str, unchecked: &[String]) -> Option<Stri
     (!names.is_empty()).then(|| format!("invariants not checked on {subject}: {names}"))
 }
 
-/// From so many cases on that do not apply for one reason, the reason is told once.
+/// The number of inapplicable cases with the same reason from which they are listed together.
 const MANY: usize = 5;
 
 impl fmt::Display for Row {
@@ -327,7 +329,7 @@ impl fmt::Display for Report {
         }
         let mut timed: Vec<&Row> = self.cases.iter().collect();
         timed.retain(|row| !row.times.is_empty());
-        // Times that were checked come last, where they are seen.
+        // List times with a bound last, where they are most visible.
         timed.sort_by_key(|row| row.times.iter().any(|it| it.bound.is_some()));
         for row in timed {
             let generation = row.generation.as_deref().unwrap_or_default();

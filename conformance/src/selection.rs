@@ -1,4 +1,4 @@
-//! Which cases a run has: by filter, profile, release and shard.
+//! Selects the cases of a run by filter, profile, release and shard.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -27,15 +27,15 @@ const SAFE: [&str; 15] = [
     "groups/an-administrator-moves-a-group",
     "placement/a-move-to-no-possible-owner-is-refused",
 ];
-/// Safe cases that run only when a filter names them: a case for every node measures the same.
+/// Safe cases that run only when a filter names them, because a case for every node covers them.
 const SAFE_ON_REQUEST: [&str; 2] = [
     "looks-alive/a-script-is-called-at-the-interval-of-its-type",
     "is-alive/a-script-is-called-at-its-own-interval",
 ];
-/// The properties of the safe profile: those of what a case creates itself.
+/// The id prefixes of the safe property cases: those for objects that the case creates itself.
 const SAFE_PROPERTIES: [&str; 2] = ["properties/group-", "properties/resource-"];
 
-/// Which runs are wanted.
+/// The criteria that select runs.
 #[derive(Debug, Clone, Default)]
 pub struct Selection {
     /// Part of the id of a case, or a clause id. If there is no such id, it is looked for in ids
@@ -45,19 +45,19 @@ pub struct Selection {
     pub is_safe: bool,
     /// Only this generation.
     pub generation: Option<Generation>,
-    /// Of the runs that are left, the i-th of every n, counted from one.
+    /// A shard `(i, n)`: the i-th of every n selected runs, counted from one.
     pub shard: Option<(u64, u64)>,
-    /// Runs that are not needed any more.
+    /// The runs to skip, because they are done.
     pub done: BTreeSet<(String, Generation)>,
 }
 
 impl Selection {
-    /// The cases that filter and profile pick, in reading order.
+    /// Returns the cases that match the filter and profile, in reading order.
     #[must_use]
     pub fn cases(&self) -> Vec<Case> {
         let mut cases = cases::all();
         if let Some(filter) = &self.filter {
-            // A run of the cases for disk arrays must not pass by cases that only mention storage.
+            // A filter for the disk array cases must not match cases that merely mention storage.
             let is_storage = filter.split('/').next() == Some("storage");
             let is_exact = is_storage || cases.iter().any(|case| has_id(case, filter));
             cases.retain(|case| {
@@ -73,14 +73,14 @@ impl Selection {
         cases
     }
 
-    /// The wanted generations of a case.
+    /// Returns the selected generations of a case.
     pub(crate) fn generations(&self, case: &Case) -> impl Iterator<Item = Generation> + use<> {
         let wanted = self.generation;
         let all = case.generations.iter().copied();
         all.filter(move |it| wanted.is_none_or(|wanted| wanted == *it))
     }
 
-    /// The runs, in the order of the suite: each case once per generation.
+    /// Returns the runs, in the order of the suite: each case once per generation.
     #[must_use]
     pub fn runs(&self) -> Vec<(Arc<Case>, Generation)> {
         let cases = self.cases().into_iter().map(Arc::new);

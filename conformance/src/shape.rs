@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::lab::Witness;
 
-/// A cluster that the suite does not form. Cases take it as it is, if it has what they need.
+/// A cluster that the suite does not form. Cases use it unchanged, if it meets their needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Shape {
     /// The configured votes of each node, `n1` first.
@@ -41,9 +41,9 @@ pub enum Stack {
 /// The settings that decide quorum and timing on Pacemaker; see corosync.conf(5) and votequorum(5).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Corosync {
-    /// `totem.token` as it is in effect: the silence after which a node is missed.
+    /// The effective `totem.token`: the silence after which a node counts as lost.
     pub token: Duration,
-    /// `totem.consensus`: how long the others then wait for its agreement.
+    /// `totem.consensus`: how long the others then wait for consensus on a new membership.
     pub consensus: Duration,
     /// `quorum.auto_tie_breaker`: one half of an even split goes on.
     pub tie_breaker: bool,
@@ -56,7 +56,7 @@ pub struct Corosync {
 }
 
 impl Shape {
-    /// Windows with one vote for each node, dynamic quorum and default heartbeats.
+    /// Returns a Windows cluster with one vote per node, dynamic quorum and default heartbeats.
     #[must_use]
     pub fn new(nodes: usize, witness: Witness, networks: usize) -> Self {
         Self {
@@ -72,25 +72,25 @@ impl Shape {
         }
     }
 
-    /// Whether it is Pacemaker, with or without `two_node`.
+    /// Returns whether the stack is Pacemaker, with or without `two_node`.
     #[must_use]
     pub fn is_pacemaker(&self) -> bool {
         self.stack != Stack::Windows
     }
 
-    /// Whether quorum survives the loss of any one node.
+    /// Returns whether quorum survives the loss of any one node.
     pub(crate) fn is_redundant(&self) -> bool {
         let voters = self.votes.iter().filter(|it| **it > 0).count();
         voters + usize::from(self.witness != Witness::None) >= 3
     }
 
-    /// Whether it takes more than 40 seconds to miss a node, twice the longest default.
+    /// Returns whether detecting a lost node takes over 40 seconds, twice the longest default.
     pub(crate) fn detects_slowly(&self) -> bool {
         self.slack() > Duration::from_secs(30)
     }
 
-    /// How much later this cluster misses a node than one with the ten seconds that the fixed
-    /// waits of cases allow for.
+    /// Returns by how much detecting a lost node exceeds the ten seconds that the fixed waits of
+    /// cases allow for.
     pub(crate) fn slack(&self) -> Duration {
         let windows = self.heartbeat.map(|(delay, missed)| delay * missed);
         let corosync = self.corosync.map(|it| it.token + it.consensus);

@@ -1,13 +1,12 @@
 //! The documents behind the sections of the reference, read from the manual's table of them.
 
 const SOURCES: &str = include_str!("../../docs/sources.md");
-/// Where the pages of the Failover Cluster API reference are.
+/// The base URL of the Failover Cluster API reference.
 pub(crate) const API: &str =
     "https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/";
 
-/// The address of the document of a section that is about `topic`, an event or a property; else of
-/// the first one. With it comes whether it is about the topic. `None`
-/// for a section without links.
+/// Returns the URL of a section's document about `topic` (an event or a property), or else of its
+/// first one, and whether it is about the topic. Returns `None` for a section without links.
 #[must_use]
 pub fn document(section: &str, topic: &str) -> Option<(String, bool)> {
     let start = format!("| {section} |");

@@ -12,7 +12,7 @@ use serde::Serialize;
 use std::sync::Arc;
 use std::thread;
 
-/// Hears of every run as it ends.
+/// A callback that receives the result of each run as it ends.
 pub type Heard = Arc<dyn Fn(&Row) + Send + Sync>;
 
 /// A case as lists show it.
@@ -20,7 +20,7 @@ pub type Heard = Arc<dyn Fn(&Row) + Send + Sync>;
 pub struct Listed {
     /// Its id.
     pub id: String,
-    /// Its sentence.
+    /// Its title.
     pub title: String,
     /// Clauses that it shows.
     pub clauses: &'static [&'static str],
@@ -30,7 +30,7 @@ pub struct Listed {
     pub generations: Vec<&'static str>,
 }
 
-/// The cases that the selection picks, in reading order.
+/// Lists the selected cases, in reading order.
 #[must_use]
 pub fn list(selection: &Selection) -> Vec<Listed> {
     let listed = |case: Case| {
@@ -56,7 +56,7 @@ pub fn list(selection: &Selection) -> Vec<Listed> {
     selection.cases().into_iter().filter_map(listed).collect()
 }
 
-/// Runs the selection silently, so many cases at a time, for reports that machines read.
+/// Runs the selection without output, `jobs` cases at a time, for machine-readable reports.
 #[must_use]
 pub fn run_silently(
     selection: &Selection,
@@ -82,8 +82,8 @@ pub fn run_silently(
     Report::in_order(factory.name(), std::mem::take(&mut *rows.lock()))
 }
 
-/// Runs the selection with libtest's progress lines on standard output. libtest knows fewer words
-/// than we do, so print the report's table after it.
+/// Runs the selection with libtest's progress lines on standard output. libtest has fewer verdicts
+/// than this suite, so print the report's table afterwards.
 #[must_use]
 pub fn run_with_progress(
     selection: &Selection,

@@ -1,4 +1,4 @@
-//! What several subjects made of the same cases, side by side.
+//! The results of several subjects on the same cases, side by side.
 
 use crate::case::Verdict;
 use crate::report::{Report, Row, unchecked_line};
@@ -31,16 +31,16 @@ pub struct Line {
     /// The generation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub generation: Option<String>,
-    /// What each subject made of it, in the order of subjects.
+    /// The outcome on each subject, in the order of subjects.
     pub outcomes: Vec<Outcome>,
 }
 
-/// What a subject made of a case.
+/// The outcome of a case on one subject.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Outcome {
     /// The verdict.
     pub verdict: Verdict,
-    /// Why it is not `passed`.
+    /// The reason, unless the verdict is `passed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
     /// It passed only when it was run again at a lower speed.
@@ -49,7 +49,7 @@ pub struct Outcome {
 }
 
 impl Line {
-    /// Whether subjects that could have the case do not agree.
+    /// Returns whether the subjects to which the case applies have different verdicts.
     #[must_use]
     pub fn differs(&self) -> bool {
         let verdicts = self.outcomes.iter().map(|it| it.verdict);
@@ -60,7 +60,7 @@ impl Line {
 }
 
 impl Table {
-    /// The reports of several subjects on one selection, as a table.
+    /// Builds a table from the reports of several subjects on one selection.
     #[must_use]
     pub fn of(reports: Vec<Report>) -> Self {
         let mut lines: BTreeMap<(String, Option<String>), Vec<Option<Outcome>>> = BTreeMap::new();
@@ -100,21 +100,21 @@ impl Table {
         }
     }
 
-    /// The process exit code that this table asks for: 0, 1 or 2.
+    /// Returns the process exit code for this table: 0, 1 or 2.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
         self.verdict.exit_code()
     }
 
-    /// The table as one JSON document.
+    /// Returns the table as one JSON document.
     ///
     /// # Errors
-    /// Never in practice: nothing in it can refuse to be JSON.
+    /// Never in practice: every field can be serialised.
     pub fn json(&self) -> Result<String, serde_json::Error> {
         serde_json::to_string_pretty(self)
     }
 
-    /// Reasons by number, in the order in which the table needs them.
+    /// Returns the distinct reasons in order of first use, which numbers their footnotes.
     fn reasons(&self) -> Vec<&str> {
         let mut reasons: Vec<&str> = Vec::new();
         let outcomes = self.cases.iter().flat_map(|it| &it.outcomes);
@@ -135,7 +135,7 @@ fn outcome(row: &Row) -> Outcome {
     }
 }
 
-/// A case that a subject was not asked for.
+/// Returns the outcome for a case that was not run on a subject.
 fn not_run() -> Outcome {
     Outcome {
         verdict: Verdict::NotApplicable,

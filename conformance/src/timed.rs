@@ -1,20 +1,20 @@
-//! Measured times, beside what the cluster's settings allow and what the simulator predicts.
+//! Measured times, with the bounds from the cluster's settings and the simulator's predictions.
 
 use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// How long after a fault or a request something came true.
+/// The time from a fault or a request until a condition came true.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Timed {
-    /// What came true.
+    /// The condition.
     pub what: String,
-    /// After how long.
+    /// The measured time, in milliseconds.
     pub ms: u64,
-    /// How much sooner or later it may have been.
+    /// The measurement error in either direction, in milliseconds.
     pub error_ms: u64,
-    /// What the cluster's settings allow; absent where the time is only recorded.
+    /// The range that the cluster's settings allow; absent if the time is only recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bound: Option<Bound>,
     /// The time in the simulator, with the same shape and settings.
@@ -38,7 +38,7 @@ fn millis(time: Duration) -> u64 {
 }
 
 impl Bound {
-    /// From the earliest to the latest time, both included.
+    /// Creates a bound from the earliest to the latest time, both included.
     #[must_use]
     pub fn new(least: Duration, most: Duration, from: String) -> Self {
         Self {
@@ -48,7 +48,7 @@ impl Bound {
         }
     }
 
-    /// With a further step that may take this long.
+    /// Returns this bound extended by a step that may take up to `most`.
     #[must_use]
     pub fn plus(&self, step: &str, most: Duration) -> Self {
         let (least, before) = self.range();
@@ -60,7 +60,7 @@ impl Bound {
         }
     }
 
-    /// Without an earliest time.
+    /// Returns this bound without an earliest time.
     #[must_use]
     pub fn or_sooner(self) -> Self {
         Self {

@@ -1,4 +1,4 @@
-//! One run of one case: the subject with the words that cases are written in.
+//! One run of one case: wraps the subject with the steps and assertions that cases are written in.
 
 mod directory;
 mod each_node;
@@ -25,7 +25,7 @@ use view::{View, brief};
 pub(crate) use each_node::NodeResult;
 pub use timing::Stopwatch;
 
-/// How long a fault may take to be seen where time is real.
+/// The time allowed for a fault to become visible in real time.
 const TAKES_EFFECT: Duration = Duration::from_secs(10);
 
 /// One run of one case on one subject, for one generation.
@@ -34,19 +34,19 @@ pub struct Trial<'a> {
     generation: Generation,
     /// Assertions made so far; a run that made none proves nothing.
     assertions: u32,
-    /// Walks through every step whatever is seen, to check the words that a case uses.
+    /// Whether every step runs regardless of observations, to check the case's lab file syntax.
     rehearsing: bool,
     view: View,
     shape: Option<Shape>,
     nodes: Vec<String>,
     /// Remarks for the report.
     pub(crate) notes: Vec<String>,
-    /// Where a real cluster has another value than the case expects, without failing it.
+    /// Values in which a real cluster differs from the case's expectation, without failing it.
     pub(crate) differences: Vec<String>,
     /// The exact values that the case rests on, each with its evidence if it has a mark.
     values: BTreeMap<String, Option<Evidence>>,
     pub(crate) on_nodes: Vec<NodeMeasurement>,
-    /// How long the subject took for what was asserted to come.
+    /// The measured times of the conditions that the case waited for.
     pub(crate) times: Vec<Timed>,
     pub(crate) headline: Headline,
     /// Violations that the case has asserted.
@@ -62,7 +62,7 @@ impl std::fmt::Debug for Trial<'_> {
 }
 
 impl<'a> Trial<'a> {
-    /// A run that has not begun.
+    /// Creates a run that has not begun.
     pub fn new(subject: &'a mut dyn Subject, generation: Generation) -> Self {
         Self {
             shape: subject.shape(),
@@ -82,7 +82,7 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// A walk through a case that neither fails nor stops, for the test of the cases' own words.
+    /// Creates a run that never fails or stops, to test the lab file syntax in the cases.
     #[cfg(test)]
     pub(crate) fn rehearsal(subject: &'a mut dyn Subject, generation: Generation) -> Self {
         Self {
@@ -91,7 +91,7 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// A run whose assertions see only the timeline, for the audit of what a case observes.
+    /// Creates a run whose assertions see only the timeline, to audit what a case observes.
     #[cfg(test)]
     pub(crate) fn timeline_only(subject: &'a mut dyn Subject, generation: Generation) -> Self {
         Self {
@@ -100,7 +100,7 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// The subject, to read its state.
+    /// Returns the subject for reading its state. Fails in a timeline-only run.
     fn state(&mut self) -> Result<&mut dyn Subject, Stop> {
         match self.view.hides_state() {
             true => Err(Stop::Failed("the case reads more than the timeline".into())),
@@ -108,18 +108,18 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// Whether this is a walk that shows nothing.
+    /// Returns whether this run only walks through the steps, without asserting.
     pub(crate) fn is_rehearsal(&self) -> bool {
         self.rehearsing
     }
 
-    /// The generation that this run is for.
+    /// Returns the generation that this run is for.
     #[must_use]
     pub fn generation(&self) -> Generation {
         self.generation
     }
 
-    /// Assertions made so far.
+    /// Returns the number of assertions made so far.
     #[must_use]
     pub fn assertions(&self) -> u32 {
         self.assertions
@@ -141,7 +141,7 @@ impl<'a> Trial<'a> {
         Ok(self.subject.faults(faults)?)
     }
 
-    /// Switches these nodes off at one moment, and sees that they are.
+    /// Powers these nodes off at the same time, and waits until they are off.
     ///
     /// # Errors
     /// When the subject has no such fault; inconclusive when it has no effect.
@@ -156,7 +156,7 @@ impl<'a> Trial<'a> {
         })
     }
 
-    /// Does what an administrator would do, in the lab file's syntax.
+    /// Runs an administrator's action, in the lab file's syntax.
     ///
     /// # Errors
     /// When the subject or the cluster refuses.
@@ -164,7 +164,7 @@ impl<'a> Trial<'a> {
         Ok(self.subject.act(action.as_ref())?)
     }
 
-    /// As [`Self::act`], and what the cluster answered.
+    /// Runs an action like [`Self::act`], and returns the cluster's answer.
     ///
     /// # Errors
     /// When the subject cannot show it.
@@ -185,8 +185,7 @@ impl<'a> Trial<'a> {
         Ok(self.state()?.property(through, of, name)?)
     }
 
-    /// Sends a control code of Windows Server to an object; bytes are answered in hexadecimal
-    /// digits.
+    /// Sends a Windows Server control code to an object; the output is returned in hexadecimal.
     ///
     /// # Errors
     /// When the subject cannot.
@@ -194,7 +193,7 @@ impl<'a> Trial<'a> {
         Ok(self.state()?.control(of, code, input)?)
     }
 
-    /// Every object that a node's object manager has, a line each: name, colon, state.
+    /// Lists the objects of a node's object manager, one `name: state` per line.
     ///
     /// # Errors
     /// When the subject cannot; failed when the cluster refuses.
@@ -217,7 +216,7 @@ impl<'a> Trial<'a> {
         self.check(&format!("`{command}` succeeds on {node}"), code == Some(0))
     }
 
-    /// What a node shows as its cluster database.
+    /// Returns a node's cluster database.
     ///
     /// # Errors
     /// When the subject cannot look into it.
@@ -225,7 +224,7 @@ impl<'a> Trial<'a> {
         Ok(self.state()?.database(node)?)
     }
 
-    /// The cluster log of a node.
+    /// Returns the cluster log of a node.
     ///
     /// # Errors
     /// When the subject keeps none.
@@ -233,7 +232,7 @@ impl<'a> Trial<'a> {
         Ok(self.subject.cluster_log(node)?)
     }
 
-    /// From now on, or no longer, a node's own disk refuses to write.
+    /// Sets whether writes to a node's local disk fail.
     ///
     /// # Errors
     /// When the subject has no such fault.
@@ -249,7 +248,7 @@ impl<'a> Trial<'a> {
         Ok(self.subject.slow(resource, by)?)
     }
 
-    /// Has Online of a resource fail with this error.
+    /// Makes Online of a resource fail with this error.
     ///
     /// # Errors
     /// When the subject cannot.
@@ -257,7 +256,7 @@ impl<'a> Trial<'a> {
         Ok(self.subject.refuse(resource, code)?)
     }
 
-    /// What one health check of a resource looks at is gone, until the resource is started again.
+    /// Breaks one condition that a resource's health checks test, until the resource is restarted.
     ///
     /// # Errors
     /// When the subject cannot.
@@ -277,7 +276,7 @@ impl<'a> Trial<'a> {
         Ok(self.subject.health(resource, health)?)
     }
 
-    /// What can be seen now.
+    /// Returns the current observation.
     pub fn seen(&mut self) -> &Observation {
         self.view.of(self.subject.observe())
     }
@@ -297,18 +296,18 @@ impl<'a> Trial<'a> {
             .wait(bound, &mut |seen| until(self.view.of(seen)))
     }
 
-    /// The number of events so far, to tell later ones from earlier ones.
+    /// Returns the number of events so far, as a mark for later events.
     pub fn mark(&mut self) -> usize {
         let seen = self.seen();
         seen.events.len() + seen.outward.len()
     }
 
-    /// The number of frames so far.
+    /// Returns the number of frames so far, as a mark for later frames.
     pub fn frame_mark(&mut self) -> usize {
         self.seen().frames.as_ref().map_or(0, Vec::len)
     }
 
-    /// Frames after the mark, which the case needs.
+    /// Returns the frames after the mark.
     ///
     /// # Errors
     /// Not applicable where the subject cannot look into frames.
@@ -323,7 +322,7 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// Asserts something of this moment.
+    /// Asserts a condition that has just been evaluated.
     ///
     /// # Errors
     /// Failed when it does not hold.
@@ -341,7 +340,7 @@ impl<'a> Trial<'a> {
         )))
     }
 
-    /// A wait, lengthened for a cluster that is tuned to miss nodes late.
+    /// Returns `bound`, extended for a cluster that is tuned to detect lost nodes late.
     pub(crate) fn lengthened(&self, bound: Duration) -> Duration {
         bound + self.shape.as_ref().map(Shape::slack).unwrap_or_default()
     }
@@ -413,7 +412,7 @@ impl<'a> Trial<'a> {
         )))
     }
 
-    /// The owner of a group.
+    /// Returns the owner of a group.
     ///
     /// # Errors
     /// Inconclusive when it has none.
@@ -423,7 +422,7 @@ impl<'a> Trial<'a> {
         owner.ok_or_else(|| Stop::Inconclusive(format!("group {group} has no owner")))
     }
 
-    /// The number by which notices name a resource.
+    /// Returns the id by which notices name a resource.
     ///
     /// # Errors
     /// Inconclusive when the subject does not show the resource.
@@ -433,7 +432,7 @@ impl<'a> Trial<'a> {
         id.ok_or_else(|| Stop::Inconclusive(format!("resource {resource} is not shown")))
     }
 
-    /// Events after the mark whose notice the filter takes.
+    /// Returns the events after the mark whose notice matches the filter.
     pub fn events(&mut self, mark: usize, mut filter: impl FnMut(&Notice) -> bool) -> Vec<Event> {
         let seen = self.seen().since(mark);
         seen.filter(|event| filter(&event.notice))
@@ -441,13 +440,13 @@ impl<'a> Trial<'a> {
             .collect()
     }
 
-    /// The node of each event of this number that was logged after the mark.
+    /// Returns the node of each event with this id that was logged after the mark.
     pub fn logged(&mut self, mark: usize, id: u16) -> Vec<String> {
         self.mark_value(format!("event {id}"), None);
         self.seen().showing(mark, Sign::Logged(id))
     }
 
-    /// Times of the events after the mark whose notice the filter takes.
+    /// Returns the times of the events after the mark whose notice matches the filter.
     pub fn times(&mut self, mark: usize, filter: impl FnMut(&Notice) -> bool) -> Vec<Duration> {
         self.events(mark, filter)
             .into_iter()
@@ -455,7 +454,7 @@ impl<'a> Trial<'a> {
             .collect()
     }
 
-    /// Time of the first event after the mark, which the case needs.
+    /// Asserts that a matching event follows the mark, and returns the time of the first.
     ///
     /// # Errors
     /// Failed when there is none: the behaviour that the case is about did not happen.

@@ -1,4 +1,4 @@
-//! What cases compare, in words for whoever reads why one failed.
+//! Formats the values that cases compare, for failure messages.
 
 use base::{GroupState, NodeId, PaxosTag, QuorumModel, ResourceState};
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use crate::subject::Told;
 
-/// Something that a case compares.
+/// A value that a case can compare and print.
 pub trait Worded {
-    /// The value as text.
+    /// Returns the value as text.
     fn words(&self) -> String;
 }
 

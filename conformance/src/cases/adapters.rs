@@ -1,5 +1,5 @@
-//! What the cluster puts on the adapters of its machines: sockets, and the virtual adapter. Only
-//! subjects whose machines have adapters of their own can show it.
+//! Cases for the cluster's sockets and virtual adapter. They need a subject whose machines have
+//! virtual NICs.
 
 use super::EVENTUALLY;
 use crate::case::{Case, Mark};
@@ -13,7 +13,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// One is enough: the machines are the same for all.
+/// One generation is enough, because the machines are the same for all.
 const LAST: &[Generation] = &[Generation::V2022];
 
 fn members_hear_each_other_on_port_3343() -> Case {
@@ -51,7 +51,7 @@ fn the_virtual_adapter_has_an_address() -> Case {
             }
             trial.fault("{ network: lan, do: down }")?;
             trial.run(std::time::Duration::from_secs(30));
-            // The address stays while the networks below it come and go.
+            // The virtual adapter keeps its address when a physical network fails.
             trial.succeeds("n1", "grep -qw 169.254.1.1 /proc/net/fib_trie")?;
             trial.within(EVENTUALLY, "both are members", |seen| {
                 seen.all_up(["n1", "n2"])

@@ -1,5 +1,5 @@
-//! What administrators do to quorum and nodes: force it, prevent it, change its model, stop and
-//! evict nodes.
+//! Cases for administrative actions on quorum and nodes: forcing and preventing quorum, changing
+//! its model, and stopping and evicting nodes.
 
 use super::{EVENTUALLY, SAMPLE, SINCE_2008, SINCE_2012, SINCE_2012R2, SINCE_2016, secs, stop_all};
 use crate::case::{Case, Mark};
@@ -27,7 +27,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Whether the last count of some node that has quorum is this.
+/// Returns whether a node with quorum counts `have` of `total` votes.
 fn counted(seen: &Observation, have: u32, total: u32) -> bool {
     let quorate = seen.nodes.values().filter(|node| node.holds_quorum());
     let mut votes = quorate.filter_map(|node| node.votes);
@@ -52,7 +52,7 @@ fn a_minority_forms_by_force() -> Case {
             trial.within(EVENTUALLY, "both are up and run the group", |seen| {
                 seen.all_up(["n4", "n5"]) && seen.online("app") && counted(seen, 2, 5)
             })?;
-            // A time stamp and the node, as in `2007/12/31-15`35`55.889_4`.
+            // The tag has a time stamp and the node id, as in ``2007/12/31-15`35`55.889_4``.
             let tag = trial.seen().tag("n5").map(|tag| tag.to_string());
             let stamped = tag.is_some_and(|tag| tag.contains('/') && tag.contains("_4"));
             trial.check("the epochs of its tag are a time stamp of n4", stamped)
@@ -174,7 +174,7 @@ fn a_node_says_that_it_needs_prevent_quorum() -> Case {
             trial.act("{ do: stop, node: [n2, n3] }")?;
             trial.power_off(&["n1".into()])?;
             trial.run(secs(30));
-            // There is no cluster any more that could tell how they are to be started.
+            // With the forced cluster gone, nothing starts these nodes with PreventQuorum.
             trial.act("{ do: start, node: [n2, n3] }")?;
             trial.within(EVENTUALLY, "without the flag they form", |seen| {
                 seen.all_up(["n2", "n3"])
@@ -326,7 +326,7 @@ fn an_added_node_costs_no_quorum_before_it_joins() -> Case {
             trial.needs(secs(120), "n1 and n2 are left with one vote", |seen| {
                 !seen.up("n3") && counted(seen, 1, 1)
             })?;
-            // The members go on to a view without it.
+            // Wait for the members to install a view without the evicted node.
             trial.run(secs(5));
             trial.fault("{ nic: n3/lan, do: down, for: 3m }")?;
             trial.act("{ do: add, node: n3 }")?;
@@ -355,7 +355,7 @@ fn a_node_that_was_away_while_another_was_added_joins_again() -> Case {
             trial.run(secs(5));
             trial.fault("{ node: n4, do: power-off, for: 4m }")?;
             trial.needs(secs(120), "n4 is lost", |seen| !seen.up("n4"))?;
-            // Between two views nobody takes the call.
+            // Wait for the new view: commands are not accepted during a regroup.
             trial.run(secs(20));
             let told = trial.answer("{ do: add, node: n5 }")?;
             trial.equal("the answer", told, Told::Done)?;
@@ -409,7 +409,7 @@ fn a_slow_member_holds_updates_up_only_in_mode_0() -> Case {
                 trial.act(format!("{{ {set}, value: {mode} }}"))?;
                 trial.run(secs(10));
                 let before = trial.seen().tag("n1");
-                // Shorter than the detection of its loss.
+                // The pause is too short for the node to be detected as lost.
                 trial.fault("{ node: n3, do: pause, for: 4s }")?;
                 trial.act("{ do: set, property: ClusterGroupWaitDelay, value: 33 }")?;
                 trial.run(secs(3));

@@ -72,7 +72,7 @@ fn case(
     }
 }
 
-/// Three nodes, with the primary on n1 and a secondary on n2.
+/// Forms three nodes, with the primary replica on n1 and a secondary on n2.
 fn form(trial: &mut Trial<'_>, secondary: &str, settings: &str) -> Result<(), Stop> {
     let replicas = format!("replicas: {{ n1: {AUTOMATIC}, n2: {secondary} }}");
     let resource = format!("{{ type: {AG}, {replicas}, {settings} }}");

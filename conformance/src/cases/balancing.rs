@@ -9,7 +9,7 @@ pub(super) fn cases() -> Vec<Case> {
     vec![a_drain_goes_by_free_memory(), volumes_are_evened_out()]
 }
 
-/// Waits until the groups are online, with so many on each of `n1`, `n2` and `n3`.
+/// Waits until the groups are online, with `counts` of them on `n1`, `n2` and `n3`.
 fn are_spread(trial: &mut Trial<'_>, groups: &[&str], counts: [usize; 3]) -> Result<(), Stop> {
     trial.within(EVENTUALLY, &format!("the nodes own {counts:?}"), |seen| {
         let owns = |node| {

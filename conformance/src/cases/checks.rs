@@ -1,5 +1,5 @@
-//! What LooksAlive and IsAlive of each type look at, generation by generation: something is taken
-//! away behind a resource's back, and the check that looks at it says no; no other one does.
+//! Cases for the conditions that LooksAlive and IsAlive test, by resource type and generation. Each
+//! breaks one condition externally; the check that tests it must fail, and no other.
 
 use super::domain::{ONLY_2003, WITH_NETBIOS, WITHOUT_NETBIOS};
 use super::{ALL, EVENTUALLY, SINCE_2008, secs};
@@ -13,16 +13,16 @@ pub(super) fn cases() -> Vec<Case> {
     TABLE.iter().map(case).collect()
 }
 
-/// Which check notices.
+/// The health check that detects a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum By {
-    /// LooksAlive, after which IsAlive says the same.
+    /// LooksAlive, and then IsAlive as well.
     Both,
     /// Only IsAlive.
     IsAlive,
 }
 
-/// Something that a type looks at.
+/// One case: a condition that a resource type's health checks test.
 struct Looked {
     id: &'static str,
     title: &'static str,
@@ -30,7 +30,7 @@ struct Looked {
     /// A property of the cluster that is set before the resource comes online.
     with: Option<&'static str>,
     resource: &'static str,
-    /// What can go without anybody noticing.
+    /// The conditions that can be broken without failing any check.
     ignores: &'static [Check],
     misses: Check,
     by: By,
@@ -44,7 +44,7 @@ const OF_2003: &[Source] = &[("2", Mark::Excerpt)];
 const TOLD: &[Source] = &[("2", Mark::Stated)];
 const SWAP: &str = "SwapNameAndAddressChecks";
 
-/// A share without a disk under a name in a domain.
+/// Returns a lab with a share that has no disk, under a network name in a domain.
 fn files(max_users: &str) -> Lab {
     let resources = format!(
         "ip: {{ type: ip-address, address: 10.10.1.101 }}, \
@@ -205,7 +205,7 @@ const TABLE: &[Looked] = &[
         misses: Check::Process,
         ..BASE
     },
-    // NAME-2 to ADDR-5 tell it the other way round: with the switch they are right.
+    // Clauses NAME-2 to ADDR-5 swap the checks of names and addresses; they hold with `SWAP` set.
     Looked {
         id: "a-name-with-the-checks-of-an-address",
         title: "With swapped checks IsAlive of a network name asks the stack for its address",
@@ -265,7 +265,7 @@ fn verify(trial: &mut Trial<'_>, looked: &Looked) -> Result<(), Stop> {
     for gone in looked.ignores {
         trial.lose(looked.resource, *gone)?;
     }
-    // Longer than from one IsAlive to the next.
+    // Wait longer than one IsAlive interval.
     trial.run(secs(70));
     let early = trial.events(mark, says_no).len();
     trial.equal("checks that said no before", early, 0)?;
@@ -279,7 +279,7 @@ fn verify(trial: &mut Trial<'_>, looked: &Looked) -> Result<(), Stop> {
     trial.equal("checks that said no after the restart", late, 0)
 }
 
-/// What counts goes, and the right check finds it in its time.
+/// Breaks the tested condition, and asserts that the right check detects it within its interval.
 fn notices(trial: &mut Trial<'_>, looked: &Looked) -> Result<(), Stop> {
     let resource = trial.id(looked.resource)?;
     let (mark, start) = (trial.mark(), trial.seen().at);

@@ -1,4 +1,4 @@
-//! Control codes: what can be asked of the cluster and of its resources beside properties.
+//! Cases for control codes of the cluster and its resources, other than those for properties.
 
 use super::{SINCE_2008, SINCE_2012, secs};
 use crate::case::{Case, Mark, Stop};
@@ -24,7 +24,7 @@ const GET_GUM_LOCK_OWNER: u32 = 0x0700_02B9;
 /// CLUSCTL_RESOURCE_NETNAME_REGISTER_DNS_RECORDS
 const REGISTER_DNS_RECORDS: u32 = 0x0100_0172;
 
-/// UTF-16 with a final zero.
+/// Encodes text as NUL-terminated UTF-16.
 fn wide(text: &str) -> Vec<u8> {
     let units = text.encode_utf16().chain([0]);
     units.flat_map(u16::to_le_bytes).collect()
@@ -47,7 +47,7 @@ fn the_owner_of_the_lock_can_be_asked_for() -> Case {
                 _ => None,
             });
             let name = hex::encode(wide(&owner.unwrap_or_default()));
-            // A number of the update comes first.
+            // The first four bytes (eight hex digits) are the update's number.
             let named = matches!(&told, Told::Value(it) if it.get(8..) == Some(name.as_str()));
             trial.check("the answer names it", named)
         }),
@@ -125,7 +125,7 @@ fn a_name_registers_again_on_request() -> Case {
                              name: { type: network-name, name: FS1, depends: ip }";
             let group = format!("{{ resources: {{ {resources} }} }}");
             trial.form(&Lab::of(2).domain().group("fs", &group))?;
-            // The cluster's own name is registered as well.
+            // Wait until the cluster's own name is registered too.
             trial.run(secs(60));
             trial.fault("{ directory: dns, do: refuse-updates }")?;
             let refused = |notice: &Notice| matches!(notice, Notice::NetworkName { .. });

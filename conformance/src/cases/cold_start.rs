@@ -1,4 +1,4 @@
-//! Whether a cluster starts while its domain is down.
+//! A case for starting a cluster while its domain controller is down.
 
 use base::Generation;
 

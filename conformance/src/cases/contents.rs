@@ -1,4 +1,4 @@
-//! Damage to the contents of a disk: LooksAlive does not look there, IsAlive does.
+//! Cases for damaged disk contents, which IsAlive detects and LooksAlive does not.
 
 use super::domain::ONLY_2003;
 use super::{ALL, EVENTUALLY, SAMPLE, secs};
@@ -21,7 +21,8 @@ const DISK: &str = "fs/disk";
 const SHARE: &str = "fs/share";
 const CORRUPT_FILE: &str = "{ resource: fs/share, do: corrupt-first-file }";
 
-/// A share on a disk. Both stay failed when they fail; `share` are further keys of the share.
+/// Returns a lab with a share on a disk, neither of which is restarted. `share` has further keys of
+/// the share.
 fn lab(share: &str) -> Lab {
     let policy = "policy: { restart: { on-failure: do-nothing }, \
                   poll: { looks-alive: 2s, is-alive: 30s } }";
@@ -39,7 +40,8 @@ fn is_up(seen: &Observation) -> bool {
     seen.online("fs")
 }
 
-/// Polls, because a question that is answered with yes is no change that would end a wait.
+/// Waits for the next IsAlive. It polls, because a successful check changes no state and so would
+/// not end a wait.
 fn await_is_alive(trial: &mut Trial<'_>, of: ResourceId) -> Result<(), Stop> {
     let mark = trial.mark();
     let asked =
@@ -52,8 +54,8 @@ fn await_is_alive(trial: &mut Trial<'_>, of: ResourceId) -> Result<(), Stop> {
     trial.first(mark, "an IsAlive", asked).map(drop)
 }
 
-/// The undamaged resource survives an IsAlive. The damage comes just after that, so that many
-/// LooksAlive miss it before the next IsAlive fails the resource.
+/// Asserts that only IsAlive detects a fault. The fault comes just after a successful IsAlive, so
+/// that many LooksAlive calls miss it before the next IsAlive fails the resource.
 fn found_by_is_alive(trial: &mut Trial<'_>, path: &str, fault: &str) -> Result<(), Stop> {
     let resource = trial.id(path)?;
     await_is_alive(trial, resource)?;
@@ -72,7 +74,7 @@ fn found_by_is_alive(trial: &mut Trial<'_>, path: &str, fault: &str) -> Result<(
     trial.equal("IsAlive that said no", no.len(), 1)
 }
 
-/// With the damage undone the group comes online, and survives an IsAlive.
+/// Heals the damage, and asserts that the group comes online and survives an IsAlive.
 fn recovers(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.act("{ do: heal }")?;
     trial.act("{ do: online, group: fs }")?;
@@ -117,7 +119,7 @@ fn a_corrupt_first_file_is_found_by_is_alive_alone() -> Case {
     }
 }
 
-/// The damaged file goes unnoticed by two IsAlive; the share's removal does not.
+/// Asserts that two IsAlive calls miss a damaged file, but that removing the share fails it.
 fn file_is_not_opened(trial: &mut Trial<'_>, share: &str) -> Result<(), Stop> {
     trial.form(&lab(share))?;
     trial.fault(CORRUPT_FILE)?;

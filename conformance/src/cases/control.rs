@@ -1,4 +1,5 @@
-//! Policies of resource control: who waits for whom, what keeps a group offline, what lasts.
+//! Cases for the policies of resource control: start order, anti-affinity, cold starts, drains, and
+//! when changed settings take effect.
 
 use super::{
     EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2012, SINCE_2016, break_once, enters,
@@ -53,7 +54,7 @@ fn a_group_not_to_start_cold_waits_for_its_administrator() -> Case {
     }
 }
 
-/// A group `late` that comes after the group `app`, which its administrator starts.
+/// Returns a lab whose group `late` depends on the group `app`, which has to be started manually.
 fn late(delay: &str) -> Lab {
     let late = format!("after: [{{ group: app{delay} }}], resources: {{ it: {{ {DEMO} }} }}");
     Lab::of(2)
@@ -111,7 +112,7 @@ fn a_group_waits_no_longer_than_the_dependency_timeout() -> Case {
     }
 }
 
-/// Two groups that avoid each other, on two nodes.
+/// Returns a lab of two nodes with two groups in one anti-affinity class.
 fn foes() -> Lab {
     let foe = format!("{{ anti-affinity: foes, resources: {{ it: {{ {DEMO} }} }} }}");
     Lab::of(2)
@@ -131,7 +132,7 @@ fn groups_that_avoid_each_other_share_the_last_node() -> Case {
         run: Box::new(|trial| {
             trial.form(&foes().witness(crate::lab::Witness::Disk))?;
             let enforced = trial.setting(&Of::Cluster, "ClusterEnforcedAntiAffinity")?;
-            // Also where it is 0, so that a dry run shows the command.
+            // Set it even if it is 0 already, so that a dry run shows the command.
             if enforced.is_some() {
                 trial.answer("{ do: set, property: ClusterEnforcedAntiAffinity, value: 0 }")?;
             }

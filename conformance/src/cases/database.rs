@@ -1,4 +1,4 @@
-//! The cluster database behind its updates: what a node keeps, what it survives, what ends it.
+//! Cases for the cluster database: its content, its durability, and failures of its disk.
 
 use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2008R2, has_stopped, secs};
 use crate::case::{Case, Mark, Stop};
@@ -76,10 +76,11 @@ fn an_answered_change_is_on_every_member() -> Case {
     }
 }
 
-/// Four nodes; the own disk of one that does not hold the lock fails, and something is changed.
+/// Forms four nodes, fails the local disk of one that is not the locker, and changes a property.
+/// Returns that node and the mark before the fault.
 fn with_a_broken_disk(trial: &mut Trial<'_>) -> Result<(String, usize), Stop> {
     trial.form(&Lab::of(4))?;
-    // The updates of forming are over.
+    // Wait until the updates from forming the cluster are done.
     trial.run(secs(60));
     let lock = |notice: &Notice| matches!(notice, Notice::LockOwner { .. });
     let owners = trial.events(0, lock);
@@ -92,7 +93,7 @@ fn with_a_broken_disk(trial: &mut Trial<'_>) -> Result<(String, usize), Stop> {
     let broken = other.map_or_else(|| "n2".to_owned(), |(name, _)| name.clone());
     let mark = trial.mark();
     trial.own_disk(&broken, true)?;
-    // While the view changes under it, a change may be refused with 5925; then it is tried again.
+    // During a view change the request may be refused with 5925, so retry.
     for _ in 0..5 {
         let told = trial.answer(format!("{{ do: set, {DELAY}, value: 21 }}"))?;
         if told == Told::Done {
@@ -197,7 +198,7 @@ fn what_fails_on_one_node_succeeds_for_the_cluster() -> Case {
     }
 }
 
-/// n2 is away while something changes, then n1 loses its power and n2 comes back alone.
+/// Changes a property while n2 is off, then powers n1 off, so that n2 returns alone.
 fn one_after_the_other(trial: &mut Trial<'_>, witness: Witness) -> Result<(), Stop> {
     trial.form(&Lab::of(2).witness(witness).program(""))?;
     trial.needs(secs(120), "the witness is in use", |seen| {
@@ -358,7 +359,7 @@ fn every_member_keeps_every_object() -> Case {
     }
 }
 
-/// The registry's shape is told of all generations.
+/// A sample of generations from 2003 on; the registry layout is documented for all of them.
 const ALL_BUT_FEW: &[Generation] = &[
     Generation::V2003,
     Generation::V2008,

@@ -1,5 +1,5 @@
-//! What becomes of a network name's computer object when the name is deleted or renamed while the
-//! cluster runs.
+//! Cases for a network name's computer object when the name is deleted or renamed while the cluster
+//! runs.
 
 use super::domain::{go_offline, in_domain, is_online, is_told, name, property};
 use super::structure::done;
@@ -20,7 +20,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// The objects of a name and of the name that is made in its place once it was deleted.
+/// Deletes and recreates a network name, and returns the ObjectGUID from before and after.
 fn made_again(trial: &mut Trial<'_>, properties: &str) -> Result<(String, String), Stop> {
     trial.form(&in_domain(properties))?;
     is_online(trial)?;

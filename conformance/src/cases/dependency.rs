@@ -1,4 +1,4 @@
-//! The dependency tree: order of coming online and going offline, and what a failure pulls along.
+//! Cases for dependencies: the order of coming online and going offline, and how failures spread.
 
 use super::{EVENTUALLY, SAMPLE, SINCE_2008, break_once, enters, secs};
 use crate::case::{Case, Mark, Stop};
@@ -20,7 +20,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// A group `app` in which `top` depends on `mid` and `mid` on `low`.
+/// Returns a lab with a group `app` in which `top` depends on `mid`, and `mid` on `low`.
 fn chain() -> Lab {
     let program =
         |depends: &str| format!("{{ type: generic-application, command: sleep 86400{depends} }}");
@@ -37,7 +37,7 @@ fn chain() -> Lab {
 
 const LINKS: [(&str, &str); 2] = [("app/low", "app/mid"), ("app/mid", "app/top")];
 
-/// Place in the list of events of the first one that the filter takes.
+/// Returns the position, after the mark, of the first event in which a resource enters a state.
 fn place(
     trial: &mut Trial<'_>,
     mark: usize,
@@ -127,7 +127,7 @@ fn a_failed_provider_takes_its_dependents_along() -> Case {
     }
 }
 
-/// No resource is online while what it depends on is not.
+/// Returns whether every online resource's provider is online too.
 fn in_order(seen: &Observation) -> bool {
     LINKS.iter().all(|(provider, dependent)| {
         seen.state(dependent) != Online || seen.state(provider) == Online

@@ -1,4 +1,4 @@
-//! Clustered disks: who holds the reservation, and what its loss means.
+//! Cases for clustered disks: the holder of the reservation, its loss, and corrupt volumes.
 
 use super::{ALL, EVENTUALLY, SAMPLE, SINCE_2008, secs};
 use crate::case::{Case, Mark, Stop};
@@ -18,7 +18,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// The holder of the data disk is the owner of its group.
+/// Returns whether the owner of the group `fs` holds the reservation of its data disk.
 fn held_by_its_owner(seen: &Observation) -> bool {
     let owner = seen.groups.get("fs").and_then(|group| group.owner.clone());
     owner.is_some() && seen.holders.get("san/data") == Some(&owner)

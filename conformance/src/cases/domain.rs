@@ -1,5 +1,4 @@
-//! Network names in the domain: their computer objects, their NetBIOS names, and what follows when
-//! the directory is in trouble.
+//! Cases for network names in a domain: computer objects, NetBIOS names, and directory faults.
 
 use super::{EVENTUALLY, SINCE_2008, SINCE_2012, secs};
 use crate::case::{Case, Mark, Stop};
@@ -39,10 +38,10 @@ pub(super) const WITH_NETBIOS: &[Generation] = &[
 pub(super) const WITHOUT_NETBIOS: &[Generation] = super::SINCE_2016;
 const BEFORE_2012: &[Generation] = &[Generation::V2008, Generation::V2008R2];
 pub(super) const NAME: &str = "fs/name";
-/// A status of a registration that was never tried.
+/// The status of a registration that was never tried.
 const NEVER: &str = "4294967295";
 
-/// A lab with a domain and a group `fs` with an address and a name of these properties.
+/// Returns a lab with a domain and a group `fs` with an address and a name of these properties.
 pub(super) fn in_domain(properties: &str) -> Lab {
     let resources = format!(
         "ip: {{ type: ip-address, address: 10.10.1.101 }}, \
@@ -86,7 +85,7 @@ pub(super) fn go_offline(trial: &mut Trial<'_>) -> Result<(), Stop> {
     })
 }
 
-/// The name goes offline and comes online during a fault; where the log was before.
+/// Takes the name offline, injects a fault and brings it online. Returns the mark before Online.
 fn come_online_during(trial: &mut Trial<'_>, fault: &str) -> Result<usize, Stop> {
     go_offline(trial)?;
     trial.fault(fault)?;
@@ -95,21 +94,21 @@ fn come_online_during(trial: &mut Trial<'_>, fault: &str) -> Result<usize, Stop>
     Ok(mark)
 }
 
-/// The name's resource.
+/// Returns the Network Name resource.
 pub(super) fn name() -> Of {
     Of::Resource("fs".into(), "name".into())
 }
 
-/// What a name's host reports takes an update of the cluster to be seen.
+/// The wait for a report of the name's resource host to become visible through a global update.
 const UPDATE: std::time::Duration = secs(5);
 
-/// The name shows this value of a private property.
+/// Asserts the value of a private property of the name.
 fn shows(trial: &mut Trial<'_>, property: &str, value: &str) -> Result<(), Stop> {
     trial.run(UPDATE);
     trial.has(&name(), property, value)
 }
 
-/// A private property of the name, as the cluster shows it.
+/// Returns the value of a private property of the name.
 pub(super) fn property(trial: &mut Trial<'_>, property: &str) -> Result<String, Stop> {
     trial.run(UPDATE);
     match trial.property(None, &name(), property)? {
@@ -428,7 +427,7 @@ fn statuses_are_properties() -> Case {
     }
 }
 
-/// A trouble of the domain that a name does not come online in.
+/// A directory fault that keeps a name from coming online.
 struct Trouble {
     word: &'static str,
     fault: &'static str,

@@ -1,4 +1,4 @@
-//! Pausing, draining and resuming nodes, and what a node says of itself meanwhile.
+//! Cases for pausing, draining and resuming nodes, and for a node's status properties meanwhile.
 
 use super::{SAMPLE, SINCE_2008, SINCE_2012, secs};
 use crate::case::{Case, Mark};
@@ -37,7 +37,7 @@ fn a_paused_node_takes_no_groups() -> Case {
             trial.needs(secs(30), "n2 is paused", |seen| {
                 node(seen, "n2") == Some(NodeState::Paused)
             })?;
-            // MS-CMRP has 70 for the API.
+            // MS-CMRP specifies error 70 for the API.
             trial.refuses("{ do: move, group: app, to: n2 }", Inferred.of(5070))?;
             super::fails_over(trial, super::PROGRAM, "app")?;
             let owner = trial.owner("app")?;
@@ -114,7 +114,7 @@ fn a_resumed_node_takes_groups_again() -> Case {
             trial.within(secs(30), "n2 is up", |seen| {
                 node(seen, "n2") == Some(NodeState::Up)
             })?;
-            // The owner of the group hears of it a moment later.
+            // Wait until the group's owner has learned of the resume.
             trial.run(secs(1));
             trial.act("{ do: move, group: app, to: n2 }")?;
             trial.within(secs(60), "the group is on n2", |seen| {

@@ -1,4 +1,4 @@
-//! Votes that follow the membership: who votes at each size, what may be lost, and whose vote goes.
+//! Cases for dynamic quorum: the votes at each cluster size, and the losses that it survives.
 
 use super::voters::Voters;
 use super::votes::{falls, survives};
@@ -22,12 +22,12 @@ pub(super) fn cases() -> Vec<Case> {
     cases
 }
 
-/// Rows of the table of what may be lost that have the same losses and the same outcome.
+/// The rows of Microsoft's survival table that have the same losses and the same outcome.
 struct Survival {
-    /// How many are lost at one moment, one loss after the other.
+    /// The number of nodes that fail together, for each successive loss.
     losses: &'static [usize],
     survives: bool,
-    /// The sizes without a witness, and those with one.
+    /// The cluster sizes without a witness, and those with one.
     sizes: [&'static [u8]; 2],
 }
 
@@ -39,7 +39,7 @@ const fn row(losses: &'static [usize], survives: bool, sizes: [&'static [u8]; 2]
     }
 }
 
-/// Rows that are no matter of luck; where the table says half, other cases say which half.
+/// The rows with a certain outcome. Other cases cover those where the table gives a 50% chance.
 const SURVIVALS: &[Survival] = &[
     row(&[1], true, [&[3, 4, 5], &[2, 3, 4]]),
     row(&[1, 1], true, [&[4, 5], &[3, 4, 5]]),
@@ -82,7 +82,7 @@ fn lose(trial: &mut Trial<'_>, row: &Survival) -> Result<(), Stop> {
     Ok(())
 }
 
-/// The node whose DynamicWeight is one, of two, and the other.
+/// Forms two nodes, and returns the one whose DynamicWeight is 1 and the other.
 fn voter(trial: &mut Trial<'_>) -> Result<(String, String), Stop> {
     trial.form(&Lab::of(2).dynamic().quorum("lower-priority-node: n1"))?;
     trial.run(secs(60));

@@ -23,7 +23,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Three nodes, with a disk and a program in the group `app` on n1.
+/// Forms three nodes, with a disk and a program in the group `app` on n1.
 fn form(trial: &mut Trial<'_>) -> Result<(), Stop> {
     let group = "{ owners: { preferred: [n1, n2, n3] }, resources: { \
                  disk: { type: physical-disk, lun: san/spare }, \

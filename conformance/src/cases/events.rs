@@ -1,4 +1,4 @@
-//! The event log and the cluster log: which number says what, and how a line looks.
+//! Cases for the event log and the cluster log: event ids, and the format of log lines.
 
 mod phrases;
 mod resources;
@@ -25,22 +25,23 @@ pub(super) fn cases() -> Vec<Case> {
     cases
 }
 
-/// What the case `events/ID` does to have this event logged, as a clause that follows "when".
+/// Returns the situation in which the case `events/ID` expects this event, as a clause that follows
+/// "when".
 #[must_use]
 pub fn when_logged(id: u16) -> Option<&'static str> {
     let mut all = resources::EVENTS.iter().chain(service::EVENTS);
     all.find(|it| it.id.value == id).map(|it| it.what)
 }
 
-/// Something that is logged.
+/// An event, and how a case provokes it.
 struct Logged {
-    /// Inferred where the number is documented, but not that this situation logs it.
+    /// The event id; marked as inferred if it is documented, but not for this situation.
     id: Exact<u16>,
     what: &'static str,
     generations: &'static [Generation],
     clauses: &'static [&'static str],
     lab: fn() -> Lab,
-    /// Makes it happen.
+    /// The steps that provoke the event.
     play: fn(&mut Trial<'_>) -> Result<(), Stop>,
 }
 
@@ -70,14 +71,14 @@ impl Logged {
 
 const LIST: &[Source] = &[("9", Mark::Stated)];
 
-/// Something goes wrong, and its consequences get their time.
+/// Injects a fault and waits for its consequences.
 fn fault(trial: &mut Trial<'_>, fault: &str) -> Result<(), Stop> {
     trial.fault(fault)?;
     trial.run(trial.lengthened(secs(120)));
     Ok(())
 }
 
-/// A command that the cluster accepts.
+/// Runs an action that the cluster must accept.
 fn act(trial: &mut Trial<'_>, action: &str) -> Result<(), Stop> {
     trial.act(action)
 }
@@ -89,7 +90,7 @@ fn offline(trial: &mut Trial<'_>, group: &str) -> Result<(), Stop> {
     Ok(())
 }
 
-/// A resource of a group that is offline cannot come online, for this reason.
+/// Makes Online of a resource fail with `code`, and tries to bring its offline group online.
 fn refused(trial: &mut Trial<'_>, group: &str, resource: &str, code: u32) -> Result<(), Stop> {
     trial.refuse(resource, code)?;
     trial.act(format!("{{ do: online, group: {group} }}"))?;
@@ -119,7 +120,8 @@ fn event(logged: &'static Logged) -> Case {
     }
 }
 
-/// `pppppppp.tttttttt::YYYY/MM/DD-HH:MM:SS.mmm LEVEL [COMP] text`
+/// Returns whether a line has the form `pppppppp.tttttttt::YYYY/MM/DD-HH:MM:SS.mmm LEVEL [COMP]
+/// text`.
 fn is_line(line: &str) -> bool {
     let shape = "hhhhhhhh.hhhhhhhh::dddd/dd/dd-dd:dd:dd.ddd ";
     let fits = |(wanted, is): (char, char)| match wanted {
@@ -164,7 +166,8 @@ fn the_cluster_log_has_the_documented_lines() -> Case {
     }
 }
 
-/// `pid.tid::YYYY/MM/DD-HH:MM:SS.mmm [TAG] text`, or the type and name of a resource for the tag.
+/// Returns whether a line has the form `pid.tid::YYYY/MM/DD-HH:MM:SS.mmm [TAG] text`. A resource's
+/// type and name may replace the tag.
 fn is_line_of_2003(line: &str) -> bool {
     let Some((ids, rest)) = line.split_once("::") else {
         return false;
@@ -217,7 +220,8 @@ fn the_cluster_log_of_2003_has_short_tags_and_no_levels() -> Case {
     }
 }
 
-/// What the rows of a lost peer, of a program and of lost quorum begin with, behind their level.
+/// The node and the text after the level, for log lines about a lost peer, a program and lost
+/// quorum.
 const SPEAKERS: &[(&str, &str)] = &[
     ("n1", "[NETFTAPI] "),
     ("n1", "[IM] "),

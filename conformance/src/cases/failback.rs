@@ -1,4 +1,4 @@
-//! Whether a group goes home when its preferred owner is back.
+//! Cases for failback: whether a group returns to its preferred owner when that node is back.
 
 use super::{EVENTUALLY, SAMPLE, secs, starts_on};
 use crate::case::{Case, Mark, Stop};
@@ -27,7 +27,7 @@ fn lose_owner(trial: &mut Trial<'_>, node: &str, minutes: u64) -> Result<(), Sto
     })
 }
 
-/// The preferred owner loses its power for two minutes, and is back.
+/// Powers the preferred owner off for two minutes, and waits until it has rejoined.
 fn away_and_back(trial: &mut Trial<'_>, failback: &str) -> Result<(), Stop> {
     let group = format!("owners: {{ preferred: [n1, n2] }}, {failback}");
     trial.form(&Lab::redundant().program_in_group(&group, ""))?;
@@ -71,7 +71,7 @@ fn immediate() -> Case {
     }
 }
 
-/// The hour of the day on the cluster's clock, which its log tells.
+/// Returns the hour of the day on the cluster's clock, read from its log.
 fn hour(trial: &mut Trial<'_>) -> Result<u32, Stop> {
     let log = trial.cluster_log("n2")?;
     let stamp = log.last().and_then(|line| line.split("::").nth(1));
@@ -80,8 +80,7 @@ fn hour(trial: &mut Trial<'_>) -> Result<u32, Stop> {
     hour.ok_or_else(|| Stop::Inconclusive("the cluster log tells no hour".to_owned()))
 }
 
-/// Sets the failback window `from` so many hours from now `to` so many hours from now, while the
-/// preferred owner is away.
+/// Sets a failback window of `from` to `to` hours from now, while the preferred owner is off.
 fn window(trial: &mut Trial<'_>, from: u32, to: u32) -> Result<(), Stop> {
     let group = "owners: { preferred: [n1, n2] }, failback: { mode: immediate },";
     trial.form(&Lab::redundant().program_in_group(group, ""))?;
@@ -108,7 +107,7 @@ fn not_before_its_window_opens() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             window(trial, 2, 4)?;
-            // At least one hour lies between any minute and the full hour after the next.
+            // The window opens at the full hour after the next, which is at least one hour away.
             trial.stays(secs(45 * 60), "the group stays", |seen| {
                 seen.owner("app") != Some("n1")
             })?;

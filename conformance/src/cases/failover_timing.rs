@@ -1,4 +1,4 @@
-//! How long it takes to notice that a node is gone, and what follows.
+//! Cases for the time to detect a lost node, and to fail over afterwards.
 
 use super::timers::{Timers, form_with_program, witness_start};
 use super::voters::{Voters, is_cluster, is_two_node};
@@ -24,8 +24,8 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// SameSubnetDelay and SameSubnetThreshold as documented (reference 6.1); kept apart from the
-/// emulator's own table, which they are to check.
+/// Returns the documented SameSubnetDelay and SameSubnetThreshold (reference 6.1). They are kept
+/// apart from the emulator's own table, which they check.
 fn documented(generation: Generation) -> (Duration, u32) {
     let threshold = match generation {
         it if it >= Generation::V2019 => 20,
@@ -35,7 +35,7 @@ fn documented(generation: Generation) -> (Duration, u32) {
     (secs(1), threshold)
 }
 
-/// Switches the last node off and asserts how long the others take to miss it.
+/// Powers the last node off, and asserts how long the others take to detect the loss.
 fn detection(trial: &mut Trial<'_>, delay: Duration, missed: u32) -> Result<(), Stop> {
     let (mark, start) = (trial.mark(), trial.seen().at);
     trial.power_off(&["n3".into()])?;

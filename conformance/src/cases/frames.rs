@@ -1,4 +1,4 @@
-//! What cases about frames have in common.
+//! Helpers for cases that inspect the frames between nodes.
 
 use super::{PROGRAM, secs};
 use crate::case::Stop;
@@ -25,7 +25,7 @@ pub(super) fn of_some_changes(trial: &mut Trial<'_>) -> Result<Vec<Frame>, Stop>
     trial.frames(mark)
 }
 
-/// Frames that carry this message.
+/// Returns the frames that carry this message.
 pub(super) fn frames_with<'a>(
     frames: &'a [Frame],
     word: &'a str,

@@ -1,5 +1,5 @@
-//! Heartbeats: how long it takes by where nodes stand, on which networks they go, and what a change
-//! of their settings does.
+//! Cases for heartbeats: detection times within and across subnets, the networks that they use, and
+//! changes of their settings.
 
 use super::{SAMPLE, SINCE_2008, SINCE_2012, secs};
 use crate::case::{Case, Mark, Stop};
@@ -19,7 +19,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// When each node that is left missed the last one, after it went silent.
+/// Powers a node off, and returns how long each remaining node took to detect the loss.
 fn silence(trial: &mut Trial<'_>, gone: &str) -> Result<BTreeMap<String, Duration>, Stop> {
     let (mark, start) = (trial.mark(), trial.seen().at);
     trial.power_off(&[gone.to_owned()])?;

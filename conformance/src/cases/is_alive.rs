@@ -1,4 +1,4 @@
-//! The thorough health check: when it is asked, and what a no leads to.
+//! Cases for IsAlive, the thorough health check: when it is called, and the effects of a failure.
 
 use super::{PROGRAM, SAMPLE, SINCE_2008, enters, secs, steady};
 use crate::case::{Case, Mark, Stop};

@@ -1,4 +1,4 @@
-//! What a resource host that hangs does to its own resources and to others.
+//! Cases for the effects of a hung resource host on its own resources and on others.
 
 use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2016, enters, secs};
 use crate::case::{Case, Mark};
@@ -72,7 +72,7 @@ fn a_separate_monitor_protects_the_others() -> Case {
     }
 }
 
-/// A program that hangs and one beside it, both on n1.
+/// Returns a lab with two programs on n1: one to hang, and one that stays healthy.
 fn two_programs() -> Lab {
     let calm = "{ calm: { type: generic-application, command: sleep 86400 } }";
     let owners = "owners: { preferred: n1 }";

@@ -1,4 +1,4 @@
-//! The quick health check: when it is asked, and what its answers lead to.
+//! Cases for LooksAlive, the quick health check: when it is called, and the effects of its result.
 
 use super::{PROGRAM, SAMPLE, SINCE_2008, secs, steady};
 use crate::case::{Case, Mark, Stop};
@@ -23,7 +23,7 @@ fn asked(resource: ResourceId) -> impl FnMut(&Notice) -> bool {
     move |notice| *notice == Notice::LooksAliveAsked { resource }
 }
 
-/// Waits for a periodic IsAlive, so that a stretch with nothing but LooksAlive lies ahead.
+/// Waits for a periodic IsAlive, so that only LooksAlive calls follow for a while. Returns a mark.
 fn after_is_alive(trial: &mut Trial<'_>, resource: ResourceId) -> Result<usize, Stop> {
     let mark = trial.mark();
     let wanted = Notice::IsAliveAsked {

@@ -1,7 +1,7 @@
-//! Who may have maintenance mode, and failing a resource by hand.
+//! Cases for which resources can enter maintenance mode, and for failing a resource manually.
 //!
-//! That health checks are ignored in that mode is shown beside resource control: a fault of a disk
-//! here breaks its reservation too, which no mode hides.
+//! The tests of resource control show that this mode ignores health checks. It cannot be shown
+//! here, because a disk fault also breaks the reservation, which maintenance mode does not hide.
 
 use super::{EVENTUALLY, PROGRAM, SAMPLE, enters, secs};
 use crate::case::{Case, Mark};

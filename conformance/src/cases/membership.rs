@@ -1,4 +1,4 @@
-//! Who is a member: forming, losing, dividing, coming back.
+//! Cases for membership: forming a cluster, losing nodes, partitions and rejoining.
 
 use super::voters::Voters;
 use super::{EVENTUALLY, SAMPLE, SINCE_2008, secs};
@@ -22,7 +22,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Every node that holds quorum is in the same view, and that view is just those nodes.
+/// Returns whether all nodes with quorum have the same view, which consists of exactly those nodes.
 fn one_view(seen: &Observation) -> bool {
     let up = seen.nodes.iter().filter(|(_, node)| node.holds_quorum());
     let (names, views): (BTreeSet<_>, BTreeSet<_>) = up
@@ -121,7 +121,7 @@ fn the_minority_logs_the_loss_before_it_stops() -> Case {
                 let (event, text) = (format!("event {id}"), format!("it logs {id}"));
                 trial.check_exact(Observed.of(event), &text, place.is_some())?;
             }
-            // A published log has both in the same second.
+            // A published log has both events in the same second, so their order is only inferred.
             let order = Inferred.of("the order of 1135 and 1177".to_owned());
             trial.check_exact(order, "1135 comes first", lost < stopped)
         }),

@@ -1,7 +1,7 @@
 //! Released ids of cases that were merged, as they differed only in shape, or were renamed.
 //! Filters and stored results keep working with them.
 
-/// The ids that a case had before, one for each of its labs.
+/// Returns the former ids of a case, one for each of its labs.
 pub(crate) fn former_ids(id: &str) -> Vec<String> {
     let Some((component, name)) = id.split_once('/') else {
         return Vec::new();

@@ -1,4 +1,4 @@
-//! Messaging: how nodes speak to each other, seen in the frames between them.
+//! Cases for the messaging services between nodes, observed in their frames.
 
 use super::frames::{frames_with, of_some_changes};
 use super::updates::common_tag;
@@ -26,7 +26,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Requests by round: who asked, and whom.
+/// Returns the recipients of each round of prepare requests, by sender and request id.
 fn rounds(frames: &[Frame]) -> BTreeMap<(String, u64), BTreeSet<String>> {
     let mut rounds: BTreeMap<_, BTreeSet<String>> = BTreeMap::new();
     for frame in frames_with(frames, "gum prepare").filter(|it| it.service == "request") {
@@ -364,7 +364,7 @@ fn gossip_goes_round_before_a_view_is_proposed() -> Case {
     }
 }
 
-/// What only connects nodes and finds the view; it comes before there is a view to send in.
+/// The services that connect nodes and agree on a view, and so send without one.
 const BELOW: [&str; 3] = ["membership", "host", "security"];
 
 fn every_word_of_a_manager_goes_through_messaging() -> Case {

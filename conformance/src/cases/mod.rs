@@ -1,7 +1,7 @@
 //! The cases, one file per component.
 //!
-//! Each asserts only what a clause of the register or a sourced row of the reference says. Bounds
-//! that nothing is said about (how long a failover may take in all) are wide on purpose.
+//! Each asserts only what a clause of the register or a sourced row of the reference states.
+//! Undocumented bounds, such as the total time of a failover, are wide on purpose.
 
 mod adapters;
 mod administered;
@@ -89,13 +89,13 @@ const SINCE_2016: &[Generation] = &[V2016, V2019, V2022, V2025];
 
 /// For behaviour that all generations have: one of each older era, and all that are still in use.
 const SAMPLE: &[Generation] = &[V2008, V2012R2, V2016, V2019, V2022, V2025];
-/// The same for what came with 2008 R2.
+/// The sample for behaviour that came with 2008 R2.
 const SINCE_2008R2: &[Generation] = &[V2008R2, V2012R2, V2016, V2019, V2022, V2025];
 
 /// Longest wait for something that must happen but has no documented duration.
 const EVENTUALLY: Duration = Duration::from_secs(300);
 
-/// Every case of the suite, in reading order.
+/// Returns every case of the suite, in reading order.
 #[must_use]
 pub fn all() -> Vec<Case> {
     let components = [
@@ -169,7 +169,7 @@ const fn secs(seconds: u64) -> Duration {
 /// The program that `Lab::program` makes.
 const PROGRAM: &str = "app/prog";
 
-/// Times between neighbours.
+/// Returns the intervals between consecutive times.
 fn gaps(times: &[Duration]) -> Vec<Duration> {
     times
         .windows(2)
@@ -200,7 +200,7 @@ fn steady(
     Ok(())
 }
 
-/// A filter for the moment when a resource enters a state.
+/// Returns a filter for the notice that a resource enters a state.
 fn enters(resource: ResourceId, state: ResourceState) -> impl FnMut(&Notice) -> bool {
     move |notice| match notice {
         Notice::ResourceState {
@@ -226,13 +226,14 @@ fn all_answer(
     })
 }
 
-/// Whether the cluster service of a node has ended.
+/// Returns whether the cluster service of a node has stopped.
 fn has_stopped(seen: &Observation, node: &str) -> bool {
     let node = seen.nodes.get(node);
     node.is_some_and(|it| it.service == Service::Stopped)
 }
 
-/// Whether the subject shows what happens inside the cluster service, as no real cluster does.
+/// Returns whether the subject exposes the cluster service's internal notices; real clusters do
+/// not.
 fn shows_notices(trial: &Trial<'_>) -> bool {
     trial.shape().is_none()
 }

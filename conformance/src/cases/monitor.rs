@@ -213,7 +213,7 @@ fn hang_timeout_name(trial: &Trial<'_>) -> &'static str {
     }
 }
 
-/// The cluster's own value, in seconds.
+/// Returns the cluster's hang timeout, in seconds.
 fn hang_timeout(trial: &mut Trial<'_>) -> Result<u64, Stop> {
     trial
         .number(&crate::Of::Cluster, hang_timeout_name(trial))

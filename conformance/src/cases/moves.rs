@@ -1,4 +1,4 @@
-//! Moves of a group by the flags that administrators can give them.
+//! Cases for the flags that administrators can set on a group move.
 
 use super::{EVENTUALLY, PROGRAM, SINCE_2012, secs};
 use crate::case::{Case, Mark, Source};

@@ -1,4 +1,4 @@
-//! Network names and the directory: what becomes of a name that cannot be registered.
+//! Cases for the DNS registration of network names, and for its failures.
 
 use super::domain::{NAME, is_online};
 use super::{ALL, EVENTUALLY, SINCE_2008, SINCE_2012, secs};
@@ -24,7 +24,7 @@ pub(super) fn cases() -> Vec<Case> {
 const ONLY_2003: &[Generation] = &[Generation::V2003];
 const ADDRESS: &str = "10.10.1.101";
 
-/// A group `fs` with an address and a name of these properties.
+/// Returns a lab with a group `fs` that has an address and a name with these properties.
 fn with_name(properties: &str) -> Lab {
     let resources = format!(
         "ip: {{ type: ip-address, address: 10.10.1.101 }}, \
@@ -37,7 +37,8 @@ fn not_registered(notice: &Notice) -> bool {
     matches!(notice, Notice::NetworkName { .. })
 }
 
-/// The name goes offline and comes online while the name server has this fault.
+/// Takes the name offline, injects a DNS fault and brings it online. Returns the mark before
+/// Online.
 fn come_online_while(trial: &mut Trial<'_>, fault: &str) -> Result<usize, Stop> {
     trial.act("{ do: offline, group: fs }")?;
     trial.needs(secs(60), "the name is offline", |seen| {
@@ -49,7 +50,7 @@ fn come_online_while(trial: &mut Trial<'_>, fault: &str) -> Result<usize, Stop> 
     Ok(mark)
 }
 
-/// A registration has failed since the mark, with this event if one is named.
+/// Asserts that a failed registration is reported after the mark, with `event` if that is given.
 fn is_told(trial: &mut Trial<'_>, mark: usize, event: Option<u16>) -> Result<(), Stop> {
     let fits = move |notice: &Notice| {
         not_registered(notice) && event.is_none_or(|event| notice.event_id() == Some(event))
@@ -165,7 +166,7 @@ fn records_are_sent_again_once_a_day() -> Case {
                 );
                 let group = format!("{{ resources: {{ {resources} }} }}");
                 trial.form(&Lab::of(1).domain().group("fs", &group))?;
-                // The cluster's own name is registered as well.
+                // Wait until the cluster's own name is registered too.
                 trial.run(secs(60));
                 let mark = trial.mark();
                 trial.fault("{ directory: dns, do: refuse-updates }")?;

@@ -1,4 +1,4 @@
-//! What real clusters were seen to do, by logs and reports (reference section 13).
+//! Cases for behaviour seen in logs and reports of real clusters (reference section 13).
 
 use super::{ALL, EVENTUALLY, SAMPLE, SINCE_2008, SINCE_2012R2, all_answer, secs};
 use crate::case::{Case, Mark, Stop};
@@ -80,7 +80,7 @@ fn a_failed_witness_has_no_vote() -> Case {
     }
 }
 
-/// Loses the share for five minutes, and a node once it can be reached again.
+/// Makes the witness share unreachable for five minutes, then powers a node off.
 fn share_lost_and_back(trial: &mut Trial<'_>) -> Result<(), Stop> {
     with_witness(trial, &Lab::of(2).witness(Witness::Share))?;
     trial.fault("{ witness: all, do: unreachable, for: 5m }")?;
@@ -170,7 +170,8 @@ fn a_planned_stop_is_announced() -> Case {
     }
 }
 
-/// How long so many survivors take from the last loss of a route to the verdict on their votes.
+/// Powers off `lost` of `nodes` nodes, and returns the time from n1's last lost peer to its next
+/// quorum count.
 fn regroup(trial: &mut Trial<'_>, nodes: u8, lost: u8) -> Result<Duration, Stop> {
     let lab = Lab::of(nodes);
     trial.form(&lab)?;
@@ -272,7 +273,7 @@ fn two_nodes_on_one_subnet_ping_outside_hosts() -> Case {
     }
 }
 
-/// The network and state of an interface of `n1` and of `n2`, once missed heartbeats have told.
+/// Waits for heartbeats to time out, then asserts the state of one interface each of `n1` and `n2`.
 fn interfaces_become(trial: &mut Trial<'_>, expected: [(&str, &str); 2]) -> Result<(), Stop> {
     const NODES: [&str; 2] = ["n1", "n2"];
     trial.run(secs(40));

@@ -14,7 +14,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// The shortest plug-in, as a script of sed: it does whatever it is asked.
+/// A minimal plug-in, as a sed script that answers every call with success.
 const ANSWERS: &str = concat!(
     r#""/virtual-server/d;s/.*\"hello\".*/{\"say\":\"hello\",\"protocol\":1,\"type\":\"Demo\"}/;"#,
     r#"s/.*\"call\":([0-9]+).*/{\"say\":\"answer\",\"call\":\1,\"result\":\"ok\"}/""#,
@@ -62,7 +62,8 @@ fn a_plug_in_has_a_monitor_of_its_own() -> Case {
     }
 }
 
-/// A file server that begins offline on n1, and a recording plug-in for each of three nodes.
+/// Returns a lab with a file server that starts offline on n1, and a recording plug-in on each of
+/// three nodes.
 fn recording() -> Lab {
     let key = format!("$LOOKSALIVE_REGISTRY/{KEY}.reg");
     let sed = format!(r#"exec sed -uE -e "/virtual-server/w {key}" -e {ANSWERS}"#);
@@ -86,7 +87,7 @@ fn recording() -> Lab {
 
 const NODES: [&str; 3] = ["n1", "n2", "n3"];
 
-/// The lines about FS1 that the plug-in of a node has recorded.
+/// Returns the lines about FS1 that the plug-in of a node has recorded.
 fn recorded<'a>(seen: &'a Observation, node: &str) -> Vec<&'a str> {
     let text = seen.nodes.get(node).and_then(|it| it.registry.get(KEY));
     let lines = text.into_iter().flat_map(|it| it.lines());

@@ -1,4 +1,4 @@
-//! What the cases about SQL Server, Hyper-V and Storage Spaces Direct share.
+//! Helpers for the cases about SQL Server, Hyper-V and Storage Spaces Direct.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use crate::case::Stop;
 use crate::observation::{Event, Observation};
 use crate::trial::Trial;
 
-/// The events of a kind since a mark.
+/// Returns the events of a kind since a mark.
 pub(super) fn reported(
     seen: &Observation,
     mark: usize,

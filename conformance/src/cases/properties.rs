@@ -1,8 +1,8 @@
-//! The documented properties: in which generations they are there, what they are when nobody has
-//! set them, and which values the cluster takes. One row is one case.
+//! Cases for the documented properties: the generations that have them, their defaults, and their
+//! valid values. Each row of the table is one case.
 //!
-//! Not here: what the values lead to, which cases of the component show; properties whose default
-//! the sources contradict each other about.
+//! The cases of each component test the effects of the values. Properties whose sources disagree
+//! about the default are left out.
 
 mod row;
 
@@ -21,7 +21,7 @@ pub(super) fn cases() -> Vec<Case> {
     TABLE.iter().map(case).collect()
 }
 
-/// 0xFFFFFFFF
+/// The value 0xFFFFFFFF.
 const NONE: &str = "4294967295";
 const GROUPS: &[Source] = &[("3", Mark::Stated)];
 const RESOURCES: &[Source] = &[("1.1", Mark::Stated)];
@@ -72,7 +72,7 @@ fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     }
     for value in row.refused.iter().filter(is_tried) {
         trial.mark_value(format!("the range of {}", row.name), Some(Documented));
-        // Microsoft lists both 13 and 87.
+        // Microsoft lists both error 13 and error 87.
         trial.refuses(row.set(value), Inferred.of(87))?;
     }
     for value in row.taken.iter().filter(is_tried) {
@@ -83,8 +83,8 @@ fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     Ok(())
 }
 
-/// What the case has created has the default. What was there before may have been tuned, and so
-/// may the type that a resource inherits its timeouts from.
+/// Asserts a property's default. Objects that the case created must have it; existing objects may
+/// have been tuned, and so may the type from which a resource inherits its timeouts.
 fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop> {
     let name = row.name;
     let Exact {
@@ -114,7 +114,8 @@ fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop>
     trial.equal_to(name, told, evidence.of(Told::Value(expected)))
 }
 
-/// The captured default from 2022 on. No source decides it for 2016 and 2019, so these may have it.
+/// Returns the expected default: from 2022 on, the value captured on a real cluster, if any. No
+/// source decides it for 2016 and 2019, so these may have either value.
 fn expected_default(trial: &mut Trial<'_>, row: &Row, told: &Told) -> Exact<&'static str> {
     let (generation, name) = (trial.generation(), row.name);
     let documented = (row.unset)(generation);
@@ -139,12 +140,12 @@ const SINCE_2012R2: Span = (V2012R2, Generation::NEWEST);
 const SINCE_2016: Span = (V2016, Generation::NEWEST);
 const UP_TO_2008R2: Span = (V2003, V2008R2);
 
-/// 3 in 2003, and later one.
+/// Returns the default RestartThreshold: 3 in 2003, and 1 later.
 fn restarts(generation: Generation) -> &'static str {
     if generation == V2003 { "3" } else { "1" }
 }
 
-/// Up to 2012 R2, and from 2016 on.
+/// Returns a default heartbeat threshold: 5 up to 2012 R2, and `since_2016` later.
 fn threshold(generation: Generation, since_2016: &'static str) -> &'static str {
     if generation < V2016 { "5" } else { since_2016 }
 }
@@ -204,7 +205,7 @@ const TABLE: &[Row] = &[
     .takes(&["1", "2"])
     .refuses(&["3"])
     .safe(&[]),
-    // The lab of the case says 0; the default is shown by the cases of dynamic quorum.
+    // This case's lab sets 0; the cases for dynamic quorum test the default.
     documented(Cluster, "DynamicQuorum", SINCE_2012, |_| "0", VOTES)
         .takes(&["1", "0"])
         .refuses(&["2"])
@@ -352,9 +353,9 @@ const TABLE: &[Row] = &[
     documented(Resource, "RestartPeriod", EVER, |_| "900000", RESOURCES)
         .captured("600000")
         .takes(&["60000"]),
-    // Microsoft's pages disagree on whether it can be set.
+    // Microsoft's pages disagree on whether RestartDelay can be set.
     documented(Resource, "RestartDelay", SINCE_2012, |_| "500", RESOURCES).at_least_there(),
-    // Not less than RestartPeriod.
+    // RetryPeriodOnFailure must not be less than RestartPeriod.
     documented(
         Resource,
         "RetryPeriodOnFailure",

@@ -14,7 +14,7 @@ pub(super) fn cases() -> Vec<Case> {
     vec![it_migrates(), it_has_no_target(), it_is_not_protected()]
 }
 
-/// Takes the network of a guest on n1 from these nodes. Returns the mark before that.
+/// Disconnects these nodes from the network of a guest on n1. Returns the mark before that.
 fn disconnect(trial: &mut Trial<'_>, nodes: &[&str]) -> Result<usize, Stop> {
     let group = "{ owners: { preferred: [n1, n2, n3] }, \
                  resources: { vm: { type: virtual-machine, network: aside } } }";
@@ -27,7 +27,7 @@ fn disconnect(trial: &mut Trial<'_>, nodes: &[&str]) -> Result<usize, Stop> {
     Ok(mark)
 }
 
-/// That it stays shows something only if its host has noticed the loss.
+/// Asserts that the guest stays on n1, and that the hosts have detected their lost links.
 fn stays(trial: &mut Trial<'_>, nodes: &[&str]) -> Result<(), Stop> {
     let mark = disconnect(trial, nodes)?;
     trial.stays(EVENTUALLY, "it is online on n1", |seen| {

@@ -1,4 +1,5 @@
-//! Quorum beyond arithmetic: when the witness is tried, who wins a split, who comes back.
+//! Cases for quorum beyond vote counts: when the witness is tried, which side wins a split, and
+//! rejoining.
 
 use super::timers::Timers;
 use super::voters::{Voters, is_cluster, votes};
@@ -24,8 +25,9 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Five nodes and a disk, six votes, four needed: loses some nodes, the holder of the disk
-/// among them, and says how often the witness was needed and whether another node has taken it.
+/// Forms five nodes with a disk witness (four of six votes needed) and powers off `lost` nodes,
+/// including the disk's holder. Returns how often the witness was needed, and whether another node
+/// has taken it.
 fn needs_of_the_witness(trial: &mut Trial<'_>, lost: usize) -> Result<(usize, bool), Stop> {
     let lab = Lab::of(5).witness(Witness::Disk);
     trial.form(&lab)?;
@@ -200,7 +202,7 @@ fn a_failed_witness_does_not_end_the_cluster() -> Case {
         run: Box::new(|trial| {
             trial.form(&Lab::of(2).witness(Witness::Disk).program(""))?;
             trial.fault("{ lun: san/witness, do: offline }")?;
-            // Something to write: the cluster notices a dead witness when it uses it.
+            // Cause a write: the cluster detects a failed witness only when it uses it.
             trial.act("{ do: offline, group: app }")?;
             trial.within(EVENTUALLY, "the witness is failed", |seen| {
                 let witness = seen.witness.as_ref();
@@ -245,7 +247,8 @@ fn one_lost_network_costs_no_vote() -> Case {
             trial.form(&Lab::of(3).or_nodes(2..).second_network())?;
             let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
             let (side, nodes) = ([voters.victim(trial)?], trial.nodes());
-            // A message that is not acknowledged can remove a node before its route is given up.
+            // Let updates finish: an unacknowledged message can remove a node before its route
+            // fails.
             trial.run(secs(5));
             let before = votes(trial.seen(), "n1");
             trial.fault(voters.cut(&side, ", networks: [heart]"))?;

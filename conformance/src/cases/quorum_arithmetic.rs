@@ -11,13 +11,13 @@ use crate::trial::Trial;
 use base::Generation::{V2008, V2016, V2019, V2022, V2025};
 use base::QuorumModel;
 
-/// A model with its arithmetic, worked out here apart from the emulator's own code.
+/// A quorum model with its expected numbers, computed independently of the emulator's code.
 struct Model {
     name: &'static str,
     witness: Witness,
     model: QuorumModel,
     clauses: &'static [&'static str],
-    /// How many of one to six nodes can be lost at one moment while the witness works.
+    /// For one to six nodes: how many can fail at once while the witness works.
     spare: [usize; 6],
 }
 
@@ -73,7 +73,7 @@ fn case(model: &'static Model, is_too_many: bool) -> Case {
         source: &[("4.1", Mark::Stated)],
         generations: &[V2008, V2016, V2019, V2022, V2025],
         run: Box::new(move |trial| {
-            // Some node has to be left to see it.
+            // At least one node must remain to observe the outcome.
             let sizes = (1..=6).filter(|it| lost(usize::from(*it)) < usize::from(*it));
             let labs = sizes.map(|it| Lab::of(it).witness(model.witness));
             trial.on_each(labs, |trial| {
@@ -99,7 +99,7 @@ fn counts(trial: &mut Trial<'_>, model: &Model) -> Result<(), Stop> {
         let votes = votes(trial.seen(), &name);
         let shown = votes.map(|it| it.model);
         trial.equal(&format!("the model of {name}"), shown, Some(model.model))?;
-        // What a disk that counts alone adds to a sum of votes is not documented.
+        // The vote count of the disk-only model is not documented.
         if model.witness != Witness::DiskOnly {
             let what = format!("votes needed and total of {name}");
             let counted = votes.map(|it| (it.needed, it.total));

@@ -18,7 +18,8 @@ use crate::trial::Trial;
 
 /// The resource of these cases.
 const SCRIPT: &str = "app/script";
-/// Intervals of a few seconds. A multiple, in case a cluster counts one in units of the other.
+/// Intervals of a few seconds. IsAlive's is a multiple of LooksAlive's, in case a cluster counts
+/// one in units of the other.
 const OFTEN: &str = "poll: { looks-alive: 3s, is-alive: 6s }";
 /// Long enough for two of each check at those intervals.
 const WATCH: Duration = secs(16);
@@ -31,14 +32,14 @@ pub(super) fn cases() -> Vec<Case> {
         .collect()
 }
 
-/// Forms a cluster of at least so many nodes, with a script that has this policy.
+/// Forms a cluster of at least `nodes` nodes, with a script that has this policy.
 fn form(trial: &mut Trial<'_>, nodes: u8, policy: &str) -> Result<(), Stop> {
     let script = format!("{{ type: generic-script, script: 'true', policy: {{ {policy} }} }}");
     let group = format!("{{ resources: {{ script: {script} }} }}");
     trial.form(&Lab::at_least(nodes).group("app", &group))
 }
 
-/// The number of calls so far, to tell later ones from earlier ones.
+/// Returns the number of calls so far, as a mark for later calls.
 fn mark(trial: &mut Trial<'_>) -> usize {
     trial.seen().calls.len()
 }
@@ -47,7 +48,7 @@ fn since(seen: &Observation, mark: usize) -> impl Iterator<Item = &Call> {
     seen.calls.iter().skip(mark)
 }
 
-/// The health checks after the mark.
+/// Returns the health checks after the mark.
 fn checks(trial: &mut Trial<'_>, mark: usize) -> Vec<Call> {
     let checks = since(trial.seen(), mark).filter(|it| it.entry.is_check());
     checks.cloned().collect()

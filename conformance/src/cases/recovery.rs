@@ -9,7 +9,7 @@ use crate::subject::Of;
 use crate::trial::Trial;
 use crate::words::Worded;
 
-/// A group that is online again on its node for so long has been restarted. For a shorter time,
+/// The time for which a group must be online again on its node to count as restarted. Before that,
 /// its state may only lag behind the failure.
 const RESTARTED_AFTER: Duration = secs(3);
 

@@ -134,7 +134,7 @@ fn an_administrator_changes_the_security_level() -> Case {
                 let told = trial.answer(set)?;
                 trial.check("it is set", told == Told::Done)?;
                 trial.run(secs(20));
-                // Each hears with the next frame of the other which level that one is at.
+                // Move once first: nodes learn a peer's new level from its next frame.
                 trial.act("{ do: move, group: app }")?;
                 trial.run(secs(20));
                 let mark = trial.frame_mark();

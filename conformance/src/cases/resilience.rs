@@ -21,13 +21,13 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// A group `vm` with one virtual machine.
+/// Returns a lab with a group `vm` that has one virtual machine.
 fn machine(nodes: u8) -> Lab {
     let group = "{ resources: { machine: { type: virtual-machine } } }";
     Lab::of(nodes).group("vm", group)
 }
 
-/// The process of n3's service dies, the others go on without it, and it is back, or on its way.
+/// Kills n3's cluster service and waits until it is removed and, if `back`, until it has rejoined.
 fn departs(trial: &mut Trial<'_>, back: bool) -> Result<(), Stop> {
     let mark = trial.mark();
     trial.fault("{ node: n3, do: kill-service }")?;
@@ -146,7 +146,8 @@ fn an_administrator_ends_a_quarantine() -> Case {
     }
 }
 
-/// Cuts the owner of the virtual machine off and waits until the others know.
+/// Cuts off the owner of the virtual machine and waits until it is removed. Returns that node and
+/// the mark before the fault.
 fn isolate(trial: &mut Trial<'_>, how_long: &str) -> Result<(String, usize), Stop> {
     trial.form(&machine(3))?;
     let owner = trial.owner("vm")?;

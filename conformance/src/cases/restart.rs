@@ -1,4 +1,4 @@
-//! The ladder that a failing resource climbs: restart, failover, failed, one more try.
+//! Cases for the escalation when a resource fails: restart, failover, staying failed, and a retry.
 
 use super::recovery::{bound, prompt};
 use super::{
@@ -87,7 +87,7 @@ fn threshold_of_zero() -> Case {
     }
 }
 
-/// The program has failed and neither it nor its group goes anywhere.
+/// Returns a condition that holds while the program is failed and its group stays on `owner`.
 fn given_up(owner: String) -> impl FnMut(&Observation) -> bool {
     move |seen| {
         let group = seen.groups.get("app");
@@ -96,7 +96,8 @@ fn given_up(owner: String) -> impl FnMut(&Observation) -> bool {
     }
 }
 
-/// Asserts that for twice the time of a restart, but well before RetryPeriodOnFailure has passed.
+/// Asserts that the program stays failed for twice the time of a restart, but for much less than
+/// RetryPeriodOnFailure.
 fn stays_failed(trial: &mut Trial<'_>, owner: String) -> Result<(), Stop> {
     let retry = trial.number(
         &Of::Resource("app".into(), "prog".into()),

@@ -1,4 +1,4 @@
-//! Priorities: who makes room for whom, and moves that wait for their target.
+//! Cases for group priorities: preemption, and moves that wait for their target.
 
 use super::{EVENTUALLY, SINCE_2012, secs};
 use crate::case::{Case, Mark};
@@ -15,7 +15,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// A group on n1 with a program that needs most of a node.
+/// Returns the settings of a group on n1 whose program needs most of a node's memory.
 fn big(priority: &str, start: bool) -> String {
     let program = "{ type: generic-application, command: sleep 86400, memory: 700MiB }";
     let owners = "owners: { preferred: n1 }";

@@ -1,4 +1,4 @@
-//! Host manager and security manager: who is connected, and how messages travel.
+//! Cases for the host and security managers: how nodes connect, and how messages are protected.
 
 use super::frames::of_some_changes;
 use super::{SAMPLE, secs};
@@ -23,7 +23,7 @@ fn numbers(seen: &Observation) -> BTreeMap<NodeId, String> {
     nodes.map(|(name, node)| (node.id, name.clone())).collect()
 }
 
-/// Places of the four steps of a connection in what one node says of another.
+/// Returns the positions of the four connection steps to `other` among the events of `node`.
 fn steps(events: &[Event], node: &str, other: NodeId) -> [Option<usize>; 4] {
     let own = || events.iter().filter(|event| event.node == node);
     let place = |is: &dyn Fn(&Notice) -> bool| own().position(|event| is(&event.notice));
@@ -35,7 +35,8 @@ fn steps(events: &[Event], node: &str, other: NodeId) -> [Option<usize>; 4] {
     ]
 }
 
-/// Each sender by itself: on the wall clock, the frames of two are not recorded in their order.
+/// Asserts the order of frames per sender: in real time, different senders' frames are not recorded
+/// in order.
 fn frames_come_in_order(trial: &mut Trial<'_>) -> Result<(), Stop> {
     let frames = trial.frames(0)?;
     let first = |from: &str, to: &str, service: &str| {

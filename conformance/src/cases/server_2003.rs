@@ -1,4 +1,4 @@
-//! The server cluster of 2003: its heartbeats, its models, and the fight for its quorum disk.
+//! Cases for the server cluster of 2003: heartbeats, quorum models, and quorum disk arbitration.
 
 use super::{EVENTUALLY, PROGRAM, restarts_in_place, secs};
 use crate::case::{Case, Mark, Stop};
@@ -54,7 +54,7 @@ fn quorum_owner(seen: &Observation) -> Option<String> {
     seen.holders.get("san/witness").cloned().flatten()
 }
 
-/// Forms two nodes with a quorum disk: who owns it, and who would challenge.
+/// Forms two nodes with a quorum disk, and returns its owner and the other node.
 fn owner_and_challenger(trial: &mut Trial<'_>) -> Result<(String, &'static str), Stop> {
     trial.form(&Lab::of(2).witness(Witness::Disk).program(""))?;
     trial.needs(secs(60), "the quorum disk has an owner", |seen| {
@@ -346,7 +346,7 @@ fn the_defender_waits_seven_seconds_too() -> Case {
         generations: ONLY,
         run: Box::new(|trial| {
             let (_, other) = owner_and_challenger(trial)?;
-            // That it has once said goodbye does not make its next end a planned one.
+            // An earlier graceful stop must not make the later power loss count as planned.
             for verb in ["stop", "start"] {
                 trial.act(format!("{{ do: {verb}, node: {other} }}"))?;
                 trial.run(secs(20));

@@ -139,7 +139,7 @@ fn a_node_is_added_some_time_after_an_eviction() -> Case {
                 }
                 trial.act("{ do: evict, node: n3 }")?;
                 trial.needs(secs(10), "n3 is out", |seen| !seen.up("n3"))?;
-                // Between two views nobody takes the call.
+                // Wait for the new view: commands are not accepted during a regroup.
                 trial.run(secs(5));
                 let asked = trial.seen().at;
                 let told = trial.answer("{ do: add, node: n3 }")?;

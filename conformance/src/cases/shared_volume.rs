@@ -54,7 +54,7 @@ fn disks_appear_everywhere_and_belong_to_one_node() -> Case {
     }
 }
 
-/// Forms a cluster of three whose volume every node reaches by itself.
+/// Forms a cluster of three in which every node has direct access to the volume.
 fn formed(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.form(&Lab::of(3).shared_volume())?;
     trial.run(secs(5));
@@ -74,7 +74,7 @@ fn read(trial: &mut Trial<'_>, node: &str, text: &str) -> Result<(), Stop> {
     trial.check(&format!("{node} reads what was written"), same)
 }
 
-/// The states that a node has entered since a mark.
+/// Returns the volume states that a node has entered since a mark.
 fn entered(trial: &mut Trial<'_>, mark: usize, node: &str) -> Vec<VolumeState> {
     let events = trial.events(mark, |it| matches!(it, Notice::SharedVolume { .. }));
     let of_node = events.iter().filter(|event| event.node == node);

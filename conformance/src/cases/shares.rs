@@ -1,4 +1,4 @@
-//! File shares: their health is whether clients can see them.
+//! Cases for file shares, which are healthy as long as clients can see them.
 
 use super::{ALL, EVENTUALLY, SINCE_2008, secs};
 use crate::case::{Case, Mark, Stop};
@@ -18,7 +18,7 @@ pub(super) fn cases() -> Vec<Case> {
 
 const SHARE: &str = "fs/share";
 
-/// A group `fs` with a share under a network name, and further resources.
+/// Returns a lab with a group `fs` that has a share under a network name, and `more` resources.
 fn with_share(more: &str) -> Lab {
     let resources = "ip: { type: ip-address, address: 10.10.1.101 }, \
                      name: { type: network-name, name: FS1, depends: ip }, \
@@ -27,7 +27,7 @@ fn with_share(more: &str) -> Lab {
     Lab::of(3).group("fs", &format!("{{ resources: {{ {resources} }} }}"))
 }
 
-/// Somebody removes the share behind its resource's back.
+/// Removes the share externally, and returns the mark before that.
 fn remove(trial: &mut Trial<'_>) -> Result<usize, Stop> {
     trial.needs(secs(120), "the share is online", |seen| {
         seen.state(SHARE) == ResourceState::Online
@@ -108,7 +108,7 @@ fn a_program_of_the_group_sets_access_based_enumeration() -> Case {
         source: &[],
         generations: ALL,
         run: Box::new(|trial| {
-            // A program that ends has failed.
+            // The program must keep running, because its exit would count as a failure.
             let tool = "\"$LOOKSALIVE\" shares --set-flags FS1/share=0x0800 && exec sleep 100000";
             let command = format!("command: 'sh -c ''{tool}'''");
             trial.form(&with_share(&format!(

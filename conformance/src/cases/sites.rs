@@ -15,7 +15,7 @@ pub(super) fn cases() -> Vec<Case> {
 
 const EAST: &[&str] = &["n1", "n2", "n3"];
 const WEST: &[&str] = &["n4", "n5", "n6"];
-/// Enough that random choices do not all fall on one site.
+/// Enough groups that random placement would not put them all at one site.
 const GROUPS: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
 
 fn stretched() -> Lab {

@@ -46,7 +46,7 @@ fn pool(lab: Lab) -> Lab {
     lab.dynamic().spaces_direct().shared_volumes(&["vol"])
 }
 
-/// The nodes with the highest numbers lose their power, in groups of these sizes.
+/// Powers off the nodes with the highest numbers, in groups of these sizes.
 fn lose(trial: &mut Trial<'_>, lab: &Lab, groups: &[usize]) -> Result<(), Stop> {
     let mut names = lab.names();
     for size in groups {

@@ -18,7 +18,7 @@ pub(super) fn cases() -> Vec<Case> {
 
 const ONLY_2003: &[Generation] = &[Generation::V2003];
 
-/// Whether the cluster lists an object in this state.
+/// Asserts that the cluster's object list contains this line of name and state.
 fn is_listed(trial: &mut Trial<'_>, through: &str, line: &str) -> Result<(), Stop> {
     let objects = trial.objects(through)?;
     let listed = objects.iter().any(|object| object == line);
@@ -103,7 +103,7 @@ fn a_node_leaves_the_quorum_log_alone() -> Case {
                 trial.form(&Lab::of(2).witness(Witness::Disk).program(""))?;
                 trial.act("{ do: stop, node: n2 }")?;
                 trial.needs(secs(60), "n1 is alone", |seen| !seen.up("n2"))?;
-                // Between two views nobody takes the call.
+                // Wait for the new view: commands are not accepted during a regroup.
                 trial.run(secs(10));
                 let before = trial.seen().tag("n1");
                 trial.act("{ do: offline, group: app }")?;

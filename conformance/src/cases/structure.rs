@@ -9,7 +9,7 @@ use crate::trial::Trial;
 use base::{GroupState, ResourceState};
 use std::collections::BTreeMap;
 
-/// Results of requests, and what a group and a resource begin with.
+/// The sources for the results of requests, and for the initial states of groups and resources.
 const REQUESTS: &[Source] = &[("15", Mark::Stated)];
 const STATES: &[Source] = &[("15", Mark::Stated), ("3", Mark::Stated)];
 
@@ -27,14 +27,13 @@ pub(super) fn cases() -> Vec<Case> {
 
 const PROGRAM: &str = "{ type: generic-application, command: sleep 86400 }";
 
-/// Does it, and sees that the cluster agrees.
+/// Runs an action, and asserts that the cluster accepts it.
 pub(super) fn done(trial: &mut Trial<'_>, action: &str) -> Result<(), Stop> {
     let told = trial.answer(action)?;
     trial.equal(&format!("the answer to `{action}`"), told, Told::Done)
 }
 
-/// A cluster with a group `app`, and a group `web` that was made later: `low`, and `high`, which
-/// depends on it.
+/// Forms a cluster with a group `app`, then creates a group `web` in which `high` depends on `low`.
 fn with_web(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.form(&Lab::of(3).or_nodes(2..).program(""))?;
     make_web(trial)
@@ -60,7 +59,7 @@ fn offline(trial: &mut Trial<'_>) -> Result<(), Stop> {
     })
 }
 
-/// What a node's database has of groups and resources.
+/// Returns the keys of groups and resources in a node's database.
 fn kept(trial: &mut Trial<'_>, node: &str) -> Result<BTreeMap<String, String>, Stop> {
     let all = trial.database(node)?;
     let is_theirs = |key: &String| key.starts_with("Groups\\") || key.starts_with("Resources\\");
@@ -289,7 +288,7 @@ fn a_resource_moves_with_what_it_is_tied_to() -> Case {
             trial.needs(secs(60), "the groups are apart", |seen| {
                 seen.owner("other") == Some(target)
             })?;
-            // MS-CMRP allows it if that node is a possible owner.
+            // MS-CMRP allows the change if that node is a possible owner.
             trial.refuses(change, Inferred.of(5015))?;
             done(trial, &format!("{{ do: move, group: web, to: {target} }}"))?;
             trial.needs(secs(60), "they are together", |seen| {

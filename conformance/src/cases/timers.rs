@@ -15,14 +15,14 @@ const PUBLISHING: Duration = secs(10);
 /// Pacemaker's default timeout of a start.
 const OPERATION: Duration = secs(20);
 
-/// The most that a step may take, and the setting that says so.
+/// The name of a setting, and the maximum time that it allows for a step.
 type Step = (&'static str, Duration);
 
 #[derive(Debug)]
 pub(super) struct Timers {
-    /// From a node's silence until the others have a membership without it.
+    /// The time from a node's last heartbeat until the others have a membership without it.
     pub(super) removal: Bound,
-    /// What a regroup may take more when the connectivity of its nodes is partial, or changes.
+    /// The extra time that a regroup may take when connectivity is partial or changes.
     later_stages: Step,
     arbitration: Step,
     fencing: Step,
@@ -36,22 +36,23 @@ impl Timers {
         }
     }
 
-    /// With the time that it takes to win the witness.
+    /// Returns the removal bound plus the time to win the witness.
     pub(super) fn arbitrated(&self) -> Bound {
         self.removal.plus(self.arbitration.0, self.arbitration.1)
     }
 
-    /// With the time until the resources of the lost node are safe to take.
+    /// Returns `before` plus the time to fence the lost node.
     pub(super) fn moved(&self, before: &Bound) -> Bound {
         before.plus(self.fencing.0, self.fencing.1)
     }
 
-    /// With every stage of the regroup at its timeout.
+    /// Returns `before` plus the timeouts of all later regroup stages.
     pub(super) fn disturbed(&self, before: &Bound) -> Bound {
         before.plus(self.later_stages.0, self.later_stages.1)
     }
 
-    /// Reference 6.1, 6.2 and 10. Where the module hides a regroup timer, its default is taken.
+    /// Reads the timers of Windows (reference 6.1, 6.2 and 10). A regroup timer that the PowerShell
+    /// module hides gets its default.
     ///
     /// Only the opening stage of a regroup waits for the silent node. The others answer, so no
     /// later stage reaches its timeout. A published log has 4.3 s for the whole regroup.
@@ -69,8 +70,9 @@ impl Timers {
         })
     }
 
-    /// An idle ring holds its token for less than a quarter of the timeout, so the last token can
-    /// be that much older than the fault. A round of consensus may have to be repeated.
+    /// Computes the timers of corosync. An idle ring holds its token for less than a quarter of the
+    /// timeout, so the last token can be that much older than the fault. A round of consensus may
+    /// have to be repeated.
     fn of_corosync(it: Corosync) -> Self {
         let (token, consensus) = (it.token.as_millis(), it.consensus.as_millis());
         let from = format!("token {token} ms + 2 × consensus {consensus} ms");
@@ -97,7 +99,7 @@ pub(super) fn form_with_program(trial: &mut Trial<'_>) -> Result<Step, Stop> {
     pending(trial, &Of::Resource("app".into(), "prog".into()))
 }
 
-/// How long the witness may take to come online.
+/// Returns how long the witness may take to come online.
 pub(super) fn witness_start(trial: &mut Trial<'_>) -> Result<Step, Stop> {
     let kind = match trial.shape().map(|it| it.witness) {
         Some(Witness::Share) => "File Share Witness",
@@ -112,8 +114,9 @@ fn pending(trial: &mut Trial<'_>, of: &Of) -> Result<Step, Stop> {
     Ok(("PendingTimeout", Duration::from_millis(millis.into())))
 }
 
-/// Delay times threshold, give or take two heartbeats: the fault falls anywhere between two of
-/// them, and the last request may still be unanswered. Across subnets, the widest of the paths.
+/// Returns the detection time: delay times threshold, give or take two heartbeats, because the
+/// fault falls anywhere between two of them and the last request may still be unanswered. Across
+/// subnets, the bound spans the settings of all kinds of path.
 fn detection(trial: &mut Trial<'_>) -> Result<Bound, Stop> {
     let is_routed = trial.shape().is_some_and(|it| it.is_routed);
     let paths = ["SameSubnet", "CrossSubnet", "CrossSite"].into_iter();

@@ -21,12 +21,12 @@ pub(super) fn cases() -> Vec<Case> {
 
 const NODES: [&str; 3] = ["n1", "n2", "n3"];
 
-/// A filter for the moment when an interface has this state to somebody.
+/// Returns a filter for any node's notice that an interface has this state.
 fn interface_is(state: InterfaceState) -> impl FnMut(&Notice) -> bool {
     move |notice| matches!(notice, Notice::InterfaceState { state: it, .. } if *it == state)
 }
 
-/// A filter for the moment when a network has this state to somebody.
+/// Returns a filter for any node's notice that a network has this state.
 fn network_is(state: NetworkState) -> impl FnMut(&Notice) -> bool {
     move |notice| matches!(notice, Notice::NetworkState { state: it, .. } if *it == state)
 }
@@ -50,7 +50,7 @@ fn every_pair_of_nodes_has_a_route_over_every_network() -> Case {
                 })
                 .collect();
             trial.equal("the number of routes", routes.len(), 3 * 2 * 2)?;
-            // The last time only routes that had failed before are left.
+            // In the third round, the only routes left are ones that have failed and recovered.
             for network in ["heart", "lan", "heart"] {
                 trial.fault(format!("{{ network: {network}, do: down }}"))?;
                 let what = format!("all are members without {network}");

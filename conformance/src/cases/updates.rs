@@ -1,4 +1,4 @@
-//! The cluster database: equal replicas, one order, and what a witness keeps.
+//! Cases for database updates: equal replicas, a single order, and the copy on the witness.
 
 use super::{EVENTUALLY, SAMPLE, SINCE_2008, all_answer, secs};
 use crate::case::{Case, Mark, Stop};
@@ -18,7 +18,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// The one tag that all nodes have, if they have one.
+/// Returns the Paxos tag of the nodes, if all have the same one.
 pub(super) fn common_tag(seen: &Observation) -> Option<PaxosTag> {
     let mut tags = seen.nodes.values().map(|node| node.tag);
     let first = tags.next()??;

@@ -1,5 +1,4 @@
-//! Releases that meet in one cluster: who may join, how a cluster of two releases behaves, and its
-//! functional level.
+//! Cases for mixed releases: which nodes may join, mixed-mode behaviour, and the functional level.
 
 use super::{EVENTUALLY, SINCE_2016, secs};
 use crate::case::{Case, Mark, Source, Stop};
@@ -43,7 +42,7 @@ fn upgrade(trial: &mut Trial<'_>, node: &str, to: Generation) -> Result<(), Stop
     trial.needs(secs(60), "its machine shuts down", |seen| !seen.up(node))
 }
 
-/// The node is kept out, and an event says that it is because of versions.
+/// Asserts that a node is kept out, and that an event gives its version as the reason.
 fn is_refused(trial: &mut Trial<'_>, node: &str, mark: usize) -> Result<(), Stop> {
     trial.run(secs(120));
     let reason = ConnectionRefusal::Version;
@@ -119,7 +118,8 @@ fn no_other_release_joins_before_2012_r2() -> Case {
     }
 }
 
-/// The functional level that belongs to the nodes' release. A later one runs the cases of 2025.
+/// Returns the functional level of the nodes' release. Releases after 2025 run its cases, but their
+/// level is unknown.
 fn level_of_nodes(trial: &mut Trial<'_>) -> Result<u32, Stop> {
     let is_windows = trial.shape().is_none_or(|it| !it.is_pacemaker());
     trial.requires("Windows", is_windows)?;
@@ -161,7 +161,8 @@ fn a_node_reaches_back_by_one_release() -> Case {
                 highest,
                 Documented.of(level),
             )?;
-            // Documented is the release before; the only transcript of a real node has its own.
+            // The documentation says the previous release; the only real transcript shows the
+            // node's own.
             let lowest = trial.number(&node, "NodeLowestVersion")? >> 16;
             let what =
                 format!("the major version {lowest} in NodeLowestVersion is at most one back");
@@ -295,7 +296,7 @@ fn nobody_older_than_the_level_is_added() -> Case {
     }
 }
 
-/// Two nodes that both run the release after the functional level; the level rises if `raised`.
+/// Forms two nodes and upgrades both to the next release; raises the functional level if `raised`.
 fn form_upgraded(trial: &mut Trial<'_>, lab: &Lab, raised: bool) -> Result<(), Stop> {
     let next = after(trial.generation())?;
     trial.form(lab)?;

@@ -168,7 +168,8 @@ fn the_site_of_the_volume() -> Case {
     }
 }
 
-/// Returns the mark before the array lost its power.
+/// Powers off the array of a guest's volume, and waits for the guest to pause. Returns the mark
+/// before the fault.
 fn freeze(trial: &mut Trial<'_>, outage: &str) -> Result<usize, Stop> {
     trial.form(&machine(
         Lab::of(3).shared_volume(),

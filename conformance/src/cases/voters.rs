@@ -1,4 +1,4 @@
-//! The votes that a cluster shows, and what follows from them for a loss or a split.
+//! Reads a cluster's votes, and computes the expected outcome of a node loss or a split.
 //!
 //! Cases compute their expectations here instead of naming a size, so they hold on every shape.
 
@@ -35,7 +35,7 @@ impl Configured {
         })
     }
 
-    /// The votes needed and all votes, once the cluster has adjusted to these members.
+    /// Returns the needed and total votes, once the cluster has adjusted to these members.
     pub(super) fn expected(&self, members: &[String]) -> (u32, u32) {
         let all: u32 = self.nodes.iter().map(|(_, votes)| votes).sum();
         let voters = sum(&self.nodes, members);
@@ -48,7 +48,7 @@ impl Configured {
         (if self.is_two_node { 1 } else { total / 2 + 1 }, total)
     }
 
-    /// The votes of the witness among those.
+    /// Returns the witness's share of the expected total.
     pub(super) fn witness_weight(&self, members: &[String]) -> u32 {
         let (_, total) = self.expected(members);
         total.saturating_sub(sum(&self.nodes, members))
@@ -66,14 +66,14 @@ impl Configured {
     }
 }
 
-/// The votes at this moment.
+/// The current votes of a cluster.
 #[derive(Debug)]
 pub(super) struct Voters {
-    /// In the order in which losing them is hardest: the owner of the witness, then who votes.
+    /// The members and their votes, most critical first: the witness's owner, then voters.
     nodes: Vec<(String, u32)>,
     pub(super) witness: u32,
     pub(super) witness_owner: Option<String>,
-    /// Decides an even split, but does not replace a node that has failed.
+    /// The vote that decides an even split, but does not replace a node that has failed.
     tie_breaker: u32,
     needed: u32,
 }
@@ -116,12 +116,12 @@ impl Voters {
         })
     }
 
-    /// The members, hardest loss first.
+    /// Returns the members, most critical first.
     pub(super) fn names(&self) -> Vec<String> {
         self.nodes.iter().map(|(name, _)| name.clone()).collect()
     }
 
-    /// The other members, by name.
+    /// Returns the members that are not `lost`, sorted by name.
     pub(super) fn without(&self, lost: &[String]) -> Vec<String> {
         let mut rest = self.names();
         rest.retain(|it| !lost.contains(it));
@@ -129,23 +129,23 @@ impl Voters {
         rest
     }
 
-    /// Whether these nodes have quorum by their own votes.
+    /// Returns whether these nodes have quorum by their own votes.
     fn suffice(&self, side: &[String]) -> bool {
         sum(&self.nodes, side) >= self.needed
     }
 
-    /// Whether the others keep quorum, with the witness, when these nodes fail at one moment.
+    /// Returns whether the others keep quorum, with the witness, if these nodes fail at once.
     pub(super) fn can_lose(&self, lost: &[String]) -> bool {
         let rest = self.without(lost);
         !rest.is_empty() && sum(&self.nodes, &rest) + self.witness >= self.needed
     }
 
-    /// Whether these nodes could keep quorum when they are cut off from the others.
+    /// Returns whether these nodes could keep quorum when they are cut off from the others.
     pub(super) fn may_win(&self, side: &[String]) -> bool {
         sum(&self.nodes, side) + self.witness + self.tie_breaker >= self.needed
     }
 
-    /// As many nodes as can fail at one moment, hardest loss first.
+    /// Returns as many nodes as can fail at once without losing quorum, most critical first.
     pub(super) fn spare(&self) -> Vec<String> {
         let mut lost = Vec::new();
         for node in self.names() {
@@ -157,7 +157,7 @@ impl Voters {
         lost
     }
 
-    /// One node that the cluster can lose; the owner of the witness only if there is no other.
+    /// Returns a node that the cluster can lose; the witness's owner only if there is no other.
     pub(super) fn victim(&self, trial: &Trial<'_>) -> Result<String, Stop> {
         let mut nodes = self.names().into_iter();
         let victim = nodes.rfind(|it| self.can_lose(std::slice::from_ref(it)));
@@ -165,7 +165,7 @@ impl Voters {
         Ok(victim.unwrap_or_else(|| "n1".to_owned()))
     }
 
-    /// The owner of the witness, if the cluster can lose it.
+    /// Returns the owner of the witness, if the cluster can lose it.
     pub(super) fn owner_as_victim(&self, trial: &Trial<'_>) -> Result<String, Stop> {
         let owner = self.witness_owner.clone().unwrap_or_default();
         let can_lose = !owner.is_empty() && self.can_lose(std::slice::from_ref(&owner));
@@ -173,14 +173,14 @@ impl Voters {
         Ok(owner)
     }
 
-    /// The fault that cuts these nodes off from the others, on all networks or on some.
+    /// Returns the fault that cuts these nodes off from the others, on all networks or on some.
     pub(super) fn cut(&self, side: &[String], networks: &str) -> String {
         let (rest, side) = (self.without(side).join(", "), side.join(", "));
         format!("{{ partition: {{ between: [[{rest}], [{side}]]{networks} }} }}")
     }
 
-    /// The fault that makes these nodes fall silent: a loss of power or, without hooks, a cut that
-    /// they must lose. The owner of a witness defends it (reference 5.2).
+    /// Returns the fault that silences these nodes: a power-off or, without power hooks, a
+    /// partition that they are sure to lose. The owner of a witness defends it (reference 5.2).
     pub(super) fn silence(&self, trial: &Trial<'_>, lost: &[String]) -> Result<String, Stop> {
         if trial.shape().is_none_or(|it| it.can_power_off) {
             return Ok(format!("{{ node: [{}], do: power-off }}", lost.join(", ")));
@@ -192,8 +192,8 @@ impl Voters {
         Ok(self.cut(lost, ""))
     }
 
-    /// Whether a split between these nodes and the others has ended as the votes demand: a side
-    /// with enough votes goes on, and of sides that need the witness exactly one does.
+    /// Returns whether a split between these nodes and the others has ended as the votes demand: a
+    /// side with enough votes continues, and of sides that need the witness exactly one does.
     pub(super) fn is_decided(&self, seen: &Observation, side: &[String]) -> bool {
         let sides = [side.to_vec(), self.without(side)];
         let is_contested = !sides.iter().any(|it| self.suffice(it));
@@ -207,7 +207,7 @@ impl Voters {
     }
 }
 
-/// Whether these nodes have quorum in a view of just themselves.
+/// Returns whether these nodes have quorum in a view of just themselves.
 pub(super) fn is_cluster(seen: &Observation, members: &[String]) -> bool {
     members.iter().all(|name| {
         let view = seen.nodes.get(name).filter(|it| it.holds_quorum());
@@ -216,7 +216,8 @@ pub(super) fn is_cluster(seen: &Observation, members: &[String]) -> bool {
     })
 }
 
-/// Whether both sides of a split keep quorum.
+/// Returns whether the cluster is Pacemaker with `two_node`, where both sides of a split keep
+/// quorum.
 pub(super) fn is_two_node(trial: &Trial<'_>) -> bool {
     let stack = trial.shape().map(|it| it.stack);
     stack == Some(Stack::PacemakerTwoNode)
@@ -226,7 +227,7 @@ pub(super) fn votes(seen: &Observation, node: &str) -> Option<Votes> {
     seen.nodes.get(node)?.votes
 }
 
-/// Whether the witness is online, if there is one.
+/// Returns whether the witness is online; true if there is none.
 pub(super) fn has_working_witness(seen: &Observation) -> bool {
     let witness = seen.witness.as_ref();
     witness.is_none_or(|it| it.state == WitnessState::Online)
@@ -240,7 +241,8 @@ fn has_settled(seen: &Observation, is_odd: bool) -> bool {
     has_working_witness(seen) && all.first().is_some_and(agree)
 }
 
-/// A weight of every node. Pacemaker has only configured ones, and 2008 has none.
+/// Returns the weight property `name` of every node. Pacemaker has only configured votes, and on
+/// 2008, which has no weights, each is 1.
 fn weights(trial: &mut Trial<'_>, name: &str) -> Result<Vec<(String, u32)>, Stop> {
     let nodes = trial.nodes().into_iter();
     if let Some(shape) = trial.shape().filter(|it| it.corosync.is_some()) {

@@ -25,14 +25,15 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// The usual cluster for a subject that forms its own; a real one needs only `nodes`.
+/// Returns the default labs, with and without dynamic quorum. A real cluster needs only `nodes`
+/// nodes.
 fn usual(nodes: usize) -> [Lab; 2] {
     let lab = Lab::of(4).or_nodes(nodes..);
     [lab.clone().witness(Witness::Share).dynamic(), lab]
 }
 
-/// What a disk that counts alone adds to a sum of votes is not documented, and sources disagree
-/// about a witness that has failed.
+/// Reads the configured votes. Requires a majority model and an online witness: the vote count of
+/// the disk-only model is not documented, and sources disagree about a failed witness.
 fn configured(trial: &mut Trial<'_>) -> Result<Configured, Stop> {
     let model = votes(trial.seen(), "n1").map(|it| it.model);
     trial.requires("a majority model", model != Some(QuorumModel::DiskOnly))?;
@@ -123,7 +124,7 @@ fn too_few_votes_end_the_cluster_service() -> Case {
     }
 }
 
-/// Switches or cuts these nodes off; the others must give up.
+/// Powers or cuts these nodes off, and asserts that the others lose quorum.
 pub(super) fn falls(trial: &mut Trial<'_>, of: &Voters, lost: &[String]) -> Result<(), Stop> {
     let (rest, mark) = (of.without(lost), trial.mark());
     let has_events = trial.shape().is_none_or(|it| !it.is_pacemaker());
@@ -172,7 +173,7 @@ fn dynamic_quorum_follows_sequential_losses() -> Case {
     }
 }
 
-/// One node's service ends; the votes follow when it leaves and when it is back.
+/// Stops one node's service with `end`, and asserts the votes after it leaves and after it rejoins.
 fn leaves_and_returns(
     trial: &mut Trial<'_>,
     end: fn(&mut Trial<'_>, &str) -> Result<(), Stop>,

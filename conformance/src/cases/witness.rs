@@ -1,4 +1,4 @@
-//! The witness in use: who gets it, when it is given up, and when it is tried again.
+//! Cases for the witness: which node owns it, when it is marked failed, and when it is retried.
 
 use super::{EVENTUALLY, SAMPLE, SINCE_2008, SINCE_2012R2, secs};
 use crate::case::{Case, Mark, Stop};

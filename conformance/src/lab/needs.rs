@@ -1,11 +1,11 @@
-//! What a case needs of a cluster that exists already, and the lab that is like that cluster.
+//! A case's requirements on an existing cluster, and fitting its lab to that cluster.
 
 use std::ops::{Bound, RangeBounds};
 
 use super::{Lab, Witness};
 use crate::shape::Shape;
 
-/// What a lab that adapts to a cluster asks of it, besides its witness, networks and dynamic votes.
+/// The requirements of an adaptable lab on a cluster, besides witness, networks and dynamic quorum.
 #[derive(Debug, Clone)]
 pub(super) struct Needs {
     nodes: (Bound<usize>, Bound<usize>),
@@ -13,17 +13,17 @@ pub(super) struct Needs {
 }
 
 impl Lab {
-    /// For a case that holds on any cluster of this many nodes or more. A subject that forms its
-    /// own labs gets [`Lab::of`]; a real cluster is taken with its nodes, witness, networks and
-    /// settings. [`Lab::witness`] then asks for a witness of any kind, [`Lab::second_network`] for
-    /// two networks or more, and [`Lab::dynamic`] for dynamic quorum.
+    /// Returns a lab for a case that holds on any cluster of this many nodes or more. A subject
+    /// that forms its own labs gets [`Lab::of`]; a real cluster is used with its own nodes,
+    /// witness, networks and settings. [`Lab::witness`] then requires a witness of any kind,
+    /// [`Lab::second_network`] two networks or more, and [`Lab::dynamic`] dynamic quorum.
     #[must_use]
     pub fn at_least(nodes: u8) -> Self {
         Self::of(nodes).or_nodes(usize::from(nodes)..)
     }
 
-    /// As [`Lab::at_least`], for a cluster that survives the loss of any one node: three nodes, or
-    /// two and a witness.
+    /// Returns a lab like [`Lab::at_least`], for a cluster that survives the loss of any one node:
+    /// three nodes, or two and a witness.
     #[must_use]
     pub fn redundant() -> Self {
         let needs = Some(Needs {
@@ -36,7 +36,7 @@ impl Lab {
         }
     }
 
-    /// As [`Lab::at_least`], for a real cluster with a number of nodes in this range.
+    /// Accepts, like [`Lab::at_least`], any real cluster whose number of nodes is in this range.
     #[must_use]
     pub fn or_nodes(mut self, nodes: impl RangeBounds<usize>) -> Self {
         self.needs = Some(Needs {
@@ -46,7 +46,8 @@ impl Lab {
         self
     }
 
-    /// This lab with the shape and settings of a cluster, or what the cluster lacks.
+    /// Returns this lab with a cluster's shape and settings. The error names what the cluster
+    /// lacks.
     pub(crate) fn fitted(&self, shape: &Shape) -> Result<Self, String> {
         let lacks = match &self.needs {
             _ if self.spaces_direct => Some("the emulator's Storage Spaces Direct".to_owned()),

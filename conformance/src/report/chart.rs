@@ -56,7 +56,7 @@ impl Axis {
         self.step_ms.saturating_mul(Self::STEPS)
     }
 
-    /// A time as a percentage of the axis.
+    /// Returns a time's position as a percentage of the axis.
     fn at(&self, ms: u64) -> String {
         let tenths = u128::from(ms.min(self.end_ms())) * 1000 / u128::from(self.end_ms());
         format!("{}.{}%", tenths / 10, tenths % 10)

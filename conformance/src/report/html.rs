@@ -10,7 +10,7 @@ use super::{Report, Row, chart};
 use crate::case::Verdict;
 use crate::measurement::NodeMeasurement;
 
-/// A longer list of cases begins collapsed.
+/// The number of cases above which a list begins collapsed.
 const OPEN_MAX: usize = 200;
 
 /// A [`Report`] that is displayed as a page.
@@ -35,7 +35,7 @@ impl From<Verdict> for Tone {
 }
 
 impl Html<'_> {
-    /// Returns the page, for a report that adds to it.
+    /// Returns the page, so that another report can extend it.
     #[must_use]
     pub fn page(&self) -> Page {
         let report = self.0;
@@ -215,7 +215,7 @@ fn cell(column: &[NodeMeasurement], node: &str) -> Cell {
     }
 }
 
-/// A run with its verdict.
+/// The HTML heading of a run: its case, generation and verdict.
 pub(super) struct Name<'a>(pub(super) &'a Row);
 
 impl Display for Name<'_> {

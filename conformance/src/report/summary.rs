@@ -10,7 +10,7 @@ use crate::case::Verdict;
 use crate::measurement::Measurement;
 use crate::sources::API;
 
-/// The most rows of a topic, and the most runs that are shown of those that did not pass.
+/// The maximum number of rows per topic, and of listed runs that did not pass.
 const ROWS_MAX: usize = 6;
 
 /// The topics, each with the components of its cases; rows are taken from these in turn.
@@ -29,7 +29,7 @@ const TOPICS: [(&str, &[&str]); 3] = [
     ("Failover timing", &["failover-timing", "heartbeat"]),
 ];
 
-/// The cases that say most about their topics, and come before others of the same verdict.
+/// The cases that best represent their topics; they come before others of the same verdict.
 const LEADING: [&str; 17] = [
     "checks/every-node-calls-them-at-their-intervals",
     "looks-alive/a-script-is-called-at-the-interval-of-its-type",
@@ -52,7 +52,7 @@ const LEADING: [&str; 17] = [
 
 const DOCS: &str = "https://learn.microsoft.com/en-us/";
 
-/// The main document of a section of the reference (docs/sources.md).
+/// Returns the URL of the main document of a section of the reference (docs/sources.md).
 fn link(section: &str) -> Option<String> {
     let (site, page) = match section {
         "1.1" => (API, "resources-looksalivepollinterval"),
@@ -74,7 +74,7 @@ fn link(section: &str) -> Option<String> {
     Some(format!("{site}{page}"))
 }
 
-/// A run that stands for its topic.
+/// A run that is shown for its topic.
 pub(super) struct Line<'a> {
     pub row: &'a Row,
     pub measurement: &'a Measurement,
@@ -85,9 +85,9 @@ pub(super) struct Line<'a> {
 /// One of the three topics.
 pub(super) struct Topic<'a> {
     pub name: &'static str,
-    /// How its runs have ended, as text.
+    /// The number of its runs by verdict, as text.
     pub counts: String,
-    /// The worst first.
+    /// The runs that are shown, worst first.
     pub lines: Vec<Line<'a>>,
 }
 
@@ -127,7 +127,8 @@ fn counts(rows: &[&Row]) -> String {
     }
 }
 
-/// Of each case its worst run, or else that of the newest release.
+/// Returns a topic's top lines. Each case contributes its worst run, and of equal ones the newest
+/// release.
 fn lines<'a>(rows: &[&'a Row]) -> Vec<Line<'a>> {
     let mut cases: BTreeMap<&str, &Row> = BTreeMap::new();
     for row in rows

@@ -1,4 +1,4 @@
-//! Anything that scenarios play on, as a subject: the virtual world, or a lab of real processes.
+//! Adapts any scenario backend to a subject: the simulator, or a lab of real processes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,7 +19,7 @@ use crate::observation::{
     WitnessSeen, WitnessState,
 };
 
-/// How a subject builds the world of a lab and of its text.
+/// A function that builds a session from a lab and its text.
 type Build<W> = Box<dyn FnMut(file::model::Lab, &str) -> Result<Session<W>, Refusal>>;
 
 /// A lab on any backend, as a subject.
@@ -27,13 +27,13 @@ pub struct BackendSubject<W: Backend> {
     build: Build<W>,
     session: Option<Session<W>>,
     seen: Observation,
-    /// Entries of the world's log that are in `seen` already.
+    /// The number of entries of the backend's log that are already in `seen`.
     read: usize,
-    /// Time that labs which are gone have taken.
+    /// The time taken by earlier labs of this subject.
     elapsed: Duration,
     /// Invariants that did not hold in those labs.
     violations: Vec<Violation>,
-    /// The real cluster that it stands for.
+    /// The shape of the real cluster that it models, if any.
     pub(super) shape: Option<crate::Shape>,
 }
 
@@ -44,7 +44,7 @@ impl<W: Backend> std::fmt::Debug for BackendSubject<W> {
 }
 
 impl<W: Backend> BackendSubject<W> {
-    /// A subject with nothing formed yet.
+    /// Creates a subject that has no lab yet.
     pub fn new(
         build: impl FnMut(file::model::Lab, &str) -> Result<Session<W>, Refusal> + 'static,
     ) -> Self {
@@ -64,7 +64,7 @@ impl<W: Backend> BackendSubject<W> {
         self.session.as_deref_mut().ok_or_else(missing)
     }
 
-    /// The lab with a resource in it, given as `group/resource`.
+    /// Returns the session and the id of the resource `group/resource`.
     fn resource(&mut self, path: &str) -> Result<(&mut Session, ResourceId), Refusal> {
         let session = self.session()?;
         let names = &session.world().plan.names;
@@ -74,7 +74,7 @@ impl<W: Backend> BackendSubject<W> {
         Ok((session, id))
     }
 
-    /// An action in the lab file's syntax, about the lab as it is now.
+    /// Parses an action in lab file syntax against the current lab.
     fn action(&mut self, action: &str) -> Result<Action, Refusal> {
         self.session()?
             .parse_action(action)
@@ -90,7 +90,7 @@ impl<W: Backend> Subject for BackendSubject<W> {
         self.elapsed = self.elapsed();
         self.finish()?;
         self.violations = self.violations();
-        // The lab before is gone before the next one comes.
+        // Drop the previous lab before building the next.
         self.session = None;
         self.session = Some((self.build)(model, lab)?);
         (self.seen, self.read) = (Observation::default(), 0);
@@ -248,7 +248,7 @@ fn unable(why: play::Unable) -> Refusal {
     Refusal::NotApplicable(why.to_string())
 }
 
-/// What a backend has no way to do does not apply to it.
+/// Converts a step error: an operation that the backend does not support is "not applicable".
 fn refusal(why: Unfit) -> Refusal {
     match why {
         Unfit::Unable(unable) => Refusal::NotApplicable(unable.to_string()),
@@ -347,7 +347,7 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
     };
     let snapshot = world.snapshot(id).filter(|_| service != Service::Stopped);
     let model = world.plan.settings.model;
-    // Live labs cannot tell, and would read their process tables for nothing.
+    // Live labs do not know this state, and would scan their process tables for nothing.
     let machine = world.info.is_simulated.then(|| world.inspect(id.into()));
     let cluster_state = machine.and_then(|it| it.cluster_state);
     NodeSeen {
@@ -360,8 +360,8 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
             .unwrap_or_default(),
         votes: snapshot.and_then(|snapshot| {
             let tally = snapshot.tally?;
-            // Between a view and the decision on it an active member still counts as it did: it
-            // ends its service if the decision goes against it.
+            // Until quorum is decided for a new view, an active member keeps its previous state:
+            // its service stops if the decision goes against it.
             let held = match snapshot.quorum {
                 QuorumState::Held => true,
                 QuorumState::Arbitrating => false,
@@ -435,7 +435,7 @@ fn group_seen(
     let plugged = |network| {
         owner.is_some_and(|owner| world.networks.of(owner.into()).any(|it| it == network))
     };
-    // An address of another subnet is not to be online here.
+    // Ignore addresses of other subnets, which are not meant to be online on this node.
     let here = members
         .iter()
         .filter(|id| !is_elsewhere(&plan.model, **id, plugged));

@@ -1,4 +1,4 @@
-//! What a case drives: a cluster of some kind, known only by what can be done to it and seen of it.
+//! The interface between cases and a cluster under test: its operations and its observations.
 
 mod backend;
 mod calls;
@@ -24,8 +24,8 @@ pub use surroundings::Check;
 
 /// A cluster under test: the simulator, a lab of processes or containers, or a real cluster.
 ///
-/// Words come from the lab file, so a subject needs no second vocabulary. Time is the subject's
-/// own: virtual in the simulator, the clock on the wall elsewhere.
+/// Labs, faults and actions use the lab file's syntax, so a subject needs no second vocabulary.
+/// Time is the subject's own: virtual in the simulator, and wall-clock time elsewhere.
 pub trait Subject {
     /// Builds the lab of this text and starts it; returns before it is quorate.
     ///
@@ -33,8 +33,8 @@ pub trait Subject {
     /// A [`Refusal`] when the subject cannot have such a lab, or failed to build it.
     fn form(&mut self, lab: &str) -> Result<(), Refusal>;
 
-    /// As [`Subject::form`], for a case that begins when the lab is up: a cluster that is there
-    /// already will do.
+    /// Forms a lab like [`Subject::form`], or uses an existing cluster, for a case that begins when
+    /// the lab is up.
     ///
     /// # Errors
     /// As [`Subject::form`].
@@ -42,52 +42,52 @@ pub trait Subject {
         self.form(lab)
     }
 
-    /// The shape of a cluster that exists before the case, which labs are fitted to before they are
-    /// adopted. Absent where every lab is formed as it is written.
+    /// Returns the shape of an existing cluster, to which labs are fitted before they are adopted.
+    /// Returns `None` if every lab is formed as written.
     fn shape(&self) -> Option<Shape> {
         None
     }
 
-    /// The case is over: takes back what it did to a cluster that stays.
+    /// Ends the case, and rolls back its changes to a cluster that persists.
     ///
     /// # Errors
-    /// A [`Refusal`] when that failed, or when what the case saw cannot be trusted.
+    /// A [`Refusal`] when that failed, or when the case's observations cannot be trusted.
     fn finish(&mut self) -> Result<(), Refusal> {
         Ok(())
     }
 
-    /// What has not recovered after [`Subject::finish`], such as the witness. It makes a passed
-    /// case inconclusive, and leaves a failed one failed.
+    /// Describes anything that has not recovered after [`Subject::finish`], such as the witness. It
+    /// makes a passed case inconclusive, and leaves a failed one failed.
     fn damage(&mut self) -> Option<String> {
         None
     }
 
-    /// Why a failure of the case would say nothing about the cluster, such as a node that was
-    /// still booting. It makes a failed case inconclusive, and leaves a passed one passed.
+    /// Returns a reason why a failure would prove nothing about the cluster, such as a node that
+    /// was still booting. It makes a failed case inconclusive, and leaves a passed one passed.
     fn caveat(&self) -> Option<String> {
         None
     }
 
-    /// The invariants that did not hold in any lab formed on this subject, oldest first. One is
-    /// enough to fail the case. Also asked after [`Subject::finish`].
+    /// Returns the invariant violations in all labs formed on this subject, oldest first. One is
+    /// enough to fail the case. It is also called after [`Subject::finish`].
     fn violations(&self) -> Vec<Violation> {
         Vec::new()
     }
 
-    /// What the subject has seen that is no violation and still belongs in the report, such as
-    /// an overlap within the deadlines of a lost owner.
+    /// Returns observations that are not violations but belong in the report, such as an overlap
+    /// within the deadlines of a lost owner.
     fn findings(&self) -> Vec<String> {
         Vec::new()
     }
 
-    /// Names of the invariants that this subject does not check, which reports list. By default
-    /// it checks none.
+    /// Returns the names of the invariants that this subject does not check, for reports. By
+    /// default it checks none.
     fn unchecked(&self) -> Vec<&'static str> {
         invariants()
     }
 
-    /// The least and the most time that can lie between the last fault or order and the moment at
-    /// which the last wait's condition came true; only where looking itself takes time.
+    /// Returns the minimum and maximum time from the last fault or command until the last wait's
+    /// condition came true. Only subjects whose polls take time return it.
     fn stopwatch(&self) -> Option<(Duration, Duration)> {
         None
     }
@@ -120,10 +120,10 @@ pub trait Subject {
     /// A [`Refusal`] when this subject cannot, or when the cluster refused the command.
     fn act(&mut self, action: &str) -> Result<(), Refusal>;
 
-    /// As [`Subject::act`], and waits for what the cluster answers.
+    /// Runs an action like [`Subject::act`], and returns the cluster's answer.
     ///
     /// # Errors
-    /// A [`Refusal`] when this subject cannot; what the cluster refuses is an answer.
+    /// A [`Refusal`] when this subject cannot; a refusal by the cluster is an `Ok` answer.
     fn answer(&mut self, _action: &str) -> Result<Told, Refusal> {
         Err(cannot("show what an administrator is answered"))
     }
@@ -131,12 +131,12 @@ pub trait Subject {
     /// Reads a property by its documented name, through the named node or any.
     ///
     /// # Errors
-    /// A [`Refusal`] when this subject cannot; what the cluster refuses is an answer.
+    /// A [`Refusal`] when this subject cannot; a refusal by the cluster is an `Ok` answer.
     fn property(&mut self, _through: Option<&str>, _of: &Of, _name: &str) -> Result<Told, Refusal> {
         Err(cannot("read properties"))
     }
 
-    /// As [`Subject::property`], for a value that a case computes its expectations from.
+    /// Reads a property like [`Subject::property`], for computing a case's expectations.
     ///
     /// # Errors
     /// As [`Subject::property`].
@@ -144,24 +144,23 @@ pub trait Subject {
         self.property(None, of, name)
     }
 
-    /// Sends a control code of Windows Server to an object; bytes are answered in hexadecimal
-    /// digits.
+    /// Sends a Windows Server control code to an object; the output is returned in hexadecimal.
     ///
     /// # Errors
-    /// A [`Refusal`] when this subject cannot; what the cluster refuses is an answer.
+    /// A [`Refusal`] when this subject cannot; a refusal by the cluster is an `Ok` answer.
     fn control(&mut self, _of: &Of, _code: u32, _input: &[u8]) -> Result<Told, Refusal> {
         Err(cannot("send control codes"))
     }
 
-    /// Every object that a node's object manager has, a line each: name, colon, state.
+    /// Lists the objects of a node's object manager, one `name: state` per line.
     ///
     /// # Errors
-    /// A [`Refusal`] when this subject cannot; what the cluster refuses is an answer.
+    /// A [`Refusal`] when this subject cannot; a refusal by the cluster is an `Ok` answer.
     fn objects(&mut self, _through: &str) -> Result<Told, Refusal> {
         Err(cannot("list objects"))
     }
 
-    /// Runs a command of the shell on a node's machine: its exit code, if it ended in time.
+    /// Runs a shell command on a node's machine, and returns its exit code if it ended in time.
     ///
     /// # Errors
     /// A [`Refusal`] when this subject has no machines that commands run on.
@@ -169,7 +168,7 @@ pub trait Subject {
         Err(cannot("run a command on a node's machine"))
     }
 
-    /// What a node shows as its cluster database: keys with their values.
+    /// Returns a node's cluster database: keys with their values.
     ///
     /// # Errors
     /// A [`Refusal`] when this subject cannot, or when the node does not run.
@@ -177,7 +176,7 @@ pub trait Subject {
         Err(cannot("look into a node's cluster database"))
     }
 
-    /// The addresses that the name server of the domain gives a client for a name.
+    /// Returns the addresses that the domain's DNS server resolves a name to.
     ///
     /// # Errors
     /// A [`Refusal`] when this subject cannot ask it.
@@ -185,7 +184,7 @@ pub trait Subject {
         Err(cannot("ask the name server"))
     }
 
-    /// The account of the domain on which a service principal name is registered, if there is one.
+    /// Returns the domain account on which a service principal name is registered, if any.
     ///
     /// # Errors
     /// A [`Refusal`] when this subject cannot look into the domain.
@@ -193,7 +192,7 @@ pub trait Subject {
         Err(cannot("look into the accounts of the domain"))
     }
 
-    /// The cluster log of a node, line by line.
+    /// Returns the lines of a node's cluster log.
     ///
     /// # Errors
     /// A [`Refusal`] when this subject keeps none.
@@ -201,7 +200,7 @@ pub trait Subject {
         Err(cannot("show a cluster log"))
     }
 
-    /// From now on, or no longer, the disk on which a node keeps its own replica refuses to write.
+    /// Sets whether writes fail on the disk that holds a node's database replica.
     ///
     /// # Errors
     /// A [`Refusal`] when this subject has no such fault.
@@ -209,7 +208,7 @@ pub trait Subject {
         Err(cannot("break a node's own disk"))
     }
 
-    /// From now on every entry point of a resource, as `group/resource`, takes so much longer.
+    /// Delays every later entry point call of the resource `group/resource`.
     ///
     /// # Errors
     /// A [`Refusal`] when this subject has no such fault.
@@ -217,8 +216,7 @@ pub trait Subject {
         Err(cannot("slow a resource down"))
     }
 
-    /// From now on Online of a resource, as `group/resource`, fails with this error of Windows
-    /// Server.
+    /// Makes every later Online of the resource `group/resource` fail with this Windows error code.
     ///
     /// # Errors
     /// A [`Refusal`] when this subject has no such fault.
@@ -226,8 +224,8 @@ pub trait Subject {
         Err(cannot("have Online of a resource fail with a given error"))
     }
 
-    /// What one health check of a resource, as `group/resource`, looks at is gone where it runs,
-    /// until it comes online again.
+    /// Breaks one condition that the health checks of the resource `group/resource` test, on its
+    /// current node, until it comes online again.
     ///
     /// # Errors
     /// A [`Refusal`] when this subject has no such fault.
@@ -235,30 +233,29 @@ pub trait Subject {
         Err(cannot("take away what one health check looks at"))
     }
 
-    /// From now on the resource answers its health checks like this, on whatever node it runs.
-    /// `resource` is `group/resource`.
+    /// Sets the results of the health checks of the resource `group/resource`, on all nodes.
     ///
     /// # Errors
-    /// A [`Refusal`] when this subject cannot script the answers apart.
+    /// A [`Refusal`] when this subject cannot script the two results separately.
     fn health(&mut self, resource: &str, health: Health) -> Result<(), Refusal>;
 
-    /// How much of its own time the subject has taken for all labs that were formed on it.
+    /// Returns the subject's time spent on all labs that were formed on it.
     fn elapsed(&mut self) -> Duration;
 
-    /// How late, by its own time, whatever happens may be seen, because computing takes time.
+    /// Returns how late, in the subject's time, an event may be observed because of CPU time.
     fn lateness(&self) -> Duration {
         Duration::ZERO
     }
 
-    /// What can be seen now. Events accumulate from the forming of the lab.
+    /// Returns the current observation. Events accumulate from the forming of the lab.
     fn observe(&mut self) -> &Observation;
 
-    /// Lets time pass until the condition holds, and says whether it did within the bound. The
-    /// condition is looked at now, and then at every visible change (virtual time) or at least
-    /// ten times a second (wall time).
+    /// Waits until the condition holds, and returns whether it did within the bound. The condition
+    /// is evaluated at once, and then at every visible change (virtual time) or at least ten times
+    /// a second (wall time).
     fn wait(&mut self, bound: Duration, until: &mut dyn FnMut(&Observation) -> bool) -> bool;
 
-    /// As [`Subject::wait`], for a time that is checked: polls as often as it can.
+    /// Waits like [`Subject::wait`], but polls as often as possible, for a time that is asserted.
     fn wait_closely(
         &mut self,
         bound: Duration,
@@ -268,7 +265,7 @@ pub trait Subject {
     }
 }
 
-/// How a resource answers the two health checks.
+/// The scripted results of a resource's two health checks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Health {
     /// Answer of the quick check.
@@ -280,7 +277,7 @@ pub struct Health {
 /// Keys of the cluster database with their values, as text.
 pub type Database = BTreeMap<String, BTreeMap<String, String>>;
 
-/// Names of all invariants.
+/// Returns the names of all invariants.
 pub(crate) fn invariants() -> Vec<&'static str> {
     Checkers::standard().rules().map(|(name, _)| name).collect()
 }
@@ -289,7 +286,7 @@ fn cannot(what: &str) -> Refusal {
     Refusal::NotApplicable(format!("this subject cannot {what}"))
 }
 
-/// Why a subject did not do what it was asked.
+/// The reason why a subject did not carry out a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Refusal {
     /// It cannot do this at all; the case does not apply to it.
@@ -308,74 +305,73 @@ impl fmt::Display for Refusal {
 
 impl std::error::Error for Refusal {}
 
-/// The name that [`BackendSubject`] was released under.
+/// The released name of [`BackendSubject`].
 #[deprecated(note = "use `BackendSubject`")]
 pub type Staged<W> = BackendSubject<W>;
 
 /// Makes a fresh subject for every case, on the thread that runs the case.
 pub trait Factory: Send + Sync {
-    /// The word under which people choose this subject, for example `sim`.
+    /// Returns the name by which users choose this subject, for example `sim`.
     fn name(&self) -> &'static str;
 
-    /// The longest time that a case may take on this subject; absent where time costs nothing. What
-    /// takes longer in the simulator does not apply.
+    /// Returns the longest time that a case may take on this subject, or `None` for no limit. A
+    /// case that takes longer in the simulator is not applicable.
     #[expect(deprecated, reason = "factories may implement the released name")]
     fn timeout(&self) -> Option<Duration> {
         self.patience()
     }
 
-    /// The name that [`Self::timeout`] was released under.
+    /// The released name of [`Self::timeout`].
     #[deprecated(note = "use `timeout`")]
     fn patience(&self) -> Option<Duration> {
         None
     }
 
-    /// Whether a case is to be begun at all.
+    /// Checks, before a case starts, that it can run on this subject.
     ///
     /// # Errors
-    /// A [`Refusal`] with what it would need on its way.
+    /// A [`Refusal`] that names a requirement of the case that is not met.
     fn admits(&self, _case: &Case, _generation: Generation) -> Result<(), Refusal> {
         Ok(())
     }
 
-    /// The times that the simulator predicts for a case on this subject.
+    /// Returns the times that the simulator predicts for a case on this subject.
     fn predicts(&self, case: &Case, generation: Generation) -> Vec<Timed> {
         crate::simulated_times(case, generation, &Simulator)
     }
 
-    /// Whether a case that was inconclusive for this reason gets another try, because the
-    /// attempt says nothing about the cluster. The report names the void attempts.
+    /// Returns whether a case that was inconclusive for this reason is retried, because the attempt
+    /// proves nothing about the cluster. The report names the void attempts.
     fn tries_again(&self, _why: &str) -> bool {
         false
     }
 
-    /// The release of the one cluster that all cases run on, one after the other; absent where
-    /// each gets its own.
+    /// Returns the release of the one cluster that all cases run on in sequence, or `None` if each
+    /// case gets its own.
     fn shared(&self) -> Option<Generation> {
         None
     }
 
-    /// Describes that cluster for reports, which then use the real names of its nodes.
+    /// Describes the shared cluster for reports, which then use the real names of its nodes.
     fn cluster(&self) -> Option<TestedCluster> {
         None
     }
 
-    /// Is called with the result of each case.
+    /// Receives the result of each case.
     fn ended(&self, _row: &Row) {}
 
-    /// The same subject with more time for computing; absent where that cannot be. A case that
-    /// does not pass is run there again, and reported as flaky if it then does; its first verdict
-    /// stands.
+    /// Returns the same factory at a lower clock speed, if there is one. A case that does not pass
+    /// is rerun there, and reported as flaky if it then passes; its first verdict stands.
     fn slower(&self) -> Option<Box<dyn Factory>> {
         None
     }
 
-    /// How many cases may run at a time where nobody says how many: none disturbs another.
+    /// Returns the default number of cases that can run in parallel without disturbing each other.
     fn jobs(&self) -> usize {
         std::thread::available_parallelism().map_or(1, usize::from)
     }
 
-    /// A subject with nothing formed yet.
+    /// Creates a subject that has no lab yet.
     ///
     /// # Errors
     /// A [`Refusal`] when this machine lacks what the subject needs.

@@ -6,7 +6,7 @@ use sim::{Options, Session};
 use super::{BackendSubject, Factory, Refusal, Subject};
 use crate::{Case, Shape, Timed};
 
-/// The seed of every case: a case proves behaviour, not luck; luck is what swarms are for.
+/// The fixed seed of every case. Cases test behaviour; the swarm explores other seeds.
 const SEED: u64 = 1;
 
 /// Makes simulator subjects.

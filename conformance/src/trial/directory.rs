@@ -1,4 +1,4 @@
-//! What the domain has of a network name.
+//! Assertions about a network name's DNS records and service principal names.
 
 use super::Trial;
 use crate::case::Stop;

@@ -6,16 +6,16 @@ use super::Trial;
 use crate::case::Stop;
 use crate::measurement::{Measurement, NodeMeasurement, Weight};
 
-/// The most problems that the reason of a failure names; the report's table has all.
+/// The maximum number of problems in a failure's reason; the report's table has all.
 const PROBLEMS_MAX: usize = 3;
 
-/// What was measured on one node.
+/// The measurement on one node.
 #[derive(Debug)]
 pub(crate) struct NodeResult {
     pub(crate) node: String,
     /// The value with its unit, or what happened instead.
     pub(crate) measured: String,
-    /// What is wrong, as a clause that follows "on NODE,".
+    /// The problem, as a clause that follows "on NODE,".
     pub(crate) problem: Option<String>,
 }
 

@@ -19,7 +19,7 @@ impl Trial<'_> {
         self.refused(action, code.value)
     }
 
-    /// As [`Self::refuses`], in a case that runs only on labs.
+    /// Asserts a refusal like [`Self::refuses`], in a case that runs only on labs.
     ///
     /// # Errors
     /// As [`Self::refuses`].
@@ -45,7 +45,7 @@ impl Trial<'_> {
         self.equal_to(name, told, expected.evidence.of(value))
     }
 
-    /// As [`Self::shows`], in a case that runs only on labs.
+    /// Asserts a property like [`Self::shows`], in a case that runs only on labs.
     ///
     /// # Errors
     /// Failed when it has another value, or none.
@@ -74,7 +74,7 @@ impl Trial<'_> {
         self.check_exact(event.evidence.of(name), &text, is_logged)
     }
 
-    /// As [`Self::logs`], and that it was logged once. No source says how often.
+    /// Asserts like [`Self::logs`] that an event was logged, and only once. The count is inferred.
     ///
     /// # Errors
     /// As [`Self::logs`], and when a lab logs it several times.
@@ -85,7 +85,7 @@ impl Trial<'_> {
         self.equal_to(&what, count.max(1), Evidence::Inferred.of(1))
     }
 
-    /// As [`Self::equal`], for an exact value.
+    /// Asserts like [`Self::equal`], for an exact value with its evidence.
     ///
     /// # Errors
     /// Failed when they are not equal; on a real cluster not if the value is inferred.
@@ -103,7 +103,7 @@ impl Trial<'_> {
         self.equal(what, is, expected.value)
     }
 
-    /// As [`Self::check`], for an assertion that rests on the named exact value.
+    /// Asserts like [`Self::check`], for a condition that rests on the named exact value.
     ///
     /// # Errors
     /// Failed when it does not hold; on a real cluster not if the value is inferred.
@@ -126,13 +126,13 @@ impl Trial<'_> {
         &self.values
     }
 
-    /// Records that the case rests on an exact value. A mark replaces a missing one.
+    /// Records that the case rests on an exact value. `None` does not erase recorded evidence.
     pub(crate) fn mark_value(&mut self, name: String, evidence: Option<Evidence>) {
         let known = self.values.entry(name).or_default();
         *known = evidence.or(*known);
     }
 
-    /// Fails a lab, which has to be exactly as the case says. A real cluster gets a difference.
+    /// Asserts a condition on a lab. On a real cluster, records a difference instead of failing.
     fn check_or_differ(&mut self, what: &str, holds: bool) -> Result<(), Stop> {
         let differs = !holds && self.shape.is_some();
         if differs {

@@ -1,4 +1,4 @@
-//! The cluster of a case: formed for it, or taken as it is.
+//! Forms the cluster of a case, or adopts an existing one.
 
 use std::time::Duration;
 
@@ -67,7 +67,7 @@ impl Trial<'_> {
     /// Runs the steps on each of these labs; on a real cluster, once, with the first that fits.
     ///
     /// # Errors
-    /// The first of the steps, with the lab that it was in; not applicable when no lab fits.
+    /// The first error of the steps, naming its lab; not applicable when no lab fits.
     pub fn on_each(
         &mut self,
         labs: impl IntoIterator<Item = Lab>,
@@ -75,7 +75,7 @@ impl Trial<'_> {
     ) -> Result<(), Stop> {
         let mut labs: Vec<Lab> = labs.into_iter().collect();
         if let Some(shape) = &self.shape {
-            // Without one that fits, the first says why.
+            // If no lab fits, the first one supplies the reason.
             labs.sort_by_key(|it| it.fitted(shape).is_err());
             labs.truncate(1);
         }
@@ -94,20 +94,20 @@ impl Trial<'_> {
         Ok(())
     }
 
-    /// The names of the nodes of the cluster that was formed or adopted.
+    /// Returns the names of the nodes of the cluster that was formed or adopted.
     #[must_use]
     pub fn nodes(&self) -> Vec<String> {
         self.nodes.clone()
     }
 
-    /// The shape of a cluster that existed before the case; absent where the case forms its own.
+    /// Returns the shape of an existing cluster, or `None` if the case forms its own.
     #[must_use]
     pub fn shape(&self) -> Option<&Shape> {
         self.shape.as_ref()
     }
 
-    /// The number that a property of the cluster has, to compute expected values from; absent if
-    /// the cluster has no such property.
+    /// Reads a numeric property, for computing expected values. Returns `None` if the cluster has
+    /// no such property.
     ///
     /// # Errors
     /// When the subject cannot read properties; inconclusive when it does not answer.
@@ -119,7 +119,7 @@ impl Trial<'_> {
         }
     }
 
-    /// As [`Self::setting`], for a property that the case cannot do without.
+    /// Reads a property like [`Self::setting`], which the case cannot do without.
     ///
     /// # Errors
     /// Inconclusive when the cluster shows no number for it.
@@ -139,7 +139,7 @@ impl Trial<'_> {
         }
     }
 
-    /// Puts a remark into the report that is no verdict, such as a tuned setting.
+    /// Adds a remark to the report that does not affect the verdict, such as a tuned setting.
     pub fn note(&mut self, text: impl Into<String>) {
         let text = text.into();
         if !self.notes.contains(&text) {

@@ -1,4 +1,4 @@
-//! Cases in which an administrator gives up an invariant, as Windows Server documents it.
+//! Asserts intended violations, where a documented administrative action breaks an invariant.
 
 use super::Trial;
 use crate::case::Stop;

@@ -12,18 +12,18 @@ use crate::words::Worded;
 /// How long a measurement goes on after its bound, so that the report can say how late it was.
 const OVERTIME: Duration = Duration::from_secs(120);
 
-/// Updates end before a fault: one that is not acknowledged can remove a node before its missing
-/// heartbeats do.
+/// The wait before a fault, so that updates finish: an unacknowledged one can remove a node before
+/// its missing heartbeats do.
 const QUIET: Duration = Duration::from_secs(5);
 
 type Span = (Duration, Duration);
 
-/// Runs from a fault on. What is measured with it has to come true in that order.
+/// A stopwatch that starts at a fault. Its conditions must come true in the order of measuring.
 #[derive(Debug)]
 pub struct Stopwatch {
     /// The subject's time before and after the fault was injected.
     fault: Span,
-    /// The least and the most time that the measurement before may have been.
+    /// The minimum and maximum time of the previous measurement.
     reached: Span,
 }
 
@@ -57,7 +57,7 @@ impl Trial<'_> {
     }
 
     /// Asserts that a resource starts within the time that a `setting` allows, counted from the
-    /// measurement before. So time that an earlier phase has not used is no excuse.
+    /// previous measurement, so that time left unused by an earlier phase does not extend it.
     ///
     /// # Errors
     /// As [`Self::measure`].
@@ -109,7 +109,7 @@ impl Trial<'_> {
         )))
     }
 
-    /// The least and the most time from the fault to the moment at which it came true.
+    /// Waits for a condition, and returns the minimum and maximum time since the fault.
     fn time(
         &mut self,
         watch: &mut Stopwatch,

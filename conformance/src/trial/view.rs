@@ -1,5 +1,5 @@
-//! What the assertions of a case get to see: everything, or in an audit of the case only the
-//! timeline.
+//! Filters the observations that a case's assertions see: everything, or only the timeline when the
+//! case is audited.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +32,7 @@ impl View {
         self.timeline.is_some()
     }
 
-    /// A new lab begins a new timeline.
+    /// Clears the timeline for a new lab.
     pub(super) fn restart(&mut self) {
         if let Some(timeline) = &mut self.timeline {
             timeline.events.clear();
@@ -71,7 +71,7 @@ fn without_state(node: &NodeSeen) -> NodeSeen {
     }
 }
 
-/// The state of the cluster in one line, for messages.
+/// Returns the state of the cluster in one line, for messages.
 pub(super) fn brief(seen: &Observation) -> String {
     let nodes = seen.nodes.iter().map(|(name, node)| {
         let view: Vec<&str> = node.view.iter().map(String::as_str).collect();

@@ -1,4 +1,4 @@
-//! What administrators search a cluster log for.
+//! A case for the phrases that administrators search a cluster log for.
 
 use super::super::{EVENTUALLY, PROGRAM, SINCE_2016, fails_over, secs};
 use crate::case::{Case, Mark};

@@ -12,7 +12,7 @@ const RESOURCE: &[&str] = &["SVC-3", "TOP-2"];
 const SHARE: &[&str] = &["SVC-3", "SHARE-1"];
 const DISK: &[&str] = &["SVC-3", "DISK-1"];
 
-/// A program whose first failure exceeds every limit.
+/// Returns a lab with a program whose first failure exceeds the restart and failover limits.
 fn program() -> Lab {
     Lab::at_least(2).program_in_group("failover: { limit: 0 },", "restart: { limit: 0 }")
 }
@@ -45,7 +45,7 @@ fn stolen(trial: &mut Trial<'_>) -> Result<(), Stop> {
     fault(trial, &format!("{{ {taken}, by: {thief} }}"))
 }
 
-/// The host of a program hangs, and is then asked for the class of its type.
+/// Hangs a program's resource host, then sends it a control code for the resource type.
 fn type_control_hangs(trial: &mut Trial<'_>) -> Result<(), Stop> {
     /// CLUSCTL_RESOURCE_TYPE_GET_CLASS_INFO.
     const CLASS_INFO: u32 = 0x0200_000D;

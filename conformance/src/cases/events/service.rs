@@ -29,7 +29,7 @@ fn witness_share() -> Lab {
     Lab::of(2).witness(Witness::Share)
 }
 
-/// The disk on which a node keeps its replica refuses to write, and something changes.
+/// Makes the disk with n2's database replica fail all writes, then changes a property.
 fn full_disk(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.own_disk("n2", true)?;
     for period in [7, 8] {
@@ -41,7 +41,7 @@ fn full_disk(trial: &mut Trial<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// The witness disk has no room for a change.
+/// Fills the witness disk, then changes the database.
 fn witness_full(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.run(secs(60));
     trial.fault("{ lun: san/witness, do: full }")?;
@@ -50,7 +50,7 @@ fn witness_full(trial: &mut Trial<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// The witness does not work while something is to be written on it.
+/// Takes the witness disk offline, then changes the database.
 fn witness_fails(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.run(secs(60));
     trial.fault("{ lun: san/witness, do: offline }")?;
@@ -59,7 +59,7 @@ fn witness_fails(trial: &mut Trial<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// n1 comes back alone, and the witness that would make up for n2 is not reached.
+/// Restarts n1 while n2 is off and the witness disk is offline.
 fn alone_without_witness(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.run(secs(60));
     trial.fault("{ lun: san/witness, do: offline }")?;
@@ -69,14 +69,14 @@ fn alone_without_witness(trial: &mut Trial<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// n1 is left over and looks for a cluster for longer than an arbitration may take.
+/// Powers off all nodes but n1, and waits longer than an arbitration may take.
 fn left_alone(trial: &mut Trial<'_>) -> Result<(), Stop> {
     fault(trial, "{ node: [n2, n3], do: power-off }")?;
     trial.run(secs(120));
     Ok(())
 }
 
-/// n1 is left over and no member of anything when it loses its only adapter.
+/// Powers off all nodes but n1, and disconnects its only adapter once it is not a member.
 fn unplugged_outside(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.fault("{ node: [n2, n3], do: power-off }")?;
     trial.needs(EVENTUALLY, "n1 is no member any more", |seen| {
@@ -229,7 +229,7 @@ pub(super) const EVENTS: &[Logged] = &[
         "the share witness is not got",
         WITNESS,
         witness_share,
-        // A witness that is known to have failed is not asked; a node that is cut off asks in vain.
+        // A witness known to have failed is not contacted, so cut off a node that then tries it.
         |trial| fault(trial, "{ nic: n2/lan, do: down }"),
     ),
     logged(
@@ -277,7 +277,7 @@ pub(super) const EVENTS: &[Logged] = &[
         &["SVC-3", "MM-13"],
         three,
         |trial| {
-            // It is evicted while it is away, so nothing has told it.
+            // The node is evicted while it is stopped, so it is not notified.
             act(trial, "{ do: stop, node: n3 }")?;
             trial.run(secs(30));
             act(trial, "{ do: evict, node: n3 }")?;

@@ -1,4 +1,4 @@
-//! One documented property, and how it is asked for and set.
+//! A row of the property table: one documented property, and how to read and set it.
 
 use base::Generation;
 
@@ -9,7 +9,7 @@ use crate::cases::ALL;
 use crate::evidence::Evidence;
 use crate::subject::Of;
 
-/// What has the property.
+/// The kind of object that has the property.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Owner {
     Cluster,
@@ -25,18 +25,17 @@ pub(super) struct Row {
     pub(super) name: &'static str,
     /// The generations that have it.
     pub(super) there: Span,
-    /// Whether a source says that the others do not, so that they refuse it by name.
+    /// Whether a source states that other generations lack it, so that they must refuse its name.
     pub(super) nowhere_else: bool,
-    /// What it is when nobody has set it.
+    /// Its default value in each generation.
     pub(super) unset: fn(Generation) -> &'static str,
     /// The evidence for that value.
     pub(super) evidence: Evidence,
-    /// What a real cluster of 2022 has instead. Earlier releases may have it from 2016 on.
+    /// The default captured on a real 2022 cluster, if it differs. 2016 and 2019 may have it too.
     pub(super) captured: Option<&'static str>,
-    /// Values that are taken, and then are there.
+    /// Values that must be accepted and read back.
     pub(super) taken: &'static [&'static str],
-    /// Values that are refused with 87, ERROR_INVALID_PARAMETER. On a property that can only be
-    /// read, every value is.
+    /// Values that are refused with 87, ERROR_INVALID_PARAMETER. A read-only property refuses all.
     pub(super) refused: &'static [&'static str],
     /// The only values that are tried on a real cluster, where others could end a node's service
     /// or cause a bug check.
@@ -46,10 +45,10 @@ pub(super) struct Row {
     pub(super) source: &'static [Source],
 }
 
-/// First and last.
+/// The first and last generation of a range.
 pub(super) type Span = (Generation, Generation);
 
-/// A property whose default and range Microsoft states.
+/// Returns a row for a property whose default and range Microsoft states.
 pub(super) const fn documented(
     owner: Owner,
     name: &'static str,
@@ -74,7 +73,7 @@ pub(super) const fn documented(
     }
 }
 
-/// A property whose default is in doubt.
+/// Returns a row for a property whose default is only inferred.
 pub(super) const fn inferred(
     owner: Owner,
     name: &'static str,
@@ -93,7 +92,7 @@ pub(super) fn generic_application() -> Of {
 }
 
 impl Row {
-    /// `properties/` with owner and name, as `group-failover-period`.
+    /// Returns the case id, such as `properties/group-failover-period`.
     pub(super) fn id(&self) -> String {
         let mut id = format!("properties/{:?}", self.owner).to_lowercase();
         let mut before = ' ';
@@ -117,7 +116,7 @@ impl Row {
         self
     }
 
-    /// Nothing is known of the other generations.
+    /// Marks that no source says whether other generations have the property.
     pub(super) const fn at_least_there(mut self) -> Self {
         self.nowhere_else = false;
         self
@@ -138,7 +137,7 @@ impl Row {
         self
     }
 
-    /// Whether it belongs to something that the case creates.
+    /// Returns whether the property belongs to an object that the case creates.
     pub(super) fn is_own(&self) -> bool {
         matches!(self.owner, Group | Resource)
     }
@@ -160,7 +159,7 @@ impl Row {
         }
     }
 
-    /// The action that sets it.
+    /// Returns the action that sets the property.
     pub(super) fn set(&self, value: &str) -> String {
         let target = match self.owner {
             Node => "node: n1, ",

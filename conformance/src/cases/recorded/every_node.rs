@@ -28,7 +28,7 @@ pub(super) fn cases() -> Vec<Case> {
 struct Script {
     node: String,
     role: String,
-    /// As `role/name`.
+    /// The resource, as `role/name`.
     path: String,
 }
 
@@ -109,7 +109,7 @@ fn break_all(trial: &mut Trial<'_>, scripts: &[Script]) -> Result<usize, Stop> {
     Ok(mark)
 }
 
-/// A time to a tenth of a second.
+/// Formats a time to a tenth of a second.
 fn seconds(time: Duration) -> String {
     format!("{:.1} s", time.as_secs_f32())
 }

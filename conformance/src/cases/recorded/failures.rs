@@ -1,4 +1,4 @@
-//! What follows when a health check fails or hangs.
+//! Cases for the cluster's reaction when a health check fails or hangs.
 
 use std::time::Duration;
 
@@ -12,11 +12,11 @@ use crate::observation::Observation;
 use crate::subject::Of;
 use crate::trial::Trial;
 
-/// No periodic IsAlive comes while a case runs.
+/// A policy whose IsAlive interval is too long for a periodic call during a case.
 const QUICK_ONLY: &str = "poll: { looks-alive: 4s, is-alive: 600s }";
-/// A failed resource stays failed, so that a poll cannot miss that state.
+/// A policy that leaves a resource failed, so that a poll cannot miss that state.
 const NO_RESTART: &str = "restart: { on-failure: do-nothing }";
-/// Time for a cluster to show what a check has found; no source gives a bound.
+/// The time allowed for a cluster to show the result of a check; no source gives a bound.
 const SHOWN: Duration = secs(20);
 
 pub(super) fn cases() -> Vec<Case> {
@@ -35,7 +35,7 @@ fn is_failed(seen: &Observation) -> bool {
     seen.state(SCRIPT) == ResourceState::Failed
 }
 
-/// Waits until the check that each cluster may make right after Online is over.
+/// Waits until any check that a cluster makes right after Online is over.
 fn settle(trial: &mut Trial<'_>) {
     trial.run(secs(5));
 }
@@ -160,7 +160,8 @@ fn terminate_follows() -> Case {
     }
 }
 
-/// Has IsAlive, polled at least every 12 s, fail a script for good. Returns the mark before that.
+/// Makes IsAlive, polled at least every 12 s, fail a script permanently. Returns the mark before
+/// that.
 fn fail_is_alive(trial: &mut Trial<'_>, poll: &str) -> Result<usize, Stop> {
     form(trial, 1, &format!("{poll}, {NO_RESTART}"))?;
     let mark = mark(trial);
@@ -221,7 +222,7 @@ fn a_hang_is_given_up() -> Case {
             // The script ends a hang by itself after ten minutes.
             trial.requires("a DeadlockTimeout of at most 8 min", deadlock <= 480_000)?;
             trial.fault(format!("{{ resource: {SCRIPT}, do: hang }}"))?;
-            // One may have been on its way, and the next one hangs.
+            // One call may have been in progress, and the next one hangs.
             let calls = watch(trial, secs(20)).len();
             trial.check("no check is called while another hangs", calls <= 2)?;
             let limit = Duration::from_millis(deadlock.into()).max(EVENTUALLY);

@@ -50,7 +50,7 @@ fn is_polled(trial: &mut Trial<'_>, entry: EntryName, every: Duration) -> Result
 
 fn own_interval(area: &str, entry: EntryName, every: Duration) -> Case {
     let name = entry.label();
-    // Where IsAlive takes the place of a LooksAlive, most gaps must still be whole.
+    // If IsAlive replaces a LooksAlive, that gap doubles; keep IsAlive rare so most do not.
     let policy = match entry {
         LooksAlive => "poll: { looks-alive: 3s, is-alive: 60s }",
         _ => OFTEN,

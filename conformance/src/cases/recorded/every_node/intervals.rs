@@ -23,7 +23,7 @@ const INHERITS: (&str, &str) = ("inherits", "");
 const WITH_ONLINE: Duration = secs(2);
 /// A longer interval of the type would not fit into the safe profile.
 const INTERVAL_MAX: Duration = secs(100);
-/// From this interval on one gap between calls is enough; shorter ones take the median of three.
+/// From this interval on, one gap between calls is enough; shorter ones use the median of three.
 const LONG: Duration = secs(20);
 /// How long a failed script is watched: its next check, and time for a restart that must not come.
 const WATCH: Duration = secs(15);
@@ -123,13 +123,14 @@ impl Check {
         if self.every >= LONG { 1 } else { 3 }
     }
 
-    /// The longest time that measuring it takes. LooksAlive may be left out when IsAlive is due.
+    /// Returns the longest time needed to measure the interval. LooksAlive may be skipped when
+    /// IsAlive is due.
     fn watch(self) -> Duration {
         self.every * (self.gaps_needed() + 1) * 3 / 2
     }
 
-    /// The interval may be counted from the return of a call, which may take a second on a node
-    /// that is busy.
+    /// Returns whether a measured interval is within tolerance. A cluster may count it from the
+    /// return of a call, which can take a second on a busy node.
     fn is_right(self, interval: Duration) -> bool {
         let margin = self.every / 5;
         (self.every - margin..=self.every + margin.max(secs(1))).contains(&interval)
@@ -145,8 +146,8 @@ impl Check {
 
     /// Returns the median interval, once there are enough calls.
     ///
-    /// No source says when the first call comes, so an early or a late one proves nothing. One
-    /// that comes after just a long interval is enough.
+    /// No source says when the first call comes, so an early or a late one proves nothing. For a
+    /// long interval, a first call that comes on time is accepted as the measurement.
     fn interval(self, script: &Script, seen: &Observation) -> Option<Duration> {
         let pauses = self.pauses(script, seen);
         let (first, between) = pauses.split_first()?;

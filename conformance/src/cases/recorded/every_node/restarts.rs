@@ -11,7 +11,8 @@ use crate::observation::Observation;
 use crate::subject::{Of, Told};
 use crate::trial::{NodeResult, Trial};
 
-/// Only LooksAlive can find a failure, and Terminate and Online each have ten seconds.
+/// A policy under which only LooksAlive can detect a failure, and Terminate and Online each have
+/// ten seconds.
 const CHECKS: &str = "poll: { looks-alive: 2s, is-alive: 600s }, pending: 10s";
 const PENDING: Duration = secs(10);
 /// How long LooksAlive and the polls may take to show a failure.
@@ -91,7 +92,7 @@ fn set_delay(trial: &mut Trial<'_>, scripts: &[Script]) -> Result<Duration, Stop
     Ok(DELAY)
 }
 
-/// What must follow a failure.
+/// The expected reaction to a failure.
 #[derive(Clone, Copy)]
 enum Expected {
     /// Online on the same node, after the time of the named property.
@@ -99,11 +100,11 @@ enum Expected {
     Failover,
 }
 
-/// What has followed a failure.
+/// The observed reaction to a failure.
 enum Outcome {
     Unnoticed,
     LeftFailed,
-    /// With the time from the failed check to Online.
+    /// A restart on the same node, with the time from the failed check to Online.
     Restarted(Duration),
     Moved(String, Duration),
 }
