@@ -1,8 +1,9 @@
-//! Tests a resource DLL against the documented contract of its entry points.
+//! Tests a resource DLL against the documented contract of its entry points. Start reading at
+//! [`Subject::run`].
 //!
-//! Facts: reference sections 1.1, 1.2 and 1.4. Every case has its own monitor and cluster database,
-//! and a Wine in which no resource has been online; no node runs. `conformance/suites/dlls.sh`
-//! proves each case by a planted defect.
+//! Sources: reference sections 1.1, 1.2 and 1.4. Every case has its own monitor and cluster
+//! database, and a Wine prefix in which no resource has been online; no node runs.
+//! `conformance/suites/dlls.sh` proves each case by a planted defect.
 
 mod cases;
 mod database;
@@ -21,10 +22,10 @@ use cases::Case;
 use monitor::Monitor;
 use wine::Wine;
 
-/// A DLL, and the resource that is made of it.
+/// A DLL to test, with the settings of its resource.
 #[derive(Debug)]
 pub struct Subject<'a> {
-    /// The tools of its width.
+    /// The monitor and Wine prefix for the DLL's width (32 or 64 bits).
     pub tools: Tools,
     /// The absolute path of the DLL, and optionally that of a batch file that runs first.
     pub files: Vec<PathBuf>,
@@ -36,7 +37,7 @@ pub struct Subject<'a> {
     pub second_properties: Vec<(String, String)>,
     /// The resource's PendingTimeout and DeadlockTimeout; absent: the documented defaults.
     pub timeout: Option<Duration>,
-    /// Once set, cases end as inconclusive.
+    /// The interrupt flag; once it is set, cases end as inconclusive.
     pub interrupted: &'a AtomicBool,
 }
 
@@ -48,7 +49,7 @@ impl Subject<'_> {
             .map(|it| self.run_case(it, &mut unused))
             .inspect(heard);
         let mut report = Report::new(name, rows.collect());
-        // The invariants are those of clusters.
+        // Cluster invariants do not apply to a DLL, so list none as unchecked.
         report.unchecked.clear();
         report
     }
@@ -77,7 +78,7 @@ impl Subject<'_> {
     }
 }
 
-/// The cases whose id contains `filter`.
+/// Lists the cases whose id contains `filter`.
 #[must_use]
 pub fn list(filter: Option<&str>) -> Vec<Listed> {
     let listed = |case: &Case| Listed {

@@ -13,11 +13,12 @@ use crate::Subject;
 use crate::database::{Database, SECOND_NAME};
 use crate::wine::{Process, Wine};
 
-/// How soon an interrupt is noticed.
+/// The polling interval for interrupts.
 const POLL: Duration = Duration::from_millis(100);
-/// How long Wine and the batch file may take, which is not the DLL's time.
+/// The time allowed for Wine and the batch file, which does not count against the DLL.
 const LOADING_MAX: Duration = Duration::from_secs(120);
-/// A DLL may stay pending for ever, but a case ends after so many timeouts or reports.
+/// The limits on PendingTimeout periods and on status reports, for a DLL that stays pending for
+/// ever.
 const TIMEOUTS_MAX: u32 = 10;
 const REPORTS_MAX: usize = 100_000;
 /// The exceptions of a call to a missing function: Wine's, and that of a delayed import.
@@ -25,13 +26,13 @@ const MISSING_FUNCTION: [u32; 2] = [0x8000_0100, 0xc06d_007f];
 
 pub(crate) struct Monitor<'a> {
     pub(crate) subject: &'a Subject<'a>,
-    /// SetResourceStatus since the last Online or Offline was called.
+    /// The SetResourceStatus calls since the last Online or Offline was called.
     pub(crate) reports: Vec<Status>,
-    /// How long each call took.
+    /// The duration of each call.
     pub(crate) times: Vec<(&'static str, Duration)>,
-    /// The DLL has given an event handle, so a cluster would not call LooksAlive.
+    /// Whether the DLL has returned an event handle, so a cluster would not call LooksAlive.
     pub(crate) is_watched: bool,
-    /// What the DLL does otherwise than Microsoft's pages say, without failing the case.
+    /// The DLL's deviations from Microsoft's pages that do not fail the case.
     pub(crate) differences: Vec<String>,
     /// The processes that were started since the first Online; absent before it.
     pub(crate) started: Option<Started>,
@@ -101,7 +102,7 @@ impl<'a> Monitor<'a> {
         })
     }
 
-    /// What Startup returns for a type and a version.
+    /// Calls Startup for a type and a version, and returns its error code.
     pub(crate) fn startup(&mut self, type_name: &str, version: u32) -> Result<u32, Stop> {
         let returned = self.call(Call::Startup { type_name, version })?;
         if returned.detail == 0 {
@@ -110,7 +111,7 @@ impl<'a> Monitor<'a> {
         Ok(returned.error)
     }
 
-    /// Startup, which has to succeed; what Open then returns.
+    /// Calls Startup, which must succeed, and then Open. Returns the error code of Open.
     pub(crate) fn try_open(&mut self) -> Result<u32, Stop> {
         if self.startup(&self.subject.type_name, VERSION)? != 0 {
             return Err(self.unprepared("Startup failed; name the DLL's type with --resource-type"));
@@ -138,7 +139,7 @@ impl<'a> Monitor<'a> {
         self.returned(self.database.own.deadlock_timeout).map(drop)
     }
 
-    /// A case shows nothing if a step before its check has failed.
+    /// Ends the case as inconclusive if a preparing step has failed.
     pub(crate) fn needs(&self, has_succeeded: bool) -> Result<(), Stop> {
         let why = || {
             format!(
@@ -156,13 +157,14 @@ impl<'a> Monitor<'a> {
         self.needs(error == 0)
     }
 
-    /// Online or Offline, which has to succeed; whether it was pending.
+    /// Runs Online or Offline, which must succeed, and returns whether it was pending.
     pub(crate) fn switch(&mut self, call: Call<'_>) -> Result<bool, Stop> {
         let (has_succeeded, was_pending) = self.try_switch(call)?;
         self.needs(has_succeeded).map(|()| was_pending)
     }
 
-    /// Online or Offline to its end: whether it has succeeded, and whether it was pending.
+    /// Runs Online or Offline to completion. Returns whether it succeeded, and whether it was
+    /// pending.
     pub(crate) fn try_switch(&mut self, call: Call<'_>) -> Result<(bool, bool), Stop> {
         let error = self.call(call)?.error;
         if error != PENDING {
@@ -219,7 +221,7 @@ impl<'a> Monitor<'a> {
         self.listen(timeout)?.ok_or(Stop::Failed(hang))
     }
 
-    /// Serves the DLL for so long, or until a call returns.
+    /// Serves the DLL's requests for `time`, or until a call returns.
     pub(crate) fn listen(&mut self, time: Duration) -> Result<Option<Returned>, Stop> {
         let start = Instant::now();
         while let Some(message) = self.next(time.saturating_sub(start.elapsed()))? {
@@ -230,7 +232,7 @@ impl<'a> Monitor<'a> {
         Ok(None)
     }
 
-    /// The next return or status within a time.
+    /// Waits up to `time` for the next call result or status report.
     fn next(&mut self, time: Duration) -> Result<Option<Message>, Stop> {
         let start = Instant::now();
         while start.elapsed() < time {
@@ -278,7 +280,7 @@ impl<'a> Monitor<'a> {
         let _ended = self.to.write_all(&call.encode(id));
     }
 
-    /// An inconclusive end, with the last that the DLL has logged and that Wine has printed.
+    /// Returns an inconclusive result, with the last lines that the DLL logged and Wine printed.
     fn unprepared(&self, why: &str) -> Stop {
         let printed = self.wine.last_printed();
         let mut lines = vec![why, &self.logged, &printed];

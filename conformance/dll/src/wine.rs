@@ -10,11 +10,11 @@ use tempfile::TempDir;
 
 use crate::Subject;
 
-/// Wine ends by itself after so long, should this process be killed.
+/// The idle time after which Wine exits by itself, in case this process is killed.
 const IDLE_SECONDS: u32 = 10;
 const PRINTED: &str = "printed";
 
-/// Dropping it ends its processes and removes its directory.
+/// A Wine prefix. Dropping it kills its processes and removes its directory.
 pub(crate) struct Wine {
     prefix: Prefix,
     folder: TempDir,

@@ -1,9 +1,9 @@
-//! Sessions of libiscsi, the iSCSI initiator that others wrote and use, loaded at run time.
+//! iSCSI sessions through libiscsi, a third-party initiator that is loaded at run time. Start
+//! reading at [`InitiatorSession`].
 //!
-//! The conformance suite drives storage through it so that the emulator's target is not tested by
-//! the emulator's own initiator. Nothing of the library is needed to build: its functions and how
-//! its tasks lie in memory come from bindings that `generate` made, one for each known layout. Not
-//! done here: what the bytes mean.
+//! The conformance suite uses it so that the emulator's target is not tested by the emulator's own
+//! initiator. The library is not needed to build: its functions and task layouts come from bindings
+//! that `generate` made, one for each known layout. The caller interprets the SCSI bytes.
 
 mod library;
 mod session;

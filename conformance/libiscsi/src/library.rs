@@ -1,4 +1,4 @@
-//! Finding the library, and which layout it has.
+//! Loads libiscsi, and detects the memory layout of its tasks.
 #![expect(unsafe_code, reason = "a foreign library is loaded and read")]
 
 use std::path::PathBuf;
@@ -16,26 +16,26 @@ const NAMES: [&str; 6] = [
     "libiscsi.so.7",
     "libiscsi.so",
 ];
-/// A function that came with the second layout.
+/// A function that exists only from 1.20 on, and so identifies the newer layout.
 const NEWER: &[u8] = b"iscsi_scsi_is_task_in_outqueue\0";
 
-/// The library cannot be used on this machine.
+/// The reason why the library cannot be used on this machine.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
-    /// It is nowhere to be found.
+    /// The library is not installed.
     #[error("libiscsi is not installed (Debian: apt install libiscsi7)")]
     Missing,
-    /// Something of that name is not what we know.
+    /// A library of that name lacks required functions.
     #[error("{name} lacks functions that every known version has: {error}")]
     Foreign {
         /// Its name.
         name: String,
-        /// What the loader said.
+        /// The loader's error.
         error: libloading::Error,
     },
 }
 
-/// How a task lies in memory.
+/// The memory layout of `scsi_task`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Layout {
     /// Versions up to 1.19.
@@ -44,7 +44,7 @@ enum Layout {
     V1_20,
 }
 
-/// The library, loaded.
+/// The loaded library.
 #[derive(Clone)]
 pub struct Library {
     pub(crate) functions: Arc<v1_19::Functions>,
@@ -60,18 +60,18 @@ impl std::fmt::Debug for Library {
 }
 
 impl Library {
-    /// Loads the library from where the system keeps libraries.
+    /// Loads the library from the system's library path.
     ///
     /// # Errors
-    /// When there is none, or none that is known.
+    /// When it is missing, or lacks required functions.
     pub fn load() -> Result<Self, LoadError> {
         let mut found = NAMES.iter().filter_map(|name| {
-            // SAFETY: what libiscsi does when it is loaded is nothing.
+            // SAFETY: libiscsi runs no initialisation code when it is loaded.
             let library = unsafe { libloading::Library::new(PathBuf::from(name)) };
             Some((*name, library.ok()?))
         });
         let (name, library) = found.next().ok_or(LoadError::Missing)?;
-        // SAFETY: only whether the name exists is looked at.
+        // SAFETY: the symbol is only tested for existence, and never used.
         let newer = unsafe { library.get::<*const ()>(NEWER) }.is_ok();
         let layout = if newer { Layout::V1_20 } else { Layout::V1_19 };
         // SAFETY: the functions have these types in every version.
@@ -86,13 +86,13 @@ impl Library {
         })
     }
 
-    /// What a command ended with.
+    /// Reads the result of a completed task.
     ///
     /// # Safety
     /// `task` must be a task of this library that has ended.
     pub(crate) unsafe fn answer(&self, task: *const v1_19::scsi_task) -> Answer {
-        // SAFETY: the task is one of this library, which has this layout; its data is as long as
-        // it says.
+        // SAFETY: the task comes from this library, which has this layout; `datain.size` is the
+        // length of its data.
         unsafe {
             match self.layout {
                 Layout::V1_19 => {
@@ -116,7 +116,7 @@ impl Library {
 /// `data` is null or points to `size` bytes.
 unsafe fn bytes(data: *const u8, size: i32) -> Vec<u8> {
     match usize::try_from(size) {
-        // SAFETY: the caller's.
+        // SAFETY: the caller guarantees that `data` points to `size` bytes.
         Ok(size) if !data.is_null() => unsafe { std::slice::from_raw_parts(data, size) }.to_vec(),
         _ => Vec::new(),
     }

@@ -13,7 +13,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use crate::generated::v1_19::{ISCSI_SESSION_NORMAL, iscsi_context, iscsi_data, scsi_task};
 use crate::library::Library;
 
-/// Why there is no answer.
+/// An error of a session.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// A name holds a zero byte.
@@ -24,7 +24,7 @@ pub enum Error {
     Login {
         /// The portal's address and port.
         portal: String,
-        /// What the library said.
+        /// The library's error message.
         why: String,
     },
     /// The connection broke or the target did not answer in time.
@@ -32,7 +32,7 @@ pub enum Error {
     Silent(String),
 }
 
-/// Who logs in where.
+/// The parameters of a login.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Login {
     /// `address:port` of the portal.
@@ -43,20 +43,20 @@ pub struct Login {
     pub initiator: String,
     /// The random part of the initiator session identifier: 24 bits.
     pub isid: u32,
-    /// The qualifier in it.
+    /// The qualifier of the initiator session identifier.
     pub qualifier: u16,
     /// CHAP: user and secret.
     pub credentials: Option<(String, String)>,
 }
 
-/// What a command ended with.
+/// The result of a SCSI command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
     /// The SCSI status.
     pub status: u8,
     /// With CHECK CONDITION: sense key, and additional sense code with its qualifier.
     pub sense: Option<(u8, u16)>,
-    /// With GOOD: what was read.
+    /// With GOOD: the data that was read.
     pub data: Vec<u8>,
 }
 
@@ -79,7 +79,7 @@ impl Answer {
 pub enum Function {
     /// Aborts the initiator's commands.
     AbortTaskSet,
-    /// Aborts everybody's commands.
+    /// Aborts the commands of all initiators.
     ClearTaskSet,
     /// Resets one unit.
     LogicalUnitReset,
@@ -90,7 +90,7 @@ pub enum Function {
 }
 
 impl Function {
-    /// Its number (RFC 7143 section 11.5.1).
+    /// Returns the function code (RFC 7143 section 11.5.1).
     const fn number(self) -> u32 {
         match self {
             Self::AbortTaskSet => 2,
@@ -102,14 +102,15 @@ impl Function {
     }
 }
 
-/// What a callback tells whoever waits; it stays where it is until the session is gone.
+/// The state that a callback shares with the waiting caller. It must not move or be freed while the
+/// library can still call back.
 #[derive(Debug, Default)]
 struct Pending {
     done: bool,
     status: c_int,
-    /// Of task management.
+    /// The response of a task management function.
     response: Option<u32>,
-    /// What is written; the library reads it from here.
+    /// The data to write; the library reads it from here.
     data_out: Vec<u8>,
 }
 
@@ -120,7 +121,7 @@ pub struct InitiatorSession {
     context: *mut iscsi_context,
     /// Commands that the library never answered, with their tasks.
     lost: Vec<(*mut Pending, *mut scsi_task)>,
-    /// How the connection broke while the session was idle.
+    /// The error, if the connection broke while the session was idle.
     broken: Option<Error>,
 }
 
@@ -128,7 +129,7 @@ pub struct InitiatorSession {
 // reaches, and ties nothing to a thread.
 unsafe impl Send for InitiatorSession {}
 
-/// After so many seconds a command is given up.
+/// The timeout of a command.
 const TIMEOUT_SECONDS: c_int = 10;
 /// `SCSI_STATUS_TIMEOUT` of the library.
 const TIMED_OUT: c_int = 0x0f00_0002;
@@ -141,7 +142,7 @@ fn c_string(text: &str) -> Result<CString, Error> {
 }
 
 impl InitiatorSession {
-    /// Connects and logs in. Unit attentions stay where they are.
+    /// Connects and logs in, leaving unit attentions pending.
     ///
     /// # Errors
     /// When the target cannot be reached or refuses.
@@ -164,7 +165,7 @@ impl InitiatorSession {
             lost: Vec::new(),
             broken: None,
         };
-        // SAFETY: as above, and the context was just made.
+        // SAFETY: the context was just created, and the NUL-terminated strings outlive the calls.
         let outcome = unsafe {
             functions.iscsi_set_targetname(context, target.as_ptr());
             functions.iscsi_set_session_type(context, ISCSI_SESSION_NORMAL);
@@ -201,9 +202,9 @@ impl InitiatorSession {
         Ok(())
     }
 
-    /// What the library says is wrong.
+    /// Returns the library's last error message.
     fn why(&self) -> String {
-        // SAFETY: the library answers with a string of its own that ends with zero.
+        // SAFETY: the library returns null or its own NUL-terminated string.
         let text = unsafe {
             let text = self.library.functions.iscsi_get_error(self.context);
             if text.is_null() {
@@ -212,7 +213,7 @@ impl InitiatorSession {
             CStr::from_ptr(text)
         };
         match text.to_string_lossy().trim() {
-            // What it says when it may not reconnect.
+            // The library's message when it may not reconnect.
             text if text.contains("reconnect_if_loggedin") => "the connection is closed".to_owned(),
             "" => NO_REASON.to_owned(),
             text => text.to_owned(),
@@ -247,8 +248,8 @@ impl InitiatorSession {
             data_out: data_out.to_vec(),
             ..Pending::default()
         }));
-        // SAFETY: the library copies the command; what is written stays in `pending`, which lives
-        // until the library has let go of it.
+        // SAFETY: the library copies the CDB; the data to write stays in `pending`, which lives
+        // until the library has released it.
         let (task, sent) = unsafe {
             let task = functions.scsi_create_task(size, cdb.as_mut_ptr(), direction, expected);
             let mut data = iscsi_data {
@@ -277,7 +278,7 @@ impl InitiatorSession {
         }
         self.wait(pending)?;
         self.lost.pop();
-        // SAFETY: the task has ended and nobody else knows it or `pending` any more.
+        // SAFETY: the task has completed, and the library holds no pointer to it or to `pending`.
         unsafe {
             let status = Box::from_raw(pending).status;
             let answer = self.library.answer(task);
@@ -295,13 +296,13 @@ impl InitiatorSession {
         }
     }
 
-    /// Has a task management function carried out; returns the response (RFC 7143 11.6.1).
+    /// Sends a task management function, and returns the response (RFC 7143 11.6.1).
     ///
     /// # Errors
     /// When there is no answer.
     pub fn manage(&mut self, lun: u16, function: Function) -> Result<u32, Error> {
         let pending = Box::into_raw(Box::<Pending>::default());
-        // SAFETY: `pending` lives until the library has let go of it.
+        // SAFETY: `pending` lives until the library has released it.
         let sent = unsafe {
             self.library.functions.iscsi_task_mgmt_async(
                 self.context,
@@ -319,27 +320,27 @@ impl InitiatorSession {
         }
         self.wait(pending)?;
         self.lost.pop();
-        // SAFETY: the function has ended and nobody else knows `pending` any more.
+        // SAFETY: the function has completed, and the library holds no pointer to `pending`.
         let ended = unsafe { Box::from_raw(pending) };
         ended.response.ok_or_else(|| Error::Silent(self.why()))
     }
 
     fn wait(&self, pending: *const Pending) -> Result<(), Error> {
-        // SAFETY: `pending` is ours; the callback that `iscsi_service` makes writes it.
+        // SAFETY: `pending` is still allocated; only the callback in `iscsi_service` writes it.
         while !unsafe { ptr::read_volatile(&raw const (*pending).done) } {
             self.service(1)?;
         }
         Ok(())
     }
 
-    /// Waits up to so many seconds for the socket, and lets the library work.
+    /// Waits up to `seconds` for the socket, and lets the library process its events.
     fn service(&self, seconds: i64) -> Result<(), Error> {
         let functions = &self.library.functions;
         let timeout = Timespec {
             tv_sec: seconds,
             tv_nsec: 0,
         };
-        // SAFETY: the context stands, and its socket is open while it does.
+        // SAFETY: the context is valid, and its socket stays open as long as it is.
         unsafe {
             let socket = functions.iscsi_get_fd(self.context);
             if socket < 0 {
@@ -361,8 +362,8 @@ impl InitiatorSession {
         }
     }
 
-    /// Handles what the target has sent to an idle session, without waiting. If the connection is
-    /// broken, the next command says so.
+    /// Handles pings to an idle session, without waiting. If the connection is broken, the next
+    /// command returns the error.
     pub fn answer_pings(&mut self) {
         // Once to read a ping, and once to write its answer.
         if self.broken.is_none() {
@@ -370,12 +371,12 @@ impl InitiatorSession {
         }
     }
 
-    /// Ends the session as an initiator should.
+    /// Ends the session with a logout.
     ///
     /// # Errors
     /// When the target does not answer.
     pub fn logout(self) -> Result<(), Error> {
-        // SAFETY: the context stands.
+        // SAFETY: the context is valid until `self` is dropped.
         match unsafe { self.library.functions.iscsi_logout_sync(self.context) } {
             0 => Ok(()),
             _ => Err(Error::Silent(self.why())),
@@ -385,8 +386,8 @@ impl InitiatorSession {
 
 impl Drop for InitiatorSession {
     fn drop(&mut self) {
-        // SAFETY: the library closes the connection and calls back what never ended, which lives
-        // until here; then nobody knows any of it.
+        // SAFETY: destroying the context calls back all unfinished requests, whose memory is still
+        // allocated; afterwards the library holds no pointer to it.
         unsafe {
             self.library.functions.iscsi_destroy_context(self.context);
             for (pending, task) in self.lost.drain(..) {
@@ -399,26 +400,26 @@ impl Drop for InitiatorSession {
     }
 }
 
-/// The end of a command.
+/// The callback for a completed command.
 unsafe extern "C" fn ended(
     _: *mut iscsi_context,
     status: c_int,
     _: *mut c_void,
     private: *mut c_void,
 ) {
-    // SAFETY: it was made from a `Pending` that lives as long as the session.
+    // SAFETY: `private` points to a `Pending` that lives until its request has ended.
     let pending = unsafe { &mut *private.cast::<Pending>() };
     (pending.done, pending.status) = (true, status);
 }
 
-/// The end of a task management function: on success the data is the response.
+/// The callback for a completed task management function; on success `data` is the response.
 unsafe extern "C" fn managed(
     _: *mut iscsi_context,
     status: c_int,
     data: *mut c_void,
     private: *mut c_void,
 ) {
-    // SAFETY: it was made from a `Pending` that lives as long as the session; the library's
+    // SAFETY: `private` points to a `Pending` that lives until its request has ended; the library's
     // response is 32 bits.
     unsafe {
         let pending = &mut *private.cast::<Pending>();

@@ -1,4 +1,4 @@
-//! Polls and commands of a real cluster: which node is asked, and how long its answer may take.
+//! Sends polls and commands to the nodes of a real cluster: chooses the node, and applies timeouts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -11,19 +11,19 @@ use crate::hook::Hook;
 use crate::look::{Look, Program, Records, Setup};
 use crate::operation::{Member, RemoteOperation, Turn, Verify};
 
-/// How long a command may take: stopping a service waits for its groups.
+/// The timeout of a command; it is long because stopping a service waits for its groups.
 const ANSWER_MAX: Duration = Duration::from_secs(300);
-/// How long a look waits for a node that may have no power.
+/// The timeout of a poll for a node that may have no power.
 const AWAY_MAX: Duration = Duration::from_millis(200);
-/// After how much silence the session with such a node is replaced. SSH gives up by itself about
-/// then, but remoting tries to restore a lost connection for minutes.
+/// The silence after which the session with a powered-off node is replaced. SSH times out by itself
+/// about then, but remoting tries to restore a lost connection for minutes.
 const LOST_AFTER: Duration = Duration::from_secs(30);
-/// How long a request may take that does not involve the cluster service.
+/// The timeout of a request that does not involve the cluster service.
 const QUICK_MAX: Duration = Duration::from_secs(1);
 
-/// What each node tells, or why it tells nothing, by what the file calls it.
+/// Each node's status report, or the error in getting it, by its alias in the subject file.
 pub(crate) type Looks = BTreeMap<String, Result<Look, String>>;
-/// A node's state, and how it is set up.
+/// A node's status report and its configuration.
 type Description = Result<(Look, Result<Setup, String>), String>;
 
 /// An operation that was begun.
@@ -36,15 +36,15 @@ enum Begun {
 pub(crate) struct Cluster {
     pub(crate) file: RealCluster,
     sessions: Sessions,
-    /// When the unfinished poll began, and who has answered it.
+    /// The start time of the unfinished poll, and the replies so far.
     round: Option<(Instant, Looks)>,
-    /// When all waiting ends.
+    /// An overall deadline that replaces the timeouts of requests.
     pub(crate) deadline: Option<Instant>,
-    /// Nodes whose machine was ended and has not answered since.
+    /// The nodes that were powered off or rebooted, and have not answered since.
     pub(crate) away: BTreeSet<String>,
-    /// Nodes that have answered, and are of no other cluster.
+    /// The nodes that have answered, and do not belong to another cluster.
     pub(crate) known: BTreeSet<String>,
-    /// The member that commands go through, as of the last look.
+    /// The member that commands go through, as of the last poll.
     pub(crate) speaker: Option<String>,
 }
 
@@ -61,7 +61,7 @@ impl Cluster {
         }
     }
 
-    /// Asks all nodes at once, and for the events after the records of those that have some.
+    /// Polls all nodes at once. Nodes with an entry in `after` also return their later events.
     pub(crate) fn look(&mut self, after: &BTreeMap<String, Records>) -> Looks {
         self.abandon_poll();
         loop {
@@ -71,7 +71,8 @@ impl Cluster {
         }
     }
 
-    /// As [`Self::look`], but returns nothing if a node takes longer; the next call waits on.
+    /// Polls like [`Self::look`], but returns `None` after `wait`; the next call continues the
+    /// poll.
     pub(crate) fn poll(
         &mut self,
         after: &BTreeMap<String, Records>,
@@ -111,7 +112,7 @@ impl Cluster {
         Some(looks)
     }
 
-    /// What runs on each node that has power, while a poll is unfinished; nothing unless all tell.
+    /// Lists the programs on each powered node during an unfinished poll; `None` unless all answer.
     pub(crate) fn programs(&mut self) -> Option<BTreeMap<String, Vec<Program>>> {
         let dialect = dialect::of(&self.file);
         let (_, heard) = self.round.as_ref()?;
@@ -142,7 +143,7 @@ impl Cluster {
         sessions.into_iter().map(read).collect()
     }
 
-    /// Asks all nodes at once how they are, and each that answers how the cluster is set up.
+    /// Polls all nodes at once, and asks each member that answers for the cluster's configuration.
     pub(crate) fn describe(&mut self) -> BTreeMap<String, Description> {
         let (dialect, after) = (dialect::of(&self.file), BTreeMap::new());
         let mut asked = BTreeSet::new();
@@ -175,7 +176,7 @@ impl Cluster {
         looks.into_iter().map(describe).collect()
     }
 
-    /// Does an operation where it belongs. An error is that nobody has said how it went.
+    /// Runs an operation on the right node. An error means that its outcome is unknown.
     pub(crate) fn run(
         &mut self,
         operation: &RemoteOperation,
@@ -185,7 +186,7 @@ impl Cluster {
         self.finish(operation, begun)
     }
 
-    /// Begins operations at one moment, each through a node of its own, and returns all answers.
+    /// Starts operations at the same time, each through a different node, and returns all answers.
     pub(crate) fn run_each(&mut self, batch: &[RemoteOperation]) -> Vec<Result<Answer, String>> {
         let mut nodes = self.aliases().into_iter().filter(|_| batch.len() > 1);
         let begin = |operation| self.begin(operation, nodes.next().as_deref());
@@ -200,7 +201,8 @@ impl Cluster {
         batch.iter().zip(begun).map(finish).collect()
     }
 
-    /// As [`Self::run_each`], and returns the first that fails.
+    /// Runs operations like [`Self::run_each`], and returns the first failure, or else the first
+    /// answer.
     pub(crate) fn run_all(&mut self, batch: &[RemoteOperation]) -> Result<Answer, String> {
         let mut answers = self.run_each(batch);
         answers.sort_by_key(|it| it.as_ref().is_ok_and(|it| it.ok));
@@ -208,7 +210,7 @@ impl Cluster {
         answers.into_iter().next().unwrap_or_else(none)
     }
 
-    /// Those of the nodes that answer within a second.
+    /// Returns those of the nodes that answer within a second.
     pub(crate) fn answering(&mut self, mut nodes: Vec<Member>) -> Vec<Member> {
         let ask = |it: &Member| RemoteOperation::Verify(it.clone(), Verify::Power);
         nodes.retain(|it| self.begin(&ask(it), None).is_ok());
@@ -271,7 +273,7 @@ impl Cluster {
         answer
     }
 
-    /// Sessions that are blocked in an unfinished poll would take no other request.
+    /// Abandons an unfinished poll, and closes the sessions that it blocks.
     fn abandon_poll(&mut self) {
         if let Some((_, heard)) = self.round.take() {
             self.sessions.close(|alias, _| !heard.contains_key(alias));
@@ -311,7 +313,7 @@ impl Cluster {
         self.file.nodes.iter().map(|(it, _)| it.clone()).collect()
     }
 
-    /// When a request that was sent at this time has taken too long.
+    /// Returns the deadline of a request that was sent at this time.
     fn limit(&self, sent: Instant) -> Instant {
         self.deadline.unwrap_or(sent + ANSWER_MAX)
     }
@@ -324,7 +326,7 @@ impl Cluster {
     }
 }
 
-/// After a loss the smallest view is the newest.
+/// Chooses the member with the smallest view, which after a node loss is the newest.
 fn speaker(looks: &Looks) -> Option<String> {
     let told = looks
         .iter()

@@ -13,15 +13,15 @@ use crate::windows::Windows;
 pub(crate) trait Dialect: Sync {
     /// Returns the script that runs the commands on a node.
     fn agent(&self) -> Agent;
-    /// The command that asks how the cluster is set up.
+    /// Returns the command that reads the cluster's configuration.
     fn ask_setup(&self) -> &'static str;
     fn setup(&self, answer: &str) -> Result<Setup, String>;
-    /// The command that asks how things are, and for the events after these records.
+    /// Returns the command that reads a node's status, and its events after these records.
     fn ask_look(&self, after: Option<Records>) -> String;
-    /// The command that lists only what runs, without asking the cluster service.
+    /// Returns the command that lists only the running programs, without using the cluster service.
     fn ask_programs(&self) -> &'static str;
     fn look(&self, answer: &str) -> Result<Look, String>;
-    /// The command for an operation; nothing where this kind has none.
+    /// Returns the command for an operation, or `None` if this product has none.
     fn command(&self, operation: &RemoteOperation, file: &RealCluster) -> Option<String>;
 }
 
@@ -32,7 +32,7 @@ pub(crate) fn of(file: &RealCluster) -> &'static dyn Dialect {
     }
 }
 
-/// The command for an operation, be it a hook or one for a node.
+/// Returns the command for an operation: a local power hook, or a command for a node.
 pub(crate) fn command(operation: &RemoteOperation, file: &RealCluster) -> Result<String, Refusal> {
     let RemoteOperation::Node(node, turn @ (Turn::PowerOff | Turn::PowerOn)) = operation else {
         let lacks = || unfit("it needs a property, policy or order that only Windows has");
@@ -44,7 +44,7 @@ pub(crate) fn command(operation: &RemoteOperation, file: &RealCluster) -> Result
         Turn::PowerOff => &hooks.power_off,
         _ => &hooks.power_on,
     };
-    // Nobody knows within which quotes the name will stand.
+    // The hook's quoting of `{node}` is unknown, so allow only characters that need none.
     let is_plain = |c: char| c.is_alphanumeric() || "._-".contains(c);
     match node.alias.chars().all(is_plain) {
         true => Ok(hook.replace("{node}", &node.alias)),

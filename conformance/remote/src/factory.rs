@@ -1,4 +1,4 @@
-//! A real cluster for a run of the suite: taken, tested case by case, and left as it was found.
+//! The factory for a real cluster: locks it, runs the cases one by one, and rolls back all changes.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -22,7 +22,7 @@ use crate::subject::{OUT_OF_TIME, QUARANTINED, Real};
 use crate::survey::{self, Survey};
 use crate::undo::Guarded;
 
-/// Whoever holds it speaks to the cluster alone: a case, or the handler of a signal.
+/// Exclusive access to the cluster, held by a case or by the signal handler.
 pub(crate) type Shared = Arc<Mutex<Guarded>>;
 
 /// The clusters that this process may have changed.
@@ -34,7 +34,7 @@ pub struct Remote {
     shared: Shared,
     survey: Arc<Survey>,
     timeout: Duration,
-    /// When the run ends if a case has not passed, and whether one has not.
+    /// The time after which the run ends if any case has not passed, and whether that has happened.
     deadline: Option<Instant>,
     has_problem: AtomicBool,
     /// The rehearsals so far, by case and release.
@@ -42,17 +42,17 @@ pub struct Remote {
 }
 
 impl Remote {
-    /// Connects, and takes back what a killed run has left. Cases may take as long as `timeout`.
+    /// Connects, and rolls back the changes of a killed run. Cases may take as long as `timeout`.
     ///
     /// # Errors
-    /// What keeps the cluster from being tested, a line each.
+    /// The reasons why the cluster cannot be tested, one per line.
     pub fn open(
         file: &RealCluster,
         timeout: Duration,
         progress: fn(&str),
     ) -> Result<Self, Refusal> {
         let mut guarded = guard(file, progress)?;
-        // A file that allows reading alone is taken at its word.
+        // If the subject file only allows reading, do not even roll back.
         if !file.may.is_empty() && !guarded.take_back().map_err(broken)?.is_empty() {
             progress("took back what an earlier run had left on the cluster");
         }
@@ -77,7 +77,7 @@ impl Remote {
         Self { deadline, ..self }
     }
 
-    /// What the cases of a selection that apply would do to the cluster, without their commands.
+    /// Returns the total forecast for the applicable cases of a selection, without their commands.
     #[must_use]
     pub fn forecast(&self, selection: &Selection) -> Forecast {
         let mut whole = Forecast::default();
@@ -108,7 +108,7 @@ impl Factory for Remote {
         Ok(())
     }
 
-    /// The simulator models Windows, and is given one subnet for each network.
+    /// Predicts only for Windows on one subnet per network, which is what the simulator models.
     fn predicts(&self, case: &Case, generation: Generation) -> Vec<Timed> {
         match self.survey.shape() {
             shape if shape.is_pacemaker() || shape.is_routed => Vec::new(),
@@ -116,7 +116,7 @@ impl Factory for Remote {
         }
     }
 
-    /// The node was let in again, and its losses are forgotten.
+    /// Retries after a quarantine: the rollback has cleared it, along with the node's loss count.
     fn tries_again(&self, why: &str) -> bool {
         why.ends_with(QUARANTINED)
     }
@@ -158,15 +158,16 @@ impl Factory for Remote {
     }
 }
 
-/// Takes back what a killed run has left on a cluster, and tells the commands.
+/// Rolls back the changes that a killed run has left on a cluster, and returns the commands.
 ///
 /// # Errors
-/// When a run has the cluster now, or something is left.
+/// When another run is using the cluster, or the rollback is incomplete.
 pub fn take_back(file: &RealCluster, progress: fn(&str)) -> Result<Vec<String>, Refusal> {
     guard(file, progress)?.take_back().map_err(broken)
 }
 
-/// Takes back what this process has done to clusters. It has to end after this: no case goes on.
+/// Rolls back this process's changes to all clusters. The clusters stay locked afterwards, so the
+/// process must exit.
 pub fn take_all_back() {
     for shared in TAKEN.lock().iter().filter_map(Weak::upgrade) {
         let mut guarded = shared.lock();

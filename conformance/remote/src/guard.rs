@@ -1,4 +1,5 @@
-//! Settings that are never changed on a real cluster, or not by `settings` alone.
+//! Refuses changes of settings that are unsafe on a real cluster, or need more than `settings` in
+//! `may`.
 
 use file::{May, RealCluster};
 
@@ -22,7 +23,7 @@ const LOSES_NODES: [May; 4] = [
     May::Reboot,
 ];
 
-/// Says why an operation must not be sent. A rollback is not asked: it restores what was there.
+/// Checks that an operation may be sent. Rollbacks skip this check: they restore earlier values.
 pub(crate) fn admit(operation: &RemoteOperation, file: &RealCluster) -> Result<(), String> {
     match operation {
         RemoteOperation::Set(property, _) => {

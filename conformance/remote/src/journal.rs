@@ -1,4 +1,5 @@
-//! The ledger of a real cluster: how each change is taken back, on the disk before it is made.
+//! The rollback ledger of a real cluster: each change's undo operations are on disk before it is
+//! made.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -9,7 +10,7 @@ use ledger::Ledger;
 
 use crate::operation::RemoteOperation;
 
-/// The right to change a cluster, which one process has at a time.
+/// A cluster's ledger, with the lock that lets only one process change the cluster.
 #[derive(Debug)]
 pub(crate) struct Journal {
     pub(crate) path: PathBuf,
@@ -37,7 +38,7 @@ impl Journal {
         })
     }
 
-    /// Writes down what takes a change back, and then makes it.
+    /// Writes the undo operations of a change to the ledger, and then makes the change.
     pub(crate) fn enter<T>(
         &mut self,
         undo: &[RemoteOperation],
@@ -50,7 +51,7 @@ impl Journal {
         self.ledger.insert(ledger).enter(&undo, || Ok(act()))
     }
 
-    /// What is to be taken back, as it was written.
+    /// Returns the pending undo operations, in the order of writing.
     pub(crate) fn owed(&self) -> io::Result<Vec<RemoteOperation>> {
         let text = match fs::read(&self.path) {
             Err(why) if why.kind() == io::ErrorKind::NotFound => Vec::new(),
@@ -59,7 +60,7 @@ impl Journal {
         let mut owed = Vec::new();
         for line in text.split(|it| *it == b'\n') {
             match serde_json::from_slice::<Vec<RemoteOperation>>(line) {
-                // What was not written to its end was not begun.
+                // A torn entry means that its change was never begun.
                 Err(why) if why.is_eof() => {}
                 entry => owed.extend(entry?),
             }
@@ -67,7 +68,7 @@ impl Journal {
         Ok(owed)
     }
 
-    /// All was taken back.
+    /// Deletes the ledger, after everything was rolled back.
     pub(crate) fn close(&mut self) -> io::Result<()> {
         self.ledger = None;
         match self.path.exists() {
@@ -77,8 +78,8 @@ impl Journal {
     }
 }
 
-/// Not among temporary files, as labs are: what was done to a cluster outlasts a restart of this
-/// machine. Two clusters may have one name, but not one address as well.
+/// Returns the ledger's folder. It is not temporary, because changes to a cluster outlast a restart
+/// of this machine. Its name includes a node's address, because two clusters may have one name.
 fn folder(file: &RealCluster) -> Option<PathBuf> {
     let root = platform::state_folder()?;
     let first = file

@@ -1,12 +1,12 @@
-//! Real clusters as subjects of the conformance suite: Windows and Pacemaker, reached through
-//! the crate `sessions`.
+//! Real clusters as subjects of the conformance suite: Windows and Pacemaker, reached through the
+//! crate `sessions`. Start reading at [`Remote`].
 //!
-//! A case is first played in the simulator (`rehearsal`), which tells whether it applies and what
-//! it would send. Then `script` turns its words into a `RemoteOperation` each, the `journal` notes
-//! how that is taken back, a `dialect` words it, and the agent on a node runs it. What
-//! nodes tell (`look`) becomes what cases see (`observer`).
+//! A case first runs in the simulator (`rehearsal`), which shows whether it applies and which
+//! commands it would send. Then `script` turns its steps into `RemoteOperation`s, the `journal`
+//! records their rollback, a `dialect` translates them to commands, and the agent on a node runs
+//! those. `observer` turns the nodes' status reports (`look`) into observations for the case.
 //!
-//! Not done here: forming a cluster, and anything that could not be taken back.
+//! Not supported: forming a cluster, and any change that could not be rolled back.
 
 mod cluster;
 mod dialect;

@@ -1,4 +1,4 @@
-//! What one node tells, in the cluster's own names.
+//! The status and configuration that one node reports, in the cluster's own names.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +7,10 @@ use serde::Deserialize;
 /// The last record of the System log, and that of the cluster's operational log.
 pub(crate) type Records = [u64; 2];
 
-/// What does not change while a case runs.
+/// The configuration of a cluster, which does not change while a case runs.
 #[derive(Debug, Clone, Default, Deserialize)]
 pub(crate) struct Setup {
-    /// BuildNumber of each node; none where the cluster is no Windows.
+    /// The BuildNumber of each node; empty if the cluster is not Windows.
     pub(crate) builds: Vec<u32>,
     /// The networks that the cluster uses, in order: each with nodes and their addresses.
     pub(crate) networks: Vec<Vec<Adapter>>,
@@ -25,9 +25,9 @@ pub(crate) struct Setup {
     #[serde(default)]
     pub(crate) settings: BTreeMap<String, u32>,
     pub(crate) records: Records,
-    /// Why firewall rules of ours would have no effect.
+    /// The reason why our firewall rules would have no effect, if any.
     pub(crate) no_firewall: Option<String>,
-    /// Why the node could not be reached after a reboot.
+    /// The reason why the node would be unreachable after a reboot, if any.
     pub(crate) no_logon: Option<String>,
     /// Shared volumes, pools and disks that are online outside of any role.
     pub(crate) storage: Vec<String>,
@@ -42,24 +42,24 @@ pub(crate) struct Adapter {
     pub(crate) address: String,
 }
 
-/// How things are. Nodes, groups and resources are told by members alone.
+/// A node's status report. Only members report nodes, groups and resources.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Look {
     pub(crate) host: String,
     pub(crate) cluster: String,
-    /// Its cluster service runs.
+    /// Whether its cluster service runs.
     pub(crate) service: bool,
     pub(crate) quorate: bool,
-    /// Why it tells nothing of the cluster.
+    /// The reason why it reports nothing about the cluster.
     pub(crate) why: String,
     pub(crate) nodes: Vec<Node>,
     pub(crate) votes: Count,
     pub(crate) witness: Option<Held>,
-    /// Without those that every cluster has.
+    /// The groups, without the built-in ones that every cluster has.
     pub(crate) groups: Vec<Held>,
     pub(crate) resources: Vec<Held>,
-    /// What really runs on it, whatever the cluster believes.
+    /// The programs that really run on the node, whatever the cluster's resource states are.
     pub(crate) programs: Vec<Program>,
     pub(crate) events: Vec<Logged>,
 }
@@ -68,7 +68,7 @@ pub(crate) struct Look {
 pub(crate) struct Node {
     pub(crate) name: String,
     pub(crate) id: u32,
-    /// `Up`, `Paused`, or any other word for one that is no member.
+    /// `Up` or `Paused` for a member; any other value means that it is not one.
     pub(crate) state: String,
 }
 
@@ -85,7 +85,7 @@ pub(crate) struct Count {
     pub(crate) total: u32,
 }
 
-/// A group that a node holds, or a resource that a group holds; states in the words of Windows.
+/// A group with its owner node, or a resource with its group. States have their Windows names.
 #[derive(Debug, Clone, Default, Deserialize)]
 pub(crate) struct Held {
     pub(crate) name: String,
@@ -101,14 +101,14 @@ pub(crate) struct Program {
 
 #[derive(Debug, Clone, Copy, Deserialize)]
 pub(crate) struct Logged {
-    /// Its place in [`Records`].
+    /// The index of its log in [`Records`].
     pub(crate) log: usize,
     pub(crate) record: u64,
     pub(crate) id: u16,
 }
 
 impl Look {
-    /// The node itself, while it is a member with quorum.
+    /// Returns the node's own entry, if it is a member with quorum.
     pub(crate) fn member(&self) -> Option<&Node> {
         let own = self
             .view()
@@ -127,7 +127,7 @@ impl Look {
             .map(|it| &it.name)
     }
 
-    /// Whether it is a member and misses nobody.
+    /// Returns whether the node has quorum and sees all nodes as members.
     pub(crate) fn is_whole(&self) -> bool {
         self.member().is_some() && self.nodes.iter().all(Node::is_member)
     }

@@ -1,4 +1,4 @@
-//! From what nodes tell to what cases see, in the names of the case.
+//! Converts the nodes' status reports into an observation, with the names that the case uses.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,15 +17,15 @@ use crate::survey::Survey;
 pub(crate) struct Observer {
     survey: Arc<Survey>,
     pub(crate) seen: Observation,
-    /// How far the logs of each node were read.
+    /// The last record that was read from each node's logs.
     pub(crate) records: BTreeMap<String, Records>,
-    /// What the last member told that could be asked.
+    /// The latest status report from a member.
     told: Look,
-    /// What runs, with its node.
+    /// The running programs, each with its node.
     programs: Vec<(String, Program)>,
     /// Programs that were declared failed and still run.
     doomed: Vec<(String, Program)>,
-    /// Resources by their numbers.
+    /// The resource names, indexed by the ids that observations use.
     numbered: Vec<String>,
 }
 
@@ -42,7 +42,7 @@ impl Observer {
         }
     }
 
-    /// A failed state may be over before the next look; that the program has ended stays.
+    /// Expects a resource's program to exit. Polls may miss the failed state, but not that exit.
     pub(crate) fn expect_failure(&mut self, resource: &Own) {
         let name = resource.to_string();
         let program = self.programs.iter().find(|(_, it)| it.resource == name);
@@ -82,7 +82,8 @@ impl Observer {
         resources.any(|it| it.running_on.len() > 1)
     }
 
-    /// Without quorum groups are still there, and their programs may still run.
+    /// Clears all states and owners. Without quorum the groups still exist, and their programs may
+    /// run.
     fn forget_states(&mut self) {
         let told = &mut self.told;
         told.resources.iter_mut().for_each(|it| it.state.clear());

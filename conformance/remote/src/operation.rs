@@ -1,6 +1,6 @@
-//! Everything that can be done to a real cluster, the leave that it needs, and what takes it back.
+//! The operations on a real cluster, with the permission and the rollback of each.
 //!
-//! There is no word here for evicting, destroying, forcing quorum or touching storage, and none for
+//! There is no operation for evicting, destroying, forcing quorum or touching storage, and none for
 //! a group or resource whose name does not begin with `la-`.
 
 use file::May;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 const PREFIX: &str = "la-";
 
-/// The name of something of our own making: `la-app` a group, `la-app.prog` a resource.
+/// The name of an object that the suite creates: the group `la-app`, or the resource `la-app.prog`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Own(String);
 
@@ -17,12 +17,12 @@ impl Own {
         Self(name.to_owned())
     }
 
-    /// Real clusters want names of resources to be unique beyond their group.
+    /// Names a resource. The name includes its group, because it must be unique in the cluster.
     pub(crate) fn resource(group: &str, name: &str) -> Self {
         Self(format!("{group}.{name}"))
     }
 
-    /// What cases call the group or resource that the cluster calls so, if it is ours.
+    /// Returns the case's name for a group or resource of the cluster, if the suite created it.
     pub(crate) fn in_cases(name: &str) -> Option<&str> {
         name.strip_prefix(PREFIX)?.rsplit('.').next()
     }
@@ -37,13 +37,13 @@ impl std::fmt::Display for Own {
 /// A node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Member {
-    /// What the file calls it.
+    /// Its name in the subject file.
     pub(crate) alias: String,
-    /// What the cluster calls it.
+    /// Its name in the cluster.
     pub(crate) name: String,
 }
 
-/// What has properties.
+/// An object that has properties.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Object {
@@ -61,7 +61,7 @@ pub(crate) struct Property {
     pub(crate) name: String,
 }
 
-/// What is done to a node.
+/// An action on a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Turn {
@@ -102,7 +102,7 @@ impl std::fmt::Display for Flag {
     }
 }
 
-/// What is done with the files of the recording resource on one node.
+/// An operation on the files of the recording resource on one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Files {
@@ -113,11 +113,11 @@ pub(crate) enum Files {
     Flags(Own, Vec<Flag>),
     /// Removes all flags, so that hung calls return.
     Release,
-    /// Reads the node's clock and the calls of a resource, without so many at the start.
+    /// Reads the node's clock and the calls of a resource, skipping this many calls at the start.
     Calls(Own, usize),
 }
 
-/// A question to a node that shows whether a fault is in effect.
+/// A probe of a node that shows whether a fault is in effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Verify {
@@ -137,7 +137,7 @@ pub(crate) enum Verify {
 pub(crate) enum RemoteOperation {
     Read(Property),
     Set(Property, String),
-    /// Sets it if it has another value.
+    /// Sets a property if it has another value.
     Restore(Property, String),
     AddGroup(Own),
     RemoveGroup {
@@ -159,16 +159,16 @@ pub(crate) enum RemoteOperation {
     Recorder(Member, Files),
     Verify(Member, Verify),
     RemoveResource(Own),
-    /// A resource needs one provider of each list.
+    /// Sets a resource's dependencies: it needs one provider of each list.
     Dependencies(Own, Vec<Vec<Own>>),
     Depend {
         resource: Own,
         provider: Own,
         adds: bool,
     },
-    /// Preferred owners of a group, possible ones of a resource.
+    /// Sets the preferred owners of a group, or the possible owners of a resource.
     Owners(Object, Vec<Member>),
-    /// Has a new group begin at a node.
+    /// Places a new group on its initial node.
     Place(Own, Member),
     Move {
         group: Own,
@@ -179,18 +179,19 @@ pub(crate) enum RemoteOperation {
     SwitchResource(Own, bool),
     Fail(Own),
     Node(Member, Turn),
-    /// Has the node remove a rule by itself after `partition-timeout`. It precedes the rule.
+    /// Schedules the node to remove a firewall rule after `partition-timeout`. It precedes the
+    /// rule.
     Expire {
         node: Member,
         rule: Own,
     },
-    /// A rule of the node's firewall blocks cluster traffic with these addresses.
+    /// Adds a rule to the node's firewall that blocks cluster traffic with these addresses.
     Cut {
         node: Member,
         rule: Own,
         from: Vec<String>,
     },
-    /// Removes such a rule if it is there.
+    /// Removes such a firewall rule if it exists.
     #[serde(rename = "mend")]
     Reconnect {
         node: Member,
@@ -214,7 +215,7 @@ impl RemoteOperation {
         }
     }
 
-    /// The property whose value has to be noted before this is done.
+    /// Returns the property whose value must be saved before this operation.
     pub(crate) fn overwrites(&self) -> Option<&Property> {
         match self {
             Self::Set(property, _) if self.needs() == May::Settings => Some(property),
@@ -222,7 +223,7 @@ impl RemoteOperation {
         }
     }
 
-    /// Whether nodes may lose their membership by it.
+    /// Returns whether the operation may cost nodes their membership.
     pub(crate) fn disturbs(&self) -> bool {
         use Turn::{Kill, PowerOff, Reboot, Stop, StopCluster};
         matches!(
@@ -231,7 +232,7 @@ impl RemoteOperation {
         )
     }
 
-    /// What ends it, and does nothing if it never happened.
+    /// Returns the inverse operation, which is harmless if this one never happened.
     pub(crate) fn opposite(&self) -> Option<Self> {
         Some(match self.clone() {
             Self::AddGroup(group) => Self::Discard(group),
@@ -246,8 +247,9 @@ impl RemoteOperation {
         })
     }
 
-    /// All that takes it back, given the value that it overwrites. What is done to a group goes
-    /// with the group. The service of any node may end when another is lost.
+    /// Returns the rollback operations, given the overwritten value. Changes to a group need none,
+    /// as the group is deleted. A disturbing operation restarts all services, since any may have
+    /// stopped.
     pub(crate) fn undone_by(&self, before: Option<String>, members: &[Member]) -> Vec<Self> {
         match self.clone() {
             Self::Expire { node, rule } => return vec![Self::Reconnect { node, rule }],
@@ -264,7 +266,7 @@ impl RemoteOperation {
         revive.chain(restore).chain(self.opposite()).collect()
     }
 
-    /// The node that it has to be done on; absent where any member will do.
+    /// Returns the node that the operation must run on, or `None` if any member will do.
     pub(crate) fn place(&self) -> Option<&Member> {
         match self {
             Self::Node(_, Turn::Pause | Turn::Drain | Turn::Resume | Turn::Unpause) => None,
@@ -278,7 +280,7 @@ impl RemoteOperation {
         }
     }
 
-    /// The group that a step of setting up a lab is about.
+    /// Returns the group that a set-up operation applies to.
     fn group(&self) -> Option<&Own> {
         match self {
             Self::AddGroup(group)
@@ -297,8 +299,8 @@ impl RemoteOperation {
         }
     }
 
-    /// Whether it can be done at the same moment as another: on another node, or to another group.
-    /// Services stop and start in the order that the case gives.
+    /// Returns whether the operation can run concurrently with `other`: the same kind, on another
+    /// node or group. Services stop and start in the order that the case gives.
     fn goes_with(&self, other: &Self) -> bool {
         let is_alike = match (self, other) {
             (Self::Node(_, Turn::Stop | Turn::Start), _) => false,
@@ -310,14 +312,14 @@ impl RemoteOperation {
         is_alike && (places.is_some_and(|(a, b)| a != b) || groups.is_some_and(|(a, b)| a != b))
     }
 
-    /// Whether a hook of this machine does it.
+    /// Returns whether a power hook on this machine performs the operation.
     pub(crate) fn is_hook(&self) -> bool {
         matches!(self, Self::Node(_, Turn::PowerOff | Turn::PowerOn))
     }
 }
 
-/// Splits operations into those that are done at one moment, each through a node of its own.
-/// At most `width` of those that any member can do go into one batch.
+/// Splits operations into batches that run concurrently, each operation through a different node. A
+/// batch has at most `width` operations that any member can run.
 pub(crate) fn batches(operations: &[RemoteOperation], width: usize) -> Vec<Vec<RemoteOperation>> {
     let mut batches: Vec<Vec<RemoteOperation>> = Vec::new();
     for operation in operations {

@@ -29,8 +29,8 @@ const ENTRIES: [EntryName; 7] = [
 pub(crate) struct Recordings(BTreeMap<(String, String), Recording>);
 
 impl Recordings {
-    /// Returns the new calls, and lists the resources that are online among the programs of
-    /// their nodes: they have no process of their own.
+    /// Returns the new calls. It also lists online recording resources among the programs of their
+    /// nodes, since they have no process of their own.
     pub(crate) fn read(
         &mut self,
         cluster: &mut Cluster,
@@ -68,11 +68,11 @@ impl Recordings {
     }
 }
 
-/// How far the record of one resource on one node was read.
+/// The read position and state of one resource's record on one node.
 #[derive(Debug, Default)]
 struct Recording {
     read: usize,
-    /// The node's clock and ours at the first reading. Later round trips must not shift calls.
+    /// The node's clock and ours at the first read; fixed, so later round trips do not shift calls.
     origin: Option<(Duration, Duration)>,
     is_online: bool,
 }
@@ -100,7 +100,7 @@ impl Recording {
             let millis = text.trim().parse::<u64>().map_err(|_| unreadable(text));
             millis.map(|it| Duration::from_millis(it).saturating_mul(speed))
         };
-        // The last line may be written at this moment.
+        // Skip an incomplete last line, which may still be being written.
         let mut lines = reply
             .split_inclusive(';')
             .filter_map(|it| it.strip_suffix(';'));

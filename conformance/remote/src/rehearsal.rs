@@ -1,5 +1,6 @@
-//! A case played in the simulator with no more than a real cluster offers, before that cluster is
-//! touched: a case is never begun that could not be ended, or that would pass by being blind.
+//! Rehearses a case in the simulator, restricted to what a real cluster offers, before that cluster
+//! is touched. This rejects cases that could not finish, or that would pass only because they
+//! cannot observe what they test.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -21,14 +22,14 @@ use crate::{dialect, unfit};
 
 const INSIDE: &str = "it needs to see what happens inside the cluster service";
 
-/// What a batch of commands takes on a real cluster; an estimate.
+/// The estimated time of a batch of commands on a real cluster.
 const COMMAND: Duration = Duration::from_secs(1);
-/// The same for commands that only touch the files of the recording resource.
+/// The estimated time of commands that only touch the files of the recording resource.
 const FILE_COMMAND: Duration = Duration::from_millis(100);
 
 const FORMING_MAX: Duration = Duration::from_secs(300);
 
-/// What one case or a whole run would do to a cluster.
+/// The predicted effect of one case or a whole run on a cluster.
 #[derive(Debug, Clone, Default)]
 pub struct Forecast {
     /// The commands, those of the rollback included.
@@ -44,7 +45,7 @@ pub struct Forecast {
 }
 
 impl Forecast {
-    /// Adds that of another case, without its commands and values.
+    /// Adds the forecast of another case, without its commands and values.
     pub fn add(&mut self, other: &Self) {
         self.duration += other.duration;
         self.power_offs += other.power_offs;
@@ -65,10 +66,10 @@ impl fmt::Display for Forecast {
 }
 
 impl Survey {
-    /// What a case would do to the cluster.
+    /// Rehearses a case, and returns its forecast.
     ///
     /// # Errors
-    /// Why the case does not apply.
+    /// The reason why the case does not apply.
     pub fn rehearse(
         &self,
         case: &Case,
@@ -91,7 +92,7 @@ impl Survey {
             Err(_) => return Err(unfit(self.why_it_fails(case))),
             Ok(()) => {}
         }
-        // It would test where groups begin, which we have chosen.
+        // A case without steps would only test the initial placement, which this subject sets.
         let seen = &rehearsal.veil.seen;
         if rehearsal.steps == 0 && !seen.groups.is_empty() && seen.calls.is_empty() {
             return Err(unfit(FORMS_NONE));
@@ -107,7 +108,7 @@ impl Survey {
         })
     }
 
-    /// Why a case failed its rehearsal: for what was hidden from it, or for the cluster's shape.
+    /// Returns why a case failed its rehearsal: hidden internal state, or the cluster's shape.
     fn why_it_fails(&self, case: &Case) -> &'static str {
         match run_case(case, self.generation, &Shaped(self.shape())).verdict {
             Verdict::Passed => INSIDE,
@@ -122,9 +123,9 @@ struct Rehearsal {
     veil: Veil,
     forecast: Forecast,
     owed: Vec<RemoteOperation>,
-    /// The time that simulated clusters took to form, which a real one has done before.
+    /// The time that simulated clusters took to form, which a real one does not need.
     forming: Duration,
-    /// Faults, commands and questions so far.
+    /// The number of faults, commands and queries so far.
     steps: u32,
 }
 
@@ -243,7 +244,7 @@ impl Subject for Rehearsal {
         self.simulator.property(through, of, name)
     }
 
-    /// On Pacemaker a case takes its settings from the shape, and sends nothing for them.
+    /// Reads a setting. On Pacemaker it comes from the shape, so no command is sent.
     fn setting(&mut self, of: &Of, name: &str) -> Result<Told, Refusal> {
         match self.script.survey.file.kind {
             ClusterKind::Windows => self.property(None, of, name),
@@ -273,8 +274,8 @@ impl Subject for Rehearsal {
     }
 }
 
-/// Hides what a real cluster does not show. What cases compare is made wrong instead, since
-/// nothing would equal nothing.
+/// A filter that hides the state that a real cluster does not show. Values that cases compare are
+/// falsified instead, because two absent values would compare as equal.
 #[derive(Default)]
 struct Veil {
     seen: Observation,

@@ -35,8 +35,8 @@ impl Survey {
         }
     }
 
-    /// Splits operations into those that are done at one moment. Pacemaker gets one change of its
-    /// configuration at a time, since its tools read it before they write.
+    /// Splits operations into concurrent batches. Pacemaker gets one configuration change at a
+    /// time, since its tools read the configuration before they write it.
     pub(crate) fn batches(&self, operations: &[RemoteOperation]) -> Vec<Vec<RemoteOperation>> {
         match self.file.kind {
             ClusterKind::Windows => batches(operations, self.members.len()),
@@ -58,7 +58,7 @@ impl Survey {
         }
     }
 
-    /// The settings that cases compute their expectations from, for people.
+    /// Returns the settings that cases compute their expectations from, for reports.
     pub(crate) fn settings(&self) -> BTreeMap<String, u32> {
         let mut settings = self.setup.settings.clone();
         if self.file.kind == ClusterKind::Windows {

@@ -1,4 +1,5 @@
-//! One case on a real cluster. All times are those of this machine, which no fault reaches.
+//! The subject for one case on a real cluster. All times are those of this machine, which no fault
+//! affects.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,26 +22,26 @@ use crate::survey::{self, Survey, WITNESS_REMEDY};
 use crate::verify::Faults;
 use crate::{broken, unfit};
 
-/// The least time between two looks.
+/// The minimum time between two polls.
 const REST: Duration = Duration::from_millis(100);
-/// How long a command waits for a member that takes it.
+/// How long a command waits for a member with quorum.
 const MEMBER_MAX: Duration = Duration::from_secs(60);
-/// How long a fault waits for a cluster that is not healthy.
+/// How long a fault waits for the cluster to be healthy.
 const HEALTH_MAX: Duration = Duration::from_secs(60);
 /// How long a cluster may take to be as healthy as before a case: the default PendingTimeout.
 const RECOVERY_MAX: Duration = Duration::from_secs(180);
 /// A poll that takes longer is blocked in the cluster service.
 const BLOCKED: Duration = Duration::from_secs(3);
-/// A bound of this length is no documented time, and does not run while a node boots.
+/// A wait of this length has no documented bound, so its clock pauses while a node boots.
 const UNDOCUMENTED: Duration = Duration::from_secs(300);
-/// How much too long a fault may last.
+/// The time by which a timed fault may overrun.
 const OVERRUN_MAX: Duration = Duration::from_secs(2);
 
 pub(crate) const QUARANTINED: &str = "was quarantined, for which earlier cases count too";
 pub(crate) const OUT_OF_TIME: &str =
     "the time of the profile is over, and an earlier case has not passed; run this case by its id";
 
-/// When something began and when it had ended.
+/// A start time and an end time.
 type Span = (Duration, Duration);
 
 #[derive(Debug)]
@@ -49,28 +50,28 @@ pub(crate) struct Real {
     script: Script,
     observer: Observer,
     began: Instant,
-    /// The last fault or command.
+    /// The time span of the last fault or command.
     done: Span,
-    /// The last look.
+    /// The time span of the last poll.
     looked: Span,
-    /// Nothing was done since the last look.
+    /// Whether nothing was changed since the last poll.
     is_fresh: bool,
-    /// A time is being measured that the case tests.
+    /// Whether the case is measuring a time that it asserts.
     is_timed: bool,
-    /// When the last look began that did not show what was waited for.
+    /// The start of the last poll that did not show the awaited condition.
     unmet: Duration,
-    /// What the nodes have told last.
+    /// The nodes' latest status reports.
     looks: Looks,
     recordings: Recordings,
     faults: Faults,
     checks: PollChecks,
-    /// When the run has to end.
+    /// The deadline of the run.
     deadline: Option<Instant>,
-    /// The case has taken nodes or links away, from a healthy cluster.
+    /// Whether the case has taken nodes or links away from a healthy cluster.
     has_disturbed: bool,
-    /// Why a failure would not be the cluster's.
+    /// A reason why a failure would not be the cluster's fault.
     caveat: Option<String>,
-    /// Why what the case has seen proves nothing.
+    /// A reason why the case's observations cannot be trusted.
     doubt: Option<String>,
 }
 
@@ -101,7 +102,7 @@ impl Real {
         self.began.elapsed() * self.script.survey.file.speed
     }
 
-    /// Does one batch of operations after the other; the first refusal is the answer.
+    /// Runs operations batch by batch, and stops at the first refusal.
     fn carry_out(&mut self, operations: &[RemoteOperation]) -> Result<Told, Refusal> {
         if operations.iter().any(|it| it.place().is_none()) {
             self.await_member();
@@ -118,7 +119,7 @@ impl Real {
                 .change(&batch, false)
                 .inspect_err(|why| self.distrust(why));
             let (answer, (from, to)) = changed.map_err(broken)?;
-            // What prepares a fault is not part of its time.
+            // Preparing a fault does not count towards its time.
             if !matches!(batch.first(), Some(RemoteOperation::Expire { .. })) {
                 self.done = (*began.get_or_insert(from), to);
             }
@@ -136,7 +137,7 @@ impl Real {
         }
     }
 
-    /// Does a batch and verifies its faults. Returns the time in which it took effect.
+    /// Runs a batch and verifies its faults. Returns the answer, and when it took effect.
     fn change(
         &mut self,
         batch: &[RemoteOperation],
@@ -204,8 +205,8 @@ impl Real {
         self.end_due_faults();
         let (began, read) = (self.now(), self.observer.records.clone());
         let was_blocked = self.look_once();
-        // A look takes time: a program that moves may show on two nodes, and an event may be newer
-        // than the states beside it.
+        // A poll is not atomic, so repeat it: a moving program may show on two nodes, and an event
+        // may be newer than the states beside it.
         if was_blocked || self.observer.runs_twice() || self.observer.records != read {
             self.look_once();
         }
@@ -213,8 +214,8 @@ impl Real {
         self.observer.seen.at = self.looked.1;
     }
 
-    /// Nodes get as much time for themselves as they spend on answers, and more while nothing is
-    /// done to them: what comes after a minute need not be timed to a tenth of a second.
+    /// Returns the pause between polls: at least as long as the last poll took, and longer as the
+    /// last change recedes, since late events need less precise times.
     fn rest(&self) -> Duration {
         if self.is_timed {
             return REST;
@@ -239,7 +240,8 @@ impl Real {
             was_blocked = true;
             if let Some(looks) = split_brain(cluster, &self.looks) {
                 self.observer.take(&looks, cluster.speaker.as_deref());
-                // These processes include those of recording scripts on standby.
+                // The process list includes recording scripts on standby, which are not a
+                // violation.
                 if self.script.recorders.is_empty() {
                     self.check_invariants();
                 }
@@ -281,7 +283,7 @@ impl Real {
     }
 }
 
-/// Why a cluster might not survive a fault, which may be the first of its case.
+/// Returns why a cluster might not survive a fault. All nodes must be up only for a case's first.
 pub(crate) fn weakness(seen: &Observation, is_first: bool) -> Option<String> {
     let absent = seen.nodes.iter().find(|(_, it)| !it.holds_quorum());
     if let Some((node, _)) = absent.filter(|_| is_first) {
@@ -291,7 +293,7 @@ pub(crate) fn weakness(seen: &Observation, is_first: bool) -> Option<String> {
     (state != WitnessState::Online).then(|| format!("the witness is {state:?}; {WITNESS_REMEDY}"))
 }
 
-/// The last states with the processes of now, if a program runs on two nodes.
+/// Returns the last status reports with the current processes, if a program runs on two nodes.
 fn split_brain(cluster: &mut Cluster, last: &Looks) -> Option<Looks> {
     let programs = cluster.programs()?;
     let on_node = |all: &'_ Vec<Program>| -> BTreeSet<String> {
@@ -391,7 +393,7 @@ impl Subject for Real {
 
     fn act(&mut self, action: &str) -> Result<(), Refusal> {
         match self.answer(action)? {
-            // Without a number it is not the cluster that has refused.
+            // A refusal without an error code comes from the command, not from the cluster.
             Told::Refused(0, why) => Err(broken(why)),
             _ => Ok(()),
         }

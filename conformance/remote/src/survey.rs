@@ -1,4 +1,4 @@
-//! What a cluster is like before anything is done to it, and whether it is fit to be tested.
+//! Surveys a cluster before it is changed, and checks that it can be tested.
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -13,7 +13,7 @@ use crate::journal::Journal;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Member, Own};
 
-/// What to do about a witness that is not online.
+/// The advice for a witness that is not online.
 pub(crate) const WITNESS_REMEDY: &str =
     "repair it and bring it online; without its vote the loss of a node may stop the cluster";
 
@@ -21,22 +21,23 @@ pub(crate) const WITNESS_REMEDY: &str =
 #[derive(Debug, Clone)]
 pub struct Survey {
     pub(crate) file: RealCluster,
-    /// By their ids: the first is `n1` of cases.
+    /// The members, ordered by id; cases call the first one `n1`.
     pub(crate) members: Vec<Member>,
     pub(crate) setup: Setup,
     pub(crate) look: Look,
-    /// Where the logs of each node ended.
+    /// The last record of each node's logs.
     pub(crate) records: BTreeMap<String, Records>,
     pub(crate) generation: Generation,
 }
 
-/// Only reads: all that testing the cluster needs, and the cluster if all its nodes tell of it.
+/// Checks the prerequisites for testing a cluster, without changing it. Returns the findings, and
+/// the survey if all nodes answer.
 #[must_use]
 pub fn examine(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
     examine_until(file, None)
 }
 
-/// As [`examine`], and returns within 30 seconds however many nodes hang.
+/// Checks like [`examine`], but returns within 30 seconds however many nodes hang.
 #[must_use]
 pub fn diagnose(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
     examine_until(file, Some(Instant::now() + DIAGNOSIS_MAX))
@@ -61,7 +62,7 @@ fn examine_until(file: &RealCluster, deadline: Option<Instant>) -> (Vec<Finding>
     (findings, survey)
 }
 
-/// The cluster, if nothing is missing that every case needs.
+/// Returns the survey, or an error if a prerequisite of all cases is missing.
 pub(crate) fn fit(cluster: &mut Cluster) -> Result<Survey, String> {
     let (findings, survey) = take(cluster);
     record(&findings);
@@ -92,7 +93,7 @@ fn take(cluster: &mut Cluster) -> (Vec<Finding>, Option<Survey>) {
     (findings, survey)
 }
 
-/// What a member tells.
+/// A member's status report and configuration.
 struct Told {
     id: u32,
     member: Member,
@@ -153,13 +154,13 @@ impl Survey {
         })
     }
 
-    /// The release whose cases it is tested by.
+    /// Returns the release whose cases apply to the cluster.
     #[must_use]
     pub fn generation(&self) -> Generation {
         self.generation
     }
 
-    /// What people are shown of it.
+    /// Returns a description of the cluster for users, as JSON.
     #[must_use]
     pub fn document(&self) -> Value {
         let node = |(case, member): (String, &Member)| {
@@ -183,7 +184,7 @@ impl Survey {
         })
     }
 
-    /// The members, each with what cases call it.
+    /// Returns the members, each with its name in cases.
     pub(crate) fn named(&self) -> impl Iterator<Item = (String, &Member)> {
         (1..)
             .map(|number: u32| format!("n{number}"))
@@ -237,7 +238,7 @@ impl Survey {
         findings
     }
 
-    /// What only some faults need. Without it their cases are inconclusive, and the others run.
+    /// Checks the prerequisite of one kind of fault. Without it only those cases are inconclusive.
     pub(crate) fn for_fault(&self, fault: May) -> Option<Finding> {
         let (needs, missing, remedy) = match fault {
             May::Partition => (
@@ -289,7 +290,7 @@ impl Survey {
         ))
     }
 
-    /// Only Windows reports the states of interfaces.
+    /// Checks that all network interfaces are up. Only Windows reports their states.
     pub(crate) fn network_health(&self) -> Option<Finding> {
         let missing = listed("not so", self.setup.broken_interfaces.iter());
         let remedy = "repair them; the loss of another network may split the cluster";
@@ -297,7 +298,7 @@ impl Survey {
         (self.file.kind == ClusterKind::Windows).then_some(finding)
     }
 
-    /// What is less healthy than it was `before` a case that has injected a fault.
+    /// Describes any way in which the cluster is less healthy than `before` a case's faults.
     pub(crate) fn damage(&self, before: &Self) -> Option<String> {
         let is_lost = |name: &&String| self.online().all(|it| it != *name);
         let lost = listed("no longer online:", before.online().filter(is_lost));
@@ -309,7 +310,7 @@ impl Survey {
             .or(lost)
     }
 
-    /// The roles and the storage that are online.
+    /// Returns the roles and the storage that are online.
     fn online(&self) -> impl Iterator<Item = &String> {
         let roles = self.look.groups.iter().filter(|it| it.state == "Online");
         roles.map(|it| &it.name).chain(&self.setup.storage)
@@ -321,7 +322,8 @@ fn listed<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Option<Str
     (!names.is_empty()).then(|| format!("{what} {}", names.join(", ")))
 }
 
-/// The last release that no node is older than. What is newer, or no Windows, is held to the last.
+/// Returns the newest release that no node is older than. Newer builds, and clusters that are not
+/// Windows, get the last known release.
 fn release(builds: &[u32]) -> Generation {
     let reached = |it: &Generation| builds.iter().all(|build| it.system_version().2 <= *build);
     Generation::ALL

@@ -1,5 +1,5 @@
-//! Changes that are taken back: power first, then firewalls and services, and when all nodes are
-//! members again, whatever was requested.
+//! Makes changes through the ledger, and rolls them back: power first, then firewalls and services,
+//! and all other changes once all nodes are members again.
 
 use std::collections::BTreeMap;
 use std::thread::sleep;
@@ -18,7 +18,7 @@ use crate::{dialect, guard};
 const UNDO_MAX: Duration = Duration::from_secs(600);
 const AGAIN: Duration = Duration::from_secs(1);
 
-/// A cluster that is changed through its ledger alone.
+/// A cluster that is changed only through its ledger.
 #[derive(Debug)]
 pub(crate) struct Guarded {
     pub(crate) cluster: Cluster,
@@ -38,7 +38,7 @@ impl Guarded {
             guard::admit(operation, &self.cluster.file)?;
             let read = operation.overwrites().cloned().map(RemoteOperation::Read);
             let before = match read.map(|it| self.cluster.run(&it, None)).transpose()? {
-                // What cannot be read could not be put back.
+                // A value that cannot be read could not be restored, so do not change it.
                 Some(refused) if !refused.ok => return Ok(refused),
                 before => before.map(|it| it.text),
             };
@@ -48,7 +48,7 @@ impl Guarded {
         done.map_err(|why| self.of_ledger(&why))?
     }
 
-    /// Takes back all that the ledger has, and tells the commands.
+    /// Rolls back everything in the ledger, and returns the commands.
     pub(crate) fn take_back(&mut self) -> Result<Vec<String>, String> {
         let owed = in_order(self.journal.owed().map_err(|why| self.of_ledger(&why))?);
         if !owed.is_empty() {
@@ -80,7 +80,8 @@ impl Guarded {
         Ok(owed.iter().filter_map(words).collect())
     }
 
-    /// Ends a partition before nodes are polled, because a poll may block until it has ended.
+    /// Tries to end a partition before nodes are polled, because a poll may block until it has
+    /// ended.
     fn heals_at_once(&mut self, operation: &RemoteOperation) -> bool {
         let RemoteOperation::Reconnect { node, .. } = operation else {
             return false;
@@ -91,8 +92,8 @@ impl Guarded {
             && self.succeeds(operation, &mut None)
     }
 
-    /// Does what can be done now, and says why something is left. When it is `late`, a node that
-    /// does not come back no longer keeps the others from being cleaned.
+    /// Runs the undo operations that are possible now, and returns why any are left. If `late`, a
+    /// node that has not come back does not delay the clean-up of the others.
     fn attempt(&mut self, left: &mut Vec<RemoteOperation>, late: bool) -> Option<String> {
         left.first()?;
         let looks = self.cluster.look(&BTreeMap::new());
@@ -104,7 +105,7 @@ impl Guarded {
             Err(why) => format!("{alias}: {why}"),
         });
         left.retain(|operation| match operation.place() {
-            // A resource needs its script to go offline.
+            // Uninstall the script last: a resource needs it to go offline.
             Some(_) if is_last(operation) => why.is_some() || !self.succeeds(operation, &mut why),
             Some(node) => !self.on_node(operation, node, &looks, &mut why),
             None if why.is_some() && !late => true,
@@ -113,7 +114,7 @@ impl Guarded {
         why.filter(|_| !left.is_empty())
     }
 
-    /// Whether a node needs this operation no more.
+    /// Runs an undo operation on its node if needed, and returns whether it is complete.
     fn on_node(
         &mut self,
         operation: &RemoteOperation,
@@ -126,7 +127,7 @@ impl Guarded {
             return false;
         };
         match (operation, look) {
-            // A hook may refuse to switch on what is on.
+            // A hook may refuse to power on a node that is already on.
             _ if operation.is_hook() => look.is_ok() || self.succeeds(operation, why),
             (_, Err(_)) => false,
             (RemoteOperation::Reconnect { .. } | RemoteOperation::Recorder(..), _) => {
@@ -154,7 +155,7 @@ impl Guarded {
     }
 }
 
-/// What a ledger has, in the order in which it is done; of a property only its oldest value.
+/// Sorts the ledger's entries into rollback order, keeping only the oldest value of a property.
 pub(crate) fn in_order(written: Vec<RemoteOperation>) -> Vec<RemoteOperation> {
     let mut owed: Vec<RemoteOperation> = Vec::new();
     for operation in written {

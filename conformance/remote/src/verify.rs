@@ -1,5 +1,5 @@
 //! Checks that the faults of a case are in effect, without asking the cluster: a case whose fault
-//! did nothing has shown nothing, whether its assertions held or not.
+//! had no effect proves nothing, whether its assertions held or not.
 //!
 //! Commands that stop a service check that themselves, on the node.
 
@@ -15,12 +15,13 @@ use crate::survey::Survey;
 
 /// How long a node may still answer after its power-off hook has returned.
 const POWER_OFF_MAX: Duration = Duration::from_secs(20);
-/// When a partition is first checked: after what happens at once, and before nodes are missed.
+/// The delay until a partition is first checked: after its immediate effects, and before nodes are
+/// detected as lost.
 const FIRST_CHECK: Duration = Duration::from_secs(1);
 /// Cases expect that Windows restarts a cluster service after a minute; that is unsourced.
 const RESTART_MAX: Duration = Duration::from_secs(75);
 
-/// A firewall rule that stands.
+/// An active firewall rule.
 #[derive(Debug)]
 struct Rule {
     node: Member,
@@ -30,23 +31,23 @@ struct Rule {
     is_checked: bool,
 }
 
-/// The faults of one case. Nodes go by their names in the subject file.
+/// The faults of one case. Nodes are named as in the subject file.
 #[derive(Debug, Default)]
 pub(crate) struct Faults {
     rules: Vec<Rule>,
     /// Nodes that should have no power.
     off: BTreeSet<String>,
-    /// Nodes that must boot, with the boot that they were in.
+    /// The nodes that must reboot, each with the id of its previous boot.
     boots: BTreeMap<String, (Member, String)>,
-    /// When nodes were last told to boot.
+    /// The time at which each node was last powered on or rebooted.
     started: BTreeMap<String, Instant>,
-    /// One of those that has not answered the last poll.
+    /// A booting node that has not answered the last poll.
     booting: Option<String>,
     /// Nodes whose service the case has stopped.
     stopped: BTreeSet<String>,
-    /// Since when the services of other nodes are stopped.
+    /// The time since which each other node's service has been stopped.
     down: BTreeMap<String, Instant>,
-    /// One of those that Windows has not restarted in time.
+    /// A node whose service Windows has not restarted in time.
     not_restarted: Option<String>,
 }
 
@@ -72,7 +73,7 @@ impl Faults {
         Ok(())
     }
 
-    /// Notes what was done. Returns when a node last answered after its power-off hook.
+    /// Records the faults of a batch. Returns when a node last answered after its power-off hook.
     pub(crate) fn after(
         &mut self,
         cluster: &mut Cluster,
@@ -101,8 +102,8 @@ impl Faults {
         await_silence(cluster, off)
     }
 
-    /// Checks the rules that a batch will remove. One that ends by the clock was checked a moment
-    /// ago, and must not last longer for another check.
+    /// Checks the rules that a batch will remove. A timed rule that was checked recently is
+    /// skipped, so that another check does not prolong it.
     pub(crate) fn before_healing(
         &mut self,
         cluster: &mut Cluster,
@@ -120,7 +121,7 @@ impl Faults {
         })
     }
 
-    /// Checks what a poll shows, and rules that are new.
+    /// Checks a poll's results against the active faults, and verifies new rules.
     pub(crate) fn watch(&mut self, cluster: &mut Cluster, looks: &Looks) -> Result<(), String> {
         self.booting = None;
         for (alias, look) in looks {
@@ -144,7 +145,7 @@ impl Faults {
         })
     }
 
-    /// Checks that the rules still stand when the case ends.
+    /// Checks that the rules are still in effect when the case ends.
     pub(crate) fn before_rollback(&mut self, cluster: &mut Cluster) -> Result<(), String> {
         let checked = self.check_rules(cluster, |_| true);
         self.rules.clear();
@@ -161,7 +162,7 @@ impl Faults {
         self.booting.is_some()
     }
 
-    /// What the machines, not the cluster, may have been too slow for.
+    /// Describes a delay of a machine, not of the cluster, that may have caused a failure.
     pub(crate) fn caveat(&self) -> Option<String> {
         let booting = self.booting.as_ref();
         booting
@@ -241,7 +242,8 @@ impl Rule {
     }
 }
 
-/// A management controller may confirm a command before it has acted.
+/// Waits until these nodes stop answering: a management controller may confirm a power-off before
+/// it has acted. Returns when one last answered.
 fn await_silence(cluster: &mut Cluster, mut nodes: Vec<Member>) -> Result<Option<Instant>, String> {
     let (began, mut answered) = (Instant::now(), None);
     loop {

@@ -1,4 +1,5 @@
-//! Who may read and write under each type, and that a conflict leaves the medium alone.
+//! Cases for read and write access under each reservation type. A conflict must leave the medium
+//! unchanged.
 
 use crate::Case;
 use crate::answer::Want;
@@ -26,7 +27,7 @@ pub(super) fn cases() -> Vec<Case> {
     cells.collect()
 }
 
-/// Whether the type lets a role do this.
+/// Returns whether the reservation type lets a role read or write.
 fn is_allowed(kind: u8, role: Role, writes: bool) -> bool {
     match role {
         Role::Holder => true,

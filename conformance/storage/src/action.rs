@@ -1,4 +1,4 @@
-//! Everything that an initiator can do with a reservation, as the matrix sends it.
+//! The reservation actions that the matrix cases have an initiator perform.
 
 use crate::bench::{Bench, NOBODY, Role, is_all};
 use crate::command::action_name;
@@ -10,7 +10,7 @@ use crate::initiator::{
 use conformance::Stop;
 use libiscsi::Answer;
 
-/// Whose key a PREEMPT names.
+/// The key that a PREEMPT names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Victim {
     Role(Role),
@@ -28,7 +28,7 @@ impl Victim {
     }
 }
 
-/// One thing that an initiator does.
+/// One action of an initiator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Action {
     /// PERSISTENT RESERVE IN with this service action.
@@ -64,7 +64,7 @@ const VICTIMS: [(Victim, &str); 4] = [
 /// The key that a registration is changed to.
 pub(super) const CHANGED: u64 = 0x0e0e_0e0e_0000_0005;
 
-/// Every action with its name.
+/// Returns every action with its name.
 pub(super) fn all() -> Vec<(Action, String)> {
     let named = |(action, name): (Action, &str)| (action, name.to_owned());
     let simple = [
@@ -92,7 +92,7 @@ pub(super) fn all() -> Vec<(Action, String)> {
     simple.into_iter().map(named).chain(preempts).collect()
 }
 
-/// Another type than this one, of the same family so that only the type tells them apart.
+/// Returns a different reservation type of the same family (write exclusive or exclusive access).
 pub(super) const fn other_type(kind: u8) -> u8 {
     match kind {
         1 => 5,
@@ -104,7 +104,7 @@ pub(super) const fn other_type(kind: u8) -> u8 {
     }
 }
 
-/// The type that an action names while `held` is the type of the reservation.
+/// Returns the type that an action specifies while the reservation has the type `held`.
 pub(super) const fn named_type(action: Action, held: Option<u8>) -> u8 {
     let kind = match held {
         Some(kind) => kind,
@@ -119,13 +119,13 @@ pub(super) const fn named_type(action: Action, held: Option<u8>) -> u8 {
 }
 
 impl Action {
-    /// The PERSISTENT RESERVE OUT that a role sends, where it has a basic parameter list.
+    /// Returns the PERSISTENT RESERVE OUT that a role sends, if it has a basic parameter list.
     fn out(self, role: Role, held: Option<u8>) -> Option<Out> {
         let own = match role {
             Role::Outsider => 0,
             role => role.key(),
         };
-        // Whoever has no key shows one that somebody else might have.
+        // The outsider is not registered, but sends a plausible key.
         let shown = role.key();
         let out = match self {
             Self::Read(_) | Self::Move { .. } => return None,
@@ -145,7 +145,7 @@ impl Action {
         Some(out.of_type(named_type(self, held)))
     }
 
-    /// Has a role do it.
+    /// Has a role perform the action.
     pub(super) fn perform(
         self,
         bench: &mut Bench<'_>,
@@ -170,7 +170,7 @@ impl Action {
         }
     }
 
-    /// The name of its command.
+    /// Returns the name of the action's command.
     pub(super) fn command(self) -> String {
         match (self, self.out(Role::Holder, None)) {
             (_, Some(out)) => action_name(out.action),
@@ -179,13 +179,13 @@ impl Action {
         }
     }
 
-    /// Whether a target may lack it; the answer tells.
+    /// Returns whether a target may lack the action, which its response then shows.
     pub(super) const fn is_optional(self) -> bool {
         matches!(self, Self::Read(READ_FULL_STATUS) | Self::Move { .. })
     }
 }
 
-/// Whether a role holds a reservation of this type.
+/// Returns whether a role holds a reservation of this type.
 pub(super) const fn holds(role: Role, kind: u8) -> bool {
     match role {
         Role::Holder => true,

@@ -1,4 +1,4 @@
-//! Where a LUN is, `iscsi://[USER%SECRET@]HOST[:PORT]/IQN/LUN`, and who logs in there.
+//! The address of a LUN, `iscsi://[USER%SECRET@]HOST[:PORT]/IQN/LUN`, and the accounts that log in.
 
 use std::fmt;
 use std::str::FromStr;
@@ -30,8 +30,8 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// Who logs in to an iSCSI target. `users` and `secrets` have one entry for all initiators, or one
-/// for each.
+/// The initiators that log in to an iSCSI target. `users` and `secrets` have one entry for all
+/// initiators, or one for each.
 #[derive(Debug, Clone, Default)]
 pub struct Accounts {
     /// Initiator names, one for each host; without any, names are made up.
@@ -42,13 +42,13 @@ pub struct Accounts {
     pub secrets: Vec<Secret>,
 }
 
-/// Made-up initiator names start with this.
+/// The prefix of the default initiator names.
 const NAME: &str = "iqn.2024-01.looksalive:conformance-";
-/// They end with these. Arrays with ACLs may have been set up for them.
+/// The suffixes of the default names. Arrays with ACLs may have been set up for them.
 pub(super) const DEFAULT_NAMES: [&str; 4] = ["holder", "registrant", "outsider", "observer"];
 
 impl Accounts {
-    /// How many different initiators there are.
+    /// Returns the number of different initiators.
     pub(super) fn count(&self) -> usize {
         match self.initiators.len() {
             0 => DEFAULT_NAMES.len(),
@@ -56,14 +56,14 @@ impl Accounts {
         }
     }
 
-    /// The name of an initiator; those beyond the last share its name.
+    /// Returns the name of an initiator; indexes beyond the last get its name.
     pub(super) fn name(&self, index: usize) -> String {
         let index = index.min(self.count() - 1);
         let given = self.initiators.get(index).cloned();
         given.unwrap_or_else(|| format!("{NAME}{}", DEFAULT_NAMES[index]))
     }
 
-    /// The login of an initiator, with the random part and the qualifier of its ISID.
+    /// Returns the login of an initiator, with the random part and the qualifier of its ISID.
     pub(super) fn login(&self, address: &Address, index: usize, isid: (u32, u16)) -> Login {
         let (initiator, in_address) = (self.name(index), address.credentials.as_ref());
         let secret = self.secrets.get(index).or(self.secrets.last());
@@ -105,8 +105,8 @@ impl FromStr for Address {
     }
 }
 
-/// Text that was meant as an address, cut before anything that may be a secret. If it is
-/// malformed, there is no telling where the secret ends.
+/// Truncates a would-be address before anything that may be a secret, since the end of a secret
+/// cannot be found in malformed text.
 #[must_use]
 pub fn without_secret(text: &str) -> String {
     if !text.contains(['%', '@']) {

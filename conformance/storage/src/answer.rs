@@ -1,4 +1,4 @@
-//! Answers in the words of the standard, for expectations and for people.
+//! Expected SCSI responses, and their names from the standard for messages.
 
 use std::fmt;
 
@@ -25,7 +25,7 @@ pub(super) const RESERVATIONS_PREEMPTED: u16 = 0x2a03;
 pub(super) const RESERVATIONS_RELEASED: u16 = 0x2a04;
 pub(super) const REGISTRATIONS_PREEMPTED: u16 = 0x2a05;
 
-/// What an answer may be.
+/// An expected response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Want {
     /// GOOD.
@@ -87,12 +87,12 @@ fn additional(code: u16) -> String {
     format!("{:02X}/{:02X}", code >> 8, code & 0xff)
 }
 
-/// The additional sense code of a unit attention, with its meaning.
+/// Formats the additional sense code of a unit attention, with its meaning.
 pub(super) fn attention(code: u16) -> String {
     additional(code) + &meaning(Some((UNIT_ATTENTION, code)))
 }
 
-/// An answer as people write it.
+/// Formats a response's status and sense code.
 pub(super) fn words(answer: &Answer) -> String {
     match (answer.status, answer.sense) {
         (GOOD, _) => "GOOD".to_owned(),
@@ -106,12 +106,12 @@ pub(super) fn words(answer: &Answer) -> String {
     }
 }
 
-/// The same, with the meaning of common sense codes.
+/// Formats a response like [`words`], with the meaning of common sense codes.
 pub(super) fn explained(answer: &Answer) -> String {
     words(answer) + &meaning(answer.sense)
 }
 
-/// In brackets after a space; empty if it is not known.
+/// Returns the meaning of a sense code, in brackets after a space; empty if it is unknown.
 fn meaning(sense: Option<(u8, u16)>) -> String {
     let meaning = match sense {
         Some((ILLEGAL_REQUEST, INVALID_OPERATION_CODE)) => "the command is not supported",
@@ -140,18 +140,18 @@ fn meaning(sense: Option<(u8, u16)>) -> String {
     format!(" ({meaning})")
 }
 
-/// Whether the command should be repeated in a moment: BUSY, TASK SET FULL, becoming ready, or a
+/// Returns whether the command should be retried shortly: BUSY, TASK SET FULL, becoming ready, or a
 /// port that is changing its access state.
 pub(super) fn is_busy(answer: &Answer) -> bool {
     matches!(answer.status, 8 | 0x28) || matches!(answer.sense, Some((NOT_READY, 0x0401 | 0x040a)))
 }
 
-/// Whether the target port is on standby or unavailable (ALUA).
+/// Returns whether the target port is on standby or unavailable (ALUA).
 pub(super) fn is_standby(answer: &Answer) -> bool {
     matches!(answer.sense, Some((NOT_READY, 0x040b | 0x040c)))
 }
 
-/// Whether the unit does not know the command at all.
+/// Returns whether the unit does not support the operation code.
 pub(super) fn is_unknown(answer: &Answer) -> bool {
     answer.sense == Some((ILLEGAL_REQUEST, INVALID_OPERATION_CODE))
 }

@@ -1,4 +1,4 @@
-//! Unit attentions: to whom, and which commands report them.
+//! Cases for unit attentions: which initiators get them, and which commands report them.
 
 use crate::Case;
 use crate::answer::{RESERVATIONS_PREEMPTED, RESERVATIONS_RELEASED, UNIT_ATTENTION, Want};

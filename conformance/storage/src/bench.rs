@@ -1,4 +1,5 @@
-//! The bench of one case: a unit, initiators in their roles, and the words that cases assert with.
+//! The test bench of one case: a unit, initiators in their roles, and the assertions that cases
+//! use.
 
 use libiscsi::{Answer, Library};
 
@@ -14,7 +15,7 @@ use conformance::Stop;
 /// The six types of a persistent reservation.
 pub(super) const TYPES: [u8; 6] = [1, 3, 5, 6, 7, 8];
 
-/// The words for a type.
+/// Returns the name of a reservation type.
 pub(super) fn type_text(kind: u8) -> &'static str {
     match kind {
         1 => "write exclusive",
@@ -27,22 +28,22 @@ pub(super) fn type_text(kind: u8) -> &'static str {
     }
 }
 
-/// Whether every registrant holds reservations of this type.
+/// Returns whether every registrant holds reservations of this type.
 pub(super) const fn is_all(kind: u8) -> bool {
     matches!(kind, 7 | 8)
 }
 
-/// Whether registrants may do what the holder may.
+/// Returns whether this type gives registrants the holder's access.
 pub(super) const fn is_for_registrants(kind: u8) -> bool {
     matches!(kind, 5..=8)
 }
 
-/// Whether others may read.
+/// Returns whether this type lets all initiators read.
 pub(super) const fn is_write_exclusive(kind: u8) -> bool {
     matches!(kind, 1 | 5 | 7)
 }
 
-/// Who acts: the first three in this order everywhere.
+/// The role of an initiator. Arrays indexed by role use this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Role {
     /// Registered, and holds the reservation if there is one.
@@ -64,7 +65,7 @@ impl Role {
         }
     }
 
-    /// The key that it registers, where it does.
+    /// Returns the key that the role registers, if it registers.
     pub(super) const fn key(self) -> u64 {
         match self {
             Self::Holder => 0x0a0a_0a0a_0000_0001,
@@ -77,13 +78,13 @@ impl Role {
 /// A key that nobody registers.
 pub(super) const NOBODY: u64 = 0x0d0d_0d0d_0000_0004;
 
-/// Registrations and reservation, as a bystander reads them.
+/// The registrations and the reservation, as the observer reads them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct State {
     pub generation: u32,
-    /// In rising order.
+    /// The registered keys, in ascending order.
     pub keys: Vec<u64>,
-    /// Key and type.
+    /// The key and type of the reservation.
     pub held: Option<(u64, u8)>,
 }
 
@@ -104,7 +105,7 @@ fn unable(error: &libiscsi::Error) -> Stop {
 }
 
 impl<'a> Bench<'a> {
-    /// Logs in four initiators, and takes the unit attentions that come with that.
+    /// Logs in four initiators, and consumes their initial unit attentions.
     pub(super) fn open(library: &'a Library, array: &'a Array) -> Result<Self, Stop> {
         let open = |index: usize| {
             let mut one = Initiator::open(library, array, index, 1).map_err(|it| unable(&it))?;
@@ -121,7 +122,7 @@ impl<'a> Bench<'a> {
         })
     }
 
-    /// The same sessions for another case, unless this one may have changed them.
+    /// Returns the bench for reuse by another case, unless this one may have changed its sessions.
     pub(super) fn reused(mut self) -> Option<Self> {
         self.assertions = 0;
         let is_ready = |it: &mut Initiator| it.is_reusable && it.attentions().is_ok();
@@ -132,18 +133,18 @@ impl<'a> Bench<'a> {
         self.assertions
     }
 
-    /// Whether each role and the observer has an initiator name of its own.
+    /// Returns whether each role and the observer has its own initiator name.
     pub(super) fn has_distinct_names(&self) -> bool {
         self.array.accounts.count() > OBSERVER
     }
 
-    /// New contents for the scratch block.
+    /// Returns new, unique contents for the scratch block.
     pub(super) fn mark(&self) -> Vec<u8> {
         let scratch = self.array.scratch.as_ref();
         scratch.map(Scratch::mark).unwrap_or_default()
     }
 
-    /// One more session of the observer's initiator.
+    /// Opens one more session of the observer's initiator.
     pub(super) fn another(&self, qualifier: u16) -> Result<Initiator, Stop> {
         let one = Initiator::open(self.library, self.array, OBSERVER, qualifier);
         let mut one = one.map_err(|it| unable(&it))?;
@@ -193,7 +194,7 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// Does what must work before a case can show anything.
+    /// Runs a set-up step. The case is inconclusive if it fails.
     pub(super) fn prepare(
         &mut self,
         what: &str,
@@ -214,7 +215,7 @@ impl<'a> Bench<'a> {
         self.prepare(&what, |it| it.actor(role).reserve_out(&out))
     }
 
-    /// Has holder and registrant registered, and the holder hold a type if there is one.
+    /// Registers the holder and the registrant, and has the holder reserve `kind` if it is given.
     pub(super) fn arrange(&mut self, kind: Option<u8>) -> Result<(), Stop> {
         self.register(Role::Holder)?;
         self.register(Role::Registrant)?;
@@ -223,7 +224,7 @@ impl<'a> Bench<'a> {
         self.prepare("reserve", |it| it.actor(Role::Holder).reserve_out(&out))
     }
 
-    /// Registrations and reservation as a bystander reads them.
+    /// Reads the registrations and the reservation through the observer.
     pub(super) fn state(&mut self) -> Result<State, Stop> {
         let keys = self.observer.reserve_in(READ_KEYS, ALL)?;
         let held = self.observer.reserve_in(READ_RESERVATION, ALL)?;
@@ -245,7 +246,7 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// PRGENERATION and keys, as READ KEYS tells them.
+    /// Parses the PRGENERATION and the keys from READ KEYS data.
     pub(super) fn keys(data: &[u8]) -> Option<(u32, Vec<u64>)> {
         let generation = u32::from_be_bytes(data.get(..4)?.try_into().ok()?);
         let length = u32::from_be_bytes(data.get(4..8)?.try_into().ok()?);
@@ -258,7 +259,7 @@ impl<'a> Bench<'a> {
         Some((generation, keys.collect()))
     }
 
-    /// Key and type, as READ RESERVATION tells them.
+    /// Parses the key and type from READ RESERVATION data. The outer `None` means malformed data.
     pub(super) fn reservation(data: &[u8]) -> Option<Option<(u64, u8)>> {
         match u32::from_be_bytes(data.get(4..8)?.try_into().ok()?) {
             0 => Some(None),
@@ -270,7 +271,7 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// Asserts that something is so; `failure` says what is wrong otherwise.
+    /// Asserts a condition; `failure` is the message if it does not hold.
     pub(super) fn check(&mut self, failure: &str, holds: bool) -> Result<(), Stop> {
         self.assertions += 1;
         if holds {
@@ -280,7 +281,7 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// Asserts what an answer is.
+    /// Asserts that a response is the expected one.
     pub(super) fn expect(&mut self, what: &str, answer: &Answer, want: Want) -> Result<(), Stop> {
         let words = answer::explained(answer);
         self.check(
@@ -289,7 +290,7 @@ impl<'a> Bench<'a> {
         )
     }
 
-    /// Sends for a role, and asserts what the answer is.
+    /// Sends a PERSISTENT RESERVE OUT as a role, and asserts the response.
     pub(super) fn out(&mut self, role: Role, out: &Out, want: Want) -> Result<(), Stop> {
         let answer = self.actor(role).reserve_out(out)?;
         let what = format!("{} of the {}", action_name(out.action), role.word());

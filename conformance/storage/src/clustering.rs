@@ -1,5 +1,5 @@
-//! What Windows clustering asks of a disk: its validation sequence with two and three initiators,
-//! and an identity (MS-CSVP).
+//! Cases for the disk requirements of Windows clustering: its validation sequence with two and
+//! three initiators, and an identity (MS-CSVP).
 
 use crate::Case;
 use crate::answer::{REGISTRATIONS_PREEMPTED, Want};
@@ -67,7 +67,7 @@ fn identity(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.check("two initiators see different designators", all[0] == all[1])
 }
 
-/// CprepDiskPRRegister and PRReserve.
+/// Registers and reserves, as CprepDiskPRRegister and PRReserve do.
 fn take(bench: &mut Bench<'_>, role: Role) -> Result<(), Stop> {
     let key = role.key();
     bench.out(role, &Out::new(REGISTER_AND_IGNORE, 0, key), Want::Good)?;
@@ -79,7 +79,7 @@ fn take(bench: &mut Bench<'_>, role: Role) -> Result<(), Stop> {
     )
 }
 
-/// PRPreempt of the holder's key.
+/// Preempts the holder's key, as PRPreempt does.
 fn challenge(bench: &mut Bench<'_>, role: Role, holder: Role) -> Result<(), Stop> {
     let key = role.key();
     bench.out(role, &Out::new(REGISTER_AND_IGNORE, 0, key), Want::Good)?;
@@ -97,7 +97,7 @@ fn challenge(bench: &mut Bench<'_>, role: Role, holder: Role) -> Result<(), Stop
     bench.hears(holder, &[REGISTRATIONS_PREEMPTED])
 }
 
-/// Whether a role can write.
+/// Asserts that a role can read, and that its write gets the response `want`.
 fn writes(bench: &mut Bench<'_>, role: Role, want: Want) -> Result<(), Stop> {
     let block = bench.actor(role).read_block()?;
     bench.expect("a read", &block, Want::Good)?;
@@ -105,7 +105,7 @@ fn writes(bench: &mut Bench<'_>, role: Role, want: Want) -> Result<(), Stop> {
     bench.expect(&format!("a write of the {}", role.word()), &write, want)
 }
 
-/// PRRelease and PRUnRegister.
+/// Releases and unregisters, as PRRelease and PRUnRegister do.
 fn leave(bench: &mut Bench<'_>, role: Role) -> Result<(), Stop> {
     bench.out(
         role,
@@ -138,7 +138,7 @@ fn three(bench: &mut Bench<'_>) -> Result<(), Stop> {
         writes(bench, role, Want::Conflict)?;
     }
     writes(bench, third, Want::Good)?;
-    // A registrant that does not hold it may write under this type.
+    // Under type 5, a registrant may write without holding the reservation.
     bench.out(
         one,
         &Out::new(REGISTER_AND_IGNORE, 0, one.key()),

@@ -101,13 +101,13 @@ fn transfer(code: u8, block: u32, count: u16) -> [u8; 10] {
     [code, 0, a, b, c, d, 0, high, low, 0]
 }
 
-/// The big-endian number in `length` bytes from `at`, if the data is that long.
+/// Returns the big-endian number in `length` bytes from `at`, if the data is that long.
 pub(super) fn number(data: &[u8], at: usize, length: usize) -> Option<u64> {
     let bytes = data.get(at..at.checked_add(length)?)?.iter();
     Some(bytes.fold(0, |sum, byte| sum << 8 | u64::from(*byte)))
 }
 
-/// A command by its name in the standard, with the fields that matter.
+/// Describes a command by its name in the standard and its relevant fields.
 pub(super) fn describe(cdb: &[u8], data_out: &[u8]) -> String {
     let field = |at, length| number(cdb, at, length).unwrap_or_default();
     match cdb {
@@ -146,7 +146,7 @@ fn describe_out(action: u8, kind: u8, list: &[u8]) -> String {
     }
 }
 
-/// The name of a service action of PERSISTENT RESERVE OUT.
+/// Returns the name of a service action of PERSISTENT RESERVE OUT.
 pub(super) fn action_name(action: u8) -> String {
     let names = [
         "REGISTER",
@@ -163,7 +163,7 @@ pub(super) fn action_name(action: u8) -> String {
     name.map_or_else(unknown, |it| (*it).to_owned())
 }
 
-/// Keys in ascending order, each once.
+/// Returns the distinct keys in ascending order.
 pub(super) fn distinct(keys: &[u64]) -> Vec<u64> {
     let mut keys = keys.to_vec();
     keys.sort_unstable();
@@ -171,7 +171,7 @@ pub(super) fn distinct(keys: &[u64]) -> Vec<u64> {
     keys
 }
 
-/// A list of keys for a message; a long one is shortened.
+/// Formats keys for a message; a long list is shortened.
 pub(super) fn keys_text(keys: &[u64]) -> String {
     let shown: Vec<String> = keys.iter().take(4).map(|key| format!("{key:#x}")).collect();
     match (keys.len(), shown.join(", ")) {
@@ -182,7 +182,7 @@ pub(super) fn keys_text(keys: &[u64]) -> String {
     }
 }
 
-/// A reservation, given as key and type, for a message.
+/// Formats a reservation, given as key and type, for a message.
 pub(super) fn reservation_text(held: Option<(u64, u8)>) -> String {
     held.map_or("no reservation".to_owned(), |(key, kind)| {
         format!("a reservation of type {kind} with key {key:#x}")

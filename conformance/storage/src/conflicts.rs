@@ -11,7 +11,7 @@ const SECTION: &[Source] = &[("SPC-2 annex B", Mark::Stated)];
 const UNSOURCED: &[Source] = &[("SPC-2 annex B", Mark::Inferred)];
 const TABLE: &str = include_str!("conflicts.txt");
 
-/// What moves with a command.
+/// The data transfer of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Data {
     None,
@@ -25,20 +25,21 @@ enum Data {
 #[derive(Debug, Clone)]
 pub(super) struct Line {
     pub name: String,
-    /// Under write exclusive types, exclusive access types, and SPC-2.
+    /// The expected result under write exclusive types, exclusive access types, and SPC-2.
     pub cells: [char; 3],
     is_safe: bool,
     data: Data,
     pub cdb: Vec<u8>,
 }
 
-/// The table; a line that cannot be read is left out, which the tests would notice.
+/// Parses the table. A malformed line is skipped, which the tests would notice.
 pub(super) fn table() -> Vec<Line> {
     let lines = TABLE.lines().filter(|line| !line.starts_with('#'));
     lines.filter_map(line).collect()
 }
 
-/// The name of the first line with this command, or else with its operation code and action.
+/// Returns the name of the first line with this command, or else with its operation code and
+/// action.
 pub(super) fn name(cdb: &[u8]) -> Option<String> {
     let lines = table()
         .into_iter()
@@ -76,7 +77,7 @@ fn data(text: &str) -> Option<Data> {
     })
 }
 
-/// Commands that no annex which was read has a row for.
+/// Returns whether a command is missing from all annexes that were consulted.
 fn is_inferred(name: &str) -> bool {
     let newer = [
         "sanitize",
@@ -106,13 +107,13 @@ pub(super) fn cases() -> Vec<Case> {
             line.name.replace('-', " ")
         );
         let case = Case::new(id, title, SECTION, move |bench| legacy(bench, &line));
-        // The annex has no row for it; general knowledge says so.
+        // The annex has no row for some commands; those rest on general knowledge.
         case.hearsay_if(is_doubtful)
     });
     under_types.chain(under_legacy).collect()
 }
 
-/// Rows about SPC-2 that rest on general knowledge alone.
+/// Returns whether an SPC-2 case rests on general knowledge alone.
 fn is_doubtful(id: &str) -> bool {
     id.ends_with("persistent-reserve-in") || id.ends_with("persistent-reserve-out-register")
 }
@@ -147,7 +148,7 @@ fn under_type(line: Line, kind: u8, cell: char) -> Case {
     })
 }
 
-/// The command of a line that writes blocks, aimed at the scratch block.
+/// Returns a write command's CDB with its LBA set to `block`.
 fn at_block(cdb: &[u8], block: u32) -> Vec<u8> {
     let mut cdb = cdb.to_vec();
     let end = if cdb.len() == 16 { 10 } else { 6 };
@@ -155,13 +156,13 @@ fn at_block(cdb: &[u8], block: u32) -> Vec<u8> {
     cdb
 }
 
-/// Sends a line's command. It writes what the scratch block holds already, so nothing changes.
+/// Sends a line's command. A write repeats the scratch block's contents, so nothing changes.
 fn send(one: &mut Initiator, line: &Line, block: &[u8]) -> Result<Answer, Stop> {
     match line.data {
         Data::None if line.name.starts_with("start-stop-unit") && !line.is_safe => {
             let answer = one.send(&line.cdb, &[], 0)?;
             if answer.status != RESERVATION_CONFLICT {
-                // A LUN that wrongly obeyed must not stay stopped.
+                // Restart a LUN that has wrongly accepted the stop.
                 one.send(&[0x1b, 0, 0, 0, 1, 0], &[], 0)?;
             }
             Ok(answer)
@@ -177,7 +178,7 @@ fn send(one: &mut Initiator, line: &Line, block: &[u8]) -> Result<Answer, Stop> 
     }
 }
 
-/// Stops where the unit lacks the command.
+/// Ends the case as not applicable if the unit lacks the command.
 fn needs(line: &Line, answer: &Answer) -> Result<(), Stop> {
     if is_unknown(answer) {
         let name = line.name.replace('-', " ");
@@ -186,7 +187,8 @@ fn needs(line: &Line, answer: &Answer) -> Result<(), Stop> {
     Ok(())
 }
 
-/// What the unit advertises for the 'variable' commands: conflict, pass, or nothing (SPC-4 6.15.4).
+/// Returns the response that the unit's ALLOW COMMANDS field advertises for commands whose handling
+/// varies, if any (SPC-4 6.15.4).
 fn advertised(bench: &mut Bench<'_>, kind: u8) -> Result<Option<Want>, Stop> {
     let answer = bench.observer().reserve_in(REPORT_CAPABILITIES, ALL)?;
     let allowed = answer.data.get(3).map_or(0, |byte| byte >> 4 & 7);
@@ -226,7 +228,7 @@ fn one_type(bench: &mut Bench<'_>, line: &Line, kind: u8, cell: char) -> Result<
     Ok(())
 }
 
-/// RESERVATION CONFLICT is a status alone.
+/// Asserts that a RESERVATION CONFLICT comes without sense or data.
 fn without_sense(bench: &mut Bench<'_>, role: Role, answer: &Answer) -> Result<(), Stop> {
     if answer.status != RESERVATION_CONFLICT {
         return Ok(());

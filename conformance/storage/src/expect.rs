@@ -1,4 +1,4 @@
-//! What must come of each action: the rules of PERSISTENT RESERVE OUT (SPC-4), worked out.
+//! Computes the expected outcome of each action, by the rules of PERSISTENT RESERVE OUT (SPC-4).
 
 use crate::action::{Action, CHANGED, Victim, holds, named_type};
 use crate::answer::{
@@ -7,7 +7,7 @@ use crate::answer::{
 };
 use crate::bench::{Role, is_all};
 
-/// Key by role, zero for none; holder and type.
+/// A reservation state: each role's key (zero if unregistered), and the holder and type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Standing {
     pub keys: [u64; 3],
@@ -25,12 +25,12 @@ impl Standing {
         }
     }
 
-    /// Who is registered, as READ KEYS tells it.
+    /// Returns the keys that READ KEYS must report.
     pub(super) fn registered(&self) -> Vec<u64> {
         self.keys.into_iter().filter(|key| *key != 0).collect()
     }
 
-    /// Key and type as READ RESERVATION tells them.
+    /// Returns the key and type that READ RESERVATION must report.
     pub(super) fn reservation(&self) -> Option<(u64, u8)> {
         let (holder, kind) = self.held?;
         let key = self.keys[holder as usize];
@@ -38,19 +38,19 @@ impl Standing {
     }
 }
 
-/// What must come of an action.
+/// The expected outcome of an action.
 #[derive(Debug, Clone)]
 pub(super) struct Outcome {
     pub answer: Want,
-    /// By how much PRGENERATION grows; absent where it is left open.
+    /// The increase of PRGENERATION; `None` if it is unspecified.
     pub counted: Option<u32>,
-    /// What stands afterwards; absent where sources differ.
+    /// The state afterwards; `None` where sources differ.
     pub standing: Option<Standing>,
-    /// What each role is told.
+    /// The unit attention that each role gets.
     pub told: [Option<u16>; 3],
 }
 
-/// What must come of it when a role does something while this stands.
+/// Returns the expected outcome when a role performs an action under the reservation type `kind`.
 pub(super) fn outcome(action: Action, role: Role, kind: Option<u8>) -> Outcome {
     let before = Standing::before(kind);
     let registered = before.keys[role as usize] != 0;
@@ -72,7 +72,7 @@ pub(super) fn outcome(action: Action, role: Role, kind: Option<u8>) -> Outcome {
     }
 }
 
-/// It is answered so and changes nothing.
+/// Returns an outcome with this response and no change.
 const fn nothing(answer: Want, before: Standing) -> Outcome {
     Outcome {
         answer,
@@ -82,7 +82,7 @@ const fn nothing(answer: Want, before: Standing) -> Outcome {
     }
 }
 
-/// It succeeds, counts, and this stands.
+/// Returns a successful outcome that increments PRGENERATION and leaves this state.
 const fn done(after: Standing) -> Outcome {
     Outcome {
         answer: Want::Good,
@@ -102,7 +102,7 @@ fn unregister(role: Role, before: Standing) -> Outcome {
     after.keys[role as usize] = 0;
     let mut told = [None; 3];
     match before.held {
-        // Another registrant still holds it.
+        // The other registrant still holds an all-registrants reservation.
         Some((_, kind)) if is_all(kind) => {
             after.held = Some((other_registrant(role), kind));
         }
@@ -120,7 +120,7 @@ fn unregister(role: Role, before: Standing) -> Outcome {
     }
 }
 
-/// Holder and registrant are each other's only peer.
+/// Returns the other one of the two registered roles.
 const fn other_registrant(role: Role) -> Role {
     match role {
         Role::Holder => Role::Registrant,
@@ -185,12 +185,12 @@ fn preempt(action: Action, victim: Victim, role: Role, before: Standing) -> Outc
     let other = other_registrant(role);
     match (victim, before.held) {
         (Victim::Unknown, _) => nothing(Want::Conflict, before),
-        // Sources differ on how to refuse it.
+        // Sources differ on the status of this refusal.
         (Victim::Zero, None) => nothing(Want::ConflictOrIllegal, before),
         (Victim::Zero, Some((_, kind))) if !is_all(kind) => {
             nothing(Want::Illegal(INVALID_FIELD_IN_LIST), before)
         }
-        // Everybody but the sender goes, and the sender holds the new type.
+        // All other registrations are removed, and the sender holds the new type.
         (Victim::Zero, Some(_)) => removed(other, Some((role, named)), before),
         (Victim::Role(whom), Some((holder, kind))) if whom == role => {
             let stays = holder == role && !is_all(kind);
@@ -206,7 +206,8 @@ fn preempt(action: Action, victim: Victim, role: Role, before: Standing) -> Outc
                 ..done(after)
             }
         }
-        // The sender names its own key without holding anything: sources differ on its own.
+        // The sender preempts its own key without a reservation: sources differ on whether it
+        // stays.
         (Victim::Role(whom), None) if whom == role => Outcome {
             standing: None,
             ..done(before)
@@ -221,7 +222,7 @@ fn preempt(action: Action, victim: Victim, role: Role, before: Standing) -> Outc
     }
 }
 
-/// One registration goes, and this is held.
+/// Returns the outcome in which `whom` is unregistered and the reservation becomes `held`.
 fn removed(whom: Role, held: Option<(Role, u8)>, before: Standing) -> Outcome {
     let mut after = Standing { held, ..before };
     after.keys[whom as usize] = 0;
@@ -233,7 +234,7 @@ fn removed(whom: Role, held: Option<(Role, u8)>, before: Standing) -> Outcome {
     }
 }
 
-/// The reservation goes to the outsider.
+/// Returns the outcome of a REGISTER AND MOVE to the outsider.
 fn relocate(unregister: bool, role: Role, before: Standing) -> Outcome {
     match before.held {
         Some((holder, kind)) if holder == role && !is_all(kind) => {

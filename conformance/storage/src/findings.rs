@@ -21,13 +21,13 @@ pub struct Cause {
     pub cases: Vec<String>,
 }
 
-/// Everything that a run of the SPC cases found.
+/// The results of a run of the SPC cases.
 #[derive(Debug, Clone, Serialize)]
 pub struct Findings {
     /// The cases and the verdict of the run.
     #[serde(flatten)]
     pub report: Report,
-    /// Why the verdict is worse than that of the worst case.
+    /// The reason why the verdict is worse than that of the worst case.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<&'static str>,
     /// The result of the Windows profile; only a full run has it.
@@ -35,12 +35,13 @@ pub struct Findings {
     pub windows: Option<Validation>,
     /// The cases that did not pass, worst verdict and largest group first.
     pub causes: Vec<Cause>,
-    /// What is different on the LUN from before the cases.
+    /// The changes to the LUN that were not restored.
     pub not_restored: Vec<String>,
 }
 
 impl Findings {
-    /// `gap` is why the run cannot have passed, whatever its cases say.
+    /// Builds the findings. `gap` is a reason why the run cannot pass, whatever its cases'
+    /// verdicts.
     pub(super) fn new(
         address: &Address,
         rows: Vec<Row>,
@@ -120,8 +121,8 @@ fn reason(row: &Row) -> String {
     }
 }
 
-/// A reason without what varies between the cases of one deviation: roles, keys and types. A
-/// command that is rejected as invalid has one cause, whatever was expected of it.
+/// Returns a reason without the parts that vary between the cases of one deviation: roles, keys and
+/// types. A command that is rejected as invalid has one cause, whatever was expected of it.
 fn cause_of(why: &str) -> String {
     let actual = why.split(" instead of ").next();
     let why = actual
@@ -144,7 +145,7 @@ fn cause_of(why: &str) -> String {
 /// How many cases of a cause are named; JSON has them all.
 const EXAMPLES: usize = 4;
 
-/// A case's id without its reservation type and its role.
+/// Returns a case's id without its reservation type and its role.
 fn behaviour(id: &str) -> String {
     let name = id.rsplit('/').next().unwrap_or(id);
     let name = name.split("-by-the-").next().unwrap_or(name);

@@ -21,15 +21,15 @@ pub struct Failure {
     pub host: String,
     /// The command, with its fields.
     pub command: String,
-    /// Its command descriptor block, in hexadecimal.
+    /// The command descriptor block, in hexadecimal.
     pub cdb: String,
     /// The reply that the rule demands.
     pub expected: String,
-    /// The reply that came.
+    /// The reply that was received.
     pub actual: String,
 }
 
-/// Why a test ends early.
+/// The reason why a test ends early.
 #[derive(Debug, Clone)]
 pub(super) enum Problem {
     /// A wrong reply; other tests can still run.
@@ -56,7 +56,7 @@ impl Problem {
         }
     }
 
-    /// In one line.
+    /// Describes the problem in one line.
     pub(super) fn summary(&self) -> String {
         match self.failure() {
             Some(it) => format!("{} sent {} and got {}", it.host, it.command, it.actual),
@@ -68,16 +68,16 @@ impl Problem {
 /// Registrations and reservation of a LUN.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Registrations {
-    /// One for each registered nexus.
+    /// The keys, one for each registered nexus.
     pub keys: Vec<u64>,
-    /// Key and type.
+    /// The key and type of the reservation.
     pub held: Option<(u64, u8)>,
 }
 
 /// The rule that slow replies break.
 pub(super) const IN_TIME: &str = "replies must be fast enough for an owner to defend its disk";
 
-/// How many unit attentions in a row are consumed.
+/// The maximum number of consecutive unit attentions that are retried.
 const ATTENTIONS_MAX: u32 = 32;
 /// How many replies of one host may exceed the time limit. One or two may be this machine's fault.
 const SLOW_MAX: u32 = 2;
@@ -90,7 +90,7 @@ pub(super) struct Host {
     pub port: Box<dyn Port>,
     /// Its single paths, if it has several.
     pub paths: Vec<Self>,
-    /// Set while the LUN is identified or restored: neither an interrupt nor slowness stops that.
+    /// Whether interrupts and slow replies are ignored, as while the LUN is identified or restored.
     pub ignores_limits: bool,
     options: Options,
     slow: u32,
@@ -212,7 +212,7 @@ impl Host {
         })
     }
 
-    /// The problem that a command got the wrong reply.
+    /// Returns the problem for a command that got the wrong reply.
     pub(super) fn wrong(
         &self,
         rule: &str,
@@ -240,8 +240,8 @@ impl Host {
         })
     }
 
-    /// Another session of this host's initiator, if the transport has such a thing. It takes a
-    /// path that serves blocks.
+    /// Opens another session of this host's initiator on an active path, if the transport supports
+    /// that.
     pub(super) fn extra_session(&mut self, number: u16) -> Result<Option<Self>, String> {
         let active = self.paths.iter_mut().position(|path| !path.is_standby());
         let through = active.map_or(&mut self.port, |at| &mut self.paths[at].port);
@@ -249,7 +249,7 @@ impl Host {
         Ok(port.map(|port| Self::new(port, &self.options)))
     }
 
-    /// Whether this is a standby path (ALUA), which serves reservations but no blocks.
+    /// Returns whether this is a standby path (ALUA), which serves reservations but no blocks.
     pub(super) fn is_standby(&mut self) -> bool {
         let reply = self.send(&Command::test_unit_ready());
         reply.is_ok_and(|it| answer::is_standby(&it))

@@ -1,4 +1,4 @@
-//! What a LUN says about itself: product, serial number, designators and size.
+//! Reads a LUN's identity: product, serial number, designators and size.
 
 use crate::answer::{GOOD, Want};
 use crate::command::{Command, number};
@@ -7,14 +7,14 @@ use crate::host::{Host, Problem};
 /// One designator of VPD page 83h (SPC-4 7.8.6).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Designator {
-    /// What it names: 0 the LUN, 1 the target port, 2 the target.
+    /// The entity that it names: 0 the LUN, 1 the target port, 2 the target.
     pub association: u8,
     pub kind: u8,
     pub bytes: Vec<u8>,
 }
 
 impl Designator {
-    /// The designators in the data of page 83h.
+    /// Parses the designators in the data of page 83h.
     pub(super) fn parse(page: &[u8]) -> Vec<Self> {
         let (mut rest, mut found) = (payload(page), Vec::new());
         while let [_, second, _, length, after @ ..] = rest {
@@ -29,7 +29,7 @@ impl Designator {
         found
     }
 
-    /// The name of the LUN, if this is one that Windows accepts: EUI-64, NAA or SCSI name string.
+    /// Returns the LUN's name, if Windows accepts this designator: EUI-64, NAA or SCSI name string.
     fn lun_name(&self) -> Option<String> {
         let is_blank = self.bytes.iter().all(|byte| *byte == 0);
         match self.kind {
@@ -42,14 +42,14 @@ impl Designator {
     }
 }
 
-/// What follows the header of a VPD page.
+/// Returns the data after the header of a VPD page.
 fn payload(page: &[u8]) -> &[u8] {
     let length = number(page, 2, 2).and_then(|it| usize::try_from(it).ok());
     let rest = page.get(4..).unwrap_or_default();
     &rest[..rest.len().min(length.unwrap_or_default())]
 }
 
-/// The printable characters of a padded field.
+/// Returns the printable characters of a padded field.
 fn text(bytes: &[u8]) -> String {
     let printable = bytes.iter().filter(|it| matches!(it, b' '..=b'~'));
     let text: String = printable.map(|byte| char::from(*byte)).collect();
@@ -61,7 +61,7 @@ fn text(bytes: &[u8]) -> String {
 pub(super) struct Identity {
     /// Vendor and product.
     pub product: String,
-    /// From VPD page 80h; without one, its first name, or `none`.
+    /// The serial number from VPD page 80h; without one, the LUN's first name, or `none`.
     pub serial: String,
     /// Its names from VPD page 83h that Windows accepts, sorted.
     pub names: Vec<String>,
@@ -100,8 +100,8 @@ impl Identity {
         })
     }
 
-    /// Its parts as text, each with the command that reads it. Microsoft's validation rejects a
-    /// disk of which any differs between nodes (KB 2914974).
+    /// Returns the parts of the identity as text, each with the command that reads it. Microsoft's
+    /// validation rejects a disk if any part differs between nodes (KB 2914974).
     pub(super) fn parts(&self) -> [(Command, String); 4] {
         let list = |names: &[String], none: &str| match names {
             [] => none.to_owned(),
@@ -121,7 +121,7 @@ impl Identity {
         ]
     }
 
-    /// Whether a multipath driver could take the two for one disk.
+    /// Returns whether a multipath driver could take the two for one disk.
     pub(super) fn overlaps(&self, other: &Self) -> bool {
         self.names.iter().any(|name| other.names.contains(name))
     }
@@ -139,7 +139,7 @@ impl Capacity {
         Self::read_for(RULE, host)
     }
 
-    /// As [`Self::read`], as a step of another rule.
+    /// Reads the capacity like [`Self::read`], but reports a failure under `rule`.
     pub(super) fn read_for(rule: &str, host: &mut Host) -> Result<Self, Problem> {
         let short = host.fetch(rule, &Command::read_capacity_10(), |it| Self::parse(it, 4))?;
         if !short.needs_long_commands() {
@@ -148,12 +148,12 @@ impl Capacity {
         host.fetch(rule, &Command::read_capacity_16(), |it| Self::parse(it, 8))
     }
 
-    /// Whether its blocks cannot all be addressed by 10-byte commands.
+    /// Returns whether the LUN has more blocks than 10-byte commands can address.
     pub(super) fn needs_long_commands(self) -> bool {
         self.blocks > u64::from(u32::MAX)
     }
 
-    /// From the last block's number in `width` bytes, followed by the block length.
+    /// Parses READ CAPACITY data: the last block's number in `width` bytes, then the block length.
     fn parse(data: &[u8], width: usize) -> Option<Self> {
         let block_bytes = number(data, width, 4).filter(|it| (512..=65536).contains(it))?;
         Some(Self {

@@ -49,7 +49,7 @@ pub(super) struct Out {
     pub kind: u8,
     pub scope: u8,
     pub flags: u8,
-    /// What follows the 24 bytes.
+    /// Data that follows the 24 bytes of the basic list.
     pub more: Vec<u8>,
 }
 
@@ -63,7 +63,7 @@ impl Out {
         }
     }
 
-    /// With a type.
+    /// Sets the reservation type.
     pub(super) fn of_type(mut self, kind: u8) -> Self {
         self.kind = kind;
         self
@@ -89,7 +89,7 @@ impl Out {
 pub(super) struct Move {
     pub key: u64,
     pub other: u64,
-    /// Whether the sender's registration goes.
+    /// Whether the sender is unregistered by the move.
     pub unregister: bool,
     /// Relative target port identifier of the receiver.
     pub port: u16,
@@ -110,7 +110,7 @@ impl Move {
     }
 }
 
-/// The command descriptor block of PERSISTENT RESERVE OUT.
+/// Returns the command descriptor block of PERSISTENT RESERVE OUT.
 pub(super) fn out_cdb(action: u8, scope_and_type: u8, length: usize) -> [u8; 10] {
     let length = u32::try_from(length).unwrap_or(u32::MAX).to_be_bytes();
     let [a, b, c, d] = length;
@@ -123,7 +123,8 @@ const ISID: u32 = 0x00a1_1ce5;
 const RESTART_TIMEOUT: Duration = Duration::from_secs(60);
 const LOGIN_PAUSE: Duration = Duration::from_millis(200);
 
-/// Their effect ends with the session: RESERVE(6), RESERVE(10), PREVENT ALLOW MEDIUM REMOVAL.
+/// Commands that leave state until the session ends: RESERVE(6), RESERVE(10), PREVENT ALLOW MEDIUM
+/// REMOVAL.
 const BINDING: [u8; 3] = [0x16, 0x56, 0x1e];
 
 /// An initiator with a session.
@@ -136,19 +137,19 @@ pub(super) struct Initiator {
     /// Whether the next case may use the session: it is the first one, all its commands were
     /// answered, and it has left no state at the target that CLEAR does not remove.
     pub is_reusable: bool,
-    /// For the transcript.
+    /// The name used in the transcript.
     name: String,
     scratch_block: u32,
     transcript: Transcript,
 }
 
-/// The failure that a request got no reply.
+/// Returns the failure for a request that got no reply.
 fn silent(request: &str, error: &Error) -> Stop {
     Stop::Failed(format!("{request} got {error}"))
 }
 
 impl Initiator {
-    /// Logs in as the initiator with this index; unit attentions stay where they are.
+    /// Logs in as the initiator with this index, leaving unit attentions pending.
     pub(super) fn open(
         library: &Library,
         array: &Array,
@@ -207,7 +208,7 @@ impl Initiator {
         self.send(&[0; 6], &[], 0)
     }
 
-    /// Takes every waiting unit attention.
+    /// Consumes and returns all pending unit attentions.
     pub(super) fn attentions(&mut self) -> Result<Vec<u16>, Stop> {
         let mut found = Vec::new();
         for _ in 0..16 {
@@ -251,7 +252,7 @@ impl Initiator {
         response.map_err(|error| silent("task management", &error))
     }
 
-    /// How long a block is, in bytes.
+    /// Reads the block size in bytes.
     pub(super) fn block_bytes(&mut self) -> Result<usize, Stop> {
         let answer = self.send(&[0x25, 0, 0, 0, 0, 0, 0, 0, 0, 0], &[], 8)?;
         let length = answer.data.get(4..8).and_then(|it| it.try_into().ok());
@@ -324,7 +325,7 @@ impl Initiator {
         self.log_in()
     }
 
-    /// Logs in again while the session stands, which the target must end then.
+    /// Logs in again while the old session is open, which the target must then end.
     pub(super) fn reinstate(&mut self) -> Result<(), Stop> {
         let old = self.session.take();
         let outcome = self.log_in();
@@ -332,7 +333,7 @@ impl Initiator {
         outcome
     }
 
-    /// The relative target port identifier of the port that the session is with.
+    /// Reads the relative target port identifier of the session's target port.
     pub(super) fn relative_port(&mut self) -> Result<u16, Stop> {
         let page = self.identification()?;
         let port = page
@@ -344,24 +345,24 @@ impl Initiator {
         Ok(u16::from_be_bytes(bytes))
     }
 
-    /// The designators of VPD page 83h; none where the unit has no such page.
+    /// Reads the designators of VPD page 83h; empty if the unit has no such page.
     pub(super) fn identification(&mut self) -> Result<Vec<Designator>, Stop> {
         let answer = self.send(&[0x12, 1, 0x83, 0x10, 0, 0], &[], 4096)?;
         Ok(Designator::parse(&answer.data))
     }
 
-    /// The initiator port name: iSCSI name and session identifier.
+    /// Returns the initiator port name: iSCSI name and session identifier.
     pub(super) fn port_name(&self) -> String {
         let (name, isid) = (&self.login.initiator, self.login.isid);
         format!("{name},i,0x80{isid:06x}{:04x}", self.login.qualifier)
     }
 
-    /// The TransportID with the session identifier (format 01b), padded as it must be.
+    /// Returns the padded TransportID with the session identifier (format 01b).
     pub(super) fn transport_id(&self) -> Vec<u8> {
         transport_id(0x45, &self.port_name())
     }
 
-    /// The TransportID of the name alone (format 00b), which stands for every session of it.
+    /// Returns the TransportID with only the name (format 00b), which covers all its sessions.
     pub(super) fn device_transport_id(&self) -> Vec<u8> {
         transport_id(0x05, &self.login.initiator)
     }

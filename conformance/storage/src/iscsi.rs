@@ -17,7 +17,7 @@ use crate::lun::Lun;
 use crate::options::Options;
 use crate::port::{Answer, Bus, Port, send_on_paths};
 
-/// A LUN cannot be reached.
+/// The error that a LUN cannot be reached.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{address}: {why}")]
 pub struct Unreachable {
@@ -100,12 +100,12 @@ struct Session {
     login: Login,
     lun: u16,
     name: String,
-    /// Empty after an error; the next command logs in again.
+    /// The session; `None` after an error, so that the next command logs in again.
     open: Arc<Mutex<Option<InitiatorSession>>>,
 }
 
 impl Session {
-    /// The session of a host at the address with this index.
+    /// Opens the session of a host at the address with this index.
     fn first(
         library: &Library,
         address: &Address,
@@ -188,7 +188,8 @@ impl Port for Session {
 struct Multipath(Vec<Session>);
 
 impl Multipath {
-    /// Each host prefers another portal, so that what one does is checked through another.
+    /// Joins sessions into one port. Each host prefers a different portal, so that a change through
+    /// one portal is checked through another.
     fn join(mut paths: Vec<Session>, host: usize) -> Box<dyn Port> {
         let first = host % paths.len();
         paths.rotate_left(first);

@@ -77,7 +77,7 @@ pub(super) fn cases() -> Vec<Case> {
     cases
 }
 
-/// Has a role hold the unit; a unit that cannot is left alone.
+/// Has a role reserve the unit with RESERVE(6). Not applicable if the unit lacks that command.
 pub(super) fn reserve(bench: &mut Bench<'_>, role: Role) -> Result<(), Stop> {
     let answer = bench.actor(role).send(&RESERVE_6, &[], 0)?;
     if is_unknown(&answer) {
@@ -94,8 +94,8 @@ pub(super) fn release(one: &mut Initiator) -> Result<(), Stop> {
     one.send(&RELEASE_6, &[], 0).map(drop)
 }
 
-/// Releases what a case has reserved. Some targets keep it for a while after the session's end,
-/// and it would block every command that restores the LUN.
+/// Releases any SPC-2 reservation of a case. Some targets keep it for a while after the session's
+/// end, and it would block every command that restores the LUN.
 pub(super) fn release_all(bench: &mut Bench<'_>) {
     for role in ROLES {
         let one = bench.actor(role);
@@ -161,7 +161,7 @@ fn gone_after(
     reserve(bench, Role::Holder)?;
     ready(bench, Role::Outsider, Want::Conflict)?;
     end(bench)?;
-    // A connection that broke is noticed when its end arrives: give that a moment.
+    // The target notices a broken connection only after a moment, so retry.
     for _ in 0..20 {
         bench.actor(Role::Outsider).attentions()?;
         let answer = bench.actor(Role::Outsider).test_unit_ready()?;
@@ -173,7 +173,7 @@ fn gone_after(
     ready(bench, Role::Outsider, Want::Good)
 }
 
-/// Whether the unit has compatible reservation handling.
+/// Returns whether the unit reports compatible reservation handling (CRH).
 fn has_compatible_handling(bench: &mut Bench<'_>) -> Result<bool, Stop> {
     let answer = bench.observer().reserve_in(REPORT_CAPABILITIES, ALL)?;
     Ok(answer.data.get(2).is_some_and(|byte| byte & 0x10 != 0))

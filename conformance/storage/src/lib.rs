@@ -1,15 +1,16 @@
-//! The reservation suite: what a disk array must do with SCSI-3 persistent reservations.
+//! The reservation suite: tests the SCSI-3 persistent reservations of a disk array. Start reading
+//! at [`validate`] and [`run_cases`].
 //!
-//! What SPC-4 says of them, driven through libiscsi against any iSCSI unit, ours
-//! or others', with up to four initiators. Expectations are worked out here from the standard
-//! and share no code with the emulator's own reservation machine. A case that rests on a row which
-//! nobody has read in a standard cannot fail an array: it is inconclusive then.
+//! The SPC cases test the rules of SPC-4 through libiscsi on any iSCSI unit, with up to four
+//! initiators. Expectations are derived here from the standard and share no code with the
+//! emulator's own reservation machine. A case whose rule was not verified in a standard cannot fail
+//! an array: it is inconclusive instead.
 //!
 //! `windows` is the much shorter test of what a Windows cluster needs, on any transport; `safety`
 //! protects the LUN during both.
 //!
-//! Not done here: what needs hands on the array (power loss) or load (commands under way at a
-//! PREEMPT AND ABORT); tests of our own target do both.
+//! Not tested: behaviour that needs physical access (power loss) or load (commands in flight at a
+//! PREEMPT AND ABORT). The tests of our own target cover both.
 
 mod access;
 mod action;
@@ -65,7 +66,7 @@ use conformance::Row;
 use conformance::{Source, Stop, Verdict};
 use safety::Scratch;
 
-/// What a case needs besides a unit that answers.
+/// The changes that a case may make to the unit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Harm {
     /// Reads only.
@@ -86,12 +87,12 @@ impl Harm {
     }
 }
 
-/// How sure the rows are that a case rests on.
+/// The reliability of the rules that a case rests on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Basis {
     /// A standard, a manual, or several sources that agree.
     Sourced,
-    /// General knowledge: a deviation is told, and checked by whoever reads the standard.
+    /// General knowledge only: a deviation is reported, for the user to check in the standard.
     Hearsay,
 }
 
@@ -103,7 +104,7 @@ struct Case {
     /// `storage/group/behaviour`.
     id: String,
     title: String,
-    /// What it rests on.
+    /// The sources that it rests on.
     section: &'static [Source],
     harm: Harm,
     basis: Basis,
@@ -111,7 +112,7 @@ struct Case {
 }
 
 impl Case {
-    /// A case that changes what it finds.
+    /// Creates a case that may change the unit.
     fn new(
         id: impl Into<String>,
         title: impl Into<String>,
@@ -128,13 +129,13 @@ impl Case {
         }
     }
 
-    /// A case that only reads.
+    /// Marks the case as read-only.
     fn harmless(mut self) -> Self {
         self.harm = Harm::None;
         self
     }
 
-    /// A case that sends this task management function.
+    /// Marks the case as sending this task management function, which may reset the target.
     fn sending(mut self, function: Function) -> Self {
         if let Function::TargetWarmReset | Function::TargetColdReset = function {
             self.harm = Harm::TargetReset;
@@ -142,21 +143,21 @@ impl Case {
         self
     }
 
-    /// A case on rows that nobody has read in a standard.
+    /// Marks the case as resting on rules that were not verified in a standard.
     fn hearsay(mut self) -> Self {
         self.basis = Basis::Hearsay;
         self
     }
 }
 
-/// With a capital letter.
+/// Capitalises the first letter.
 fn sentence(words: &str) -> String {
     let mut letters = words.chars();
     let first = letters.next().into_iter().flat_map(char::to_uppercase);
     first.chain(letters).collect()
 }
 
-/// Every case, in reading order.
+/// Returns every case, in reading order.
 fn all() -> Vec<Case> {
     let groups = [
         reports::cases(),
@@ -180,7 +181,7 @@ fn chosen(filter: Option<&str>) -> Vec<Case> {
     cases
 }
 
-/// The cases whose id contains the filter, in reading order.
+/// Lists the cases whose id contains the filter, in reading order.
 #[must_use]
 pub fn list(filter: Option<&str>) -> Vec<Listed> {
     let listed = |case: Case| Listed {
@@ -198,23 +199,23 @@ pub fn list(filter: Option<&str>) -> Vec<Listed> {
 struct Array {
     address: Address,
     accounts: Accounts,
-    /// Or why libiscsi cannot be used.
+    /// The loaded libiscsi, or the reason why it cannot be used.
     library: Result<Library, String>,
     options: Options,
-    /// The block that cases write, or why they must not change anything.
+    /// The block that cases write, or the reason why they must not change anything.
     scratch: Result<Scratch, String>,
     may_clear_foreign_keys: bool,
 }
 
-/// After so many cases in a row whose preparation has failed, the others are not tried.
+/// The number of consecutive failed preparations after which the remaining cases are skipped.
 const UNPREPARED_MAX: usize = 3;
 
-/// What a case leaves to the next.
+/// The state that one case passes on to the next.
 #[derive(Default)]
 struct Earlier<'a> {
-    /// Its sessions. A login takes a second on some targets, which would be hours for all cases.
+    /// The sessions for reuse. A login takes a second on some targets, or hours over all cases.
     bench: Option<Bench<'a>>,
-    /// Why the last cases in a row could not be prepared.
+    /// The reasons why the last consecutive cases could not be prepared.
     unprepared: Vec<String>,
 }
 

@@ -12,11 +12,11 @@ pub(super) struct Lun {
     /// The addresses or devices that it was given as.
     pub names: Vec<String>,
     pub hosts: Vec<Host>,
-    /// Further sessions of those hosts. They stay open until the LUN is restored.
+    /// Further sessions of the hosts. They stay open until the LUN is restored.
     pub extra: Vec<Host>,
-    /// As the first host sees it.
+    /// The LUN's identity, as the first host sees it.
     pub identity: Identity,
-    /// Zero until the safety checks have read it.
+    /// The LUN's size; zero until the safety checks have read it.
     pub capacity: Capacity,
 }
 
@@ -38,8 +38,8 @@ impl Lun {
         })
     }
 
-    /// Sorts ports into LUNs by their identities. If that leaves a port alone, all were meant to be
-    /// one LUN, and the profile reports that its identity differs between hosts.
+    /// Groups ports into LUNs by their identities. If a port is left alone, all are taken as one
+    /// LUN, and the profile reports that its identity differs between hosts.
     pub(super) fn of_ports(
         ports: Vec<Box<dyn Port>>,
         options: &Options,
@@ -62,7 +62,7 @@ impl Lun {
         self.names.first().map_or("", String::as_str)
     }
 
-    /// From now on neither an interrupt nor slow replies stop commands.
+    /// Makes all hosts ignore interrupts and slow replies.
     pub(super) fn ignore_limits(&mut self) {
         for host in self.hosts.iter_mut().chain(&mut self.extra) {
             host.ignores_limits = true;
@@ -83,8 +83,8 @@ impl Lun {
         })
     }
 
-    /// Visits every host, and every path of the first that serves blocks. If the ports do not lead
-    /// to one disk after all, this reaches each of the disks.
+    /// Visits every host, and every active path of the first host. If the ports lead to different
+    /// disks after all, this reaches each of them.
     pub(super) fn each_view(
         &mut self,
         mut visit: impl FnMut(&mut Host) -> Result<(), Problem>,

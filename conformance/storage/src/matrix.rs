@@ -1,4 +1,4 @@
-//! Each type and no reservation, each action, each of holder, registrant and outsider.
+//! The matrix of cases: every action, by each role, under each reservation type and without one.
 
 use crate::action::{self, Action};
 use crate::answer::{INVALID_FIELD_IN_CDB, Want};

@@ -1,4 +1,4 @@
-//! What a run on a disk array may do, and where it keeps things.
+//! The permissions and settings of a run on a disk array.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -18,20 +18,20 @@ pub struct Options {
     pub serials: Vec<String>,
     /// The folder for locks, and for copies of blocks that must survive `kill -9`.
     pub folder: PathBuf,
-    /// The arbitration clock.
+    /// The timing of disk arbitration.
     pub timing: Timing,
-    /// Where commands and replies are logged.
+    /// The log of commands and replies.
     pub transcript: Transcript,
     /// Set this to stop the run; it restores the LUN and returns.
     pub interrupt: Arc<AtomicBool>,
 }
 
-/// The clock of disk arbitration. Only tests of the profile itself change it.
+/// The timing of disk arbitration. Only tests of the profile itself change it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
     /// How long an owner waits between checks of its disk; a challenger waits twice as long.
     pub interval: Duration,
-    /// How long a reply or a defence may take: what is left of the challenger's wait.
+    /// The time limit of a reply or a defence: the rest of the challenger's wait.
     pub limit: Duration,
 }
 

@@ -18,27 +18,28 @@ use crate::initiator::{REGISTER, REGISTER_AND_IGNORE};
 /// A port with several paths registers and unregisters its key on all of them, so READ KEYS may
 /// list that key several times.
 pub trait Port: Send {
-    /// A name for messages, such as `ssh://node-1/dev/sdb`. It never contains a secret.
+    /// Returns a name for messages, such as `ssh://node-1/dev/sdb`. It never contains a secret.
     fn name(&self) -> String;
 
     /// Sends a command that writes `data_out`, or reads up to `data_in_max` bytes, or does neither.
     /// Unit attentions and BUSY may be returned; the caller retries.
     ///
     /// # Errors
-    /// Why there is no SCSI status: a timeout, or a broken transport. The caller goes on to use the
+    /// When there is no SCSI status: a timeout, or a broken transport. The caller still uses the
     /// port to restore the LUN, so it should reconnect on the next call if it can.
     fn send(&mut self, cdb: &[u8], data_out: &[u8], data_in_max: usize) -> Result<Answer, String>;
 
-    /// The bus that the host sees the LUN on.
+    /// Returns the bus that the host sees the LUN on.
     fn bus(&self) -> Bus {
         Bus::Unknown
     }
 
-    /// The single paths of a multipath port, each the same I_T nexus that this port uses for it.
-    /// They are used beside this port, for reading state and for reading and writing blocks.
+    /// Returns the single paths of a multipath port, each the same I_T nexus that this port uses
+    /// for it. They are used beside this port, for reading state and for reading and writing
+    /// blocks.
     ///
     /// # Errors
-    /// Why a path cannot be opened.
+    /// When a path cannot be opened.
     fn paths(&mut self) -> Result<Vec<Box<dyn Port>>, String> {
         Ok(Vec::new())
     }
@@ -52,8 +53,8 @@ pub trait Port: Send {
         Ok(None)
     }
 
-    /// The host's own tool for reservations on these paths, if it needs one. [`Port::send`] must
-    /// not use it, because the tool gets a verdict apart from the array's.
+    /// Returns the host's own tool for reservations on these paths, if it needs one. [`Port::send`]
+    /// must not use it, because the tool gets a verdict apart from the array's.
     fn tool(&mut self) -> Option<Tool> {
         None
     }
@@ -99,7 +100,7 @@ impl fmt::Debug for dyn Port {
     }
 }
 
-/// How a host is attached to a LUN.
+/// The bus by which a host is attached to a LUN.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Bus {
     /// iSCSI.
@@ -118,7 +119,7 @@ pub enum Bus {
     Ata,
     /// USB.
     Usb,
-    /// The host does not say.
+    /// The host does not report the bus.
     Unknown,
 }
 

@@ -141,12 +141,12 @@ fn abort_without(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.hears(Role::Registrant, &[REGISTRATIONS_PREEMPTED])
 }
 
-/// Three registrants; the registrant takes the reservation of type `old` with type `new`. Returns
-/// whether the preempt was GOOD.
+/// Registers all three roles, and asserts that the registrant can preempt the holder's reservation
+/// of type `old` with type `new`.
 fn take_over(bench: &mut Bench<'_>, old: u8, new: u8) -> Result<(), Stop> {
     bench.arrange(Some(old))?;
     bench.register(Role::Outsider)?;
-    // Of types 7 and 8 the reservation is named by key zero, which removes everybody else.
+    // For types 7 and 8 this removes only the holder's key; key zero would take the reservation.
     let key = Role::Holder.key();
     let out = Out::new(PREEMPT, Role::Registrant.key(), key).of_type(new);
     let answer = bench.actor(Role::Registrant).reserve_out(&out)?;
@@ -171,7 +171,7 @@ fn new_type(bench: &mut Bench<'_>, kind: u8) -> Result<(), Stop> {
     bench.hears(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
     bench.hears(Role::Registrant, &[])?;
     if is_all(kind) {
-        // Only a registration went: everybody left still holds it, with its type.
+        // Only a registration was removed: the remaining registrants keep the reservation and type.
         bench.hears(Role::Outsider, &[])?;
         return bench.stands(&[taker, third], Some((0, kind)));
     }

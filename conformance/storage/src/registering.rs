@@ -1,4 +1,4 @@
-//! REGISTER and its kin beyond the matrix: lists, flags, keys.
+//! Cases for REGISTER and related actions beyond the matrix: parameter lists, flags and keys.
 
 use crate::Case;
 use crate::answer::{INVALID_FIELD_IN_CDB, INVALID_FIELD_IN_LIST, PARAMETER_LIST_LENGTH, Want};
@@ -19,7 +19,7 @@ pub(super) fn cases() -> Vec<Case> {
     [plain(), flagged()].into_iter().flatten().collect()
 }
 
-/// Keys, actions, types and lists.
+/// Returns the cases for keys, service actions, types and parameter lists.
 fn plain() -> Vec<Case> {
     vec![
         Case::new(
@@ -73,7 +73,7 @@ fn plain() -> Vec<Case> {
     ]
 }
 
-/// What is counted, and what flags ask for.
+/// Returns the cases for PRGENERATION and for the flags of the parameter list.
 fn flagged() -> Vec<Case> {
     vec![
         Case::new(
@@ -267,7 +267,7 @@ fn counted(bench: &mut Bench<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Whether REPORT CAPABILITIES sets this bit of byte 2.
+/// Returns whether REPORT CAPABILITIES sets this bit of byte 2.
 fn capable(bench: &mut Bench<'_>, bit: u8) -> Result<bool, Stop> {
     let answer = bench.observer().reserve_in(REPORT_CAPABILITIES, ALL)?;
     Ok(answer.data.get(2).is_some_and(|byte| byte & bit != 0))
@@ -288,7 +288,7 @@ fn refused_unless(bench: &mut Bench<'_>, flag: u8, bit: u8) -> Result<(), Stop> 
     }
 }
 
-/// TransportIDs with their length before them.
+/// Returns the TransportIDs, preceded by their total length.
 fn list_of(ids: &[Vec<u8>]) -> Vec<u8> {
     let all = ids.concat();
     let length = u32::try_from(all.len()).unwrap_or(u32::MAX);
@@ -336,7 +336,7 @@ fn for_others(bench: &mut Bench<'_>) -> Result<(), Stop> {
         Want::Good,
     )?;
     bench.out(Role::Registrant, &Out::new(REGISTER, key, 0), Want::Good)?;
-    // The registrant held it for registrants: the others learn that it is gone.
+    // The registrant's type 5 reservation ended with its key; consume that unit attention.
     bench.actor(Role::Holder).attentions()?;
     let again = Out {
         key,

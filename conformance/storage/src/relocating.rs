@@ -44,7 +44,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// A good move to a role, where the unit knows such things.
+/// Sets up a reservation and returns a valid move to a role, if the unit supports moves.
 fn good(bench: &mut Bench<'_>, to: Role) -> Result<Move, Stop> {
     bench.arrange(Some(5))?;
     let it = Move {
@@ -54,7 +54,7 @@ fn good(bench: &mut Bench<'_>, to: Role) -> Result<Move, Stop> {
         port: bench.actor(to).relative_port()?,
         transport_id: bench.actor(to).transport_id(),
     };
-    // Nobody moves what he does not hold; a unit without the action says so now.
+    // Probe with a non-holder, whose move must fail; an invalid field means no support.
     let answer = bench.actor(Role::Registrant).register_and_move(5, &it)?;
     if Want::Illegal(INVALID_FIELD_IN_CDB).takes(&answer) {
         return Err(Stop::NotApplicable(
@@ -75,7 +75,7 @@ fn to_registered(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.hears(Role::Registrant, &[])
 }
 
-/// What is wrong with a move.
+/// The invalid part of a move.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Wrong {
     Itself,

@@ -81,7 +81,7 @@ pub(super) fn cases() -> Vec<Case> {
     cases
 }
 
-/// PERSISTENT RESERVE IN that must succeed; a unit that lacks it has nothing to show.
+/// Sends a PERSISTENT RESERVE IN that must succeed. Not applicable if the unit lacks the action.
 fn read(one: &mut Initiator, action: u8, allocation: u16) -> Result<Vec<u8>, Stop> {
     let answer = one.reserve_in(action, allocation)?;
     if is_unknown(&answer) || Want::Illegal(INVALID_FIELD_IN_CDB).takes(&answer) {
@@ -308,7 +308,7 @@ fn full_status(bench: &mut Bench<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// More than most targets have room for in one page.
+/// A number of registrations whose status exceeds one page on most targets.
 const MANY: u16 = 70;
 
 fn seventy(bench: &mut Bench<'_>) -> Result<(), Stop> {

@@ -17,7 +17,7 @@ use crate::{Array, Case, Earlier, Harm, all, chosen, run_case};
 use conformance::Row;
 use conformance::Verdict;
 
-/// What is tested.
+/// The storage to test.
 #[derive(Debug)]
 pub enum Subject {
     /// One or more LUNs, each at one or more portals.
@@ -26,7 +26,7 @@ pub enum Subject {
     Hosts(Vec<Box<dyn Port>>),
 }
 
-/// The library, or why it is missing.
+/// Probes the portals, and returns the loaded libiscsi or the reason why it is missing.
 fn library(addresses: &[Address]) -> Result<Result<Library, String>, Unreachable> {
     addresses.iter().try_for_each(iscsi::probe)?;
     Ok(Library::load().map_err(|error| error.to_string()))
@@ -52,7 +52,7 @@ pub fn validate(
     Ok(windows::validate(&mut luns, options, announce))
 }
 
-/// Whether a filter selects every SPC case.
+/// Returns whether a filter selects every SPC case.
 #[must_use]
 pub fn is_full(filter: Option<&str>) -> bool {
     chosen(filter).len() == all().len()
@@ -109,7 +109,7 @@ pub fn run_cases(
 
 const READ_ONLY: &str = "it registers keys and writes a block: allow that with --destructive";
 
-/// How often a long run says how far it is.
+/// The interval between progress messages.
 const PROGRESS: Duration = Duration::from_secs(20);
 
 fn run_all(cases: &[Case], array: &Array, announce: Announce<'_>) -> Vec<Row> {
@@ -134,11 +134,11 @@ fn run_all(cases: &[Case], array: &Array, announce: Announce<'_>) -> Vec<Row> {
 pub struct Planned {
     /// The name of a test, or the id of a case.
     pub name: String,
-    /// What it sends.
+    /// The commands that it sends.
     pub sends: String,
 }
 
-/// What a run would do: the profile if `with_profile` is set, and the SPC cases that `cases`
+/// Returns the steps of a run: the profile if `with_profile` is set, and the SPC cases that `cases`
 /// selects as a filter. It connects to nothing.
 #[must_use]
 pub fn plan(with_profile: bool, cases: Option<Option<&str>>, options: &Options) -> Vec<Planned> {

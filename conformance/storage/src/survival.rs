@@ -1,4 +1,5 @@
-//! What registrations and reservations survive: sessions, nexuses, resets (sections 10 and 11).
+//! Cases for registrations and reservations across lost sessions, new nexuses and resets (sections
+//! 10 and 11).
 
 use crate::Case;
 use crate::answer::Want;
@@ -71,7 +72,7 @@ pub(super) fn cases() -> Vec<Case> {
     cases
 }
 
-/// How a session ends.
+/// The way in which a session ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Ending {
     Logout,
@@ -142,13 +143,13 @@ fn another_nexus(bench: &mut Bench<'_>) -> Result<(), Stop> {
     )
 }
 
-/// Has the registrant ask for a task management function. Sessions that a cold reset ends begin
-/// anew; unit attentions are taken.
+/// Has the registrant send a task management function. Logs in again after a cold reset, and
+/// consumes all unit attentions.
 pub(super) fn reset(bench: &mut Bench<'_>, function: Function) -> Result<(), Stop> {
     let response = bench.actor(Role::Registrant).manage(function);
     match response {
         Ok(0) => {}
-        // The response itself may go with the sessions.
+        // The response itself may be lost with the sessions.
         Err(_) if function == Function::TargetColdReset => {}
         Err(stop) => return Err(stop),
         Ok(4 | 5) => {

@@ -16,10 +16,10 @@ use crate::port::Answer;
 /// Operation codes whose data describes the LUN and is never its contents: INQUIRY, READ CAPACITY
 /// (10 and 16), PERSISTENT RESERVE IN and OUT.
 const WITH_DATA: [u8; 5] = [0x12, 0x25, 0x9e, 0x5e, 0x5f];
-/// How much of that data is logged, in bytes.
+/// The maximum number of data bytes that are logged per command.
 const DATA_MAX: usize = 512;
 
-/// Where commands and replies are logged, a line for each. The default logs nothing.
+/// A log of commands and replies, one line for each. The default logs nothing.
 #[derive(Clone, Default)]
 pub struct Transcript(Option<Arc<Mutex<Log>>>);
 
@@ -54,7 +54,7 @@ impl Transcript {
         error.map_or(Ok(()), Err)
     }
 
-    /// Says what the following commands belong to.
+    /// Logs a heading for the following commands.
     pub(super) fn heading(&self, text: &str) {
         self.line(|| format!("== {text}"));
     }

@@ -118,7 +118,7 @@ const FORMATS: u32 = 0x8d;
 const RESOURCE_FORMATS: u32 = 0x91;
 
 const MORE_DATA: u32 = 234;
-/// ERROR_RESOURCE_PROPERTIES_STORED: they take effect with the next Online.
+/// ERROR_RESOURCE_PROPERTIES_STORED: the new values take effect with the next Online.
 const STORED: u32 = 5024;
 
 pub(super) fn control(code: u32, input: &[u8], room: u32) -> Call<'_> {
@@ -163,7 +163,7 @@ fn send(it: &mut Monitor<'_>, code: u32, input: &[u8]) -> Result<Returned, Stop>
     let returned = it.call(control(code, input, DATA_MAX))?;
     let is_supported = returned.error != code::INVALID_FUNCTION;
     let text = format!("the DLL leaves the code {code:#010x} to the monitor");
-    // Few types have properties of their own, and the others have nothing to answer.
+    // Few types have properties of their own, so most unsupported type codes are not reported.
     if !is_supported && (code & TYPE == 0 || code == TYPE | RESOURCE_FORMATS) {
         it.differences.push(format!(
             "Microsoft requires that a DLL supports the code {code:#010x}"
@@ -187,8 +187,8 @@ fn list(it: &mut Monitor<'_>, code: u32) -> Result<Vec<Property>, Stop> {
     output::properties(&read(it, code)?).ok_or(Stop::Failed(malformed))
 }
 
-/// Returns the properties of an object that the DLL knows by itself: the cluster database does not
-/// have them. They are none if it lists none, which another case reports.
+/// Returns an object's properties that the DLL supplies itself, not from the cluster database. The
+/// list is empty if the DLL lists none, which another case reports.
 fn known(it: &mut Monitor<'_>, object: u32) -> Result<Vec<Property>, Stop> {
     let mut properties = current(it, object)?;
     properties.retain(|property| object == TYPE || it.database.stored(&property.name).is_none());
@@ -242,7 +242,7 @@ fn has_formats(it: &mut Monitor<'_>, code: u32, object: u32) -> Outcome {
     names_all(it, object, &names)
 }
 
-/// Gives each property a value of another type, and returns the properties.
+/// Asserts that a value of the wrong type is refused for each property, and returns the properties.
 fn refuses(it: &mut Monitor<'_>, object: u32, operation: u32) -> Result<Vec<Property>, Stop> {
     it.open()?;
     // An empty list shows whether the DLL supports the code.
@@ -267,7 +267,7 @@ fn refuses(it: &mut Monitor<'_>, object: u32, operation: u32) -> Result<Vec<Prop
     Ok(properties)
 }
 
-/// The limits of a property are unknown, so it tries the numbers next to the present one.
+/// Asserts that SET stores a valid value. Limits are unknown, so it tries the current number ± 1.
 fn sets(it: &mut Monitor<'_>, object: u32) -> Outcome {
     let properties = refuses(it, object, SET)?;
     let numbers = properties

@@ -1,4 +1,4 @@
-//! The cases on what a resource runs, and on two resources in one monitor.
+//! The cases on the processes and services of a resource, and on two resources in one monitor.
 
 use std::time::{Duration, Instant};
 
@@ -57,7 +57,7 @@ pub(super) const CASES: &[Case] = &[
 
 /// How long a process may take to end after the call that stops it.
 const ENDING_MAX: Duration = Duration::from_secs(2);
-/// The default IsAlivePollInterval: IsAlive may return the result of a thread that polls so often.
+/// The default IsAlivePollInterval: IsAlive may return the result of a thread that polls at it.
 const NOTICING_MAX: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(250);
 /// The services that Wine starts by itself when they are first needed.
@@ -68,7 +68,7 @@ struct Service {
     starts_at_boot: bool,
 }
 
-/// Returns the services that run, without these.
+/// Returns the running services, except Wine's own and those in `without`.
 fn services(it: &mut Monitor<'_>, without: &[Service]) -> Result<Vec<Service>, Stop> {
     let listed = it.call(Call::ListServices)?;
     let texts = output::texts(&listed.output).filter(|_| listed.error == 0);
@@ -118,7 +118,7 @@ fn stops_all(it: &mut Monitor<'_>, call: Call<'_>) -> Outcome {
 
 fn is_alive_after_crash(it: &mut Monitor<'_>) -> Outcome {
     running(it)?;
-    // A process that ends by itself is not the resource.
+    // Wait first: a process that exits by itself is not part of the resource.
     let killed = processes(it, ENDING_MAX).join(", ");
     applies(
         !killed.is_empty(),

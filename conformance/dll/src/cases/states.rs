@@ -99,7 +99,7 @@ pub(super) const CASES: &[Case] = &[
     },
 ];
 
-/// The monitor's answer to Open when the function table is wrong.
+/// The error that the monitor returns for Open when the function table is wrong.
 const INVALID_DLL: u32 = 1154;
 const REVISION_MISMATCH: u32 = 1306;
 const RESNAME_NOT_FOUND: u32 = 5080;
@@ -130,8 +130,8 @@ fn alive_when_online(it: &mut Monitor<'_>) -> Outcome {
     check(it.is_alive()?, "IsAlive is false")
 }
 
-/// The entry points that were too slow from Open to Close. Terminate may take longer, and the time
-/// of Startup includes Wine's loader.
+/// Runs a resource from Open to Close, and returns the calls that were too slow. Terminate may take
+/// longer, and the time of Startup includes Wine's loader, so neither counts.
 fn slow_calls(it: &mut Monitor<'_>) -> Result<Vec<(&'static str, Duration)>, Stop> {
     running(it)?;
     if !it.is_watched {
@@ -148,7 +148,8 @@ fn slow_calls(it: &mut Monitor<'_>) -> Result<Vec<(&'static str, Duration)>, Sto
         .collect())
 }
 
-/// One slow call may be this computer's fault, so only one that is slow twice fails.
+/// Checks the times of entry points. One slow call may be this computer's fault, so only an entry
+/// point that is slow in two runs fails.
 fn entry_point_times(it: &mut Monitor<'_>) -> Outcome {
     let first = slow_calls(it)?;
     let Some((entry, took)) = first.first() else {
@@ -163,7 +164,7 @@ fn entry_point_times(it: &mut Monitor<'_>) -> Outcome {
     )))
 }
 
-/// The checkpoints of the pending reports of Online, and those of Offline.
+/// Returns the checkpoints of the pending reports of Online, and those of Offline.
 fn checkpoints(it: &mut Monitor<'_>) -> Result<Vec<Vec<u32>>, Stop> {
     it.open()?;
     let mut all = Vec::new();
@@ -233,7 +234,7 @@ fn terminate_during_offline(it: &mut Monitor<'_>) -> Outcome {
     check(!it.is_alive()?, "IsAlive is true after Terminate")
 }
 
-/// The calls may return anything; a crash or a hang fails the case.
+/// Calls Terminate during other calls. They may return anything; a crash or a hang fails the case.
 fn terminate_during_calls(it: &mut Monitor<'_>) -> Outcome {
     it.open()?;
     let controls = [RESOURCE, TYPE].map(|of| control(of | GET, &[], DATA_MAX));

@@ -1,4 +1,4 @@
-//! Pacemaker on corosync: its own tools, run by `agent.sh`.
+//! The dialect for Pacemaker on corosync: its command-line tools, run by `agent.sh`.
 
 mod status;
 
@@ -48,7 +48,7 @@ impl Dialect for Pacemaker {
 
     fn command(&self, operation: &RemoteOperation, file: &RealCluster) -> Option<String> {
         Some(match operation {
-            // There are no empty groups, so the name is only seen to be free.
+            // Pacemaker has no empty groups, so only check that the name is free.
             RemoteOperation::AddGroup(group) => format!("! has {}", word(group)),
             RemoteOperation::AddProgram { group, resource } => {
                 format!("add_program {} {}", word(group), word(resource))
@@ -60,7 +60,7 @@ impl Dialect for Pacemaker {
             } => recorder(group, resource, policy)?,
             RemoteOperation::Recorder(_, what) => files(what)?,
             RemoteOperation::Verify(_, what) => verify(what),
-            // The addresses of a rule have a timeout of their own, so this only tries nft.
+            // A rule's addresses have their own timeout, so only check that nft works.
             RemoteOperation::Expire { .. } => "nft list tables".to_owned(),
             RemoteOperation::Discard(group) => format!("discard {}", word(group)),
             RemoteOperation::Place(group, node) => {
@@ -92,8 +92,9 @@ impl Dialect for Pacemaker {
     }
 }
 
-/// LooksAlive and IsAlive become monitors of depth 0 and 10. Pacemaker has no intervals by type,
-/// and tells monitors apart by their intervals.
+/// Returns the command that adds a recording resource. LooksAlive and IsAlive become monitors of
+/// depth 0 and 10. Both intervals must be set and differ: Pacemaker has no intervals by type, and
+/// identifies monitors by their intervals.
 fn recorder(group: &Own, resource: &Own, policy: &[(String, String)]) -> Option<String> {
     let (mut quick, mut thorough, mut timeout) = (None, None, 180_000);
     let (mut on_fail, mut threshold) = ("restart", 2);

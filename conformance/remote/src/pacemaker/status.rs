@@ -1,4 +1,4 @@
-//! The XML of `crm_mon`, and the elements that the agent puts around it.
+//! Parses the XML of `crm_mon`, and the elements that the agent puts around it.
 
 use std::collections::BTreeMap;
 
@@ -32,8 +32,8 @@ pub(super) fn setup(text: &str) -> Result<Setup, String> {
     })
 }
 
-/// What decides quorum and timing, with times in milliseconds. Absent options have the defaults of
-/// corosync-qdevice(8) and pacemaker-schedulerd(7).
+/// Returns the settings for quorum and timing, with times in milliseconds. Absent options have the
+/// defaults of corosync-qdevice(8) and pacemaker-schedulerd(7).
 fn settings(elements: &[Element]) -> BTreeMap<String, u32> {
     let find = |name: &str| elements.iter().find(|it| it.text("name") == name);
     let key = |name: &str| find(name).map(|it| it.number("is"));
@@ -56,7 +56,7 @@ fn settings(elements: &[Element]) -> BTreeMap<String, u32> {
     settings.into_iter().filter_map(known).collect()
 }
 
-/// A time as Pacemaker's options have it, such as `90`, `90s` or `2min`.
+/// Parses a time of Pacemaker's options, such as `90`, `90s` or `2min`, into milliseconds.
 fn millis(text: &str) -> Option<u32> {
     let unit = text.trim_start_matches(|it: char| it.is_ascii_digit());
     let number: u32 = text.strip_suffix(unit)?.parse().ok()?;
@@ -86,7 +86,7 @@ pub(super) fn look(text: &str) -> Result<Look, String> {
     Ok(look)
 }
 
-/// Whether a resource that is stopped should run, and has a failed monitor.
+/// Returns whether a stopped resource should run, and has a failed monitor.
 fn has_failed(elements: &[Element], resource: &str) -> bool {
     let monitor = format!("{resource}_monitor_");
     let failed =
@@ -111,7 +111,7 @@ fn take(look: &mut Look, it: &Element) {
         }),
         "summary/current_dc" => look.quorate = it.is("with_quorum"),
         "nodes/node" if it.text("type") == "member" => look.nodes.push(node(it)),
-        // Fencing belongs to the cluster, and is nobody's role.
+        // A fencing resource belongs to the cluster, and does not count as a role.
         "resources/resource" if it.text("resource_agent").starts_with("stonith") => {}
         "resources/group" | "resources/resource" | "resources/clone" | "resources/bundle" => {
             look.groups.push(Held {
@@ -161,7 +161,7 @@ fn resource(it: &Element, group: &Held) -> Held {
     }
 }
 
-/// An element, by the names that lead to it.
+/// An XML element, with its path of element names.
 struct Element {
     path: String,
     attributes: BTreeMap<String, String>,

@@ -1,4 +1,4 @@
-//! What administrators do in cases.
+//! Translates the administrator actions of cases into remote operations.
 
 use base::ResourceState;
 use conformance::{Observation, Refusal};
@@ -8,7 +8,7 @@ use super::{Operations, Script, groups, never, of_networks};
 use crate::operation::{Object, Own, RemoteOperation, Turn, Verify};
 use crate::unfit;
 
-/// Not even tried: a cluster that took them would have another quorum.
+/// Properties that are never set, even to test a refusal, because they would change the quorum.
 const OF_QUORUM: [&str; 6] = [
     "DynamicQuorum",
     "FixQuorum",
@@ -110,7 +110,8 @@ impl Script {
         Ok(nodes.map(|it| RemoteOperation::Node(it, turn)).collect())
     }
 
-    /// Stopped one after the other, the last node would get all groups and the newest database.
+    /// Stops nodes. A whole cluster is stopped at once, because one by one the last node would get
+    /// all groups and the newest database.
     fn stop(&self, nodes: &Selector, seen: &Observation) -> Operations {
         let picked = self.picked(nodes, seen)?;
         let is_whole = seen.nodes.keys().all(|node| seen.up(node));
@@ -143,13 +144,13 @@ impl Script {
     }
 }
 
-/// A resource that is given as `GROUP/RESOURCE`.
+/// Converts `GROUP/RESOURCE` to the resource's name on the cluster.
 fn own(path: &str) -> Own {
     let (group, resource) = path.split_once('/').unwrap_or_default();
     Own::resource(group, resource)
 }
 
-/// A command about one group or resource.
+/// Translates an operation on one group or resource.
 fn remote_operation(operation: &Operation, seen: &Observation) -> Result<RemoteOperation, Refusal> {
     Ok(match operation {
         Operation::OnlineGroup { group } => RemoteOperation::SwitchGroup(Own::group(group), true),
@@ -168,7 +169,8 @@ fn remote_operation(operation: &Operation, seen: &Observation) -> Result<RemoteO
             group: Own::group(group),
             with_resources: *with_resources,
         },
-        // The cmdlet takes others offline first, so what the cluster says to them cannot be seen.
+        // The cmdlet takes an online resource offline first, which would hide the cluster's
+        // refusal.
         Operation::DeleteResource { resource }
             if seen.state(resource) == ResourceState::Offline =>
         {

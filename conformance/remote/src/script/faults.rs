@@ -1,4 +1,4 @@
-//! What goes wrong in cases.
+//! Translates the faults of cases into remote operations.
 
 use conformance::{Observation, Refusal};
 use file::model::{FaultKind, NodeFault, Partition, ResourceFault, Selector, Sides, UpDown};
@@ -41,7 +41,8 @@ impl Script {
         }
     }
 
-    /// A rule acts both ways, so each side is kept from those before it.
+    /// Returns the firewall rules for a partition. A rule blocks both directions, so each side
+    /// blocks only the sides before it.
     fn cut(
         &mut self,
         sides: &[Selector],
@@ -58,7 +59,7 @@ impl Script {
                 rule: rule.clone(),
                 from: from.clone(),
             };
-            // A rule without addresses would be one for all nodes.
+            // A rule without addresses would block all nodes.
             operations.extend(side.iter().filter(|_| !from.is_empty()).map(cut));
             from.extend(self.addresses(&side, networks));
         }

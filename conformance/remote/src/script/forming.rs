@@ -1,4 +1,4 @@
-//! What is created and set on a cluster for the lab of a case, which has been fitted to its shape.
+//! The operations that set up a case's lab on a cluster, once the lab is fitted to its shape.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::operation::{Object, Own, RemoteOperation};
 use crate::{broken, unfit};
 
 impl Script {
-    /// Begins anew with the lab of this text.
+    /// Resets the script, and returns the operations that set up the lab with this text.
     pub(crate) fn adopt(&mut self, text: &str) -> Operations {
         let lab = file::check("case.lab.yaml", text.as_bytes()).lab;
         let lab = lab.ok_or_else(|| broken("the lab of the case has mistakes"))?;
@@ -26,7 +26,8 @@ impl Script {
         self.allowed(operations)
     }
 
-    /// Dynamic quorum and heartbeats are never changed: the lab has those of the cluster.
+    /// Returns the operations for the lab's cluster settings. Dynamic quorum and heartbeats are
+    /// never changed: the lab has those of the cluster.
     fn cluster_settings(&self, lab: &Lab) -> Operations {
         let cluster = &lab.cluster;
         let lower = cluster.quorum.lower_priority_node.as_deref();
@@ -48,7 +49,7 @@ impl Script {
         Ok(operations)
     }
 
-    /// Groups begin where they would in a lab that has just formed.
+    /// Returns the operations that start each group on the node that it gets in the simulator.
     fn starts(&self, lab: &Lab) -> Operations {
         let groups = &lab.cluster.groups;
         let mut formed = Simulator.make()?;
@@ -85,7 +86,7 @@ fn interleaved(groups: Vec<Vec<RemoteOperation>>) -> Vec<RemoteOperation> {
         .collect()
 }
 
-/// Whether the lab has nothing that only a lab can be given.
+/// Checks that the lab needs nothing that a real cluster cannot be given.
 fn is_plain(lab: &Lab) -> Result<(), Refusal> {
     let quorum = &lab.cluster.quorum;
     let witness = usize::from(matches!(lab.cluster.witness, Witness::Disk(_)));

@@ -1,4 +1,4 @@
-//! Groups and resources of lab files, made the way administrators make them.
+//! The operations that create the groups and resources of lab files, as an administrator would.
 
 use conformance::Refusal;
 use file::model::{
@@ -11,7 +11,7 @@ use crate::operation::{Member, Object, Own, RemoteOperation};
 use crate::unfit;
 
 impl Script {
-    /// A group with its resources, offline.
+    /// Returns the operations that create a group with its resources, offline.
     pub(super) fn group(&mut self, group: &Group) -> Operations {
         if !group.after.is_empty() {
             return Err(unfit("it needs groups that wait for others"));
@@ -49,8 +49,8 @@ impl Script {
         Ok(operations)
     }
 
-    /// Programs and scripts alone: addresses, names and disks would be taken from whoever else has
-    /// them.
+    /// Returns the operations that create a resource. Only programs and scripts are supported:
+    /// addresses, names and disks could be in use elsewhere.
     pub(super) fn resource(&mut self, group: &str, resource: &Resource) -> Operations {
         let is_plain =
             resource.properties.is_empty() && resource.checkpoints == Checkpoints::default();
@@ -82,7 +82,7 @@ pub(super) fn dependencies(group: &str, resource: &Resource) -> Option<RemoteOpe
         .then(|| RemoteOperation::Dependencies(Own::resource(group, &resource.name), all))
 }
 
-/// Defaults are not set: they are among what is tested.
+/// Returns the operations for a group's policy. Defaults are not set, because they are tested too.
 fn group_policy(of: &Object, group: &Group) -> Vec<RemoteOperation> {
     let priority = match group.priority {
         Priority::High => Some(3000),

@@ -1,5 +1,5 @@
-//! From the words of a case to operations on one real cluster, or to the reason why there are none.
-//! Nothing is done here, so a rehearsal and a run go by the same script.
+//! Translates the steps of a case into operations on one real cluster, or refuses them with a
+//! reason. Nothing is executed here, so a rehearsal and a run use the same script.
 
 mod actions;
 mod faults;
@@ -26,9 +26,9 @@ pub(crate) struct Script {
     pub(crate) survey: Arc<Survey>,
     /// The lab file of the case.
     lab: String,
-    /// Its networks, in the order of the cluster's.
+    /// The lab's network names, in the order of the cluster's networks.
     networks: Vec<String>,
-    /// What ends the faults that stand, and when by itself.
+    /// The operations that end the active faults, each with its due time if the fault is timed.
     standing: Vec<(Option<Duration>, RemoteOperation)>,
     rules: u32,
     /// The recording resources that were made, as `group/resource`.
@@ -75,12 +75,12 @@ impl Script {
         self.allowed(operations)
     }
 
-    /// When the next fault is to end.
+    /// Returns the time at which the next timed fault ends.
     pub(crate) fn next_due(&self) -> Option<Duration> {
         self.standing.iter().filter_map(|(until, _)| *until).min()
     }
 
-    /// What ends the faults whose time is over.
+    /// Removes and returns the operations that end the faults that are due.
     pub(crate) fn due(&mut self, now: Duration) -> Vec<RemoteOperation> {
         let over = self
             .standing
@@ -134,7 +134,7 @@ impl Script {
         }
     }
 
-    /// The one gate: what the file does not allow goes no further.
+    /// Checks operations against the subject file's permissions. Every change passes through here.
     fn allowed(&self, operations: Vec<RemoteOperation>) -> Operations {
         for operation in &operations {
             dialect::command(operation, &self.survey.file)?;
@@ -157,7 +157,7 @@ fn known(seen: &Observation) -> Vec<(String, Vec<String>)> {
         .collect()
 }
 
-/// Sets those properties that have a value.
+/// Returns operations that set those properties that have a value.
 fn settings<const N: usize>(
     of: &Object,
     values: [(&str, Option<u128>); N],

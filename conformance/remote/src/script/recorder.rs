@@ -9,7 +9,7 @@ use crate::operation::{Files, Flag, Own, RemoteOperation};
 use crate::unfit;
 
 impl Script {
-    /// Makes one, and before the first one puts its script on all nodes.
+    /// Creates a recording resource; before the first one, installs its script on all nodes.
     pub(super) fn recorder(
         &mut self,
         group: &str,
@@ -39,7 +39,7 @@ impl Script {
         self.recorders.iter().any(|(_, it)| it == resource)
     }
 
-    /// Sets the answers of a resource, given as `group/resource`, on all nodes.
+    /// Sets the health check results of the resource `group/resource`, on all nodes.
     pub(crate) fn health(&self, path: &str, health: Health) -> Operations {
         let found = self.recorders.iter().find(|(it, _)| it == path);
         let other = || unfit("only the health checks of a Generic Script can be scripted here");

@@ -1,4 +1,4 @@
-//! Windows: the cmdlets of the module FailoverClusters, run by `agent.ps1`.
+//! The dialect for Windows: the cmdlets of the module FailoverClusters, run by `agent.ps1`.
 
 use file::RealCluster;
 use sessions::Agent;
@@ -8,7 +8,7 @@ use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Files, Member, Object, Own, Property, RemoteOperation, Turn, Verify};
 
-/// Defines the commands of requests.
+/// The agent's script, which defines the commands that requests use.
 const AGENT: &str = concat!(
     "$RecorderScript = @'\n",
     include_str!("recorder.js"),
@@ -17,7 +17,7 @@ const AGENT: &str = concat!(
     include_str!("faults.ps1"),
     include_str!("agent.ps1"),
 );
-/// Does nothing, and has the name of its resource in its command line.
+/// The default program: it only sleeps, and has its resource's name in its command line.
 const PROGRAM: &str = "powershell.exe -NoProfile -Command \"Start-Sleep 86400 # {resource}\"";
 
 pub(crate) struct Windows;
@@ -147,7 +147,8 @@ impl Dialect for Windows {
     }
 }
 
-/// Heartbeats use UDP port 3343, and joins TCP port 3343 (reference section 6.1).
+/// Returns the firewall rules of a partition. Heartbeats use UDP port 3343, and joins TCP port 3343
+/// (reference section 6.1).
 fn cut(rule: &Own, from: &[String]) -> String {
     let block = format!(
         "New-NetFirewallRule -DisplayName {} -Action Block -RemoteAddress {} -Protocol $it",
@@ -181,7 +182,8 @@ fn files(what: &Files) -> String {
     }
 }
 
-/// In a resource host of its own, so that a hang takes no other resource with it.
+/// Returns the command that adds a recording resource. It gets a separate resource host, so that a
+/// hang affects no other resource.
 fn recorder(group: &Own, resource: &Own, policy: &[(String, String)]) -> String {
     let (group, resource) = (text(group), text(resource));
     let add = format!(

@@ -1,9 +1,9 @@
-//! What a host's sysfs says about a block device, and whether it may be tested.
+//! Examines a block device through a host's sysfs, and checks whether it may be tested.
 
 use super::super::port::Bus;
 use super::shell::Shell;
 
-/// Which tool reaches the LUN.
+/// The kind of device, which decides the tool that reaches the LUN.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
     Scsi,
@@ -11,8 +11,8 @@ pub(super) enum Kind {
     Nvme,
 }
 
-/// What the kernel's path of a device contains, for each bus. An adapter comes before what it is
-/// plugged into: iSCSI may run over a virtio or USB network card.
+/// The part of a device's sysfs path that identifies each bus. An adapter comes before the bus that
+/// it is plugged into: iSCSI may run over a virtio or USB network card.
 const BUSES: [(&str, Bus); 7] = [
     ("/nvme", Bus::Nvme),
     ("/session", Bus::Iscsi),
@@ -41,12 +41,12 @@ impl Disk {
         self.all(key).next()
     }
 
-    /// The kernel's names of a map's paths, such as `sdc`.
+    /// Returns the kernel's names of a multipath map's paths, such as `sdc`.
     pub(super) fn paths(&self) -> impl Iterator<Item = &str> {
         self.all("path").filter_map(|path| path.rsplit('/').next())
     }
 
-    /// For a multipath map, the bus of its first path.
+    /// Returns the device's bus; for a multipath map, that of its first path.
     pub(super) fn bus(&self) -> Bus {
         let path = self.get("path").or(self.get("sysfs")).unwrap_or_default();
         let mut adapters = self.all("parallel");
@@ -57,7 +57,8 @@ impl Disk {
         }
     }
 
-    /// Partitions and logical volumes are refused: SG_IO on them reaches the whole LUN.
+    /// Returns the kind of device. Refuses partitions and logical volumes, because SG_IO on them
+    /// reaches the whole LUN.
     pub(super) fn kind(&self) -> Result<Kind, &'static str> {
         let has = |key| self.get(key).is_some();
         let is_map = self

@@ -27,8 +27,8 @@ pub struct Device {
 }
 
 impl Device {
-    /// `None` if the text is neither a path below `/dev` nor an `ssh://` URL. What is wrong with a
-    /// URL is reported by [`Self::open`].
+    /// Parses a device. Returns `None` if the text is neither a path below `/dev` nor an `ssh://`
+    /// URL. [`Self::open`] reports errors in a URL.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let (text, sudo) = match text.trim().strip_suffix("?sudo") {
@@ -82,7 +82,7 @@ impl Device {
         Err(format!("{why}; write ssh://[USER@]HOST[:PORT]/dev/NAME"))
     }
 
-    /// Another device of the same host.
+    /// Returns another device of the same host.
     fn sibling(&self, path: String) -> Self {
         let host = self.host.clone();
         Self { host, path }

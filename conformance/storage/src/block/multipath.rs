@@ -17,7 +17,7 @@ const TOOL: &str = "mpathpersist";
 pub(super) struct Multipath {
     device: Device,
     disk: Disk,
-    /// Not empty.
+    /// The single paths; never empty.
     paths: Vec<Scsi>,
 }
 
@@ -71,8 +71,8 @@ impl Port for Multipath {
 #[derive(Debug)]
 struct Mpathpersist {
     map: Scsi,
-    /// The command that gives multipathd the key back that it had for the map. It registers that
-    /// key on every path that returns, so one of ours must not stay.
+    /// The multipathd command that restores its previous key for the map. It registers that key on
+    /// every path that returns, so one of ours must not stay.
     restore: Vec<String>,
 }
 
@@ -130,7 +130,7 @@ fn multipathd(shell: &mut Shell, argv: &[&str]) -> Result<String, String> {
     }
 }
 
-/// With a fixed key or none, mpathpersist refuses every key of ours.
+/// Checks for `reservation_key file`: with a fixed key or none, mpathpersist refuses our keys.
 fn check_configuration(shell: &mut Shell) -> Result<(), String> {
     let configuration = multipathd(shell, &["show", "config"])?.replace('"', "");
     let is_set = |line: &str| line.split_whitespace().eq(["reservation_key", "file"]);
@@ -163,7 +163,8 @@ fn arguments(command: &ReserveOut) -> Option<Vec<String>> {
     Some(argv)
 }
 
-/// Exit codes are the `MPATH_PR_` values of `mpath_persist.h`; they keep only the sense key.
+/// Converts the tool's exit code, an `MPATH_PR_` value of `mpath_persist.h`, to a response. The
+/// code preserves only the sense key.
 pub(super) fn answer(output: &Output) -> Result<Answer, String> {
     let sense = match output.code {
         0 => return Ok(request::good(Vec::new())),

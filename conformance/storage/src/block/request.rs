@@ -1,4 +1,4 @@
-//! SCSI commands taken apart, for the tools that take no command descriptor block.
+//! Parses SCSI commands into fields, for the tools that take no command descriptor block.
 
 use super::super::port::Answer;
 
@@ -38,7 +38,7 @@ impl ReserveOut {
     }
 }
 
-/// Zero past the end.
+/// Returns the byte at `at`, or zero past the end.
 pub(super) fn byte(bytes: &[u8], at: usize) -> u8 {
     bytes.get(at).copied().unwrap_or_default()
 }

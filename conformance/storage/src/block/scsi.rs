@@ -53,7 +53,8 @@ impl Port for Scsi {
     }
 }
 
-/// After a transport error `sg_raw` prints the status Good, so its exit code must agree.
+/// Parses the output of `sg_raw`. It prints the status Good after a transport error too, so its
+/// exit code must agree.
 pub(super) fn answer(output: Output) -> Result<Answer, String> {
     let messages = output.messages.to_lowercase();
     let mut lines = messages.lines();
@@ -69,7 +70,7 @@ pub(super) fn answer(output: Output) -> Result<Answer, String> {
     answer.ok_or_else(|| output.failure("sg_raw"))
 }
 
-/// Sense data is in fixed or in descriptor format (SPC-4 4.5).
+/// Parses the sense data in the messages, in fixed or descriptor format (SPC-4 4.5).
 fn sense(messages: &str) -> Option<Sense> {
     let (_, after) = messages.split_once("raw sense data")?;
     let rows = after.lines().skip(1).map_while(hex_bytes);

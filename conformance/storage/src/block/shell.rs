@@ -12,7 +12,7 @@ use std::time::Duration;
 const PROLOGUE: &str = include_str!("shell.sh");
 const EXIT_MARK: &str = "#looksalive exit ";
 const END_MARK: &str = "#looksalive end";
-/// The hexadecimal dump of the largest read is about 200 KiB.
+/// The maximum size of a reply. The hexadecimal dump of the largest read is about 200 KiB.
 const REPLY_BYTES_MAX: u64 = 4 << 20;
 /// Longer than the timeout that the tools are given, so that they can report theirs.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(super::request::TIMEOUT_SECONDS + 15);
@@ -20,7 +20,7 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(super::request::TIMEOUT_SECO
 const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 const SSH_OPTIONS: [&str; 3] = ["-oBatchMode=yes", "-oConnectTimeout=15", "-T"];
 
-/// Where commands run.
+/// The machine on which commands run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Host {
     /// `[USER@]HOST[:PORT]`; `None` for this machine.
@@ -28,7 +28,7 @@ pub(super) struct Host {
     pub sudo: bool,
 }
 
-/// Where `:PASSWORD` stands in `USER:PASSWORD@HOST`.
+/// Returns the position of `:PASSWORD` in `USER:PASSWORD@HOST`.
 pub(super) fn password_in(authority: &str) -> Option<Range<usize>> {
     let end = authority.rfind('@')?;
     Some(authority.find(':').filter(|start| *start < end)?..end)
@@ -58,7 +58,7 @@ impl Host {
     }
 }
 
-/// How a command ended.
+/// The exit code and output of a command.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Output {
     pub code: u8,
@@ -73,7 +73,7 @@ impl Output {
         String::from_utf8_lossy(&self.data).trim().to_owned()
     }
 
-    /// An error that quotes the tool.
+    /// Returns an error message that quotes the tool.
     pub(super) fn failure(&self, tool: &str) -> String {
         let (code, messages) = (self.code, one_line(&self.messages));
         format!("{tool} ended with {code}: {messages}")
@@ -212,7 +212,7 @@ fn parse_reply(text: &str) -> Option<Output> {
     })
 }
 
-/// Bytes in hexadecimal, with any white space between them.
+/// Decodes hexadecimal bytes, with any white space between them.
 pub(super) fn hex_bytes(dump: &str) -> Option<Vec<u8>> {
     hex::decode(dump.split_whitespace().collect::<String>()).ok()
 }

@@ -1,4 +1,4 @@
-//! Which reservation keys are ours, and how keys are removed and put back.
+//! Recognises looksalive's reservation keys, and removes and restores keys.
 
 use crate::answer::{GOOD, Want};
 use crate::command::{Command, distinct, keys_text};
@@ -6,7 +6,7 @@ use crate::host::{Host, Problem, Registrations};
 use crate::initiator::{CLEAR, Out, PREEMPT, REGISTER, REGISTER_AND_IGNORE, RESERVE};
 use crate::lun::Lun;
 
-/// `looksa` in ASCII.
+/// The prefix of our keys: `looksa` in ASCII.
 const PREFIX: u64 = 0x6c6f_6f6b_7361_0000;
 /// The keys of the roles in the SPC cases.
 const SPC_KEYS: [u64; 5] = [
@@ -18,12 +18,12 @@ const SPC_KEYS: [u64; 5] = [
 ];
 const CLEANER: u64 = own_key(0xffff);
 
-/// A key that later runs recognise as ours.
+/// Returns a key that later runs recognise as ours.
 pub(crate) const fn own_key(number: u16) -> u64 {
     PREFIX | number as u64
 }
 
-/// The keys that no run of looksalive has left, each once.
+/// Returns the distinct keys that were not left by a run of looksalive.
 ///
 /// Released programs also used small keys, which people choose too. Those count as ours only in the
 /// combinations that these programs left: 0xe beside the holder's key, and a long run from 0x100.
@@ -40,7 +40,7 @@ pub(super) fn foreign(keys: &[u64]) -> Vec<u64> {
     keys
 }
 
-/// Which keys are to be removed.
+/// The keys to remove.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Which {
     Ours,
@@ -59,7 +59,7 @@ impl Which {
     }
 }
 
-/// Removes keys, by whichever command works on this LUN. Each host looks for itself, because a
+/// Removes keys, by whichever command works on this LUN. It does so through each host, because a
 /// defective array may keep separate state for each.
 pub(super) fn remove(lun: &mut Lun, which: Which) -> Result<(), Problem> {
     let mut is_empty = true;
@@ -78,7 +78,7 @@ pub(super) fn remove(lun: &mut Lun, which: Which) -> Result<(), Problem> {
     lun.each_view(|host| evict(host, which).map(drop))
 }
 
-/// Returns whether no key at all is left.
+/// Removes keys through one host, and returns whether no key at all is left.
 fn evict(host: &mut Host, which: Which) -> Result<bool, Problem> {
     let rule = "keys must be removable";
     let (register, unregister) = (
@@ -111,7 +111,7 @@ fn evict(host: &mut Host, which: Which) -> Result<bool, Problem> {
     }
 }
 
-/// Whether a command succeeds.
+/// Sends a command, and returns whether it succeeded.
 fn attempt(host: &mut Host, out: &Out) -> Result<bool, Problem> {
     let reply = host.ask("", &Command::reserve_out(out), Want::Good)?;
     Ok(reply.status == GOOD)
@@ -127,7 +127,8 @@ pub(super) struct Borrowed {
 }
 
 impl Borrowed {
-    /// Replacing a key by itself changes nothing, and succeeds only for its owner.
+    /// Finds the host of each foreign key by replacing the key with itself, which changes nothing
+    /// and succeeds only for its owner.
     pub(super) fn find(lun: &mut Lun, found: &Registrations) -> Result<Self, Problem> {
         let mut keys = Vec::new();
         for (index, host) in lun.hosts.iter_mut().enumerate() {

@@ -25,10 +25,10 @@ use keys::{Borrowed, Which, foreign};
 pub(super) use protect::{Protection, Unprepared, protect};
 pub(super) use scratch::{SCRATCH_BLOCK, Scratch};
 
-/// Receives what the user must know at once, such as what is about to be changed.
+/// A callback for messages that the user must see at once, such as an imminent change.
 pub type Announce<'a> = &'a (dyn Fn(&str) + Sync);
 
-/// For how long restoring is tried again while the LUN does not reply.
+/// The time for which restoring is retried while the LUN does not reply.
 const RESTORE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Signs that a LUN is in use.
@@ -40,17 +40,17 @@ pub struct Usage {
     pub data: Option<String>,
 }
 
-/// What is on a LUN before a run.
+/// The keys and data found on a LUN before a run.
 #[derive(Debug, Default)]
 struct Survey {
     found: Registrations,
     data: Option<&'static str>,
-    /// Why the blocks could not be read.
+    /// The error, if the blocks could not be read.
     unreadable: Option<Problem>,
 }
 
 impl Survey {
-    /// Looks through every host, since they may not see the same disk.
+    /// Surveys the LUN through every host, since they may not see the same disk.
     fn take(lun: &mut Lun) -> Result<Self, Problem> {
         lun.capacity = Capacity::read(&mut lun.hosts[0])?;
         let (mut survey, size) = (Self::default(), lun.capacity);
@@ -79,7 +79,7 @@ impl Survey {
         }
     }
 
-    /// Why the LUN must not be written to, if that is so.
+    /// Returns the reason why the LUN must not be written to, if there is one.
     fn refusal(&self, lun: &Lun, options: &Options) -> Option<String> {
         let (name, serial) = (lun.name(), &lun.identity.serial);
         let keys = foreign(&self.found.keys);
@@ -105,7 +105,7 @@ fn quoted(serial: &str) -> String {
     }
 }
 
-/// Whether the user has given this LUN's serial number.
+/// Returns whether the user has given this LUN's serial number.
 pub(super) fn is_named(lun: &Lun, options: &Options) -> bool {
     let mut given = options.serials.iter();
     given.any(|it| it.trim().eq_ignore_ascii_case(&lun.identity.serial))
@@ -114,13 +114,13 @@ pub(super) fn is_named(lun: &Lun, options: &Options) -> bool {
 /// The permission to change a LUN, with what is needed to change it back.
 #[derive(Debug)]
 struct Guard {
-    /// Absent until the block has been read and saved.
+    /// The scratch block; `None` until it has been read and saved.
     scratch: Option<Scratch>,
-    /// Absent as long as nothing has been changed.
+    /// The hosts' own keys to restore; `None` as long as nothing has been changed.
     borrowed: Option<Borrowed>,
     /// The keys that other software had on the LUN.
     foreign: Vec<u64>,
-    /// Keys that a second run finds look like leftovers, so it must be kept out by other means.
+    /// The lock that excludes a second run, which would take this run's keys for leftovers.
     _lock: Option<Lock>,
 }
 
@@ -203,7 +203,7 @@ impl Guard {
         }
     }
 
-    /// Puts the block and the keys back, whatever has happened.
+    /// Restores the scratch block and the keys, whatever has happened.
     fn restore(self, lun: &mut Lun) -> Restored {
         let Some(borrowed) = &self.borrowed else {
             return Restored::default();
@@ -242,8 +242,8 @@ impl Guard {
         }
     }
 
-    /// Tries each step whether or not the one before it worked. Returns what failed, and the keys
-    /// that are on the LUN now.
+    /// Tries each restoring step, even if an earlier one failed. Returns the failures, and the keys
+    /// that are on the LUN afterwards.
     fn restore_once(
         &self,
         lun: &mut Lun,
@@ -271,20 +271,20 @@ impl Guard {
 #[derive(Debug, Default)]
 struct Restored {
     errors: Vec<String>,
-    /// Which keys of other hosts are gone.
+    /// A message that lists the removed keys of other hosts.
     lost: Option<String>,
     /// The saved block. LUNs with equal contents share it, so the caller deletes it at the end.
     copy: Option<PathBuf>,
 }
 
-/// Removes the keys that a failed test has left, and no others. If there are others, it says so.
+/// Removes the keys that a failed test has left, and returns a message if foreign keys remain.
 pub(super) fn reset(lun: &mut Lun) -> Result<Option<String>, Problem> {
     keys::remove(lun, Which::Ours)?;
     lun.extra.clear();
     Ok(newcomer(&lun.hosts[0].keys("")?))
 }
 
-/// Says that another host is using the LUN, if these keys, read during a run, show that.
+/// Returns a message if these keys, read during a run, show that another host is using the LUN.
 pub(super) fn newcomer(keys: &[u64]) -> Option<String> {
     let keys = foreign(keys);
     let text = format!(

@@ -9,7 +9,7 @@ use crate::host::Problem;
 use crate::lun::Lun;
 use crate::options::Options;
 
-/// Why tests that write did not run.
+/// The reason why the tests that write did not run.
 #[derive(Debug)]
 pub(crate) enum Unprepared {
     /// The run may only read.
@@ -21,7 +21,8 @@ pub(crate) enum Unprepared {
 }
 
 impl Unprepared {
-    /// Reading keys conflicts only with a reservation of SPC-2, so that LUN is in use.
+    /// Classifies a survey's problem. A conflict means that the LUN is in use: reading keys
+    /// conflicts only with a reservation of SPC-2.
     pub(super) fn of(at: usize, problem: Problem) -> Self {
         match problem.failure() {
             Some(it) if it.actual == Want::Conflict.to_string() => Self::Refused(format!(
@@ -33,15 +34,15 @@ impl Unprepared {
     }
 }
 
-/// What happened around the tests.
+/// The outcome of surveying and restoring the LUNs.
 #[derive(Debug, Default)]
 pub(crate) struct Protection {
-    /// What was on each LUN, as far as they were surveyed.
+    /// The usage of each LUN that was surveyed.
     pub usages: Vec<Usage>,
     pub unprepared: Option<Unprepared>,
     /// Keys of other hosts that are gone, as was announced.
     pub lost: Vec<String>,
-    /// What should have been restored and was not.
+    /// The changes that could not be restored.
     pub errors: Vec<String>,
 }
 

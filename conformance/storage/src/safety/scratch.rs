@@ -1,8 +1,8 @@
-//! The one block that tests write, and how its contents come back, also after `kill -9`.
+//! The one block that tests write, and the recovery of its contents, even after `kill -9`.
 //!
-//! Everything that a test writes is a mark that names the SHA-256 of the block's original contents.
-//! Unless those are zeros, a copy is saved under that name first. So a later run that finds a mark
-//! knows what belongs there.
+//! Every test write is a mark that contains the SHA-256 of the block's original contents. Unless
+//! those are zeros, a copy is saved under that name first, so a later run that finds a mark can
+//! restore them.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -17,19 +17,19 @@ use crate::command::Command;
 use crate::host::{Host, Problem};
 use crate::identity::Capacity;
 
-/// After a GPT's entries and before the usual start of the first partition.
+/// The scratch block: after a GPT's entries and before the usual start of the first partition.
 pub(crate) const SCRATCH_BLOCK: u32 = 40;
 const MAGIC: &[u8] = b"looksalive scratch block, version 1; original: ";
 const DIGEST_CHARACTERS: usize = 64;
 
-/// Makes every mark of this process different.
+/// A counter that makes every mark of this process different.
 static MARKS: AtomicU64 = AtomicU64::new(0);
 
 /// The scratch block of a LUN.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Scratch {
     block: u32,
-    /// A driver uses 16-byte commands for all blocks of a LUN that needs them for some.
+    /// Whether to use 16-byte commands, as a driver does on a LUN that needs them for any block.
     is_long: bool,
     original: Vec<u8>,
     /// The file with a copy of the original.
@@ -75,7 +75,7 @@ impl Scratch {
         host.fetch(rule, &self.read_command(), whole)
     }
 
-    /// New contents for the block, different from all earlier ones from start to end.
+    /// Returns new contents for the block, which differ from all earlier ones throughout.
     pub(crate) fn mark(&self) -> Vec<u8> {
         let (process, number) = (std::process::id(), MARKS.fetch_add(1, Ordering::Relaxed));
         let head = [MAGIC, digest(&self.original).as_bytes()].concat();
@@ -84,15 +84,15 @@ impl Scratch {
         bytes.take(self.original.len()).collect()
     }
 
-    /// Whether the block held the mark of a run that was killed.
+    /// Returns whether the block held the mark of a run that was killed.
     pub(super) fn is_marked(&self) -> bool {
         self.original.starts_with(MAGIC)
     }
 
-    /// Replaces such a mark by the contents that it names.
+    /// Replaces a killed run's mark in `original` by the contents that it names.
     ///
     /// # Errors
-    /// The file that should have had them.
+    /// The path of the copy, if it is missing or does not match.
     pub(super) fn recover(&mut self, folder: &Path) -> Result<(), PathBuf> {
         let named = self.original.iter().skip(MAGIC.len());
         let named = named.take(DIGEST_CHARACTERS).map(|byte| char::from(*byte));
@@ -130,7 +130,7 @@ impl Scratch {
         self.copy.as_deref()
     }
 
-    /// Writes the original back if this host sees something else, and verifies it.
+    /// Writes the original back if this host reads other data, and verifies it.
     pub(super) fn restore(&self, host: &mut Host) -> Result<(), Problem> {
         let rule = "the scratch block must get its contents back";
         let seen = self.contents(host, rule);

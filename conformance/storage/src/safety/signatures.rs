@@ -7,7 +7,7 @@ use crate::identity::Capacity;
 
 const KIB: usize = 1024;
 
-/// What it is, and its magic number with the offset in bytes. The first match is reported.
+/// Each format's description, byte offset and magic number. The first match is reported.
 const SIGNATURES: &[(&str, usize, &[u8])] = &[
     ("a GPT partition table", 512, b"EFI PART"),
     ("a GPT partition table", 4 * KIB, b"EFI PART"),
@@ -44,10 +44,10 @@ const SIGNATURES: &[(&str, usize, &[u8])] = &[
 ];
 const ZFS: &[u8] = &[0x11, 0x7a, 0x0c, 0xb1, 0x7a, 0xda, 0x10, 0x02];
 
-/// The start of a LUN is read in one piece up to here, since most signatures are there.
+/// The size of the LUN's start that is read in one piece, since most signatures are there.
 const HEAD_BYTES: usize = 36 * KIB;
 
-/// What the LUN holds, if it is anything that is known here.
+/// Returns the description of the first known format found on the LUN.
 pub(super) fn find(host: &mut Host, size: Capacity) -> Result<Option<&'static str>, Problem> {
     let block_bytes = size.block_bytes;
     let head = read(host, size, 0, HEAD_BYTES.div_ceil(block_bytes))?;

@@ -16,8 +16,8 @@ use crate::initiator::Out;
 use crate::options::Options;
 use crate::safety::own_key;
 
-/// A live owner keeps its disk, and a silent one loses it. Then every node defends once more,
-/// without the waits.
+/// Checks that a live owner keeps its disk, and a silent one loses it. Then every node defends once
+/// more, without the waits.
 pub(super) fn against_the_clock(disk: &mut Disk<'_>) -> Outcome {
     let (options, scratch) = (disk.options, &disk.scratch);
     let interval = options.timing.interval;
@@ -45,8 +45,8 @@ pub(super) fn against_the_clock(disk: &mut Disk<'_>) -> Outcome {
     Ok(Remark::Note(text))
 }
 
-/// Plays the worst case: the challenger registers just after the owner's check, so the owner looks
-/// again a whole interval later. Returns how long its defence took.
+/// Runs the worst case: the challenger registers just after the owner's check, so the owner sees it
+/// a whole interval later. Returns how long its defence took.
 fn defend(
     owner: &mut Host,
     challenger: &mut Host,
@@ -87,12 +87,12 @@ fn wait_until(end: Instant, options: &Options) -> Step {
     Ok(())
 }
 
-/// A race shows only now and then, so there are as many rounds as fit into this time.
+/// The duration of the contest. A race shows only now and then, so rounds repeat for this long.
 const CONTEST: Duration = Duration::from_secs(3);
 const ROUNDS_MIN: u32 = 3;
 const ROUNDS_MAX: u32 = 100;
 
-/// Of nodes that want the disk at the same time, exactly one gets it.
+/// Checks that of nodes that want the disk at the same time, exactly one gets it.
 pub(super) fn contest(disk: &mut Disk<'_>) -> Outcome {
     let (start, mut rounds) = (Instant::now(), 0);
     while rounds < ROUNDS_MIN || rounds < ROUNDS_MAX && start.elapsed() < CONTEST {
@@ -139,7 +139,7 @@ fn at_once<R: Send>(
     })
 }
 
-/// All send a command that only one may succeed with. Returns the winner's index.
+/// Has all contenders send a command that must succeed for exactly one. Returns the winner's index.
 fn race(
     all: &mut [Contender<'_>],
     rule: &str,

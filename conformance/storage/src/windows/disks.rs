@@ -11,7 +11,7 @@ use crate::identity::Identity;
 use crate::port::Bus;
 use crate::safety::{ONE_DISK, Scratch};
 
-/// Every node sees the disk on a bus that clusters accept.
+/// Checks that every node sees the disk on a bus that clusters accept.
 pub(super) fn list(disk: &mut Disk<'_>) -> Outcome {
     let mut remark = Remark::None;
     for host in &mut disk.lun.hosts {
@@ -31,7 +31,7 @@ pub(super) fn list(disk: &mut Disk<'_>) -> Outcome {
     Ok(remark)
 }
 
-/// The disk has a name that Windows accepts, and its whole identity is the same through every port.
+/// Checks that the disk has a name that Windows accepts, and the same identity through every port.
 pub(super) fn identity(disk: &mut Disk<'_>) -> Outcome {
     let first = disk.lun.identity.parts();
     disk.lun.each_port(|host| {
@@ -52,8 +52,8 @@ pub(super) fn identity(disk: &mut Disk<'_>) -> Outcome {
     Ok(Remark::None)
 }
 
-/// Identities and disks correspond one to one: a write shows on all paths of its own LUN, and on no
-/// other LUN.
+/// Checks that identities and disks correspond one to one: a write shows on all paths of its own
+/// LUN, and on no other LUN.
 pub(super) fn one_disk_each(disks: &mut [Disk<'_>]) -> Vec<Outcome> {
     let all = 0..disks.len();
     all.map(|at| one_disk(disks, at).map_err(Problem::fatal))
@@ -84,7 +84,8 @@ fn one_disk(disks: &mut [Disk<'_>], at: usize) -> Outcome {
     Ok(Remark::None)
 }
 
-/// Above this a warning is given. Microsoft's limit is not published; this one is ours.
+/// The latency above which a warning is given. Microsoft's limit is not published; this one is
+/// ours.
 const LATENCY_WARNING: Duration = Duration::from_millis(500);
 
 /// Times single blocks, and a pair of reservation commands. Single replies that are too slow for
@@ -108,8 +109,8 @@ fn median(mut measure: impl FnMut() -> Result<Duration, Problem>) -> Result<Dura
     Ok(times[1])
 }
 
-/// A defence takes two commands. If they cannot fit, the other tests would take many minutes to
-/// come to the same result. Their replies are for those tests to check.
+/// Checks that the two commands of a defence fit the time limit; otherwise the other tests would
+/// take many minutes to reach the same result. Those tests check the replies.
 fn quick_enough_to_defend(host: &mut Host, limit: Duration) -> Result<(), Problem> {
     let out = Command::reserve_out(&register(0));
     let took = median(|| {

@@ -1,4 +1,4 @@
-//! Data across a change of owner.
+//! Tests that data survives a change of owner.
 
 use std::sync::Barrier;
 
@@ -9,7 +9,7 @@ use super::{Disk, Outcome, Remark, in_parallel};
 pub(super) fn data_survives(disk: &mut Disk<'_>) -> Outcome {
     let scratch = &disk.scratch;
     each_pair(&mut disk.lun.hosts, |old, new| {
-        // If something caches blocks for this node, it now has the old contents.
+        // Read first, so that any cache for this node holds the old contents.
         scratch.contents(new, "every node must be able to read a free disk")?;
         old.acquire(A)?;
         let mark = old.writes("the owner must be able to write", scratch)?;
@@ -26,7 +26,7 @@ pub(super) fn data_survives(disk: &mut Disk<'_>) -> Outcome {
     Ok(Remark::None)
 }
 
-/// The same on all LUNs at once.
+/// Runs the failover test on all LUNs at once.
 pub(super) fn simultaneous(disks: &mut [Disk<'_>]) -> Vec<Outcome> {
     if disks.len() == 1 {
         return vec![Ok(Remark::NotTested("needs two or more LUNs"))];

@@ -29,12 +29,12 @@ pub use report::{Fitness, LunFailure, LunSummary, Status, TestResult, ToolResult
 /// A LUN under test.
 struct Disk<'a> {
     lun: &'a mut Lun,
-    /// Only tests that write have one.
+    /// The scratch block; only valid in tests that write.
     scratch: Scratch,
     options: &'a Options,
 }
 
-/// What a test that found no failure has to say.
+/// The remark of a test that found no failure.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Remark {
     None,
@@ -52,13 +52,13 @@ const LIST: &str = "List Disks To Be Validated";
 const VPD: &str = "Validate SCSI device Vital Product Data (VPD)";
 const LATENCY: &str = "Validate Disk Access Latency";
 const RESERVATION: &str = "Validate SCSI-3 Persistent Reservation";
-/// Only Storage Spaces need what it tests, so Microsoft's validation only warns.
+/// The test of features that only Storage Spaces need, so Microsoft's validation only warns.
 const SPACES: &str = "Validate Storage Spaces Persistent Reservation";
 
 /// One test, under its name in Microsoft's validation.
 struct Test {
     name: &'static str,
-    /// What it sends, for `--dry-run`.
+    /// The commands that it sends, for `--dry-run`.
     sends: &'static str,
     /// Steps that only read.
     reads: Option<Steps>,
@@ -133,7 +133,7 @@ const TESTS: [Test; 10] = [
     },
 ];
 
-/// The name of each test that would run, with what it sends.
+/// Returns the name of each test that would run, with the commands that it sends.
 pub(super) fn plan(may_write: bool) -> impl Iterator<Item = (&'static str, &'static str)> {
     let runs = move |test: &&Test| may_write || test.reads.is_some();
     TESTS
@@ -216,7 +216,7 @@ fn run_writing(disks: &mut [Disk<'_>], report: &mut Validation) {
             let problem = match problem {
                 Problem::Failed(_) => match safety::reset(lun) {
                     Ok(None) => problem,
-                    // Its keys may be what made the test fail.
+                    // Another host's keys may have caused the failure.
                     Ok(Some(newcomer)) => return report.stop(newcomer),
                     Err(_) => problem.fatal(),
                 },
@@ -248,7 +248,7 @@ fn run(
     problems
 }
 
-/// The test that a problem before the first write belongs to.
+/// Returns the test that a problem before the first write belongs to.
 fn test_of(problem: &Problem) -> &'static str {
     match problem.failure() {
         Some(it) if it.rule == ONE_DISK => VPD,
@@ -274,8 +274,8 @@ fn record(name: &str, lun: &mut Lun, problem: Problem, report: &mut Validation) 
     report.stop("the remaining tests cannot run after this failure");
 }
 
-/// Whether the storage is to blame for a missing reply, rather than a lost connection. That is so
-/// if all hosts still get replies, or if a host hangs on a command that should have conflicted.
+/// Returns whether the storage is to blame for a missing reply, rather than a lost connection: all
+/// hosts still get replies, or a host hangs on a command that should have conflicted.
 fn was_swallowed(lun: &mut Lun, failure: &Failure) -> bool {
     let probe = Command::test_unit_ready();
     let alive = in_parallel(&mut lun.hosts, |host| host.send(&probe).is_ok());

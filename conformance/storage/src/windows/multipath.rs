@@ -1,4 +1,4 @@
-//! A node with several paths or sessions: each is registered, and each is fenced.
+//! Tests that all paths and sessions of a node are registered and fenced together.
 
 use super::node::{A, B, Step, each_pair, pair};
 use super::{Disk, Outcome, Remark};
@@ -31,7 +31,7 @@ pub(super) fn paths_and_sessions(disk: &mut Disk<'_>) -> Outcome {
     })
 }
 
-/// Under the reservation of `b`, the paths of `a` can write only while they are registered.
+/// Checks that under the reservation of `b`, the paths of `a` can write only while registered.
 fn every_path(a: &mut Host, b: &mut Host, scratch: &Scratch) -> Step {
     b.acquire(B)?;
     a.register(A)?;
@@ -62,7 +62,7 @@ fn each_active(host: &mut Host, mut steps: impl FnMut(&mut Host) -> Step) -> Ste
         })
 }
 
-/// What a multipath driver does when a path is added and removed.
+/// Adds and removes a second session as a multipath driver would, and checks that both are fenced.
 fn second_session((a, second): (&mut Host, &mut Host), b: &mut Host, scratch: &Scratch) -> Step {
     a.acquire(A)?;
     second.register(A)?;

@@ -42,7 +42,7 @@ pub(super) fn each_pair(
     })
 }
 
-/// A node and the next one. Tests that write run only with two or more.
+/// Returns a node and the next one. There are at least two in tests that write.
 pub(super) fn pair(hosts: &mut [Host], first: usize) -> (&mut Host, &mut Host) {
     let (before, rest) = hosts.split_at_mut(first);
     let (a, after) = rest.split_at_mut(1);
@@ -101,7 +101,7 @@ impl Host {
         Err(self.wrong(rule, &Command::read_reservation(), expected, actual))
     }
 
-    /// Asserts which keys there are, but not how often: a key is listed once for each path.
+    /// Asserts the set of keys, ignoring duplicates: a key is listed once for each path.
     pub(super) fn sees_keys(&mut self, rule: &str, keys: &[u64]) -> Step {
         let (expected, actual) = (distinct(keys), distinct(&self.keys(rule)?));
         if expected == actual {

@@ -29,7 +29,7 @@ impl Validation {
         }
     }
 
-    /// Returns the tests and what else the run has found, as HTML.
+    /// Returns the tests and the run's other findings, as HTML.
     fn sections(&self) -> String {
         let mut html = layout::list("Not restored", &self.not_restored);
         html += &layout::list("Stopped", self.reason.as_slice());

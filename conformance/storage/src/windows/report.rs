@@ -26,12 +26,12 @@ pub enum Fitness {
 }
 
 impl Fitness {
-    /// The name that [`Self::Undetermined`] was released under.
+    /// The released name of [`Self::Undetermined`].
     #[deprecated(note = "use `Undetermined`")]
     #[expect(non_upper_case_globals, reason = "it was a variant")]
     pub const NotJudged: Self = Self::Undetermined;
 
-    /// The process exit code: 0, 1 or 2.
+    /// Returns the process exit code: 0, 1 or 2.
     #[must_use]
     pub fn exit_code(self) -> u8 {
         self as u8
@@ -58,7 +58,7 @@ pub enum Status {
     NotTested,
     /// Every reply was right.
     Passed,
-    /// Something deserves a look, or a reply was wrong that only Storage Spaces depend on.
+    /// Something needs attention, or a reply that only Storage Spaces depend on was wrong.
     Warning,
     /// A reply was wrong.
     Failed,
@@ -81,7 +81,7 @@ pub struct TestResult {
     pub name: &'static str,
     /// Its result.
     pub status: Status,
-    /// What it measured, or left out.
+    /// A note on its measurements, or on parts that it skipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     /// The first wrong reply of each LUN.
@@ -95,7 +95,7 @@ pub struct LunSummary {
     pub subjects: Vec<String>,
     /// Vendor and product.
     pub product: String,
-    /// What `--serial` takes.
+    /// The serial number, as `--serial` expects it.
     pub serial: String,
     /// Its NAA, EUI-64 and SCSI name designators.
     pub identifiers: Vec<String>,
@@ -103,7 +103,7 @@ pub struct LunSummary {
     pub bytes: u64,
     /// How many hosts took part.
     pub nodes: usize,
-    /// What was on it before the run.
+    /// The keys and data found on it before the run.
     #[serde(flatten)]
     pub usage: Usage,
 }
@@ -113,9 +113,9 @@ pub struct LunSummary {
 pub struct ToolResult {
     /// The tool, such as `mpathpersist`.
     pub name: &'static str,
-    /// Whether a cluster will work whose reservations go through it.
+    /// Whether a cluster will work if its reservations go through this tool.
     pub verdict: Fitness,
-    /// Why these tests ended early, or did not start.
+    /// The reason why these tests ended early, or did not start.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// The tests. Their replies are the tool's, and may never have come from the array.
@@ -129,13 +129,13 @@ pub struct Validation {
     pub version: u32,
     /// Always `windows`.
     pub profile: &'static str,
-    /// What this result is not.
+    /// The notice that this result is not Microsoft's certification.
     pub disclaimer: &'static str,
     /// The verdict.
     pub verdict: Fitness,
     /// Whether a test failed that only Storage Spaces need; that does not change the verdict.
     pub unfit_for_storage_spaces: bool,
-    /// Why the run ended early.
+    /// The reason why the run ended early.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// The LUNs.
@@ -146,7 +146,7 @@ pub struct Validation {
     /// not change the verdict.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub host_tool: Option<ToolResult>,
-    /// What is different on the LUNs from before the run.
+    /// The changes to the LUNs that were not restored.
     pub not_restored: Vec<String>,
 }
 
@@ -172,7 +172,7 @@ impl Validation {
         }
     }
 
-    /// The result of a run that could not start.
+    /// Returns the result of a run that could not start.
     pub(crate) fn not_started(reason: String) -> Self {
         let mut report = Self::new(super::plan(true).map(|(name, _)| name));
         report.stop(reason);
@@ -241,7 +241,7 @@ impl Validation {
         }
     }
 
-    /// The verdict, if the run ended now.
+    /// Returns the verdict for the results so far.
     pub(super) fn fitness(&self) -> Fitness {
         match (self.count(Status::Failed), self.count(Status::NotRun)) {
             (0, 0) if self.reason.is_none() => Fitness::Fit,
@@ -250,7 +250,7 @@ impl Validation {
         }
     }
 
-    /// The verdict with its restrictions.
+    /// Returns the verdict with its restrictions.
     pub(super) fn conclusion(&self) -> String {
         let mut text = self.verdict.to_string();
         if self.verdict == Fitness::Fit && self.unfit_for_storage_spaces {

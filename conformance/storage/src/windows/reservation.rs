@@ -40,7 +40,8 @@ fn own(a: &mut Host, b: &mut Host, scratch: &Scratch) -> Step {
         .map(drop)
 }
 
-/// A passive node identifies and sizes the disk while another node owns it.
+/// Checks that an unregistered node can identify, size and read an owned disk, but not write or
+/// take it.
 fn as_stranger(b: &mut Host, scratch: &Scratch) -> Step {
     let rule = "a node that is not registered must be able to identify and size the disk";
     b.expect(rule, &Command::inquiry(), Want::Good)?;
@@ -49,7 +50,7 @@ fn as_stranger(b: &mut Host, scratch: &Scratch) -> Step {
     b.is_fenced("a node that is not registered must not write", scratch)?;
     let rule = "a node that is not registered must not take or free the disk";
     b.out(rule, &preempt(B, A), Want::Failure)?;
-    // Windows sends this and goes on whatever the reply is; LIO answers NOT READY.
+    // Windows sends this RELEASE and ignores the reply; LIO answers NOT READY.
     b.ask(rule, &Command::reserve_out(&release(B)), Want::Failure)?;
     b.sees_owner(rule, Some(A))
 }
@@ -79,7 +80,7 @@ fn take_over_and_leave(a: &mut Host, b: &mut Host, scratch: &Scratch) -> Step {
 /// More than the 8 keys that fit into Windows' first buffer for READ KEYS.
 const MANY_KEYS: u16 = 12;
 
-/// Keys are changed with REGISTER, and long lists of them are read in pieces.
+/// Tests what storage pools need: changing keys with REGISTER, and reading long lists of keys.
 pub(super) fn pool(disk: &mut Disk<'_>) -> Outcome {
     let (a, b) = pair(&mut disk.lun.hosts, 0);
     change_keys(a, b)?;
@@ -131,7 +132,7 @@ fn change_keys(a: &mut Host, b: &mut Host) -> Step {
     b.sees_owner(rule, None)
 }
 
-/// Windows learns from the length field how large a buffer it needs.
+/// Checks READ KEYS with short buffers: Windows sizes its buffer from the length field.
 fn short_buffers(host: &mut Host) -> Step {
     let rule = "READ KEYS must report the length of the whole list, also into a small buffer";
     let whole = host.keys(rule)?.len() * 8;

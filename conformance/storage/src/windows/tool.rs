@@ -1,6 +1,6 @@
-//! The tests that write, once more through the multipath tools of the hosts.
+//! Repeats the tests that write through the multipath tools of the hosts.
 //!
-//! The array has passed them over its single paths, so what fails now is the tool's defect. Safety
+//! The array has passed them over its single paths, so a failure here is the tool's defect. Safety
 //! checks and the restoration never go through a tool.
 
 use std::mem::swap;
@@ -10,7 +10,7 @@ use super::{Disk, TESTS, run_writing};
 use crate::host::Host;
 use crate::port::Tool;
 
-/// `None` if no host has a tool.
+/// Runs the tests through the hosts' tools. Returns `None` if no host has one.
 pub(super) fn validate(disks: &mut [Disk<'_>]) -> Option<ToolResult> {
     let options = disks.first()?.options;
     let writing = TESTS.iter().filter(|test| test.writes.is_some());
@@ -36,7 +36,7 @@ fn hosts<'a>(disks: &'a mut [Disk<'_>]) -> impl Iterator<Item = &'a mut Host> {
     disks.iter_mut().flat_map(|disk| &mut disk.lun.hosts)
 }
 
-/// Exchanges each host for its counterpart, which takes over the single paths.
+/// Swaps each host with its counterpart in `others`, which takes over the single paths.
 fn exchange(disks: &mut [Disk<'_>], others: &mut [Option<Host>]) {
     for (host, other) in hosts(disks).zip(others) {
         if let Some(other) = other {

@@ -32,7 +32,7 @@ impl Identity {
         })
     }
 
-    /// A disk of SPC-4.
+    /// Returns standard INQUIRY data for an SPC-4 disk.
     pub(super) fn inquiry(&self) -> Vec<u8> {
         let names = format!("NVMe    {:16.16}{:4.4}", self.model, self.firmware);
         [&[0, 0, 6, 2, 31, 0, 0, 2], names.as_bytes()].concat()
@@ -49,7 +49,7 @@ impl Identity {
         request::good(with_length([0, page, 0], body))
     }
 
-    /// A designator of the type SCSI name string: UTF-8, padded with at least one zero.
+    /// Returns a designator of the type SCSI name string: UTF-8, padded with at least one zero.
     fn scsi_name(&self) -> Vec<u8> {
         let mut name: Vec<u8> = self.wwid.bytes().take(240).collect();
         name.resize((name.len() + 1).next_multiple_of(4), 0);

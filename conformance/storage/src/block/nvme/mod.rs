@@ -27,7 +27,7 @@ pub(super) struct Command {
     pub data_in_length: usize,
 }
 
-/// What runs I/O commands. The status of the reply is already that of SCSI.
+/// An executor of NVMe I/O commands. Its replies have their status translated to SCSI.
 pub(super) trait Controller {
     fn execute(&mut self, command: &Command) -> Result<Answer, String>;
 }
@@ -49,7 +49,7 @@ impl Nvme {
         })
     }
 
-    /// READ and WRITE, of 10 or 16 bytes.
+    /// Translates and runs a READ or WRITE with a CDB of 10 or 16 bytes.
     fn transfer(&mut self, cdb: &[u8], data_out: &[u8]) -> Result<Answer, String> {
         let (block_at, count_at) = if cdb.len() == 16 { (6, 12) } else { (2, 7) };
         let blocks = u16::from_be_bytes([byte(cdb, count_at), byte(cdb, count_at + 1)]);
@@ -124,7 +124,7 @@ impl Port for Nvme {
     }
 }
 
-/// Old versions of nvme-cli print a line of their own before the data.
+/// Converts nvme-cli's output to a response. Old versions print a line before the data.
 pub(super) fn answer(mut output: Output, data_length: usize) -> Result<Answer, String> {
     if let (0, Some(start)) = (output.code, output.data.len().checked_sub(data_length)) {
         return Ok(request::good(output.data.split_off(start)));
@@ -132,7 +132,7 @@ pub(super) fn answer(mut output: Output, data_length: usize) -> Result<Answer, S
     let sense = match status(&output.messages).ok_or_else(|| output.failure("nvme"))? {
         0x083 => return Ok(request::conflict()),
         0x001 => INVALID_OPCODE,
-        // The second is Host Identifier Inconsistent Format.
+        // Status 0x018 is Host Identifier Inconsistent Format.
         0x002 | 0x018 => INVALID_FIELD,
         0x020 => (7, 0x2700),
         0x080 => (5, 0x2100),
@@ -142,7 +142,7 @@ pub(super) fn answer(mut output: Output, data_length: usize) -> Result<Answer, S
     Ok(request::check_condition(sense))
 }
 
-/// Status code type and status code, from a line such as `NVMe status: TEXT(0x4083)`.
+/// Parses the status code type and status code from a line such as `NVMe status: TEXT(0x4083)`.
 fn status(messages: &str) -> Option<u16> {
     let line = messages.lines().find(|it| it.starts_with("NVMe status"))?;
     let number = line.rsplit_once('(')?.1.trim_end_matches([')', ' ']);

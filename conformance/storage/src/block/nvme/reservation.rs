@@ -1,4 +1,5 @@
-//! SCSI persistent reservations in NVMe's commands Register, Acquire, Release and Report.
+//! Translates SCSI persistent reservations to NVMe's commands Register, Acquire, Release and
+//! Report.
 
 use super::super::super::initiator::{
     CLEAR, PREEMPT, PREEMPT_AND_ABORT, READ_KEYS, READ_RESERVATION, REGISTER, REGISTER_AND_IGNORE,
@@ -43,9 +44,9 @@ pub(in super::super) fn reserve_out(
     controller.execute(&command(operation, 0, out))
 }
 
-/// NVMe has no single command for this. Adding conflicts if the host has another key, and a
-/// replacement may succeed without registering a host that has none; so adding comes first.
-/// Removing the key of a host that has none conflicts, where SCSI succeeds.
+/// Emulates REGISTER AND IGNORE EXISTING KEY, which NVMe lacks. Adding conflicts if the host has
+/// another key, and a replacement may succeed without registering a host that has none; so adding
+/// comes first. Removing the key of a host that has none conflicts, where SCSI succeeds.
 fn register_ignoring(controller: &mut impl Controller, out: &ReserveOut) -> Result<Answer, String> {
     let first = match out.other {
         0 => command(REMOVE_KEY, IGNORE_EXISTING_KEY, out),
@@ -96,7 +97,8 @@ pub(in super::super) fn reserve_in(
     Ok(request::good([&generation[..], &length, &list].concat()))
 }
 
-/// A controller takes only the layout that fits the length of its host identifiers.
+/// Reads the reservation report. A controller accepts only the layout that fits the length of its
+/// host identifiers, so both are tried.
 fn report(controller: &mut impl Controller) -> Result<(Answer, Layout), String> {
     let mut ask = |extended| {
         controller.execute(&Command {
@@ -112,7 +114,8 @@ fn report(controller: &mut impl Controller) -> Result<(Answer, Layout), String> 
     }
 }
 
-/// The descriptor of READ RESERVATION, if there is a reservation. All-registrants types show key 0.
+/// Returns the descriptor of READ RESERVATION; empty without a reservation. All-registrants types
+/// show key 0.
 fn reservation(report: &[u8], layout: &Layout) -> Vec<u8> {
     let index = usize::from(byte(report, 4)).checked_sub(1);
     let Some(&kind) = index.and_then(|index| SCSI_TYPES.get(index)) else {
@@ -126,7 +129,7 @@ fn reservation(report: &[u8], layout: &Layout) -> Vec<u8> {
     .concat()
 }
 
-/// A report's header is as long as each of its entries.
+/// The layout of a reservation report, whose header is as long as each entry.
 struct Layout {
     entry_bytes: usize,
     key_offset: usize,
@@ -142,7 +145,7 @@ const EXTENDED: Layout = Layout {
 };
 
 struct Registrant {
-    /// In SCSI's byte order.
+    /// The key, in SCSI's byte order.
     key: [u8; 8],
     holds: bool,
 }
