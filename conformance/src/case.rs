@@ -11,7 +11,7 @@ use std::fmt;
 pub struct Case {
     /// `component/behaviour`, unique, for filters and reports.
     pub id: String,
-    /// What must be true, as a sentence.
+    /// The expected behaviour, as a sentence.
     pub title: String,
     /// The clauses of the register that this case covers.
     pub clauses: &'static [&'static str],

@@ -64,10 +64,10 @@ fn every_case_has_its_own_id_a_sentence_and_clauses_that_are_built() {
     assert!(ids.len() >= 40, "{} cases", ids.len());
 }
 
-/// Something that happens to what is seen.
+/// A change to the observation.
 type Happening = fn(&mut Observation);
 
-/// A cluster that follows a script: at each time, something happens to what is seen.
+/// A subject whose observation changes at scripted times.
 #[derive(Default)]
 struct Scripted {
     seen: Observation,
@@ -199,7 +199,7 @@ fn verdict(run: fn(&mut crate::Trial<'_>) -> Result<(), Stop>) -> (Verdict, Stri
     (row.verdict, row.why.unwrap_or_default())
 }
 
-/// The program fails.
+/// Marks the program as failed.
 fn fail(seen: &mut Observation) {
     let group = seen.groups.get_mut("app").unwrap();
     group.state = GroupState::Failed;
@@ -324,10 +324,10 @@ fn the_report_counts_every_verdict_in_text_and_json() {
     assert!(text.contains("failed: tests/made-up 2022"), "{text}");
 }
 
-/// Takes every lab, fault and action that a case asks for to the reader of lab files.
+/// A subject that passes every lab, fault and action of a case to the lab file parser.
 struct Reader {
     lab: String,
-    /// Steps that have made something, which later ones may name.
+    /// The steps that have created objects, which later steps may name.
     made: String,
     seen: Observation,
 }
@@ -367,7 +367,7 @@ impl Subject for Reader {
     }
 
     fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
-        // The cluster may refuse it, which a step of a file has to say.
+        // The cluster may refuse the action, which a lab file step must declare with `try`.
         let attempt = action.replacen('{', "{ try: true,", 1);
         self.act(&attempt).map(|()| Told::Done)
     }

@@ -1,4 +1,4 @@
-//! What can be shown without a cluster; `conformance/suites/subject-*.sh` show the rest.
+//! Tests that need no cluster; `conformance/suites/subject-*.sh` cover the rest.
 
 mod faults;
 

@@ -153,7 +153,7 @@ fn a_node_reaches_back_by_one_release() -> Case {
                 trial.has(&node, "NodeHighestVersion", &highest.to_string())?;
                 return trial.has(&node, "NodeLowestVersion", &lowest.to_string());
             }
-            // What the lower 16 bits hold on a real node is not sourced for every release.
+            // The lower 16 bits on a real node are not sourced for every release, so ignore them.
             let level = level_of_nodes(trial)?;
             let highest = trial.number(&node, "NodeHighestVersion")? >> 16;
             trial.equal_to(

@@ -1,8 +1,6 @@
-//! A clause is built only if a case observes its effect: a line in the timeline is only what a
-//! node says about itself.
-//!
-//! Each case is run with everything but the timeline hidden from its assertions. If none of them
-//! fails, the case has observed no effect.
+//! Checks that every implemented clause has a case that observes its effect, not only a node's own
+//! log line. Each case is run with everything but the timeline hidden from its assertions. If none
+//! of them fails, the case has observed no effect.
 
 use super::*;
 
@@ -12,7 +10,7 @@ fn observes_an_effect(case: &Case) -> bool {
     let mut trial = crate::Trial::timeline_only(subject.as_mut(), generation);
     match (case.run)(&mut trial) {
         Err(Stop::Failed(_)) => true,
-        // It takes what is hidden for something that the subject cannot show.
+        // The case may take the hidden state for a missing capability of the subject.
         Err(Stop::NotApplicable(_)) => {
             run_case(case, generation, &Simulator).verdict == Verdict::Passed
         }
@@ -20,7 +18,7 @@ fn observes_an_effect(case: &Case) -> bool {
     }
 }
 
-/// The clauses of these cases that none of them observes an effect of.
+/// Returns the clauses of these cases whose effect none of them observes.
 fn only_in_the_timeline(cases: &[Case]) -> Vec<&'static str> {
     let mut open: BTreeSet<&str> = cases.iter().flat_map(|it| it.clauses).copied().collect();
     for case in cases {
@@ -41,7 +39,7 @@ fn every_built_clause_has_a_case_that_observes_more_than_the_timeline() {
     );
 }
 
-/// Breaks the program, and asserts that a node says so.
+/// Breaks the program, and asserts that a node logs it.
 fn reads_the_timeline(trial: &mut crate::Trial<'_>) -> Result<(), Stop> {
     trial.form(&crate::Lab::of(2).program("restart: { on-failure: do-nothing }"))?;
     trial.fault("{ resource: app/prog, do: fail }")?;

@@ -1,10 +1,10 @@
-//! Subjects on which time is real.
+//! Tests the handling of real-time subjects: timeouts, slower reruns and void attempts.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::*;
 
-/// A subject of real time, which no case may keep for longer than a moment.
+/// A real-time subject with a very short timeout per case.
 struct Hurried;
 
 impl Factory for Hurried {
@@ -34,7 +34,7 @@ fn what_takes_too_long_for_a_subject_does_not_apply_and_says_how_long_it_takes()
     assert!(why.contains("s on its clock"), "{why}");
 }
 
-/// A subject that fails in a hurry, or at any speed.
+/// A subject that fails at high speed only, or at any speed.
 struct Speedy {
     hurries: bool,
     fails_slowly: bool,
@@ -112,7 +112,7 @@ fn a_flaky_case_reads_as_passed_in_no_format() {
     assert_eq!(json["cases"][0]["outcomes"][0]["flaky"], true);
 }
 
-/// Declares its first attempt void.
+/// A factory that declares its first attempt void.
 struct Doubting(AtomicBool);
 
 impl Factory for Doubting {

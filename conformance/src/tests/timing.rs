@@ -3,7 +3,7 @@
 use super::*;
 use crate::Bound;
 
-/// Shows a fault's outcome at once, and says that it came in this range of seconds.
+/// A subject that shows a fault's outcome at once, and reports this range of seconds as its time.
 struct Polled(Scripted, Option<(u64, u64)>);
 
 impl Subject for Polled {

@@ -122,7 +122,7 @@ fn a_secret_may_hold_any_character_and_is_never_shown() {
     }
 }
 
-/// The reference names cases for clusters too, and only this crate knows both kinds.
+/// The reference names cluster and storage cases, and only this crate knows both kinds.
 #[test]
 fn every_row_of_the_reference_has_an_answer_and_its_cases_exist() {
     let reference = conformance::Reference::parse(conformance::REFERENCE).unwrap();

@@ -1,7 +1,6 @@
-//! The share of generated defects that the cases for real clusters find.
-//!
-//! Each defect is a stand-in of three nodes that obeys another value of one property than it shows:
-//! twice or half a time, or one more or less of a number. docs/testing-clusters.md has the result.
+//! Measures the share of generated defects that the cases for real clusters find. Each defect is a
+//! simulated cluster of three nodes that uses another value of one property than it reports: twice
+//! or half a time, or a number off by one. docs/testing-clusters.md has the result.
 
 use conformance::{Selection, Verdict, run_case};
 
@@ -14,7 +13,7 @@ use super::*;
 type Skews = &'static [(&'static str, fn(u32) -> u32)];
 const TIME: Skews = &[("high", |it| it.saturating_mul(2)), ("low", |it| it / 2)];
 const NUMBER: Skews = &[("high", |it| it + 1), ("low", |it| it.saturating_sub(1))];
-/// For a switch that is on by default.
+/// The skew for a boolean that is on by default.
 const SWITCH: Skews = &[("low", |_| 0)];
 
 /// The properties whose effect the safe profile tests.

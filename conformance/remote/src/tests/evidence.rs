@@ -6,7 +6,7 @@ use super::shapes::{TIMEOUT, cluster};
 use super::stand_in::StandIn;
 use super::*;
 
-/// The usual shapes, and then those that cases with one exact lab ask for.
+/// Returns the usual cluster shapes, and then those that cases with one exact lab require.
 fn shapes() -> Vec<Survey> {
     let mut shapes = [2, 3, 4]
         .map(|nodes| cluster(nodes, "disk", 2, V2022))

@@ -1,4 +1,4 @@
-//! What is sent for faults, what never is, and how it is rolled back.
+//! Tests the commands that faults send, those that are never sent, and their rollback.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Which cases apply to the clusters that people have, by rehearsal.
+//! Tests, by rehearsal, which cases apply to common cluster shapes.
 
 use std::collections::BTreeSet;
 
@@ -34,7 +34,8 @@ pub(super) fn tuned(mut survey: Survey, delay: u32, threshold: u32) -> Survey {
     survey
 }
 
-/// The cases with this prefix that apply. None may fail in the simulator, or send what could harm.
+/// Returns the applicable cases with this prefix. None may fail in the simulator, or send a harmful
+/// command.
 fn applying(survey: &Survey, prefix: &str) -> BTreeSet<String> {
     let generation = survey.generation;
     let applies = |case: &Case| match survey.rehearse(case, generation, TIMEOUT) {

@@ -1,5 +1,5 @@
 //! A simulated cluster in the place of a real one: tuned, with other error numbers, or with a
-//! defect that makes it show one value of a property and obey another.
+//! defect that makes it report one value of a property and use another.
 
 use conformance::{Factory, Health, Of, Refusal, Shape, Shaped, Subject, Told};
 
@@ -25,7 +25,7 @@ pub(super) enum Owner {
 pub(super) struct Defect {
     pub owner: Owner,
     pub property: &'static str,
-    /// Computes the value that is obeyed from the one that is shown.
+    /// Computes the value in effect from the reported one.
     pub obeyed: fn(u32) -> u32,
     pub is_on_last_node_only: bool,
 }
@@ -33,10 +33,10 @@ pub(super) struct Defect {
 #[derive(Clone)]
 pub(super) struct StandIn {
     pub survey: Arc<Survey>,
-    /// What was set before the case began.
+    /// The settings that were made before the case began.
     pub settings: Vec<Setting>,
     pub defect: Option<Defect>,
-    /// What is added to the number of each refusal.
+    /// The offset added to the error code of each refusal.
     pub error_offset: u32,
 }
 
@@ -72,11 +72,12 @@ impl Factory for StandIn {
 struct Simulated {
     cluster: Box<dyn Subject>,
     stand_in: StandIn,
-    /// The value that the defect hides, by the words that name its object in a `set` step.
+    /// The reported value of the defect's property, by the text that names its object in a `set`
+    /// step.
     shown: BTreeMap<String, u32>,
 }
 
-/// The words that name an object in a `set` step.
+/// Returns the text that names an object in a `set` step.
 fn words(of: &Of) -> String {
     match of {
         Of::Node(node) => format!("node: {node},"),
@@ -114,7 +115,8 @@ impl Simulated {
         });
     }
 
-    /// On a real cluster, what the case sets for its lab comes after the tuning.
+    /// Applies the tuning, except where the case's own settings would overwrite it on a real
+    /// cluster.
     fn tune(&mut self, lab: &str) -> Result<(), Refusal> {
         let own = Script::new(Arc::clone(&self.stand_in.survey)).adopt(lab)?;
         let is_overwritten = |name| {
@@ -131,7 +133,7 @@ impl Simulated {
         Ok(())
     }
 
-    /// The objects that have the defect's property, each with whether it has the defect now.
+    /// Returns the objects that have the defect's property, each with whether it is defective now.
     fn objects(&mut self, defect: Defect) -> Vec<(Of, bool)> {
         let last = format!("n{}", self.stand_in.survey.members.len());
         let mut objects = Vec::new();
@@ -150,7 +152,7 @@ impl Simulated {
         }
     }
 
-    /// Gives every object the value that it obeys on its present owner.
+    /// Sets the effective value of every object, which depends on its current owner.
     fn plant(&mut self) {
         let Some(defect) = self.stand_in.defect else {
             return;

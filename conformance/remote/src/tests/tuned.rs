@@ -30,7 +30,7 @@ fn of_seed(seed: u64) -> StandIn {
     }
 }
 
-/// What is wrong with the cases on the cluster of a seed.
+/// Returns the problems of the cases on the cluster that a seed tunes.
 fn mistakes(seed: u64) -> Vec<String> {
     let tuning = of_seed(seed);
     let survey = &tuning.survey;
@@ -39,7 +39,7 @@ fn mistakes(seed: u64) -> Vec<String> {
         .iter()
         .filter(|it| it.generations.contains(&release))
     {
-        // A case that fails its rehearsal would not be run, which must not hide it here.
+        // Keep a case that fails its rehearsal: skipping it would hide the failure.
         let rehearsed = survey.rehearse(case, release, TIMEOUT);
         if rehearsed.is_err_and(|why| !why.to_string().contains("not hold")) {
             continue;

@@ -1,4 +1,4 @@
-//! When and where the health checks of a healthy resource are called.
+//! Cases for the intervals of a healthy resource's checks, and the node on which they are called.
 
 use std::time::Duration;
 

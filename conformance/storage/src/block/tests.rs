@@ -1,4 +1,4 @@
-//! What needs no device. `conformance/suites/storage-linux.sh` runs the rest on a real kernel.
+//! Tests that need no device. `conformance/suites/storage-linux.sh` runs the rest on a real kernel.
 
 use super::super::initiator::{READ_KEYS, READ_RESERVATION};
 use super::super::port::{Answer, Bus};
@@ -143,7 +143,8 @@ fn a_tool_that_fails_for_another_reason_gives_no_status() {
     }
 }
 
-/// Has 64-bit host identifiers, which nvmet has not, and two registrants; the second holds type 3.
+/// A controller with 64-bit host identifiers, which nvmet lacks, and two registrants; the second
+/// holds type 3.
 struct ShortIdentifiers;
 
 impl Controller for ShortIdentifiers {

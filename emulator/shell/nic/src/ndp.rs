@@ -78,7 +78,7 @@ mod tests {
         let body = &frame[54..];
         assert_eq!(body[8..24], address.octets());
         assert_eq!(body[26..], mac_of(0, 1));
-        // With its checksum in place the sum over everything is nothing.
+        // With a correct checksum in place, the checksum over the whole message is zero.
         let sum = ipv6_checksum(
             body,
             usize::MAX,

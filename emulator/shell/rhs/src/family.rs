@@ -333,7 +333,7 @@ mod tests {
         assert!(values(PROGRAM).contains(&mark));
         assert!(!is_ending(child.id()));
         kill(PROGRAM, &mark);
-        // The killer waits for its own children, so this may find nobody.
+        // `kill` reaps this process's children, so the child may be reaped already.
         let _waited_for = child.wait();
         assert!(is_ending(child.id()));
         assert_eq!(members(PROGRAM, &mark), []);

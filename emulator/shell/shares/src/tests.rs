@@ -1,4 +1,4 @@
-//! Contents of shares: what is put is there, on whichever node is asked next.
+//! Tests that the contents of a share persist for whichever node serves it next.
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -121,7 +121,7 @@ async fn a_file_on_a_volume_grows_shrinks_moves_and_goes() {
     file.truncate(4).await.unwrap();
     assert_eq!(file.read(0, 99).await.unwrap(), [0; 4].as_slice());
     assert!(file.read(4, 1).await.unwrap().is_empty());
-    // 2009-07-25 23:00:00 UTC, to the two seconds of a volume.
+    // 2009-07-25 23:00:00 UTC, which fits FAT's resolution of two seconds.
     let times = FileTimes {
         last_write_time: Some(128_930_364_000_000_000),
         ..FileTimes::default()
@@ -218,7 +218,7 @@ async fn lun(portal: SocketAddr, node: u8) -> Lun {
         .unwrap()
 }
 
-/// Reserves the disk for a node whose path is registered; takes it from another one.
+/// Reserves the disk for a node whose path is registered, preempting the node `from` if given.
 async fn reserve(portal: SocketAddr, node: u8, from: Option<u8>) {
     let path = initiator::Path::open(settings(portal, node + 100));
     assert!(path.connected(Duration::from_secs(5)).await);
@@ -319,7 +319,7 @@ async fn with_the_flag_a_listing_leaves_out_what_may_not_be_read() {
     drop(asker.speaks_for(Some("ANNA")).await);
     assert_eq!(names(&share, "").await, ["annas", "seen"]);
     assert!(open("annas").await.is_none());
-    // Whoever has the contents next has the list.
+    // The next owner of the contents gets the same list.
     let next = AccessChecked::folder(root.path(), FLAG_ACCESS_BASED_ENUMERATION, Asker::default());
     assert_eq!(names(&next.await.unwrap(), "").await, ["seen"]);
 }

@@ -6,8 +6,8 @@ use base::property::{Form, NONE, Property, Unset};
 use base::{Generation, GroupId, NetworkId, ResourceId, Rng};
 use top::api::Object;
 
-/// Only a shared volume takes the first. The second keeps the core group from starting, and with it
-/// the witness, which is no healthy cluster.
+/// Properties that are not drawn. Only a shared volume accepts the first. The second keeps the core
+/// group and its witness from starting, which makes the cluster unhealthy.
 const LEFT_OUT: [&str; 2] = ["RedirectedAccess", "ColdStartSetting"];
 /// The types whose resources a case can meet on a real cluster.
 const TYPES: [&str; 7] = [
@@ -38,7 +38,7 @@ pub(crate) struct Setting {
     pub value: u32,
 }
 
-/// The settings of a seed, in an order in which a cluster with defaults accepts them.
+/// Returns the settings of a seed, in an order in which a cluster with defaults accepts them.
 pub(crate) fn settings(seed: u64, release: Generation, networks: &[&str]) -> Vec<Setting> {
     let resources = [
         "Cluster Group/Cluster Name",
@@ -96,7 +96,7 @@ fn values(of: &Object, release: Generation, rng: &mut Rng) -> Vec<(&'static str,
             continue;
         };
         if let Some(&(_, lower)) = values.iter().find(|(it, _)| ORDERED.contains(&(*it, name))) {
-            // The lower one can only be set while this one leaves room.
+            // Raise this upper property to its maximum first, so that the lower one can be set.
             first.push((name, max));
             min = lower;
         }

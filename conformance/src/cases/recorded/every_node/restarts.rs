@@ -188,8 +188,8 @@ impl Outcome {
 }
 
 impl Expected {
-    /// The latest time of Online after the failed check: Terminate may take its PendingTimeout.
-    /// No source says whether RestartDelay precedes a failover.
+    /// Returns the latest time of Online after the failed check: Terminate may take its
+    /// PendingTimeout. No source says whether RestartDelay precedes a failover.
     fn latest(self) -> Duration {
         match self {
             Self::Restart(_, after) => after + PENDING,

@@ -7,7 +7,7 @@ use super::*;
 
 const FILE: FileId = FileId(7);
 
-/// Every request arrives twice.
+/// A test volume whose coordinator receives every request twice.
 struct Bench {
     folder: TempDir,
     served: Arc<Mutex<(Coordinator, NodeSet)>>,
@@ -39,7 +39,7 @@ fn create(file: FileId, name: &str, mode: u32) -> Request {
 }
 
 impl Bench {
-    /// With two members that have `FILE` open.
+    /// Creates the volume with two members that have `FILE` open.
     fn new() -> (Self, [Member; 2]) {
         let folder = tempfile::tempdir().unwrap();
         let served = (

@@ -134,7 +134,7 @@ mod tests {
             next_id: 1,
             session: 0,
         };
-        // It may ask whether somebody is there before it says who it is (MS-SMB2 3.3.5.17).
+        // A client may send ECHO before it logs on (MS-SMB2 3.3.5.17).
         handshake.ask(command::ECHO, &[4, 0, 0, 0]).await.unwrap();
         let hash = directory::crypto::nt_hash("");
         handshake.prove("guest", &hash).await.unwrap();

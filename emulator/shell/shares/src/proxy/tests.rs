@@ -1,4 +1,4 @@
-//! What clients hear of files, locks and copies.
+//! Tests the responses that clients get for files, locks and copies.
 
 use super::message::{HEADER_BYTES, Header, command, number, status};
 use super::talker::{TIMEOUT, Talker, server, utf16};
