@@ -242,7 +242,7 @@ impl Report {
 
     /// Returns the "not applicable" reasons that are frequent enough to be listed once, with
     /// counts.
-    fn told_together(&self) -> BTreeMap<&str, usize> {
+    fn frequent_reasons(&self) -> BTreeMap<&str, usize> {
         let mut reasons = BTreeMap::new();
         for row in &self.cases {
             if let (Verdict::NotApplicable, Some(why)) = (row.verdict, &row.why) {
@@ -313,7 +313,7 @@ const COLUMNS: [Verdict; 4] = [
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let together = self.told_together();
+        let together = self.frequent_reasons();
         let is_alone = |row: &&Row| {
             let why = row.why.as_deref().unwrap_or_default();
             row.verdict != Verdict::NotApplicable || !together.contains_key(why)

@@ -170,7 +170,7 @@ impl Cluster {
             };
             (
                 alias,
-                look.map(|it| (it, setup.and_then(|it| dialect.setup(&it)))),
+                look.map(|look| (look, setup.and_then(|text| dialect.setup(&text)))),
             )
         };
         looks.into_iter().map(describe).collect()
@@ -205,7 +205,7 @@ impl Cluster {
     /// answer.
     pub(crate) fn run_all(&mut self, batch: &[RemoteOperation]) -> Result<Answer, String> {
         let mut answers = self.run_each(batch);
-        answers.sort_by_key(|it| it.as_ref().is_ok_and(|it| it.ok));
+        answers.sort_by_key(|result| result.as_ref().is_ok_and(|answer| answer.ok));
         let none = || Err("there is nothing to do".to_owned());
         answers.into_iter().next().unwrap_or_else(none)
     }

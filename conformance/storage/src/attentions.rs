@@ -34,7 +34,7 @@ pub(super) fn cases() -> Vec<Case> {
             SECTION,
             in_order,
         )
-        .hearsay(),
+        .unverified(),
         Case::new(
             "attention/reported-once",
             "A unit attention is reported once",
@@ -57,7 +57,7 @@ fn not_taken(bench: &mut Bench<'_>) -> Result<(), Stop> {
     let luns = one.send(&[0xa0, 0, 0, 0, 0, 0, 0, 0, 0, 64, 0, 0], &[], 64)?;
     bench.expect("INQUIRY", &inquiry, Want::Good)?;
     bench.expect("REPORT LUNS", &luns, Want::Good)?;
-    bench.hears(Role::Registrant, &[RESERVATIONS_RELEASED])
+    bench.assert_attentions(Role::Registrant, &[RESERVATIONS_RELEASED])
 }
 
 fn first(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -71,17 +71,17 @@ fn first(bench: &mut Bench<'_>) -> Result<(), Stop> {
 
 fn nobody_else(bench: &mut Bench<'_>) -> Result<(), Stop> {
     release(bench)?;
-    bench.hears(Role::Holder, &[])?;
-    bench.hears(Role::Outsider, &[])?;
-    bench.hears(Role::Registrant, &[RESERVATIONS_RELEASED])?;
+    bench.assert_attentions(Role::Holder, &[])?;
+    bench.assert_attentions(Role::Outsider, &[])?;
+    bench.assert_attentions(Role::Registrant, &[RESERVATIONS_RELEASED])?;
     bench.out(
         Role::Holder,
         &Out::new(CLEAR, Role::Holder.key(), 0),
         Want::Good,
     )?;
-    bench.hears(Role::Holder, &[])?;
-    bench.hears(Role::Outsider, &[])?;
-    bench.hears(Role::Registrant, &[RESERVATIONS_PREEMPTED])
+    bench.assert_attentions(Role::Holder, &[])?;
+    bench.assert_attentions(Role::Outsider, &[])?;
+    bench.assert_attentions(Role::Registrant, &[RESERVATIONS_PREEMPTED])
 }
 
 fn in_order(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -91,7 +91,7 @@ fn in_order(bench: &mut Bench<'_>) -> Result<(), Stop> {
         &Out::new(CLEAR, Role::Holder.key(), 0),
         Want::Good,
     )?;
-    bench.hears(
+    bench.assert_attentions(
         Role::Registrant,
         &[RESERVATIONS_RELEASED, RESERVATIONS_PREEMPTED],
     )
@@ -99,8 +99,8 @@ fn in_order(bench: &mut Bench<'_>) -> Result<(), Stop> {
 
 fn once(bench: &mut Bench<'_>) -> Result<(), Stop> {
     release(bench)?;
-    bench.hears(Role::Registrant, &[RESERVATIONS_RELEASED])?;
-    bench.hears(Role::Registrant, &[])?;
+    bench.assert_attentions(Role::Registrant, &[RESERVATIONS_RELEASED])?;
+    bench.assert_attentions(Role::Registrant, &[])?;
     let key = Role::Registrant.key();
     bench.out(Role::Registrant, &Out::new(REGISTER, key, key), Want::Good)
 }

@@ -298,7 +298,7 @@ impl<'a> Bench<'a> {
     }
 
     /// Asserts the unit attentions that wait for a role.
-    pub(super) fn hears(&mut self, role: Role, wanted: &[u16]) -> Result<(), Stop> {
+    pub(super) fn assert_attentions(&mut self, role: Role, wanted: &[u16]) -> Result<(), Stop> {
         let heard = self.actor(role).attentions()?;
         let list = |codes: &[u16]| match codes {
             [] => "no unit attention".to_owned(),
@@ -316,7 +316,11 @@ impl<'a> Bench<'a> {
     }
 
     /// Asserts registrations and reservation.
-    pub(super) fn stands(&mut self, keys: &[u64], held: Option<(u64, u8)>) -> Result<(), Stop> {
+    pub(super) fn assert_state(
+        &mut self,
+        keys: &[u64],
+        held: Option<(u64, u8)>,
+    ) -> Result<(), Stop> {
         let state = self.state()?;
         let mut keys = keys.to_vec();
         keys.sort_unstable();

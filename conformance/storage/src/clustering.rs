@@ -94,7 +94,7 @@ fn challenge(bench: &mut Bench<'_>, role: Role, holder: Role) -> Result<(), Stop
         "the challenger does not hold the reservation after PREEMPT",
         held == Some((key, 5)),
     )?;
-    bench.hears(holder, &[REGISTRATIONS_PREEMPTED])
+    bench.assert_attentions(holder, &[REGISTRATIONS_PREEMPTED])
 }
 
 /// Asserts that a role can read, and that its write gets the response `want`.
@@ -124,7 +124,7 @@ fn two(bench: &mut Bench<'_>) -> Result<(), Stop> {
     writes(bench, one, Want::Conflict)?;
     writes(bench, other, Want::Good)?;
     leave(bench, other)?;
-    bench.stands(&[], None)?;
+    bench.assert_state(&[], None)?;
     take(bench, one)?;
     leave(bench, one)
 }
@@ -146,7 +146,7 @@ fn three(bench: &mut Bench<'_>) -> Result<(), Stop> {
     )?;
     writes(bench, one, Want::Good)?;
     bench.out(third, &Out::new(CLEAR, third.key(), 0), Want::Good)?;
-    bench.stands(&[], None)
+    bench.assert_state(&[], None)
 }
 
 fn defence(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -157,7 +157,7 @@ fn defence(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.out(owner, &Out::new(REGISTER, key, key), Want::Conflict)?;
     bench.out(owner, &Out::new(REGISTER_AND_IGNORE, 0, key), Want::Good)?;
     bench.out(owner, &Out::new(RESERVE, key, 0).of_type(5), Want::Conflict)?;
-    bench.stands(&[key, challenger.key()], Some((challenger.key(), 5)))
+    bench.assert_state(&[key, challenger.key()], Some((challenger.key(), 5)))
 }
 
 fn clean_up(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -169,7 +169,7 @@ fn clean_up(bench: &mut Bench<'_>) -> Result<(), Stop> {
         Want::Good,
     )?;
     bench.out(Role::Registrant, &Out::new(CLEAR, key, 0), Want::Good)?;
-    bench.stands(&[], None)?;
+    bench.assert_state(&[], None)?;
     writes(bench, Role::Outsider, Want::Good)
 }
 
@@ -181,12 +181,12 @@ fn change_of_key(bench: &mut Bench<'_>) -> Result<(), Stop> {
         Want::Good,
     )?;
     bench.out(Role::Holder, &Out::new(REGISTER, old, new), Want::Good)?;
-    bench.stands(&[new], None)?;
+    bench.assert_state(&[new], None)?;
     bench.out(Role::Holder, &Out::new(REGISTER, old, old), Want::Conflict)?;
     bench.out(
         Role::Holder,
         &Out::new(REGISTER_AND_IGNORE, 0, old),
         Want::Good,
     )?;
-    bench.stands(&[old], None)
+    bench.assert_state(&[old], None)
 }

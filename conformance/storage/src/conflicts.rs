@@ -108,7 +108,7 @@ pub(super) fn cases() -> Vec<Case> {
         );
         let case = Case::new(id, title, SECTION, move |bench| legacy(bench, &line));
         // The annex has no row for some commands; those rest on general knowledge.
-        case.hearsay_if(is_doubtful)
+        case.unverified_if(is_doubtful)
     });
     under_types.chain(under_legacy).collect()
 }
@@ -119,9 +119,9 @@ fn is_doubtful(id: &str) -> bool {
 }
 
 impl Case {
-    fn hearsay_if(self, doubtful: impl Fn(&str) -> bool) -> Self {
+    fn unverified_if(self, doubtful: impl Fn(&str) -> bool) -> Self {
         if doubtful(&self.id) {
-            self.hearsay()
+            self.unverified()
         } else {
             self
         }
@@ -140,7 +140,7 @@ fn under_type(line: Line, kind: u8, cell: char) -> Case {
     let case = Case::new(id, title, section, move |bench| {
         one_type(bench, &line, kind, cell)
     });
-    case.hearsay_if(|id| {
+    case.unverified_if(|id| {
         is_inferred(
             id.rsplit_once(&format!("type-{kind}-"))
                 .map_or("", |it| it.1),

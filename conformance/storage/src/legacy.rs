@@ -231,7 +231,7 @@ fn compatible(bench: &mut Bench<'_>, kind: u8) -> Result<(), Stop> {
         }
     }
     let key = if is_all(kind) { 0 } else { Role::Holder.key() };
-    bench.stands(
+    bench.assert_state(
         &[Role::Holder.key(), Role::Registrant.key()],
         Some((key, kind)),
     )

@@ -144,7 +144,7 @@ impl Case {
     }
 
     /// Marks the case as resting on rules that were not verified in a standard.
-    fn hearsay(mut self) -> Self {
+    fn unverified(mut self) -> Self {
         self.basis = Basis::Hearsay;
         self
     }

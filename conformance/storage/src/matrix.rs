@@ -62,9 +62,9 @@ fn run(bench: &mut Bench<'_>, action: Action, role: Role, kind: Option<u8>) -> R
     if let Some(after) = wanted.standing {
         for one in ROLES {
             let told: Vec<u16> = wanted.told[one as usize].into_iter().collect();
-            bench.hears(one, &told)?;
+            bench.assert_attentions(one, &told)?;
         }
-        bench.stands(&after.registered(), after.reservation())?;
+        bench.assert_state(&after.registered(), after.reservation())?;
     }
     let Some(counted) = wanted.counted else {
         return Ok(());

@@ -75,8 +75,8 @@ fn type_ignored(bench: &mut Bench<'_>) -> Result<(), Stop> {
         bench.arrange(Some(5))?;
         let out = Out::new(PREEMPT, holder, other).of_type(kind);
         bench.out(Role::Holder, &out, Want::Good)?;
-        bench.stands(&[holder], Some((holder, 5)))?;
-        bench.hears(Role::Registrant, &[REGISTRATIONS_PREEMPTED])?;
+        bench.assert_state(&[holder], Some((holder, 5)))?;
+        bench.assert_attentions(Role::Registrant, &[REGISTRATIONS_PREEMPTED])?;
     }
     Ok(())
 }
@@ -88,7 +88,7 @@ fn bad_type(bench: &mut Bench<'_>) -> Result<(), Stop> {
         let out = Out::new(PREEMPT, other, holder).of_type(kind);
         bench.out(Role::Registrant, &out, Want::Illegal(INVALID_FIELD_IN_CDB))?;
     }
-    bench.stands(&[holder, other], Some((holder, 5)))
+    bench.assert_state(&[holder, other], Some((holder, 5)))
 }
 
 fn shared_key(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -97,9 +97,9 @@ fn shared_key(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.out(Role::Outsider, &Out::new(REGISTER, 0, key), Want::Good)?;
     let other = Role::Registrant.key();
     bench.out(Role::Registrant, &Out::new(PREEMPT, other, key), Want::Good)?;
-    bench.stands(&[other], None)?;
-    bench.hears(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
-    bench.hears(Role::Outsider, &[REGISTRATIONS_PREEMPTED])
+    bench.assert_state(&[other], None)?;
+    bench.assert_attentions(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
+    bench.assert_attentions(Role::Outsider, &[REGISTRATIONS_PREEMPTED])
 }
 
 fn race(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -107,10 +107,10 @@ fn race(bench: &mut Bench<'_>) -> Result<(), Stop> {
     let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
     let first = Out::new(PREEMPT, other, holder).of_type(5);
     bench.out(Role::Registrant, &first, Want::Good)?;
-    bench.hears(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
+    bench.assert_attentions(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
     let second = Out::new(PREEMPT, holder, other).of_type(5);
     bench.out(Role::Holder, &second, Want::Conflict)?;
-    bench.stands(&[other], Some((other, 5)))
+    bench.assert_state(&[other], Some((other, 5)))
 }
 
 fn victim_goes_on(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -121,7 +121,7 @@ fn victim_goes_on(bench: &mut Bench<'_>) -> Result<(), Stop> {
         &Out::new(PREEMPT, other, holder).of_type(5),
         Want::Good,
     )?;
-    bench.hears(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
+    bench.assert_attentions(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
     let read = bench.actor(Role::Holder).read_block()?;
     bench.expect("the victim's read", &read, Want::Good)?;
     let block = read.data;
@@ -137,8 +137,8 @@ fn abort_without(bench: &mut Bench<'_>) -> Result<(), Stop> {
         &Out::new(PREEMPT_AND_ABORT, holder, other),
         Want::Good,
     )?;
-    bench.stands(&[holder], None)?;
-    bench.hears(Role::Registrant, &[REGISTRATIONS_PREEMPTED])
+    bench.assert_state(&[holder], None)?;
+    bench.assert_attentions(Role::Registrant, &[REGISTRATIONS_PREEMPTED])
 }
 
 /// Registers all three roles, and asserts that the registrant can preempt the holder's reservation
@@ -159,24 +159,24 @@ fn take_over(bench: &mut Bench<'_>, old: u8, new: u8) -> Result<(), Stop> {
 
 fn same_type(bench: &mut Bench<'_>, kind: u8) -> Result<(), Stop> {
     take_over(bench, kind, kind)?;
-    bench.hears(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
-    bench.hears(Role::Outsider, &[])?;
-    bench.hears(Role::Registrant, &[])
+    bench.assert_attentions(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
+    bench.assert_attentions(Role::Outsider, &[])?;
+    bench.assert_attentions(Role::Registrant, &[])
 }
 
 fn new_type(bench: &mut Bench<'_>, kind: u8) -> Result<(), Stop> {
     let new = super::action::other_type(kind);
     take_over(bench, kind, new)?;
     let (taker, third) = (Role::Registrant.key(), Role::Outsider.key());
-    bench.hears(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
-    bench.hears(Role::Registrant, &[])?;
+    bench.assert_attentions(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
+    bench.assert_attentions(Role::Registrant, &[])?;
     if is_all(kind) {
         // Only a registration was removed: the remaining registrants keep the reservation and type.
-        bench.hears(Role::Outsider, &[])?;
-        return bench.stands(&[taker, third], Some((0, kind)));
+        bench.assert_attentions(Role::Outsider, &[])?;
+        return bench.assert_state(&[taker, third], Some((0, kind)));
     }
-    bench.hears(Role::Outsider, &[RESERVATIONS_RELEASED])?;
-    bench.stands(&[taker, third], Some((taker, new)))?;
+    bench.assert_attentions(Role::Outsider, &[RESERVATIONS_RELEASED])?;
+    bench.assert_state(&[taker, third], Some((taker, new)))?;
     let again = Out::new(RESERVE, taker, 0).of_type(new);
     bench.out(Role::Registrant, &again, Want::Good)
 }

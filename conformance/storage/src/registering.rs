@@ -119,10 +119,10 @@ fn wrong_key(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.register(Role::Holder)?;
     let again = Out::new(REGISTER, NOBODY, Role::Registrant.key());
     bench.out(Role::Holder, &again, Want::Conflict)?;
-    bench.stands(&[Role::Holder.key()], None)?;
+    bench.assert_state(&[Role::Holder.key()], None)?;
     let right = Out::new(REGISTER, Role::Holder.key(), Role::Registrant.key());
     bench.out(Role::Holder, &right, Want::Good)?;
-    bench.stands(&[Role::Registrant.key()], None)
+    bench.assert_state(&[Role::Registrant.key()], None)
 }
 
 fn nothing(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -132,7 +132,7 @@ fn nothing(bench: &mut Bench<'_>) -> Result<(), Stop> {
         &Out::new(REGISTER_AND_IGNORE, 0, 0),
         Want::Good,
     )?;
-    bench.stands(&[], None)
+    bench.assert_state(&[], None)
 }
 
 fn changed_in_place(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -146,9 +146,9 @@ fn changed_in_place(bench: &mut Bench<'_>) -> Result<(), Stop> {
         } else {
             NOBODY
         };
-        bench.stands(&[NOBODY, Role::Registrant.key()], Some((key, kind)))?;
+        bench.assert_state(&[NOBODY, Role::Registrant.key()], Some((key, kind)))?;
         for role in ROLES {
-            bench.hears(role, &[])?;
+            bench.assert_attentions(role, &[])?;
         }
     }
     Ok(())
@@ -160,7 +160,7 @@ fn reserved_actions(bench: &mut Bench<'_>) -> Result<(), Stop> {
         let out = Out::new(action, Role::Holder.key(), 0).of_type(5);
         bench.out(Role::Holder, &out, Want::Illegal(INVALID_FIELD_IN_CDB))?;
     }
-    bench.stands(&[Role::Holder.key(), Role::Registrant.key()], None)
+    bench.assert_state(&[Role::Holder.key(), Role::Registrant.key()], None)
 }
 
 fn bad_types(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -169,7 +169,7 @@ fn bad_types(bench: &mut Bench<'_>) -> Result<(), Stop> {
         let out = Out::new(RESERVE, Role::Holder.key(), 0).of_type(kind);
         bench.out(Role::Holder, &out, Want::Illegal(INVALID_FIELD_IN_CDB))?;
     }
-    bench.stands(&[Role::Holder.key(), Role::Registrant.key()], None)
+    bench.assert_state(&[Role::Holder.key(), Role::Registrant.key()], None)
 }
 
 fn bad_scopes(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -179,7 +179,7 @@ fn bad_scopes(bench: &mut Bench<'_>) -> Result<(), Stop> {
         out.scope = scope;
         bench.out(Role::Holder, &out, Want::Illegal(INVALID_FIELD_IN_CDB))?;
     }
-    bench.stands(&[Role::Holder.key(), Role::Registrant.key()], None)
+    bench.assert_state(&[Role::Holder.key(), Role::Registrant.key()], None)
 }
 
 fn bad_lengths(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -192,7 +192,7 @@ fn bad_lengths(bench: &mut Bench<'_>) -> Result<(), Stop> {
         let what = format!("a list of {length} bytes");
         bench.expect(&what, &answer, Want::Illegal(PARAMETER_LIST_LENGTH))?;
     }
-    bench.stands(&[Role::Holder.key()], None)
+    bench.assert_state(&[Role::Holder.key()], None)
 }
 
 fn unregistered(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -202,7 +202,7 @@ fn unregistered(bench: &mut Bench<'_>) -> Result<(), Stop> {
             bench.out(Role::Outsider, &out, Want::Conflict)?;
         }
     }
-    bench.stands(&[], None)
+    bench.assert_state(&[], None)
 }
 
 fn counted(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -284,7 +284,7 @@ fn refused_unless(bench: &mut Bench<'_>, flag: u8, bit: u8) -> Result<(), Stop> 
         bench.out(Role::Holder, &out, Want::Good)
     } else {
         bench.out(Role::Holder, &out, Want::Illegal(INVALID_FIELD_IN_LIST))?;
-        bench.stands(&[], None)
+        bench.assert_state(&[], None)
     }
 }
 
@@ -369,5 +369,5 @@ fn cut_transport_id(bench: &mut Bench<'_>) -> Result<(), Stop> {
         let answer = bench.actor(Role::Holder).reserve_out(&out)?;
         bench.expect(&format!("broken list {number}"), &answer, Want::AnyIllegal)?;
     }
-    bench.stands(&[], None)
+    bench.assert_state(&[], None)
 }

@@ -71,8 +71,8 @@ fn to_registered(bench: &mut Bench<'_>) -> Result<(), Stop> {
     let it = good(bench, Role::Registrant)?;
     let answer = bench.actor(Role::Holder).register_and_move(5, &it)?;
     bench.expect("the move", &answer, Want::Good)?;
-    bench.stands(&[Role::Holder.key(), it.other], Some((it.other, 5)))?;
-    bench.hears(Role::Registrant, &[])
+    bench.assert_state(&[Role::Holder.key(), it.other], Some((it.other, 5)))?;
+    bench.assert_attentions(Role::Registrant, &[])
 }
 
 /// The invalid part of a move.
@@ -102,5 +102,5 @@ fn refused(bench: &mut Bench<'_>, wrong: Wrong) -> Result<(), Stop> {
     let answer = bench.actor(Role::Holder).register_and_move(5, &it)?;
     bench.expect("the move", &answer, want)?;
     let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
-    bench.stands(&[holder, other], Some((holder, 5)))
+    bench.assert_state(&[holder, other], Some((holder, 5)))
 }

@@ -153,7 +153,7 @@ fn key_twice(bench: &mut Bench<'_>) -> Result<(), Stop> {
     for role in [Role::Holder, Role::Registrant] {
         bench.out(role, &Out::new(REGISTER, 0, key), Want::Good)?;
     }
-    bench.stands(&[key, key], None)
+    bench.assert_state(&[key, key], None)
 }
 
 fn reservation_told(bench: &mut Bench<'_>, kind: u8) -> Result<(), Stop> {
@@ -320,7 +320,7 @@ fn seventy(bench: &mut Bench<'_>) -> Result<(), Stop> {
         one.log_out()?;
     }
     let keys: Vec<u64> = (0..MANY).map(own_key).collect();
-    bench.stands(&keys, None)?;
+    bench.assert_state(&keys, None)?;
     let whole = read(bench.observer(), READ_FULL_STATUS, ALL)?;
     let list = descriptors(&whole).unwrap_or_default();
     bench.check(

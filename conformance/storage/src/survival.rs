@@ -65,7 +65,7 @@ pub(super) fn cases() -> Vec<Case> {
             bench.arrange(Some(5))?;
             reset(bench, function)?;
             let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
-            bench.stands(&[holder, other], Some((holder, 5)))
+            bench.assert_state(&[holder, other], Some((holder, 5)))
         });
         cases.push(case.sending(function));
     }
@@ -100,10 +100,10 @@ fn comes_back(bench: &mut Bench<'_>, ending: Ending) -> Result<(), Stop> {
     let read = bench.actor(Role::Outsider).read_block()?;
     bench.expect("the outsider's read", &read, Want::Conflict)?;
     let (key, other) = (Role::Holder.key(), Role::Registrant.key());
-    bench.stands(&[key, other], Some((key, 3)))?;
+    bench.assert_state(&[key, other], Some((key, 3)))?;
     let change = Out::new(REGISTER, key, NOBODY);
     bench.out(Role::Holder, &change, Want::Good)?;
-    bench.stands(&[NOBODY, other], Some((NOBODY, 3)))
+    bench.assert_state(&[NOBODY, other], Some((NOBODY, 3)))
 }
 
 fn away(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -116,7 +116,7 @@ fn away(bench: &mut Bench<'_>) -> Result<(), Stop> {
     let write = bench.actor(Role::Registrant).write_block(&block.data)?;
     bench.expect("the registrant's write", &write, Want::Good)?;
     let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
-    bench.stands(&[holder, other], Some((holder, 5)))
+    bench.assert_state(&[holder, other], Some((holder, 5)))
 }
 
 fn another_nexus(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -131,7 +131,7 @@ fn another_nexus(bench: &mut Bench<'_>) -> Result<(), Stop> {
         &Out::new(RESERVE, key, 0).of_type(5),
         Want::Conflict,
     )?;
-    bench.stands(&[key, other], Some((key, 5)))?;
+    bench.assert_state(&[key, other], Some((key, 5)))?;
     let holder = bench.actor(Role::Holder);
     holder.log_out()?;
     holder.log_in_as(1)?;

@@ -53,18 +53,18 @@ impl Accounts {
         let failed = |error| StartError::State(path.clone(), error);
         let kept = journal::read(&path).map_err(failed)?;
         let mut store = match kept.is_empty() {
-            true => fresh(options),
-            false => again(options, &kept, &path)?,
+            true => provision_store(options),
+            false => replay_store(options, &kept, &path)?,
         };
         store.policy = options.policy;
         if let IpAddr::V4(address) = options.listen {
             store.policy.address = address;
         }
         if options.listen.is_loopback() {
-            store.machine = machine();
+            store.machine = host_names();
         }
         for user in &options.users {
-            put(&mut store, user).map_err(StartError::Name)?;
+            ensure_user(&mut store, user).map_err(StartError::Name)?;
         }
         let journal = Journal::create(&path, &store.snapshot()).map_err(failed)?;
         // The snapshot already contains these records.
@@ -135,13 +135,13 @@ impl Accounts {
         match written.map_or(Ok(()), |written| self.journal.sync(written?)) {
             Ok(()) => Some(answer),
             Err(error) => {
-                self.tell(&error);
+                self.report_failure(&error);
                 None
             }
         }
     }
 
-    fn tell(&self, error: &io::Error) {
+    fn report_failure(&self, error: &io::Error) {
         let why = format!("a change of an account was not kept: {error}");
         (self.listener)(&Event::Failed { why });
     }
@@ -198,7 +198,7 @@ impl Accounts {
     }
 }
 
-fn fresh(options: &Options) -> Store {
+fn provision_store(options: &Options) -> Store {
     let Options {
         domain,
         netbios,
@@ -209,7 +209,7 @@ fn fresh(options: &Options) -> Store {
     Store::provision(domain, wall_time(), &mut Random)
 }
 
-fn again(options: &Options, kept: &[u8], path: &Path) -> Result<Store, StartError> {
+fn replay_store(options: &Options, kept: &[u8], path: &Path) -> Result<Store, StartError> {
     let damaged = |why: String| StartError::Damaged(path.to_owned(), why);
     let store = Store::replay(kept).map_err(|damage| match damage {
         Damage::Unreadable { .. } => damaged(damage.to_string()),
@@ -228,7 +228,7 @@ fn again(options: &Options, kept: &[u8], path: &Path) -> Result<Store, StartErro
 }
 
 /// Sets a user's password, and creates the account if it is missing.
-fn put(store: &mut Store, user: &UserOption) -> Result<(), String> {
+fn ensure_user(store: &mut Store, user: &UserOption) -> Result<(), String> {
     let refused = |why: directory::store::Refusal| format!("account `{}`: {why}", user.name);
     let mut random = Random;
     let mut call = Call::new(Caller::System, wall_time(), &mut random);
@@ -328,7 +328,7 @@ impl GssContext for Signing {
 }
 
 /// Returns `localhost` and this machine's host name, without a domain.
-fn machine() -> Vec<String> {
+fn host_names() -> Vec<String> {
     let system = rustix::system::uname();
     let name = system.nodename().to_string_lossy();
     let first = name.split('.').next().unwrap_or_default();

@@ -69,7 +69,7 @@ impl Dns {
     /// Answers a request, after persisting any changes that it makes.
     pub(crate) fn answer(&self, peer: SocketAddr, transport: Transport, asked: &[u8]) -> Answers {
         let mut acceptor = || -> Box<dyn GssAcceptor> { accounts::acceptor(&self.accounts) };
-        self.keep(peer, |server| {
+        self.answer_and_persist(peer, |server| {
             server.handle(wall_time(), transport, asked, &mut acceptor)
         })
     }
@@ -81,7 +81,7 @@ impl Dns {
         let host = dns::name(&format!("{server}.{realm}").to_lowercase())?;
         let owner = format!("{}$@{}", server.to_uppercase(), realm.to_uppercase());
         let mut send = |asked: &[u8]| {
-            let answers = self.keep(at, |server| server.handle_for(&owner, asked));
+            let answers = self.answer_and_persist(at, |server| server.handle_for(&owner, asked));
             answers.messages.into_iter().next()
         };
         let addresses = [at.ip()];
@@ -104,7 +104,11 @@ impl Dns {
     }
 
     /// Runs `ask` on the server, and persists its changes before returning the answer.
-    fn keep(&self, peer: SocketAddr, ask: impl FnOnce(&mut dns::Server) -> dns::Answer) -> Answers {
+    fn answer_and_persist(
+        &self,
+        peer: SocketAddr,
+        ask: impl FnOnce(&mut dns::Server) -> dns::Answer,
+    ) -> Answers {
         let (answer, written) = {
             let mut server = self.server.lock();
             let answer = ask(&mut server);
@@ -121,14 +125,14 @@ impl Dns {
         answer
             .events
             .into_iter()
-            .for_each(|event| self.tell(peer, event));
+            .for_each(|event| self.report(peer, event));
         Answers {
             messages: answer.messages,
             delay: *self.delay.lock(),
         }
     }
 
-    fn tell(&self, peer: SocketAddr, event: dns::Event) {
+    fn report(&self, peer: SocketAddr, event: dns::Event) {
         tracing::debug!(%peer, ?event, "DNS");
         (self.listener)(&match event {
             dns::Event::Updated { zone, by } => Event::Updated { peer, zone, by },

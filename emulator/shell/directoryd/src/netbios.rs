@@ -72,7 +72,7 @@ impl Netbios {
     }
 
     /// Persists the server's changes and returns `sent`, or no packets if persisting fails.
-    fn keep(&self, server: &mut Server, sent: Vec<Outgoing>) -> Vec<Outgoing> {
+    fn persist(&self, server: &mut Server, sent: Vec<Outgoing>) -> Vec<Outgoing> {
         let now = Now {
             mono: self.now(),
             wall: wall_time(),
@@ -117,8 +117,8 @@ impl Netbios {
         let (mut buffer, mut aloud) = (vec![0; PACKET_BYTES_MAX], vec![0; PACKET_BYTES_MAX]);
         loop {
             let sent = tokio::select! {
-                received = socket.recv_from(&mut buffer) => self.hear(received, &buffer),
-                received = broadcast(segment.as_ref(), &mut aloud) => self.hear(received, &aloud),
+                received = socket.recv_from(&mut buffer) => self.receive(received, &buffer),
+                received = broadcast(segment.as_ref(), &mut aloud) => self.receive(received, &aloud),
                 () = self.due() => self.expire(),
             };
             for outgoing in sent {
@@ -127,7 +127,11 @@ impl Netbios {
         }
     }
 
-    fn hear(&self, received: std::io::Result<(usize, SocketAddr)>, buffer: &[u8]) -> Vec<Outgoing> {
+    fn receive(
+        &self,
+        received: std::io::Result<(usize, SocketAddr)>,
+        buffer: &[u8],
+    ) -> Vec<Outgoing> {
         // Ignore receive errors, such as one caused by a peer that has gone away.
         let Ok((length, SocketAddr::V4(from))) = received else {
             return Vec::new();
@@ -140,14 +144,14 @@ impl Netbios {
     pub(crate) fn take(&self, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing> {
         let mut server = self.server.lock();
         let sent = server.handle(self.now(), from, packet);
-        self.keep(&mut server, sent)
+        self.persist(&mut server, sent)
     }
 
     fn expire(&self) -> Vec<Outgoing> {
         tokio::task::block_in_place(|| {
             let mut server = self.server.lock();
             let sent = server.expire(self.now());
-            self.keep(&mut server, sent)
+            self.persist(&mut server, sent)
         })
     }
 

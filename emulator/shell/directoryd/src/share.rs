@@ -95,7 +95,7 @@ impl VirtualServers {
                 tokio::task::block_in_place(|| self.clients.join(&server))?;
                 let online = self.shares.bring_online(&server, at).await;
                 online.map_err(|error| error.to_string())?;
-                tokio::task::block_in_place(|| self.make_known(&server, at))?;
+                tokio::task::block_in_place(|| self.register_names(&server, at))?;
                 Ok(())
             }
             Action::Offline => {
@@ -121,7 +121,7 @@ impl VirtualServers {
     }
 
     /// Registers the server's name in NetBIOS and DNS.
-    fn make_known(&self, server: &str, at: SocketAddr) -> Result<(), String> {
+    fn register_names(&self, server: &str, at: SocketAddr) -> Result<(), String> {
         if let (IpAddr::V4(address), Some(netbios)) = (at.ip(), &self.netbios) {
             netbios.host(server, address);
         }

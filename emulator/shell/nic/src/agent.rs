@@ -101,7 +101,7 @@ async fn serve(options: Options, portals: Option<Portals>, ready: impl FnOnce())
         tokio::spawn(addresses::serve(Arc::clone(&machine), resources));
     }
     ready();
-    machine.hear(reader).await;
+    machine.receive_from_fabric(reader).await;
     Ok(())
 }
 
@@ -133,7 +133,7 @@ impl Machine {
         }
         let tun = Device::tun(VIRTUAL_ADAPTER).map_err(failed_to("make the virtual adapter"))?;
         let tun_index = links.find(VIRTUAL_ADAPTER).await?;
-        make_no_addresses_up(VIRTUAL_ADAPTER);
+        disable_automatic_addresses(VIRTUAL_ADAPTER);
         let datagrams = Datagrams::open(&options)?;
         Ok(Self {
             options,
@@ -192,18 +192,18 @@ impl Machine {
         let mut buffer = vec![0; FRAME_MAX];
         while let Ok(len) = self.tun.receive(&mut buffer).await {
             let packet = buffer.get(..len).unwrap_or_default().to_vec();
-            self.tell_node(FromFabric::Packet(packet));
+            self.send_to_node(FromFabric::Packet(packet));
         }
     }
 
     /// Forwards datagrams that arrive on UDP port 3343 to the cluster service.
     async fn carry_datagrams(self: Arc<Self>, network: NetworkId) {
         while let Some(bytes) = self.datagrams.receive(network).await {
-            self.tell_node(FromFabric::Datagram { network, bytes });
+            self.send_to_node(FromFabric::Datagram { network, bytes });
         }
     }
 
-    async fn hear(&self, fabric: OwnedReadHalf) {
+    async fn receive_from_fabric(&self, fabric: OwnedReadHalf) {
         let mut fabric = BufReader::with_capacity(READ_BYTES, fabric);
         while let Ok(Some(message)) = stream::read(&mut fabric).await {
             match message {
@@ -211,7 +211,7 @@ impl Machine {
                 FromFabric::Disconnect { node } => self.disconnect(node),
                 FromFabric::Link { network, up } => self.plug(network, up).await,
                 FromFabric::Share { .. } | FromFabric::OutsideHosts { .. } => {
-                    self.tell_node(message)
+                    self.send_to_node(message)
                 }
                 // The fabric sends these only to machines without virtual NICs.
                 FromFabric::Datagram { .. } | FromFabric::Packet(_) => {}
@@ -237,7 +237,7 @@ impl Machine {
             } else {
                 self.unplugged.lock().insert(network);
             }
-            self.tell_node(FromFabric::Link { network, up });
+            self.send_to_node(FromFabric::Link { network, up });
         }
     }
 
@@ -262,12 +262,12 @@ impl Machine {
         *self.node.lock() = Some(node);
         for network in self.unplugged.lock().iter() {
             let (network, up) = (*network, false);
-            self.tell_node(FromFabric::Link { network, up });
+            self.send_to_node(FromFabric::Link { network, up });
         }
         heard
     }
 
-    pub(crate) fn tell_node(&self, message: FromFabric) {
+    pub(crate) fn send_to_node(&self, message: FromFabric) {
         if let Some(node) = &*self.node.lock() {
             // Dropped if the service has exited or its queue is full.
             let _lost = node.try_send(message);
@@ -314,7 +314,7 @@ fn answer_for_own_addresses_only() {
 }
 
 /// Disables automatic IPv6 addresses, so the adapter has only those from the cluster service.
-fn make_no_addresses_up(name: &str) {
+fn disable_automatic_addresses(name: &str) {
     let setting = format!("/proc/sys/net/ipv6/conf/{name}/addr_gen_mode");
     let _unable = std::fs::write(setting, "1");
 }

@@ -58,7 +58,7 @@ async fn accept(machine: &Arc<Machine>, network: NetworkId, address: Ipv4Addr) -
             let mut bytes = Vec::new();
             // A port check connects without sending anything.
             if stream.read_to_end(&mut bytes).await.is_ok_and(|it| it > 0) {
-                machine.tell_node(FromFabric::Datagram { network, bytes });
+                machine.send_to_node(FromFabric::Datagram { network, bytes });
             }
         }));
     }

@@ -57,7 +57,7 @@ impl Responders {
         };
         let addresses = addresses.iter().chain(&settings.alternatives);
         let answer = |address: Ipv4Addr| {
-            let adapter = of.adapters.iter().find(|it| it.is_beside(address))?;
+            let adapter = of.adapters.iter().find(|it| it.is_in_subnet(address))?;
             let responder = self.at(address, adapter, node_type);
             let report =
                 |error: &_| eprintln!("{name} cannot answer NetBIOS at {address}: {error}");
@@ -129,7 +129,7 @@ impl Adapter {
     }
 
     /// Returns whether an address is in this adapter's subnet.
-    fn is_beside(&self, address: Ipv4Addr) -> bool {
+    fn is_in_subnet(&self, address: Ipv4Addr) -> bool {
         address.to_bits() | self.host_bits() == self.broadcast().to_bits()
     }
 }

@@ -19,11 +19,11 @@ use crate::{joins, service};
 pub(crate) async fn serve(machine: Arc<Machine>, listener: UnixListener) {
     loop {
         let stream = stream::accept(&listener).await;
-        tokio::spawn(live(Arc::clone(&machine), stream));
+        tokio::spawn(serve_incarnation(Arc::clone(&machine), stream));
     }
 }
 
-async fn live(machine: Arc<Machine>, stream: UnixStream) {
+async fn serve_incarnation(machine: Arc<Machine>, stream: UnixStream) {
     let process = stream
         .peer_cred()
         .ok()
@@ -35,7 +35,7 @@ async fn live(machine: Arc<Machine>, stream: UnixStream) {
     machine.datagrams.forget_service();
     // These tasks are aborted when the service disconnects.
     let mut tasks = JoinSet::new();
-    tasks.spawn(tell(writer, machine.attach()));
+    tasks.spawn(write_to_service(writer, machine.attach()));
     let hang_timeout = watch::Sender::new(None);
     if let Some(process) = process {
         let (machine, timeout) = (Arc::clone(&machine), hang_timeout.subscribe());
@@ -47,7 +47,7 @@ async fn live(machine: Arc<Machine>, stream: UnixStream) {
     carry_out(&machine, node, reader, &hang_timeout).await;
 }
 
-async fn tell(mut writer: OwnedWriteHalf, mut heard: mpsc::Receiver<FromFabric>) {
+async fn write_to_service(mut writer: OwnedWriteHalf, mut heard: mpsc::Receiver<FromFabric>) {
     while let Some(message) = heard.recv().await {
         if stream::write(&mut writer, &message).await.is_err() {
             return;

@@ -95,14 +95,14 @@ impl Routers {
         };
         let to_router = ethernet.get_destination() == MacAddr::from(mac_of(network));
         match ethernet.get_ethertype() {
-            EtherTypes::Arp => self.hear_arp(network, station, ethernet.payload()),
+            EtherTypes::Arp => self.handle_arp(network, station, ethernet.payload()),
             EtherTypes::Ipv4 if to_router => self.pass_on(network, frame),
             _ if to_router => Routed::Lost,
             _ => Routed::Stays,
         }
     }
 
-    fn hear_arp(&mut self, network: NetworkId, station: u8, body: &[u8]) -> Routed {
+    fn handle_arp(&mut self, network: NetworkId, station: u8, body: &[u8]) -> Routed {
         let Some(packet) = ArpPacket::new(body) else {
             return Routed::Stays;
         };

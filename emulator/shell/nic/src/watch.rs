@@ -87,7 +87,7 @@ impl Pings {
         self.sequence = self.sequence.wrapping_add(1);
         let until = Instant::now() + timeout;
         let to = SocketAddr::from((address, 0));
-        self.socket.send_to(&self.request(), &to.into()).is_ok() && self.hear(address, until)
+        self.socket.send_to(&self.request(), &to.into()).is_ok() && self.await_reply(address, until)
     }
 
     fn request(&self) -> Vec<u8> {
@@ -102,7 +102,7 @@ impl Pings {
         bytes
     }
 
-    fn hear(&self, address: Ipv4Addr, until: Instant) -> bool {
+    fn await_reply(&self, address: Ipv4Addr, until: Instant) -> bool {
         let mut buffer = [0; 1_500];
         loop {
             let left = until.saturating_duration_since(Instant::now());

@@ -190,13 +190,13 @@ fn listen_to_lab(shared: &Arc<Shared>) -> io::Result<()> {
     loop {
         match frames::read(&mut lab)?.ok_or(io::ErrorKind::UnexpectedEof)? {
             FromLab::Answer(_) => break,
-            message => shared.heard(message),
+            message => shared.handle_lab_message(message),
         }
     }
     let shared = Arc::clone(shared);
     thread::spawn(move || {
         while let Ok(Some(message)) = frames::read(&mut lab) {
-            shared.heard(message);
+            shared.handle_lab_message(message);
         }
         std::process::exit(1);
     });
@@ -266,7 +266,7 @@ impl Shared {
         }
     }
 
-    fn heard(&self, message: FromLab) {
+    fn handle_lab_message(&self, message: FromLab) {
         let tell = |resource: ResourceId, work: Work| {
             if let Some(instance) = self.instances.lock().get(&resource) {
                 // The resource may have just been closed.

@@ -153,7 +153,7 @@ impl Instance {
                 Work::Ended(run) if run == self.runs => {
                     self.report_exit();
                     self.lose_plug_in();
-                    self.let_go();
+                    self.release();
                 }
                 Work::Ended(_) => {}
                 Work::Probe(probe) => self.probe(probe),
@@ -163,7 +163,7 @@ impl Instance {
                 Work::Break => self.fail(),
                 Work::Hang => self.hung = true,
                 Work::Recover => self.recover(),
-                Work::GoOn => self.go_on(),
+                Work::GoOn => self.resume_held_calls(),
                 Work::RemoveShare => self.offered.remove(&self.spec.parameters),
                 Work::Account(account) => self.set_account(account),
                 Work::VirtualServer(server) => self.virtual_server(&server),
@@ -258,7 +258,7 @@ impl Instance {
                 let _gone = told.send(Work::Ended(run));
             };
             let program = Program::start(&self.program_start(None), ended);
-            self.program = Some(program.map_err(|error| self.complain(&error))?);
+            self.program = Some(program.map_err(|error| self.start_failed(&error))?);
         }
         self.adapters.acquire(&self.spec.parameters)
     }
@@ -281,7 +281,7 @@ impl Instance {
         let known = self.shared.options.services.contains_key(service);
         if !known && matches!(parameters.runner(), Runner::Service { .. }) {
             let why = format!("this machine knows no service `{service}`");
-            self.complain(&io::Error::other(why));
+            self.start_failed(&io::Error::other(why));
             return Err(code::SERVICE_DOES_NOT_EXIST);
         }
         Ok(known)
@@ -342,7 +342,7 @@ impl Instance {
         let program = match started {
             Ok(program) => program,
             Err(error) => {
-                let code = self.complain(&error);
+                let code = self.start_failed(&error);
                 return EntryResult::Failure { code };
             }
         };
@@ -410,7 +410,7 @@ impl Instance {
             program.kill();
         }
         if std::mem::take(&mut self.online) {
-            self.let_go();
+            self.release();
         }
     }
 
@@ -418,7 +418,7 @@ impl Instance {
         self.spec.parameters.kind().is_machine()
     }
 
-    fn let_go(&mut self) {
+    fn release(&mut self) {
         self.offered.release();
         self.adapters.release();
         self.hold.release();

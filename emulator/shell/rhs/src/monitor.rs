@@ -123,7 +123,7 @@ impl Monitor {
     }
 
     /// Reads frames until the monitor ends. Requests and log entries go straight to the node.
-    pub(crate) fn hear(
+    pub(crate) fn read_messages(
         &self,
         from: ChildStdout,
         shared: &Shared,

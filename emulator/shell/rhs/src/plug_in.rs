@@ -45,9 +45,10 @@ impl PlugIn {
     /// Starts a program and sends `Hello`. Its messages arrive at `told` as `Work::Heard` for
     /// `run`.
     pub(crate) fn start(start: &Start<'_>, run: u64, told: &Sender<Work>) -> io::Result<Self> {
-        let (program, mut to, from) = Program::talk(start, &start.launch()?, ended(run, told))?;
-        hear(from, run, told.clone());
-        say(&mut to, &ToPlugIn::Hello { protocol: VERSION });
+        let (program, mut to, from) =
+            Program::start_piped(start, &start.launch()?, ended(run, told))?;
+        read_messages(from, run, told.clone());
+        write_message(&mut to, &ToPlugIn::Hello { protocol: VERSION });
         Ok(Self::new(program, Channel::Lines(to)))
     }
 
@@ -63,12 +64,12 @@ impl PlugIn {
         start.command_line = "wine".into();
         let mut launch = start.launch()?;
         monitor::prepare(dll, shared.options.caches.as_deref(), &mut launch)?;
-        let (program, to, from) = Program::talk(&start, &launch, ended(run, told))?;
+        let (program, to, from) = Program::start_piped(&start, &launch, ended(run, told))?;
         let monitor = Arc::new(Monitor::new(to));
         *shared.monitor.lock() = Arc::downgrade(&monitor);
         let (reader, told) = (Arc::clone(&monitor), told.clone());
         thread::spawn(move || {
-            reader.hear(from, &shared, resource, |message| {
+            reader.read_messages(from, &shared, resource, |message| {
                 let _closed = told.send(Work::Heard(run, Ok(message)));
             });
         });
@@ -104,7 +105,7 @@ impl PlugIn {
     /// Notifies the plug-in of a virtual server; there is no reply.
     pub(crate) fn virtual_server(&mut self, server: &VirtualServer) {
         match &mut self.to {
-            Channel::Lines(to) => say(to, &ToPlugIn::virtual_server(server)),
+            Channel::Lines(to) => write_message(to, &ToPlugIn::virtual_server(server)),
             Channel::Monitor(it) => it.send(0, Call::VirtualServer(server)),
         }
     }
@@ -126,13 +127,13 @@ impl PlugIn {
 
     fn send(&mut self, call: u64, entry: &EntryPoint) {
         match &mut self.to {
-            Channel::Lines(to) => say(to, &ToPlugIn::call(call, entry)),
+            Channel::Lines(to) => write_message(to, &ToPlugIn::call(call, entry)),
             Channel::Monitor(it) => it.call(call, entry),
         }
     }
 }
 
-fn say(to: &mut ChildStdin, message: &ToPlugIn) {
+fn write_message(to: &mut ChildStdin, message: &ToPlugIn) {
     let line = plugin::render(message) + "\n";
     // A write to an exited program fails; its exit is reported separately.
     let _ended = to.write_all(line.as_bytes());
@@ -148,7 +149,7 @@ fn ended(run: u64, told: &Sender<Work>) -> impl FnOnce() + use<> {
 }
 
 /// Reads lines on a thread until the program exits or sends an invalid one.
-fn hear(from: ChildStdout, run: u64, told: Sender<Work>) {
+fn read_messages(from: ChildStdout, run: u64, told: Sender<Work>) {
     thread::spawn(move || {
         let mut from = BufReader::new(from);
         loop {

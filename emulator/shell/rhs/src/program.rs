@@ -127,7 +127,7 @@ impl Program {
     }
 
     /// Starts a program like [`Self::start`], and also returns its standard input and output.
-    pub(crate) fn talk(
+    pub(crate) fn start_piped(
         start: &Start<'_>,
         launch: &Launch,
         ended: impl FnOnce() + Send + 'static,

@@ -192,7 +192,7 @@ impl Driver {
 
     fn take(&mut self, input: Input) -> io::Result<()> {
         match input {
-            Input::Event(event) => self.give(event),
+            Input::Event(event) => self.deliver(event),
             Input::Bytes(_, bytes) if is_tunnelled(&bytes) => {
                 if let Some(packet) = self.node.untunnel(&bytes) {
                     self.fabric.send(ToFabric::Packet(packet.to_vec()));
@@ -213,14 +213,14 @@ impl Driver {
             // Bytes that the node refuses are dropped; it counts them.
             Input::Bytes(network, bytes) => {
                 if let Some(event) = self.node.unseal(network, &bytes) {
-                    self.give(event);
+                    self.deliver(event);
                 }
             }
             Input::Asked(Request::Admin { request, command }, answer) => {
                 let _request = tracing::info_span!("request", id = request.0).entered();
                 tracing::debug!(?command, "received");
                 self.asked.insert(request, answer);
-                self.give(Event::Admin { request, command });
+                self.deliver(Event::Admin { request, command });
             }
             Input::Asked(Request::Disks(conditions), answer) => {
                 self.disks.set_conditions(conditions);
@@ -235,7 +235,7 @@ impl Driver {
                 let _gone = answer.send(Answer::Done);
             }
             Input::Asked(Request::Faults(scripts), answer) => {
-                self.give(Event::Faults(scripts));
+                self.deliver(Event::Faults(scripts));
                 let _gone = answer.send(Answer::Done);
             }
             Input::Asked(Request::EndHosts, answer) => {
@@ -271,7 +271,7 @@ impl Driver {
             self.held.get_or_insert_default();
         } else {
             let held = self.held.take().unwrap_or_default();
-            held.into_iter().for_each(|event| self.give(event));
+            held.into_iter().for_each(|event| self.deliver(event));
         }
     }
 
@@ -299,7 +299,7 @@ impl Driver {
         }
     }
 
-    fn give(&mut self, event: Event) {
+    fn deliver(&mut self, event: Event) {
         if self.held.is_some() {
             return self.hold(event);
         }
@@ -317,7 +317,7 @@ impl Driver {
         } = event
         {
             self.telemetry
-                .say(self.clock.mono(), RecordKind::DiskRefused);
+                .record(self.clock.mono(), RecordKind::DiskRefused);
         }
         self.node.handle(self.clock.now(), event);
     }
@@ -342,7 +342,7 @@ impl Driver {
         }
         self.effects = effects;
         if std::mem::take(&mut self.touched) {
-            self.show();
+            self.report_snapshot();
         }
     }
 
@@ -358,7 +358,7 @@ impl Driver {
             Effect::Share { io, request } => self.fabric.send(ToFabric::Share { io, request }),
             Effect::Host { host, command } => self.hosts.command(host, command),
             Effect::Reply { request, reply } => self.reply(request, reply),
-            Effect::Notice(notice) => self.say(notice),
+            Effect::Notice(notice) => self.record(notice),
             Effect::Halt(reason) => self.halted = Some(reason),
         }
     }
@@ -377,7 +377,7 @@ impl Driver {
                     bytes: bytes.clone(),
                 };
                 let kind = RecordKind::Sent(Box::new(sent));
-                self.telemetry.say(self.clock.mono(), kind);
+                self.telemetry.record(self.clock.mono(), kind);
             }
             let to = NodeSet::one(to);
             self.fabric.send(ToFabric::Send { network, to, bytes });
@@ -396,12 +396,12 @@ impl Driver {
         }
     }
 
-    fn say(&self, notice: Notice) {
+    fn record(&self, notice: Notice) {
         self.telemetry
-            .say(self.clock.mono(), RecordKind::Notice(notice));
+            .record(self.clock.mono(), RecordKind::Notice(notice));
     }
 
-    fn show(&mut self) {
+    fn report_snapshot(&mut self) {
         let snapshot = self.between.snapshot(self.node.snapshot());
         self.mounts.volumes().follow(&self.node, &snapshot);
         if self.shown.as_ref() == Some(&snapshot) {
@@ -418,7 +418,7 @@ impl Driver {
                 .send(ToFabric::HangTimeout(acts.then_some(timeout)));
         }
         let kind = RecordKind::NodeSnapshot(Box::new(snapshot.clone()));
-        self.telemetry.say(self.clock.mono(), kind);
+        self.telemetry.record(self.clock.mono(), kind);
         self.shown = Some(snapshot);
     }
 

@@ -86,7 +86,7 @@ impl Hosts {
         self.hosts.insert(host, Host { commands, kill });
         let (starter, inbox) = (self.starter.clone(), self.inbox.clone());
         tokio::spawn(async move {
-            if let Err(error) = live(&starter, host, queue, killed, &inbox).await {
+            if let Err(error) = run_host(&starter, host, queue, killed, &inbox).await {
                 tracing::error!("resource host {host} cannot be started: {error}");
             }
             let mark = starter.mark_of(host);
@@ -135,7 +135,7 @@ impl Starter {
 }
 
 /// Runs one resource host until it exits or is killed.
-async fn live(
+async fn run_host(
     starter: &Starter,
     host: HostId,
     commands: mpsc::UnboundedReceiver<HostCommand>,

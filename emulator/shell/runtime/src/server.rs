@@ -151,7 +151,7 @@ struct Service {
 type Mounted = BTreeMap<DiskId, (Mount, usize)>;
 
 /// Decrements a volume's share count, and unmounts the volume when that reaches zero.
-async fn leave(mounted: &mut Mounted, disk: Option<DiskId>) {
+async fn release_volume(mounted: &mut Mounted, disk: Option<DiskId>) {
     let Some((disk, (_, shares))) = disk.and_then(|it| Some((it, mounted.get_mut(&it)?))) else {
         return;
     };
@@ -200,7 +200,7 @@ impl Service {
             }
             ToServer::Account(account) => {
                 if let Some(Offer::Name(server)) = offer {
-                    self.take_tickets(server, account).await;
+                    self.enable_kerberos(server, account).await;
                 }
                 Ok(())
             }
@@ -222,7 +222,7 @@ impl Service {
                 addresses,
                 settings,
             } => {
-                self.take_tickets(&name, settings.account).await;
+                self.enable_kerberos(&name, settings.account).await;
                 self.bring_online(&name, &addresses).await?;
                 Ok(Offer::Name(name))
             }
@@ -246,7 +246,7 @@ impl Service {
     }
 
     /// Enables Kerberos logons to the name, if it has a computer object.
-    async fn take_tickets(&self, server: &str, account: NameAccount) {
+    async fn enable_kerberos(&self, server: &str, account: NameAccount) {
         let Some((_, domain)) = account.creating_dc.split_once('.') else {
             return;
         };
@@ -269,7 +269,7 @@ impl Service {
         };
         if let Err(error) = self.shares.add(&share.server, spec).await {
             tracing::error!("share {}: {error}", share.share);
-            leave(&mut mounted, share.disk).await;
+            release_volume(&mut mounted, share.disk).await;
             return Err(code(&error));
         }
         Ok(share)
@@ -341,7 +341,7 @@ impl Service {
                 let mut mounted = self.mounted.lock().await;
                 // The share may have been removed externally, or its server may be offline already.
                 let _gone = self.shares.remove(&share.server, &share.share).await;
-                leave(&mut mounted, share.disk).await;
+                release_volume(&mut mounted, share.disk).await;
             }
             None => {}
         }
@@ -360,8 +360,8 @@ impl Service {
                     flags.map(drop).ok_or(code::SHARE_NOT_FOUND)
                 }
                 Check::ServerService | Check::ScopedName => self.has_name(&offer.server).await,
-                Check::FirstFile => self.looks_into(offer, true).await,
-                Check::Directory => self.looks_into(offer, false).await,
+                Check::FirstFile => self.check_folder(offer, true).await,
+                Check::Directory => self.check_folder(offer, false).await,
                 _ => Ok(()),
             };
             holds?;
@@ -370,7 +370,7 @@ impl Service {
     }
 
     /// Checks that a share's folder exists or, with `opens`, that its first file can be opened.
-    async fn looks_into(&self, offer: &OfferedShare, opens: bool) -> Result<(), u32> {
+    async fn check_folder(&self, offer: &OfferedShare, opens: bool) -> Result<(), u32> {
         let Some(disk) = offer.disk else {
             let folder = self.own_folder(&offer.path);
             let well = if opens {

@@ -116,7 +116,7 @@ impl Telemetry {
         }
     }
 
-    pub(crate) fn say(&self, at: Timestamp, what: RecordKind) {
+    pub(crate) fn record(&self, at: Timestamp, what: RecordKind) {
         if self.queue.try_send(Record { at, what }).is_ok() {
             self.count.set(self.count.get() + 1);
         }

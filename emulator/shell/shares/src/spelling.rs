@@ -19,7 +19,7 @@ pub(crate) async fn spelled(root: &Path, path: &SmbPath) -> SmbPath {
         return path.clone();
     }
     let (root, written) = (root.to_owned(), path.clone());
-    let found = off_the_way(move || walk(root, &written)).await;
+    let found = run_blocking(move || walk(root, &written)).await;
     found.unwrap_or_else(|| path.clone())
 }
 
@@ -29,11 +29,11 @@ pub(crate) async fn name_in(folder: PathBuf, pattern: &str) -> Option<String> {
         return None;
     }
     let name = pattern.to_owned();
-    off_the_way(move || Some(spelling(&folder, &name))).await
+    run_blocking(move || Some(spelling(&folder, &name))).await
 }
 
 /// Runs `work` on a blocking thread, because scanning a large folder would stall other clients.
-async fn off_the_way<T: Send + 'static>(
+async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Option<T> + Send + 'static,
 ) -> Option<T> {
     tokio::task::spawn_blocking(work).await.ok()?

@@ -316,7 +316,7 @@ async fn with_the_flag_a_listing_leaves_out_what_may_not_be_read() {
         open("$readers").await,
         Some(SmbError::AccessDenied)
     ));
-    drop(asker.speaks_for(Some("ANNA")).await);
+    drop(asker.take_turn(Some("ANNA")).await);
     assert_eq!(names(&share, "").await, ["annas", "seen"]);
     assert!(open("annas").await.is_none());
     // The next owner of the contents gets the same list.

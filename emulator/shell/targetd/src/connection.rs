@@ -190,7 +190,7 @@ impl ServedConnection<'_> {
             }
             if let Ok(peer) = self.stream.peer_addr() {
                 let initiator = initiator.to_string();
-                self.shared.tell(&Event::LoggedIn { peer, initiator });
+                self.shared.report(&Event::LoggedIn { peer, initiator });
             }
         }
         Ok(())

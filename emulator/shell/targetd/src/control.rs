@@ -229,7 +229,7 @@ fn on_unit(shared: &Shared, fields: &Fields) -> Result<Option<Undo>, String> {
         }
         _ => return Err(unknown()),
     };
-    Ok(stand(shared, fault).map(Undo::Fault))
+    Ok(inject_unit_fault(shared, fault).map(Undo::Fault))
 }
 
 /// Returns the initiator name for `by`, which is a node name or a full iSCSI name.
@@ -250,7 +250,7 @@ fn outsider(fields: &Fields) -> Result<String, String> {
 const FAULTS_MAX: usize = 1024;
 
 /// Injects a LUN fault. Returns its number if it is tracked until it is healed.
-fn stand(shared: &Shared, fault: Fault) -> Option<u64> {
+fn inject_unit_fault(shared: &Shared, fault: Fault) -> Option<u64> {
     let mut standing = shared.faults.lock();
     shared.core.lock().target.fault(fault.clone());
     let passes = matches!(fault, Fault::AttentionStorm(..));

@@ -36,7 +36,7 @@ pub(crate) fn create(folder: &Path, salt: Option<&[u8]>) -> io::Result<()> {
 /// Returns the folder's salt; empty for a folder of an earlier release.
 pub(crate) fn salt(folder: &Path) -> io::Result<String> {
     let text = fs::read_to_string(folder.join(FILE))?;
-    let is_salt = |it: &str| it.len() == 16 && it.bytes().all(|it| it.is_ascii_hexdigit());
+    let is_salt = |text: &str| text.len() == 16 && text.bytes().all(|it| it.is_ascii_hexdigit());
     match text.split_whitespace().collect::<Vec<_>>()[..] {
         [VERSION] => Ok(String::new()),
         [VERSION, salt] if is_salt(salt) => Ok(salt.to_owned()),

@@ -182,7 +182,7 @@ impl UnitOptions {
             removable: self.removable,
             read_only: self.read_only,
             persistent_reservations: !self.no_reservations,
-            serial: format!("{:016x}{:04x}", mix(seed.as_bytes()), self.lun.0),
+            serial: format!("{:016x}{:04x}", fnv1a(seed.as_bytes()), self.lun.0),
         }
     }
 }
@@ -235,7 +235,7 @@ pub fn check_portal(text: &str) -> Result<(), String> {
 const NAME_BYTES_MAX: usize = 223;
 
 /// Hashes with FNV-1a, so that a seed gives the same serial number on every machine.
-fn mix(bytes: &[u8]) -> u64 {
+fn fnv1a(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3)
     })

@@ -17,7 +17,7 @@ impl Portals {
     /// Returns every portal with its group tag, for an initiator connected to `port` at `came_to`.
     /// A wildcard address is reported as the IP address of `came_to`. An IPv4 wildcard is omitted
     /// if that is IPv6, since no IPv4 address is known.
-    pub(crate) fn told(&self, port: PortId, came_to: SocketAddr) -> Vec<String> {
+    pub(crate) fn advertised(&self, port: PortId, came_to: SocketAddr) -> Vec<String> {
         let here = came_to.ip().to_canonical();
         let portals = (0..).map(PortId).zip(&self.listening);
         let told = portals.filter_map(|(at, listening)| {
@@ -43,19 +43,19 @@ impl Portals {
 mod tests {
     use super::*;
 
-    fn told(listening: &[&str], port: u16, came_to: &str) -> Vec<String> {
+    fn advertised(listening: &[&str], port: u16, came_to: &str) -> Vec<String> {
         let portals = Portals {
             listening: listening.iter().map(|it| it.parse().unwrap()).collect(),
             named: Vec::new(),
         };
-        portals.told(PortId(port), came_to.parse().unwrap())
+        portals.advertised(PortId(port), came_to.parse().unwrap())
     }
 
     #[test]
     fn a_portal_on_all_addresses_is_told_as_the_one_that_was_come_to() {
         let all = ["0.0.0.0:3260", "0.0.0.0:3261", "192.0.2.9:3262"];
         assert_eq!(
-            told(&all, 0, "192.0.2.1:3260"),
+            advertised(&all, 0, "192.0.2.1:3260"),
             ["192.0.2.1:3260,1", "192.0.2.1:3261,2", "192.0.2.9:3262,3"]
         );
     }
@@ -64,11 +64,11 @@ mod tests {
     fn addresses_of_version_6_stand_in_brackets_without_a_zone() {
         let all = ["[::]:3260", "0.0.0.0:3261", "[2001:db8::9]:3262"];
         assert_eq!(
-            told(&all, 0, "[fe80::1%3]:3260"),
+            advertised(&all, 0, "[fe80::1%3]:3260"),
             ["[fe80::1]:3260,1", "[2001:db8::9]:3262,3"]
         );
         assert_eq!(
-            told(&all, 0, "[::ffff:192.0.2.1]:3260"),
+            advertised(&all, 0, "[::ffff:192.0.2.1]:3260"),
             [
                 "192.0.2.1:3260,1",
                 "192.0.2.1:3261,2",
@@ -84,7 +84,7 @@ mod tests {
             named: vec!["disks.example:13260".to_owned()],
         };
         assert_eq!(
-            portals.told(PortId(1), "192.0.2.1:3260".parse().unwrap()),
+            portals.advertised(PortId(1), "192.0.2.1:3260".parse().unwrap()),
             ["disks.example:13260,1", "192.0.2.1:3260,2"]
         );
     }

@@ -180,7 +180,7 @@ impl Server {
 
     fn listen(&mut self, port: PortId, socket: TcpListener) {
         let shared = Arc::clone(&self.shared);
-        shared.tell(&Event::Listening {
+        shared.report(&Event::Listening {
             address: self.addresses[usize::from(port.0)],
         });
         self.threads
@@ -304,7 +304,7 @@ fn portal(shared: &Shared, port: PortId, came_to: SocketAddr) -> Portal {
             target: options.mutual_chap.clone(),
             parameters: Parameters::default(),
         },
-        addresses: shared.portals.told(port, came_to),
+        addresses: shared.portals.advertised(port, came_to),
     }
 }
 
@@ -319,7 +319,7 @@ fn accept(shared: &Arc<Shared>, port: PortId, socket: &TcpListener) {
         let Some((stream, peer)) = accepted else {
             continue;
         };
-        shared.tell(&Event::Connected { peer });
+        shared.report(&Event::Connected { peer });
         threads.extend(admit(shared, port, stream, peer));
     }
     for thread in threads {
@@ -373,7 +373,7 @@ fn serve(shared: &Shared, id: ConnectionId, portal: Portal, stream: TcpStream, p
         Err(error) => format!("no entropy for a login: {error}"),
     };
     shared.registry.remove(id);
-    shared.tell(&Event::Closed { peer, why });
+    shared.report(&Event::Closed { peer, why });
 }
 
 fn entropy() -> io::Result<[u8; 17]> {

@@ -144,7 +144,7 @@ impl Shared {
             if core.reported.get(&lun).map(Option::as_deref) != Some(holder) {
                 let (Lun(number), holder) = (lun, holder.map(str::to_owned));
                 core.reported.insert(lun, holder.clone());
-                self.tell(&Event::Reserved {
+                self.report(&Event::Reserved {
                     lun: number,
                     holder,
                     by_fault,
@@ -153,7 +153,7 @@ impl Shared {
         }
     }
 
-    pub(crate) fn tell(&self, event: &Event) {
+    pub(crate) fn report(&self, event: &Event) {
         tracing::debug!(?event);
         (self.listener)(event);
     }

@@ -33,7 +33,7 @@ impl Instance {
     }
 
     /// Reports why a program did not start, and returns the error code.
-    pub(super) fn complain(&self, error: &io::Error) -> u32 {
+    pub(super) fn start_failed(&self, error: &io::Error) -> u32 {
         self.report(Failure::of(format!("cannot be started: {error}")));
         let code = error.raw_os_error();
         let code = code.and_then(|code| u32::try_from(code).ok());

@@ -20,7 +20,7 @@ impl Instance {
         } else if !delay.is_zero() {
             self.later(delay, Work::GoOn);
         }
-        self.go_on();
+        self.resume_held_calls();
     }
 
     /// Gives this resource's thread some work after a delay.
@@ -34,10 +34,10 @@ impl Instance {
 
     pub(super) fn recover(&mut self) {
         self.hung = false;
-        self.go_on();
+        self.resume_held_calls();
     }
 
-    pub(super) fn go_on(&mut self) {
+    pub(super) fn resume_held_calls(&mut self) {
         self.follow_stuck_io();
         let hangs = |entry| self.hung || self.shared.script(self.resource, entry).hung;
         let now = Instant::now();

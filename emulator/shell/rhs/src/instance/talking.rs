@@ -41,7 +41,7 @@ impl Instance {
             Some(plug_in) => plug_in.call(call, entry),
             // The program has exited, so there is nothing left to terminate.
             None if matches!(entry, EntryPoint::Terminate | EntryPoint::Close) => {
-                self.let_go();
+                self.release();
                 self.answer(call, EntryResult::Success);
             }
             None => self.answer(
@@ -67,7 +67,7 @@ impl Instance {
             Some(dll) => PlugIn::load(dll, start, host, self.runs, &self.to_myself),
             None => PlugIn::start(&start, self.runs, &self.to_myself),
         };
-        let mut plug_in = started.map_err(|error| self.complain(&error))?;
+        let mut plug_in = started.map_err(|error| self.start_failed(&error))?;
         if let EntryPoint::Online(spec) = entry {
             plug_in.tell(&EntryPoint::Open(spec.clone()));
         }
@@ -157,7 +157,7 @@ impl Instance {
             },
             EntryPoint::Offline | EntryPoint::Terminate | EntryPoint::Close if done => {
                 if std::mem::take(&mut self.online) {
-                    self.let_go_unless_running();
+                    self.release_unless_running();
                 }
                 self.shared.save(self.resource);
                 if let Some(plug_in) = &mut self.plug_in {
@@ -170,7 +170,7 @@ impl Instance {
     }
 
     /// Releases a resource that has gone offline, unless its DLL has left processes running here.
-    fn let_go_unless_running(&mut self) {
+    fn release_unless_running(&mut self) {
         let left = self.leftovers(ENDING_MAX).join(", ");
         if !left.is_empty() {
             self.report(Failure::of(format!(
@@ -185,7 +185,7 @@ impl Instance {
             return;
         }
         match self.leftovers(Duration::ZERO).is_empty() {
-            true => self.let_go(),
+            true => self.release(),
             false => self.later(LEFTOVERS_EVERY, Work::LookAtLeftovers),
         }
     }

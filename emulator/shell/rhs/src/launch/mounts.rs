@@ -77,7 +77,7 @@ pub fn hold() -> io::Result<()> {
 /// Makes `paths` reachable for a user, in a private mount namespace: an ancestor directory that the
 /// user cannot search is covered by a tmpfs that contains only these paths.
 pub(super) fn make_reachable(paths: &[PathBuf], user: &User) -> io::Result<()> {
-    let is_closed = |it: &&Path| fs::metadata(it).is_ok_and(|it| !user.may_search(&it));
+    let is_closed = |path: &&Path| fs::metadata(path).is_ok_and(|meta| !user.may_search(&meta));
     let closed_above = |path: &Path| {
         let closed = path.ancestors().skip(1).filter(is_closed);
         closed.last().map(Path::to_owned)

@@ -97,7 +97,7 @@ fn look_up<'a>(table: &'a str, wanted: &str, what: &str) -> Result<(u32, Vec<&'a
 fn memberships(groups: &str, user: &str) -> Vec<u32> {
     let has_user = |it: &Vec<&str>| {
         it.get(3)
-            .is_some_and(|it| it.split(',').any(|it| it == user))
+            .is_some_and(|members| members.split(',').any(|name| name == user))
     };
     let own = entries(groups).filter(has_user);
     own.filter_map(|it| number(&it, 2)).collect()

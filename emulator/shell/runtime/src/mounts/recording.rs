@@ -116,7 +116,7 @@ impl<D: BlockDisk> BlockDisk for Recorded<D> {
         self.disk.sync()?;
         // The lab ends a recording by deleting its log.
         self.log
-            .take_if(|it| it.metadata().is_ok_and(|it| it.nlink() == 0));
+            .take_if(|log| log.metadata().is_ok_and(|meta| meta.nlink() == 0));
         self.record(0, &[]);
         Ok(())
     }

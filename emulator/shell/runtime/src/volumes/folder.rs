@@ -79,7 +79,7 @@ fn entry(parent: INodeNo, name: &OsStr) -> Entry {
     }
 }
 
-fn name_it(reply: ReplyEntry, result: Result<FileAttr, Errno>) {
+fn reply_entry(reply: ReplyEntry, result: Result<FileAttr, Errno>) {
     match result {
         Ok(it) => reply.entry_with_ttls(&lifetime(&it), TTL, &it, Generation(0)),
         Err(errno) => reply.error(errno),
@@ -109,7 +109,7 @@ impl Filesystem for Folder {
 
     fn lookup(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEntry) {
         let request = FileRequest::Lookup(entry(parent, name));
-        name_it(reply, self.ask(request).and_then(found));
+        reply_entry(reply, self.ask(request).and_then(found));
     }
 
     fn getattr(&self, _: &Request, ino: INodeNo, _: Option<FileHandle>, reply: ReplyAttr) {
@@ -160,7 +160,7 @@ impl Filesystem for Folder {
         reply: ReplyEntry,
     ) {
         let mode = mode | FileType::Directory.as_raw_mode();
-        name_it(reply, self.make(entry(parent, name), mode, owner, &[]));
+        reply_entry(reply, self.make(entry(parent, name), mode, owner, &[]));
     }
 
     fn symlink(
@@ -176,7 +176,7 @@ impl Filesystem for Folder {
             FileType::Symlink.as_raw_mode(),
             target.as_os_str().as_bytes(),
         );
-        name_it(reply, self.make(entry(parent, name), mode, owner, target));
+        reply_entry(reply, self.make(entry(parent, name), mode, owner, target));
     }
 
     fn create(

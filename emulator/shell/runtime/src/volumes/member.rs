@@ -63,7 +63,7 @@ impl Member {
                 Answer::NoSession => is_repeated = true,
                 // The previous coordinator executed the request, but ended before it replied.
                 Answer::Error(errno)
-                    if is_repeated && takes_a_name(request) && errno == Errno::ENOENT.code() =>
+                    if is_repeated && unlinks_name(request) && errno == Errno::ENOENT.code() =>
                 {
                     return Ok(Answer::Done);
                 }
@@ -197,7 +197,7 @@ fn used_file(request: &Request) -> Option<FileId> {
     }
 }
 
-fn takes_a_name(request: &Request) -> bool {
+fn unlinks_name(request: &Request) -> bool {
     matches!(
         request,
         Request::File(FileRequest::Remove(_) | FileRequest::Rename { .. })

@@ -21,7 +21,7 @@ pub(crate) struct Turn {
 
 impl Asker {
     /// Waits for other requests to finish, then makes `user` the current user.
-    pub(crate) async fn speaks_for(&self, user: Option<&str>) -> Turn {
+    pub(crate) async fn take_turn(&self, user: Option<&str>) -> Turn {
         let guard = Arc::clone(&self.turn).lock_owned().await;
         let mut named = self.user.lock();
         *named = user.map(str::to_lowercase);

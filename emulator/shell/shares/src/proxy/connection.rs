@@ -328,7 +328,7 @@ impl Connection {
             return self.client.send(&answer).await;
         }
         if depends_on_user(&frame) {
-            let turn = self.proxy.asker.speaks_for(session.user.as_deref()).await;
+            let turn = self.proxy.asker.take_turn(session.user.as_deref()).await;
             let turn = Arc::new(turn);
             waits
                 .iter_mut()

@@ -65,7 +65,7 @@ const ASYNC_ID: usize = 32;
 
 impl Cancelled {
     /// Cancels the blocked lock that a CANCEL names, and returns whether there was one.
-    pub(super) fn hear(&self, request: &[u8]) -> bool {
+    pub(super) fn cancel(&self, request: &[u8]) -> bool {
         if Header::Command.read(request) != command::CANCEL {
             return false;
         }

@@ -46,7 +46,7 @@ pub(super) fn prepare(request: &mut [u8]) -> Gap {
     const OF_FILE: Gap = Gap::Archive(HEADER_BYTES + 56);
     match Header::Command.read(request) {
         command::CREATE => {
-            let_grow(request);
+            allow_append(request);
             OF_FILE
         }
         command::CLOSE => OF_FILE,
@@ -59,7 +59,7 @@ pub(super) fn prepare(request: &mut [u8]) -> Gap {
 
 /// Adds APPEND_DATA to a CREATE with WRITE_DATA. Real file systems let any writer extend a file,
 /// but the library requires the right to append.
-fn let_grow(create: &mut [u8]) {
+fn allow_append(create: &mut [u8]) {
     const WRITE_DATA: u8 = 2;
     const APPEND_DATA: u8 = 4;
     if let Some(access) = create.get_mut(DESIRED_ACCESS)

@@ -246,7 +246,7 @@ impl Link {
     /// Passes a frame on, or begins an errand for it.
     pub(super) async fn send(&mut self, frame: Vec<u8>, mut waits: Vec<Waiting>) -> io::Result<()> {
         while self.errands.try_join_next().is_some() {}
-        if self.cancelled.hear(&frame) {
+        if self.cancelled.cancel(&frame) {
             return Ok(());
         }
         let Some(kind) = errand::kind(&frame).filter(|_| waits.len() == 1) else {
