@@ -117,8 +117,8 @@ impl Netbios {
         let (mut buffer, mut aloud) = (vec![0; PACKET_BYTES_MAX], vec![0; PACKET_BYTES_MAX]);
         loop {
             let sent = tokio::select! {
-                received = socket.recv_from(&mut buffer) => self.receive(received, &buffer),
-                received = broadcast(segment.as_ref(), &mut aloud) => self.receive(received, &aloud),
+                received = socket.recv_from(&mut buffer) => self.handle(received, &buffer),
+                received = broadcast(segment.as_ref(), &mut aloud) => self.handle(received, &aloud),
                 () = self.due() => self.expire(),
             };
             for outgoing in sent {
@@ -127,7 +127,7 @@ impl Netbios {
         }
     }
 
-    fn receive(
+    fn handle(
         &self,
         received: std::io::Result<(usize, SocketAddr)>,
         buffer: &[u8],
