@@ -20,7 +20,7 @@ pub(crate) struct Journal {
 
 impl Journal {
     pub(crate) fn open(file: &RealCluster) -> Result<Self, String> {
-        let folder = folder(file).ok_or("no home for the ledger: set LOOKSALIVE_STATE")?;
+        let folder = folder(file).ok_or("no folder for the ledger: set LOOKSALIVE_STATE")?;
         Self::at(&folder).map_err(|why| format!("{}: {why}", folder.display()))
     }
 

@@ -260,7 +260,7 @@ impl Initiator {
         match length.map(u32::from_be_bytes) {
             Some(length @ 512..=65536) => Ok(usize::try_from(length).unwrap_or(512)),
             _ => Err(Stop::Failed(
-                "READ CAPACITY tells no block length".to_owned(),
+                "READ CAPACITY reports no valid block length".to_owned(),
             )),
         }
     }
@@ -340,7 +340,7 @@ impl Initiator {
             .iter()
             .find(|one| one.association == 1 && one.kind == 4);
         let bytes = port.and_then(|one| one.bytes.get(2..4)?.try_into().ok());
-        let none = "page 83h tells no relative target port identifier";
+        let none = "page 83h reports no relative target port identifier";
         let bytes: [u8; 2] = bytes.ok_or_else(|| Stop::NotApplicable(none.to_owned()))?;
         Ok(u16::from_be_bytes(bytes))
     }

@@ -122,7 +122,7 @@ impl Accounts {
         let now = self.now();
         let done =
             self.ask(|store, entropy| act(store, &mut Call::new(Caller::System, now, entropy)));
-        done.ok_or_else(|| "it could not be kept".to_owned())
+        done.ok_or_else(|| "the change could not be saved".to_owned())
     }
 
     /// Runs `ask` on the store and persists its changes. Returns `None` if persisting fails.

@@ -34,7 +34,7 @@ impl Clients {
         let joined = self
             .accounts
             .ask(|store, entropy| join(store, server, now, entropy));
-        joined.unwrap_or_else(|| Err("its account could not be kept".to_owned()))
+        joined.unwrap_or_else(|| Err("its account could not be saved".to_owned()))
     }
 }
 

@@ -128,7 +128,9 @@ fn read(fields: &Fields) -> Result<(Wrong, Option<Duration>), String> {
         "offset",
     ];
     if let Some(key) = fields.keys().find(|key| !known.contains(&key.as_str())) {
-        return Err(format!("`{key}` is not known here; what is: {FORMS}"));
+        return Err(format!(
+            "`{key}` is not known here; valid commands: {FORMS}"
+        ));
     }
     let one = |key: &str| one(fields, key);
     let time = |key: &str| -> Result<Option<Duration>, String> {
@@ -171,7 +173,7 @@ fn read(fields: &Fields) -> Result<(Wrong, Option<Duration>), String> {
 }
 
 fn unknown() -> String {
-    format!("this is not a fault of a directory; what is: {FORMS}")
+    format!("this is not a fault of a directory; valid commands: {FORMS}")
 }
 
 fn account_fault(

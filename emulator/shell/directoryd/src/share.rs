@@ -250,7 +250,7 @@ impl ServerCommand {
     fn read(fields: &Fields, port: u16) -> Result<Self, String> {
         if let Some(key) = fields.keys().find(|key| !KNOWN.contains(&key.as_str())) {
             return Err(format!(
-                "`{key}` is not known to virtual servers; what is: {}",
+                "`{key}` is not known to virtual servers; valid keys: {}",
                 KNOWN.join(", ")
             ));
         }
@@ -281,8 +281,8 @@ impl ServerCommand {
             },
             (other, _) => {
                 return Err(format!(
-                    "`{other}` is nothing to do: a virtual server goes online or offline; with \
-                     `share` there are add, remove, flags and readers"
+                    "`{other}` is not a valid action: use online or offline for a virtual server, \
+                     or add, remove, flags or readers with `share`"
                 ));
             }
         };
@@ -365,7 +365,7 @@ impl<'a> Reader<'a> {
                 };
                 Ok(Place::Lun(address, label))
             }
-            _ => Err("a share stands in one of `folder`, `image` and `target`".to_owned()),
+            _ => Err("a share needs exactly one of `folder`, `image` and `target`".to_owned()),
         }
     }
 }
@@ -417,10 +417,10 @@ mod tests {
     #[test]
     fn what_makes_no_sense_is_reported() {
         for (text, why) in [
-            ("server: FS1, do: dance", "`dance` is nothing to do"),
+            ("server: FS1, do: dance", "`dance` is not a valid action"),
             ("server: FS1, do: online", "`at` is missing"),
             ("server: FS1, do: online, at: here", "not `here`"),
-            ("server: FS1, share: a, do: add", "stands in one of"),
+            ("server: FS1, share: a, do: add", "exactly one of"),
             ("server: FS1, share: a, do: flags, flags: x", "0x0800"),
             (
                 "server: FS1, do: offline, colour: red",

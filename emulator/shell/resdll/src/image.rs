@@ -62,7 +62,7 @@ pub fn examine(path: &Path) -> Result<(Width, Option<String>), String> {
     };
     if !image.has_startup {
         return Err(format!(
-            "{shown} does not export Startup, so it is no resource DLL of version 1"
+            "{shown} does not export Startup, so it is not a resource DLL of version 1"
         ));
     }
     let (mut imports, mut seen, mut missing) = (image.imports, BTreeSet::new(), BTreeSet::new());

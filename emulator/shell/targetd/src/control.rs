@@ -59,7 +59,9 @@ pub(crate) fn answer(shared: &Arc<Shared>, fields: &Fields) -> Result<Fields, St
 fn perform(shared: &Arc<Shared>, fields: &Fields) -> Result<(), String> {
     let strange = fields.keys().find(|key| !KEYS.contains(&key.as_str()));
     if let Some(key) = strange {
-        return Err(format!("`{key}` is not known here; what is: {FORMS}"));
+        return Err(format!(
+            "`{key}` is not known here; valid commands: {FORMS}"
+        ));
     }
     let time = match fields.get("for") {
         None => None,
@@ -167,7 +169,7 @@ fn heal_one(shared: &Shared, number: u64) {
 }
 
 fn unknown() -> String {
-    format!("this is not a fault of a target; what is: {FORMS}")
+    format!("this is not a fault of a target; valid commands: {FORMS}")
 }
 
 fn number(fields: &Fields, key: &str) -> Result<u64, String> {

@@ -76,7 +76,7 @@ pub enum OptionsError {
     #[error("blocks have 512 or 4096 bytes, not `{0}`")]
     Block(String),
     /// The number of logical blocks per physical block is invalid.
-    #[error("physical={0} cannot be: write 1, 2, 4 and so on up to 128 logical blocks")]
+    #[error("physical={0} is not valid: write 1, 2, 4 and so on up to 128 logical blocks")]
     Physical(String),
     /// The option `file=` has no path.
     #[error("file= needs a path behind it")]
@@ -225,7 +225,7 @@ pub fn check_portal(text: &str) -> Result<(), String> {
     match good {
         true => Ok(()),
         false => Err(format!(
-            "`{text}` is not where a portal is: write HOST:PORT, and an address of version 6 in \
+            "`{text}` is not a valid portal address: write HOST:PORT, with an IPv6 address in \
              brackets"
         )),
     }
