@@ -14,8 +14,9 @@ use crate::syntax::{
 
 /// The domain of labs that name none.
 const DOMAIN: &str = "cluster.example";
-/// Longest label and longest name of DNS (RFC 1035 section 2.3.4), the dots included.
+/// The maximum length of a DNS label (RFC 1035 section 2.3.4).
 const LABEL_CHARACTERS_MAX: usize = 63;
+/// The maximum length of a name with its dots. Our limit, below the 255 of DNS.
 const NAME_CHARACTERS_MAX: usize = 200;
 
 /// The default interval of clock synchronization; unsourced.
