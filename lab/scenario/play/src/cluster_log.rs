@@ -1,10 +1,10 @@
-//! The cluster log of each node, from what the nodes have said: Windows Server's line format with
-//! the lab's names.
+//! Writes each node's cluster log from its notices, in Windows Server's line format with the lab's
+//! names.
 //!
-//! Facts: reference section 9 (line formats; words that tests look for) and 13 (who speaks).
-//! Process and thread numbers are made up: each incarnation of the service and of a resource host
-//! is a process, with a thread per component or resource. Times are the lab's, not the nodes' own
-//! drifting clocks. Not done here: sizes and levels that a cluster may be told.
+//! Sources: reference sections 9 (line formats, searchable phrases) and 13 (components). Process
+//! and thread ids are made up: each incarnation of the service and of a resource host is a process,
+//! with a thread per component or resource. Times come from the lab's clock, not the nodes'
+//! drifting ones. The cluster's configured log size and log level are ignored.
 
 mod events;
 mod phrases;
@@ -22,13 +22,12 @@ use top::eventlog::{ClusterLogLevel, ClusterLogRow, Component, Naming, notice_te
 
 use crate::log::{Entry, What, WorldEvent};
 
-/// Numbers of processes and threads begin here; like all of Windows Server's they are multiples of
-/// four.
+/// The base values of process and thread ids. As in Windows, all ids are multiples of four.
 const PROCESSES: u32 = 0x400;
 const COMPONENTS: u32 = 0x800;
 const RESOURCES: u32 = 0x1000;
 
-/// The whole log of every member, by the member's name, of a lab that began at `start`.
+/// Returns the name and the whole log of every member, for a lab that began at `start`.
 #[must_use]
 pub fn of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(String, String)> {
     let of_node = |node: NodeId| {
@@ -48,7 +47,7 @@ pub fn of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(String, S
     plan.members.iter().map(|it| of_node(it.id)).collect()
 }
 
-/// Returns the same with the sections that Get-ClusterLog writes before the rows.
+/// Returns the logs of [`of_all`] with the sections that Get-ClusterLog writes before the rows.
 #[must_use]
 pub fn files_of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(String, String)> {
     let logs = of_all(plan, entries, start).into_iter().zip(&plan.members);
@@ -56,8 +55,8 @@ pub fn files_of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(Str
         .collect()
 }
 
-/// The name and the bytes of the file that Get-ClusterLog makes of a node's log: UTF-16LE with a
-/// byte order mark, and CRLF.
+/// Returns the name and the bytes of the file that Get-ClusterLog makes of a node's log: UTF-16LE
+/// with a byte order mark, and CRLF.
 #[must_use]
 pub fn windows_file(node: &str, text: &str) -> (String, Vec<u8>) {
     let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
@@ -65,16 +64,16 @@ pub fn windows_file(node: &str, text: &str) -> (String, Vec<u8>) {
     (format!("{node}_cluster.log"), bytes.collect())
 }
 
-/// The log of one node while it is written.
+/// A builder of one node's log.
 struct NodeLog<'a> {
     plan: &'a Plan,
     start: WallTime,
     phrases: Phrases<'a>,
-    /// Processes so far.
+    /// The number of processes started so far.
     processes: u32,
     service: u32,
     hosts: BTreeMap<HostId, u32>,
-    /// Where each resource was called last.
+    /// The host in which each resource was last called.
     runs_in: BTreeMap<ResourceId, HostId>,
     text: String,
 }
@@ -153,7 +152,7 @@ impl<'a> NodeLog<'a> {
         self.text.push('\n');
     }
 
-    /// Keeps count of processes and of what runs in them.
+    /// Assigns ids to new processes and tracks the host of each resource.
     fn follow(&mut self, notice: &Notice) {
         match notice {
             Notice::ServiceStarted { .. } => self.service = self.new_process(),
@@ -173,7 +172,7 @@ impl<'a> NodeLog<'a> {
         PROCESSES + 4 * self.processes
     }
 
-    /// The process of the host that a notice is about; the service's for what no host runs.
+    /// Returns the process id of the resource host that a notice is about, or else the service's.
     fn host(&self, notice: &Notice, subject: Option<ResourceId>) -> u32 {
         let host = match notice {
             Notice::HostStarted { host } | Notice::HostExited { host } => Some(host),
@@ -187,7 +186,7 @@ impl<'a> NodeLog<'a> {
         WallTime(self.start.0 + at.as_millis())
     }
 
-    /// What a resource DLL says of its resource: `Generic Service <web>: Online succeeded`.
+    /// Formats a notice as a resource DLL would log it: `Generic Service <web>: Online succeeded`.
     fn own_words(&self, notice: &Notice, subject: ResourceId) -> String {
         let Some(known) = self.plan.model.resources.get(&subject) else {
             return notice_text(notice, &self.plan.names);
@@ -198,7 +197,7 @@ impl<'a> NodeLog<'a> {
     }
 }
 
-/// Names in a row that begins with the resource that it is about.
+/// The naming for a row that begins with its resource, which the rest calls "the resource".
 struct OfDll<'a>(&'a Plan, ResourceId);
 
 impl Naming for OfDll<'_> {

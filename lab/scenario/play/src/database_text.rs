@@ -8,13 +8,13 @@ use middle::database::{Hive, Value};
 const HEAD: &str = "Windows Registry Editor Version 5.00\n";
 const ROOT: &str = "HKEY_LOCAL_MACHINE\\Cluster";
 
-/// All keys with their values, in their order.
+/// Returns all keys with their values, in order.
 #[must_use]
 pub(crate) fn text(hive: &Hive) -> String {
     let mut text = HEAD.to_owned();
     for (key, values) in hive.keys() {
         let separator = if key.is_empty() { "" } else { "\\" };
-        // Writing to a text cannot fail.
+        // Writing to a `String` cannot fail.
         let _written = writeln!(text, "\n[{ROOT}{separator}{key}]");
         for (name, value) in values.iter() {
             let name = match name.as_str() {

@@ -1,4 +1,4 @@
-//! Fault domains between the administration API and the cluster.
+//! Converts fault domains between the types of the administration API and those of the cluster.
 
 use admin::snapshot::FaultDomainInfo;
 use top::api::fault_domains::{FaultDomain, FaultDomainKind};

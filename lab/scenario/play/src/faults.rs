@@ -22,22 +22,22 @@ use crate::backend::{Backend, FaultCommand, LabState, MachineCommand, Unable, lo
 use crate::log::WorldEvent;
 use crate::machines;
 
-/// The active faults, as far as healing them takes more than their id.
+/// The state needed to heal the active faults.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ActiveFaults {
     last_id: u64,
     machines: Vec<(FaultId, MachineFault, NodeId)>,
     /// Faults of disks and shares that end when their resource is started again.
     until_restart: Vec<(FaultId, ResourceId)>,
-    /// The resources that a fault has named so far; no other one can be broken.
+    /// The resources that faults have targeted so far; no other one can be broken.
     pub(crate) named: BTreeSet<ResourceId>,
-    /// What faults have overwritten on disks.
+    /// The disk contents that faults have overwritten.
     corruptions: Vec<(FaultId, DiskId, Corruption)>,
     /// The newest cluster database before one was damaged.
     pub(crate) backup: Option<(PaxosTag, Arc<Hive>)>,
 }
 
-/// An id for faults that are about to be injected. All faults with one id heal together.
+/// Returns a new id for faults that are about to be injected. All faults with one id heal together.
 pub fn next_id(lab: &mut dyn Backend) -> FaultId {
     let faults = &mut lab.state_mut().faults;
     faults.last_id += 1;
@@ -126,7 +126,7 @@ pub(crate) fn switch_on(lab: &mut dyn Backend, node: NodeId) {
     machines::power_on(lab, node);
 }
 
-/// A resource is started again, which heals the faults that last until then.
+/// Heals the faults that last until this resource is restarted.
 pub fn on_restart(lab: &mut dyn Backend, resource: ResourceId) {
     let active = &mut lab.state_mut().faults.until_restart;
     for (id, _) in active
@@ -139,8 +139,8 @@ pub fn on_restart(lab: &mut dyn Backend, resource: ResourceId) {
     }
 }
 
-/// Power, processes, networks or disk paths have changed: sessions with arrays and with the witness
-/// share may end.
+/// Ends the sessions with arrays and with the witness share that have lost their path. Call it
+/// after a change of power, processes, networks or disk paths.
 pub fn update_paths(lab: &mut dyn Backend) {
     apply(lab, FaultCommand::UpdatePaths);
     let (now, awake, state) = (lab.now(), lab.awake(), lab.state_mut());
@@ -231,7 +231,7 @@ fn begin_machine_fault(
     Ok(())
 }
 
-/// A fault of a machine is over, unless another one does the same.
+/// Heals a machine fault, unless another active fault has the same effect.
 fn heal_machine(lab: &mut dyn Backend, node: NodeId, fault: MachineFault) -> Result<(), Unable> {
     let active = lab.faults.machines.iter().filter(|it| it.2 == node);
     let mut others = active.map(|it| it.1);
@@ -251,7 +251,8 @@ fn heal_machine(lab: &mut dyn Backend, node: NodeId, fault: MachineFault) -> Res
         MachineFault::ClockRuns(_) => reset(MachineCommand::SetClockRate(0))?,
         MachineFault::ClockJumps(_) => reset(MachineCommand::SetWallClock(0))?,
         MachineFault::PowerOff | MachineFault::ShutDown => machines::power_on(lab, node),
-        // A watchdog or a reboot may have ended this one, and the other kind begun since.
+        // A watchdog or a reboot may have ended this freeze or hang, and one of the other kind may
+        // have begun since.
         MachineFault::Freeze | MachineFault::ServiceHangs => {
             let is_hung = lab.machine(node).is_some_and(|machine| machine.hung);
             if is_hung == (fault == MachineFault::ServiceHangs) {
@@ -263,7 +264,7 @@ fn heal_machine(lab: &mut dyn Backend, node: NodeId, fault: MachineFault) -> Res
             if let Some(machine) = lab.state_mut().machine_mut(node) {
                 machine.restores = true;
             }
-            // A service that runs reads it at its next start, and then it is restored.
+            // If the service is running, the database is restored at its next start instead.
             machines::restore_database(lab, node);
         }
         MachineFault::Crash
@@ -274,8 +275,8 @@ fn heal_machine(lab: &mut dyn Backend, node: NodeId, fault: MachineFault) -> Res
     Ok(())
 }
 
-/// A fault of every call of a disk resource becomes a fault of its disk, and one of the witness
-/// share cuts it off; everything else is a script.
+/// Injects a resource fault. A fault of all calls of a disk resource becomes a fault of its disk,
+/// and one of the witness share makes the share unreachable. Any other becomes a script.
 fn break_resource(
     lab: &mut dyn Backend,
     id: FaultId,
@@ -300,8 +301,8 @@ fn break_resource(
     Ok(())
 }
 
-/// A resource fails until its restart. A disk or a share has no host to notice that, so the backend
-/// calls [`on_restart`].
+/// Breaks a resource until it is restarted. A disk or a witness share has no resource host to
+/// notice the restart, so the backend calls [`on_restart`].
 fn until_restart(
     lab: &mut dyn Backend,
     id: FaultId,
@@ -318,7 +319,7 @@ fn until_restart(
     })
 }
 
-/// These nodes do not reach the witness.
+/// Makes the witness unreachable from these nodes.
 fn cut_witness(lab: &mut dyn Backend, id: FaultId, from: NodeSet) {
     let state = lab.state_mut();
     let settings = &state.plan.settings;
@@ -331,7 +332,8 @@ fn cut_witness(lab: &mut dyn Backend, id: FaultId, from: NodeSet) {
     update_paths(lab);
 }
 
-/// The scripts that a node's cluster service has to know of; see [`node::Event::Faults`].
+/// Returns the fault scripts that a node's cluster service applies itself; see
+/// [`node::Event::Faults`].
 #[must_use]
 pub fn scripts_of_service(lab: &LabState, node: NodeId) -> EntryScripts {
     let mut scripts = EntryScripts::new();
@@ -347,24 +349,24 @@ pub fn scripts_of_service(lab: &LabState, node: NodeId) -> EntryScripts {
     scripts
 }
 
-/// The disk that a resource stands for.
+/// Returns the disk of a disk resource.
 #[must_use]
 pub fn disk_of(plan: &Plan, resource: ResourceId) -> Option<DiskId> {
     plan.model.resources.get(&resource)?.parameters.disk()
 }
 
-/// Whether a resource runs in a resource host, as all do but disks and the witness.
+/// Returns whether a resource runs in a resource host, as all do but disks and the witness.
 fn has_host(plan: &Plan, resource: ResourceId) -> bool {
     disk_of(plan, resource).is_none() && !is_share(plan, resource)
 }
 
-/// Whether a resource is the witness share.
+/// Returns whether a resource is the witness share.
 fn is_share(plan: &Plan, resource: ResourceId) -> bool {
     let settings = plan.model.resources.get(&resource);
     settings.is_some_and(|it| it.kind().runner() == Runner::Witness)
 }
 
-/// Whether a machine stays off until this fault ends.
+/// Returns whether a machine stays off until this fault ends.
 pub(crate) fn keeps_off(fault: MachineFault) -> bool {
     matches!(fault, MachineFault::PowerOff | MachineFault::ShutDown)
 }

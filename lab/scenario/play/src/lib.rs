@@ -1,7 +1,8 @@
 //! Runs the scenario of a lab on a [`Backend`] and checks the result.
 //!
-//! The simulator and real labs are backends. Both get the same steps, and have the same checkers,
-//! observations and expectations.
+//! The simulator and real-time labs are backends, and share the same steps, checkers, observations
+//! and expectations. Start with [`backend`] for that interface, [`Session`] for single steps, and
+//! [`play_in`] for a whole run.
 
 mod applications;
 pub mod backend;

@@ -1,17 +1,17 @@
-//! Everything that was said: by nodes in notices, by the world about itself.
+//! The log of a run: the nodes' notices and the lab's own events.
 
 use base::{EntryResult, HaltReason, NodeId, Notice, Timestamp};
 use surroundings::{Fault, FaultId};
 use top::api::AdminCommand;
 
-/// What the world says about itself.
+/// An event that the lab itself logs, as opposed to a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WorldEvent {
-    /// A machine went off.
+    /// A machine lost power.
     PowerOff(NodeId),
     /// A machine stopped with this bug check code.
     BugCheck(NodeId, u32),
-    /// A machine has power again and boots.
+    /// A machine was powered on and boots.
     PowerOn(NodeId),
     /// A cluster service began an incarnation.
     ServiceStarted(NodeId),
@@ -23,39 +23,39 @@ pub enum WorldEvent {
     StopAsked(NodeId),
     /// A machine froze.
     Frozen(NodeId),
-    /// A machine goes on.
+    /// A frozen machine resumed.
     Thawed(NodeId),
-    /// A fault was made.
+    /// A fault was injected.
     Fault(FaultId, Fault),
     /// A fault was healed.
     Healed(FaultId),
-    /// An administrator asked a node for something.
+    /// An administrator sent a command to a node.
     Asked(NodeId, AdminCommand),
-    /// The scenario did something; in its own words.
+    /// A step of the scenario, or another remark of the lab, as free text.
     Step(String),
 }
 
-/// One entry.
+/// The content of a log entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum What {
-    /// A node said this.
+    /// A notice that a node logged.
     Notice(NodeId, Notice),
-    /// The world said this.
+    /// An event that the lab logged.
     World(WorldEvent),
 }
 
-/// Something that happened.
+/// An entry of the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// When, in world time.
+    /// The lab time of the entry.
     pub at: Timestamp,
     /// A notice of a node, or an event of the lab.
     pub what: What,
 }
 
 impl Entry {
-    /// Whether it is one of the many that say only that somebody looks or that an everyday call
-    /// went as it should, or one that only checkers read.
+    /// Returns whether the entry is high-volume detail: a health check, a successful routine call,
+    /// a diagnostic, or a notice that only checkers read.
     #[must_use]
     pub fn is_routine(&self) -> bool {
         let What::Notice(_, notice) = &self.what else {
@@ -79,7 +79,7 @@ impl Entry {
     }
 }
 
-/// Entries kept when not everything is: enough to see what led to a failure.
+/// The least number of entries that a bounded log retains: enough to see what led to a failure.
 const RECENT_MAX: usize = 4_096;
 
 /// The log of a run.
@@ -90,7 +90,7 @@ pub struct Log {
 }
 
 impl Log {
-    /// An empty log that keeps everything, or only what is recent.
+    /// Creates an empty log that retains all entries if `keep` is set, or else only recent ones.
     #[must_use]
     pub fn new(keep: bool) -> Self {
         Self {
@@ -99,23 +99,23 @@ impl Log {
         }
     }
 
-    /// A node said something.
+    /// Appends a node's notice.
     pub fn notice(&mut self, at: Timestamp, node: NodeId, notice: Notice) {
         self.add(at, What::Notice(node, notice));
     }
 
-    /// The world did something.
+    /// Appends an event of the lab.
     pub fn world(&mut self, at: Timestamp, event: WorldEvent) {
         self.add(at, What::World(event));
     }
 
-    /// All entries, oldest first.
+    /// Returns all entries, oldest first.
     #[must_use]
     pub fn entries(&self) -> &[Entry] {
         &self.entries
     }
 
-    /// The entries of the faults that have not been healed, in order.
+    /// Returns the entries of the faults that have not been healed, in order.
     #[must_use]
     pub fn active_faults(&self) -> Vec<(FaultId, &Entry)> {
         let mut active = Vec::new();
@@ -129,7 +129,7 @@ impl Log {
         active
     }
 
-    /// The notices among the entries from a place on.
+    /// Iterates over the notices among the entries from index `from` on.
     pub fn notices(&self, from: usize) -> impl Iterator<Item = (Timestamp, NodeId, &Notice)> {
         self.entries
             .iter()
@@ -140,7 +140,7 @@ impl Log {
             })
     }
 
-    /// Forgets all entries but the first `count`.
+    /// Removes all entries but the first `count`.
     pub(crate) fn truncate(&mut self, count: usize) {
         self.entries.truncate(count);
     }

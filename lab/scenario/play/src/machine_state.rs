@@ -1,4 +1,4 @@
-//! What a member's machine is in, on every backend.
+//! The state of a node's machine that all backends share.
 
 use std::time::Duration;
 
@@ -8,37 +8,37 @@ use surroundings::RunState;
 
 use crate::machines::Due;
 
-/// What a member's machine is in.
+/// The power and service state of a node's machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MachineState {
-    /// Whose it is.
+    /// The node that runs on this machine.
     pub id: NodeId,
     /// Members whose cluster service has to run before this machine starts with the lab.
     pub needs: NodeSet,
-    /// The release that the next incarnation of the service is of.
+    /// The release that the next incarnation of the service will run.
     pub version: Generation,
-    /// The option of the next start.
+    /// The start option for the next start of the service.
     pub start: StartMode,
-    /// It has power.
+    /// Whether it has power.
     pub powered: bool,
-    /// How often it has been switched on again.
+    /// The number of times that it was powered on again since the lab began.
     pub boots: u32,
-    /// Nothing runs on it, or only the cluster service does not (`hung`).
+    /// Whether the whole machine is paused or, with `hung`, only its cluster service.
     pub frozen: bool,
-    /// Only the cluster service is frozen.
+    /// Whether only the cluster service is paused.
     pub hung: bool,
-    /// An incarnation of the cluster service has begun and has not ended.
+    /// Whether an incarnation of the cluster service has begun and has not ended.
     pub runs: bool,
-    /// Which incarnation of the service this is; what belongs to an earlier one is dropped.
+    /// The number of the service's incarnation; events of earlier ones are dropped.
     pub incarnation: u32,
     /// The service was asked to stop and has not ended yet.
     pub stopping: bool,
     /// The process of the last incarnation of the service died.
     pub(crate) was_killed: bool,
     pub(crate) service_restart: Duration,
-    /// Which order to start or stop is the last one; earlier ones are void.
+    /// The number of the latest start or stop request, which cancels all earlier ones.
     pub(crate) start_request: u32,
-    /// The service was asked to start while it was stopping, which waits for the end.
+    /// The service was asked to start while it was stopping, and will start once it has ended.
     pub(crate) start_after_stop: bool,
     /// It was evicted, or never added: its cluster service does not start by itself.
     pub(crate) evicted: bool,
@@ -48,12 +48,12 @@ pub struct MachineState {
     pub(crate) stays_off: bool,
     /// The last incarnation could not read its cluster database.
     pub(crate) unreadable: bool,
-    /// Damage to its cluster database was healed: one that cannot be read is replaced.
+    /// Damage to its cluster database was healed, so an unreadable database is restored.
     pub(crate) restores: bool,
 }
 
 impl MachineState {
-    /// The machine of a member: it has power, and nothing runs on it yet.
+    /// Creates the machine of a member: it has power, and nothing runs on it yet.
     #[must_use]
     pub fn new(member: &Member) -> Self {
         Self {
@@ -80,7 +80,7 @@ impl MachineState {
         }
     }
 
-    /// What runs on it.
+    /// Returns its run state.
     #[must_use]
     pub fn run_state(&self) -> RunState {
         match (self.powered, self.runs, self.frozen) {
@@ -91,19 +91,19 @@ impl MachineState {
         }
     }
 
-    /// Whether it answers others.
+    /// Returns whether it responds on the network.
     #[must_use]
     pub fn is_awake(&self) -> bool {
         self.powered && (!self.frozen || self.hung)
     }
 
-    /// Whether its cluster service starts with the lab, without waiting for others.
+    /// Returns whether its cluster service starts with the lab, without waiting for others.
     #[must_use]
     pub fn starts_with_lab(&self) -> bool {
         self.needs.is_empty() && !self.evicted
     }
 
-    /// The first order to start, with the lab.
+    /// Returns the timer action that starts its service when the lab begins.
     #[must_use]
     pub fn first_start(&self) -> Due {
         Due::Start {
@@ -118,7 +118,7 @@ impl MachineState {
         self.incarnation = self.incarnation.wrapping_add(1);
     }
 
-    /// Voids every order that was given before.
+    /// Returns a new request number, which cancels all earlier start and stop requests.
     pub(crate) fn next_start_request(&mut self) -> u32 {
         self.start_request = self.start_request.wrapping_add(1);
         self.start_request

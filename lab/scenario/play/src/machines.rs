@@ -18,34 +18,34 @@ use crate::machine_state::MachineState;
 
 /// How long a machine that shuts down gracefully waits for the cluster service.
 pub(crate) const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(120);
-/// How soon a service is started again at the earliest that could not be started.
+/// The shortest delay before a failed start of the service is retried.
 const START_AGAIN: Duration = Duration::from_secs(1);
 
-/// What a machine does a while later, unless it is void by then.
+/// A delayed action of a machine. It is ignored if it has been cancelled by then.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Due {
-    /// The service control manager, or whoever gave the command, starts the cluster service.
+    /// Start the cluster service.
     Start {
         /// The number of the request; a later one cancels it.
         start_request: u32,
     },
-    /// A machine that was asked to shut down has had enough time.
+    /// Power off a machine whose graceful shutdown has timed out.
     ForceOff {
         /// The number of the request; a later one cancels it.
         start_request: u32,
     },
-    /// A cluster service that hangs has hung for as long as it may.
+    /// Apply HangRecoveryAction, because ClusSvcHangTimeout has expired.
     HungTooLong {
-        /// Which incarnation hangs.
+        /// The incarnation that hangs.
         incarnation: u32,
     },
-    /// A machine that others need has had enough time to run.
+    /// Stop waiting for this machine, which others need, because it has not started in time.
     NotHealthy,
-    /// A timer of the products ends, on any machine; see [`crate::update_products`].
+    /// Wake up for a timer of the product models, on any machine; see [`crate::update_products`].
     Products,
 }
 
-/// A node's machine, if it is like this.
+/// Returns a node's machine if it satisfies `wanted`.
 fn machine_if(
     lab: &mut dyn Backend,
     node: NodeId,
@@ -62,7 +62,7 @@ pub(crate) fn control(lab: &mut dyn Backend, node: NodeId, command: MachineComma
     log_failure(lab, result);
 }
 
-/// The machine loses its power.
+/// Cuts the power of a node's machine.
 pub fn power_off(lab: &mut dyn Backend, node: NodeId) {
     go_off(lab, node, WorldEvent::PowerOff(node));
 }
@@ -87,7 +87,7 @@ fn go_off(lab: &mut dyn Backend, node: NodeId, how: WorldEvent) {
     update_paths(lab);
 }
 
-/// The machine gets its power back; it boots, and its cluster service starts.
+/// Powers a machine on; it boots, and its cluster service starts.
 pub fn power_on(lab: &mut dyn Backend, node: NodeId) {
     let Some(machine) = lab.state_mut().machine_mut(node) else {
         return;
@@ -107,7 +107,7 @@ pub fn power_on(lab: &mut dyn Backend, node: NodeId) {
     update_paths(lab);
 }
 
-/// The machine stops at once and boots again, unless it was being shut down.
+/// Stops a machine at once and boots it again, unless it was being shut down.
 pub fn crash(lab: &mut dyn Backend, node: NodeId) {
     restart_at_once(lab, node, WorldEvent::PowerOff(node));
 }
@@ -123,7 +123,7 @@ fn restart_at_once(lab: &mut dyn Backend, node: NodeId, how: WorldEvent) {
     }
 }
 
-/// The machine shuts down gracefully and boots again.
+/// Shuts a machine down gracefully and boots it again.
 pub fn reboot(lab: &mut dyn Backend, node: NodeId) {
     let Some(machine) = machine_if(lab, node, |machine| machine.powered) else {
         return;
@@ -143,7 +143,7 @@ pub fn reboot(lab: &mut dyn Backend, node: NodeId) {
     );
 }
 
-/// The machine shuts down gracefully and stays off.
+/// Shuts a machine down gracefully and leaves it off.
 pub(crate) fn shut_down(lab: &mut dyn Backend, node: NodeId) {
     if let Some(machine) = lab.state_mut().machine_mut(node) {
         machine.stays_off = true;
@@ -151,7 +151,7 @@ pub(crate) fn shut_down(lab: &mut dyn Backend, node: NodeId) {
     }
 }
 
-/// The machine restarts with another release, and keeps its cluster database.
+/// Reboots a machine into another release. It keeps its cluster database.
 pub fn install(lab: &mut dyn Backend, node: NodeId, to: Generation) {
     if let Some(machine) = lab.state_mut().machine_mut(node) {
         machine.version = to;
@@ -159,7 +159,7 @@ pub fn install(lab: &mut dyn Backend, node: NodeId, to: Generation) {
     }
 }
 
-/// Nothing runs on the machine until [`thaw`].
+/// Pauses the whole machine until [`thaw`].
 ///
 /// # Errors
 /// The backend cannot do it.
@@ -170,8 +170,8 @@ pub fn freeze(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
     }
 }
 
-/// The process of the cluster service hangs; everything else on the machine goes on, and its
-/// drivers answer heartbeats and defend disks. After ClusSvcHangTimeout the machine acts.
+/// Pauses only the cluster service's process; the machine's drivers still answer heartbeats and
+/// defend disks. HangRecoveryAction applies after ClusSvcHangTimeout.
 pub(crate) fn hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
     let Some(machine) = machine_if(lab, node, |machine| machine.runs && !machine.frozen) else {
         return Ok(());
@@ -228,7 +228,7 @@ fn bug_check(lab: &mut dyn Backend, node: NodeId) {
     restart_at_once(lab, node, how);
 }
 
-/// HangRecoveryAction: the machine stops and boots again, or the process is killed.
+/// Applies HangRecoveryAction: nothing, a log entry, a bug check, or killing the service.
 fn recover_from_hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
     let (recovery, now) = (hang_policy(lab, node).recovery, lab.now());
     let event = match recovery {
@@ -249,14 +249,14 @@ fn recover_from_hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> 
     Ok(())
 }
 
-/// The process of the cluster service dies, and the service control manager starts it again.
+/// Kills the process of the cluster service; the service control manager starts it again.
 pub fn kill_service(lab: &mut dyn Backend, node: NodeId) {
     if lab.run_state(node) == RunState::Running {
         service_ended(lab, node, None);
     }
 }
 
-/// The cluster service has ended: for the reason `halted`, or because its process died.
+/// Handles the end of a cluster service: it halted for the reason `halted`, or its process died.
 pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltReason>) {
     let Some(machine) = lab.state_mut().machine_mut(node) else {
         return;
@@ -264,7 +264,8 @@ pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltRea
     let (restart, reboots) = (machine.service_restart, machine.reboots);
     if halted == Some(HaltReason::HostNotEnded) {
         bug_check(lab, node);
-        // The wait after any unplanned end adds to the boot, as writing a dump does on Windows.
+        // Add the service's restart delay to the boot time. It stands in for writing a dump on
+        // Windows.
         let after = lab.info.boot_time + restart;
         return start_after(lab, node, after);
     }
@@ -293,7 +294,7 @@ pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltRea
     }
 }
 
-/// The service control manager asks the cluster service to stop; it stays stopped.
+/// Asks the cluster service to stop, as the service control manager does. It stays stopped.
 pub fn stop(lab: &mut dyn Backend, node: NodeId) {
     lab.record(WorldEvent::StopAsked(node));
     let Some(machine) = lab.state_mut().machine_mut(node) else {
@@ -307,12 +308,12 @@ pub fn stop(lab: &mut dyn Backend, node: NodeId) {
     }
 }
 
-/// The cluster service is started, unless it runs.
+/// Starts the cluster service, unless it is running.
 pub fn start(lab: &mut dyn Backend, node: NodeId) {
     start_after(lab, node, Duration::ZERO);
 }
 
-/// The cluster service is started with an option; one that runs is stopped for that.
+/// Starts the cluster service with an option, stopping it first if it is running.
 pub fn start_with(lab: &mut dyn Backend, node: NodeId, mode: StartMode) {
     if lab.run_state(node) == RunState::Running {
         stop(lab, node);
@@ -323,8 +324,8 @@ pub fn start_with(lab: &mut dyn Backend, node: NodeId, mode: StartMode) {
     start(lab, node);
 }
 
-/// Sets up a node that was added, unless its service runs: it gets this file of the cluster
-/// database, and its service starts.
+/// Installs this cluster database file on a newly added node and starts its service. Does nothing
+/// if the service is running.
 pub fn set_up(lab: &mut dyn Backend, node: NodeId, image: &[u8]) {
     if let Some(machine) = machine_if(lab, node, |machine| !machine.runs) {
         machine.evicted = false;
@@ -333,7 +334,7 @@ pub fn set_up(lab: &mut dyn Backend, node: NodeId, image: &[u8]) {
     }
 }
 
-/// Cancels earlier starts and stops that are still to come.
+/// Schedules a start of the service, and cancels pending starts and stops.
 fn start_after(lab: &mut dyn Backend, node: NodeId, after: Duration) {
     if let Some(machine) = lab.state_mut().machine_mut(node) {
         let start_request = machine.next_start_request();
@@ -345,7 +346,7 @@ fn start_after(lab: &mut dyn Backend, node: NodeId, after: Duration) {
     }
 }
 
-/// Does what was scheduled, unless it has been cancelled.
+/// Executes a scheduled action, unless it has been cancelled.
 pub fn on_due(lab: &mut dyn Backend, node: NodeId, due: Due) {
     let Some(machine) = lab.machine(node) else {
         return;
@@ -392,13 +393,13 @@ fn start_now(lab: &mut dyn Backend, node: NodeId, due: Due) {
     } else if lab.control(node, MachineCommand::StartService).is_ok() {
         start_waiting(lab);
     } else {
-        // The disk may have room again by then.
+        // Retry later, when the disk may have free space again.
         start_after(lab, node, restart);
     }
 }
 
-/// Replaces a cluster database that cannot be read, once its damage was healed, by the newest one
-/// that there is, as an administrator does with a backup.
+/// Restores an unreadable cluster database from the newest backup once its damage has been healed,
+/// as an administrator would.
 pub(crate) fn restore_database(lab: &mut dyn Backend, node: NodeId) {
     let is_due = |machine: &MachineState| machine.restores && machine.unreadable && !machine.runs;
     let Some(machine) = machine_if(lab, node, is_due) else {
@@ -416,7 +417,7 @@ pub(crate) fn restore_database(lab: &mut dyn Backend, node: NodeId) {
     }
 }
 
-/// Keeps the newest cluster database that a member has.
+/// Saves the newest cluster database that any member has as the backup.
 pub(crate) fn back_up_database(lab: &mut dyn Backend) {
     let members = lab.plan.all();
     let shown = members.iter().filter_map(|node| lab.snapshot(node));
@@ -429,7 +430,7 @@ pub(crate) fn back_up_database(lab: &mut dyn Backend) {
     }
 }
 
-/// Starts the machines that have waited for others, which run now.
+/// Starts the service of each machine whose needed machines are all running.
 pub fn start_waiting(lab: &mut dyn Backend) {
     let running = lab.those(|machine| machine.runs);
     let ready = lab.those(|machine| !machine.needs.is_empty() && machine.needs.is_subset(running));
@@ -439,7 +440,7 @@ pub fn start_waiting(lab: &mut dyn Backend) {
     }
 }
 
-/// Machines that have waited for one that does not come wait for it no longer.
+/// Removes `missing` from the needs of all machines, and starts those that need no other.
 fn start_without(lab: &mut dyn Backend, missing: NodeId) {
     for node in lab.those(|machine| machine.needs.contains(missing)).iter() {
         let needs = &mut lab.state_mut().machines[node.index()].needs;

@@ -1,9 +1,9 @@
-//! How much memory processes have used, as the system tells it.
+//! Reads the peak memory use of processes from the operating system.
 
 use std::fs;
 
-/// The most that a process has held at a time, in bytes: this one, or another by its number.
-/// Nothing where the system does not tell.
+/// Returns the peak resident memory in bytes of the process with this id, or else of this process.
+/// `None` if the operating system does not report it.
 #[must_use]
 pub fn most_of(process: Option<u32>) -> Option<u64> {
     let process = process.map_or("self".to_owned(), |it| it.to_string());

@@ -1,7 +1,8 @@
-//! What can be seen of the world from outside: the vantage that expectations are checked from.
+//! The ground truth of a lab, against which expectations are checked.
 //!
-//! What live nodes really run counts, not what somebody believes: an address that its node no
-//! longer answers for is not online, whatever the node's tables say. A frozen machine is not live.
+//! It reflects what live nodes really run, not what they report: an address that its node has
+//! stopped answering for is not online, whatever the node's tables contain. A frozen machine is not
+//! live.
 
 use std::collections::BTreeMap;
 
@@ -18,17 +19,18 @@ use crate::backend::Backend;
 use crate::checkers::is_active;
 use crate::serving;
 
-/// One node.
+/// The observed state of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeSeen {
-    /// What runs on its machine.
+    /// The run state of its machine.
     pub run_state: RunState,
-    /// By its own report while it is live; else down, once no live active node has it in its view.
+    /// The state that it reports while it is live; otherwise Down, once no live active node has it
+    /// in its view.
     pub state: NodeState,
-    /// What the cluster thinks of it beside that, by the newest active view; by its own report
-    /// where it was not let in.
+    /// Its isolation or quarantine status according to the newest active view; without such a view,
+    /// according to the node itself.
     pub standing: NodeStanding,
-    /// The release that its cluster service is of; nothing while it does not run.
+    /// The release that its cluster service runs; `None` while the service is not running.
     pub version: Option<Generation>,
     /// The view that it has installed; empty without one.
     pub view: NodeSet,
@@ -48,7 +50,7 @@ impl NodeSeen {
     }
 }
 
-/// One group.
+/// The observed state of a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupSeen {
     /// Live nodes on which at least one of its resources is not offline.
@@ -61,17 +63,17 @@ pub struct GroupSeen {
     pub resources: usize,
 }
 
-/// One resource: its state on each live node where it is not offline.
+/// The observed state of a resource.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct ResourceSeen {
-    /// Where it is not offline, and how it is there.
+    /// Its state on each live node where it is not offline.
     pub on: BTreeMap<NodeId, ResourceState>,
     /// Live nodes that really run it.
     pub running_on: NodeSet,
 }
 
 impl ResourceSeen {
-    /// Its state; none while several nodes have it.
+    /// Returns its state; `None` while it is not offline on several nodes.
     #[must_use]
     pub fn state(&self) -> Option<ResourceState> {
         match self.on.len() {
@@ -82,7 +84,7 @@ impl ResourceSeen {
     }
 }
 
-/// The world at one moment.
+/// The ground truth of a lab at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Observation {
     /// The time of the lab.
@@ -98,7 +100,7 @@ pub struct Observation {
 }
 
 impl Observation {
-    /// Looks at the world.
+    /// Observes all nodes, groups, resources and disks.
     #[must_use]
     pub fn of(world: &dyn Backend) -> Self {
         let (observer, plan) = (Observer::of(world), &world.plan);
@@ -121,7 +123,7 @@ impl Observation {
         }
     }
 
-    /// Nodes that are active members of a view with quorum.
+    /// Returns the nodes that are active members of a view with quorum.
     #[must_use]
     pub fn quorate(&self) -> NodeSet {
         let nodes = self.nodes.iter();
@@ -131,7 +133,7 @@ impl Observation {
             .collect()
     }
 
-    /// The one node that owns a group: by what runs, or by the table when nothing does.
+    /// Returns the owner of a group; see [`GroupSeen::owner`].
     #[must_use]
     pub fn owner(&self, group: GroupId) -> Option<NodeId> {
         self.groups.get(&group)?.owner()
@@ -139,7 +141,8 @@ impl Observation {
 }
 
 impl GroupSeen {
-    /// The one node that owns it: by what runs, or by the table when nothing does.
+    /// Returns the node that runs the group, or the owner in the table if none does. `None` if
+    /// several nodes run it.
     #[must_use]
     pub fn owner(&self) -> Option<NodeId> {
         match self.owners.len() {
@@ -150,17 +153,17 @@ impl GroupSeen {
     }
 }
 
-/// Looks at single objects of the world, at a cost that does not grow with their number.
+/// Observes single objects of the lab, at a cost that does not grow with their number.
 #[derive(Debug)]
 pub struct Observer<'a> {
     world: &'a dyn Backend,
-    /// Of the live nodes.
+    /// The snapshots of the live nodes.
     snapshots: Vec<&'a NodeSnapshot>,
     authority: Option<&'a NodeSnapshot>,
 }
 
 impl<'a> Observer<'a> {
-    /// An observer of the world as it is now.
+    /// Creates an observer of the lab's current state.
     #[must_use]
     pub fn of(world: &'a dyn Backend) -> Self {
         let snapshots: Vec<&NodeSnapshot> = world
@@ -177,7 +180,7 @@ impl<'a> Observer<'a> {
         }
     }
 
-    /// Nodes that are active members of a view with quorum.
+    /// Returns the nodes that are active members of a view with quorum.
     #[must_use]
     pub fn quorate(&self) -> NodeSet {
         let active = self.snapshots.iter().filter(|it| is_active(it));
@@ -187,14 +190,14 @@ impl<'a> Observer<'a> {
             .intersection(self.world.plan.all())
     }
 
-    /// A member.
+    /// Observes a node.
     #[must_use]
     pub fn node(&self, node: NodeId) -> NodeSeen {
         see_node(self, node)
     }
 
-    /// The state of a live node that takes itself for a member while another one in its view does
-    /// not count it: down if that one has a later view, as after a pause, or else still joining.
+    /// Returns the state of a live node that reports itself as a member while a peer in its view
+    /// excludes it: Down if the peer has a later view, as after a pause, or else Joining.
     #[must_use]
     pub fn disputed(&self, node: NodeId) -> Option<NodeState> {
         let own = self.snapshots.iter().find(|it| it.node == node)?;
@@ -209,20 +212,21 @@ impl<'a> Observer<'a> {
         })
     }
 
-    /// A group; one that does not exist is offline and has no owner.
+    /// Observes a group. One that does not exist is offline and has no owner.
     #[must_use]
     pub fn group(&self, group: GroupId) -> GroupSeen {
         see_group(self, group)
     }
 
-    /// A resource.
+    /// Observes a resource.
     #[must_use]
     pub fn resource(&self, resource: ResourceId) -> ResourceSeen {
         see_resource(self.world, &self.snapshots, resource)
     }
 }
 
-/// The node whose tables count: a live active member of the newest view.
+/// Returns the snapshot whose tables are authoritative: that of a live active member of the newest
+/// view.
 pub fn authority(world: &dyn Backend) -> Option<&NodeSnapshot> {
     Observer::of(world).authority
 }
@@ -271,7 +275,7 @@ fn see_resource(
         let works = runs && !serving::has_failed(world, snapshot.node, resource);
         let state = match believed {
             ResourceState::Online if !works => ResourceState::Failed,
-            // Nobody's table has it, and yet it is there.
+            // The node reports it as offline, but it really runs.
             ResourceState::Offline if is_hosted && runs && !has_ended(snapshot.node) => {
                 ResourceState::Online
             }
@@ -291,13 +295,14 @@ fn see_resource(
     seen
 }
 
-/// Where a resource really runs: on live nodes, and on machines that lost their cluster service.
+/// Returns the nodes that really run a resource: live ones, and those that lost their cluster
+/// service.
 pub fn running_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     let live = world.live().intersection(really_on(world, resource));
     live.union(left_alone(world, resource))
 }
 
-/// Machines without a cluster service that go on running a virtual machine.
+/// Returns the machines without a cluster service that still run this virtual machine.
 fn left_alone(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     match parameters(world, resource) {
         Some(parameters) if parameters.kind().is_machine() => {
@@ -311,7 +316,8 @@ fn left_alone(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     }
 }
 
-/// A real process reports no state while it starts, or after the service in it has halted.
+/// Returns whether a node's machine is up without a working cluster service. A real process has no
+/// snapshot while it starts, or after the service in it has halted.
 fn has_no_service(world: &dyn Backend, node: NodeId) -> bool {
     match world.run_state(node) {
         RunState::Stopped => true,
@@ -369,7 +375,7 @@ fn is_hosted(world: &dyn Backend, resource: ResourceId) -> bool {
     )
 }
 
-/// The nodes that really have what the resource stands for.
+/// Returns the nodes that really run the resource, or hold its disk or share.
 pub(crate) fn really_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     let holder = match parameters(world, resource) {
         Some(ResourceParameters::PhysicalDisk { disk, .. }) => world.holder(*disk),

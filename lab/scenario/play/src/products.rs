@@ -9,8 +9,8 @@ use crate::checkers::{Change, is_active};
 use crate::machines::{self, Due};
 use crate::{faults, requests};
 
-/// Brings the products of a lab up to date, if anything has changed or is due. A backend calls it
-/// before time passes and after everything that it has done.
+/// Updates the product models if the lab has changed or a timer is due. A backend calls it before
+/// time passes and after each of its actions.
 #[inline]
 pub fn update_products(world: &mut impl Backend) {
     let products = world.outside.products();
@@ -61,7 +61,8 @@ fn look(world: &dyn Backend, now: Timestamp, products: &mut Products) -> Effects
     })
 }
 
-/// A wake-up that comes too early is cheaper than one for each update.
+/// Schedules a wake-up for `deadline`, unless an earlier one is pending: waking early is cheaper
+/// than rescheduling at each update.
 fn wake_at(world: &mut dyn Backend, deadline: Option<Timestamp>) {
     let (now, any) = (world.now(), world.plan.all().first());
     let armed = world.products_wake_at.filter(|it| *it > now);

@@ -1,7 +1,7 @@
-//! What an administrator does once all faults are over, so that the cluster is whole again.
+//! The steps that an administrator takes after all faults have ended, to restore the cluster.
 //!
-//! `heal` ends faults. What the cluster has made of them meanwhile is its own affair, and some of
-//! it lasts: a machine without power, a node in quarantine, a resource that was given up.
+//! `heal` only ends faults. Some of their consequences persist: a machine without power, a node in
+//! quarantine, a resource that the cluster has stopped restarting.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -16,9 +16,9 @@ use crate::log::{What, WorldEvent};
 use crate::observation::{NodeSeen, Observation};
 use crate::{Backend, Session, faults, machines};
 
-/// How long after the end of all faults the recovery goes on.
+/// The longest duration of a recovery.
 const TIMEOUT: Duration = Duration::from_secs(300);
-/// How often it polls the cluster.
+/// The interval at which a recovery polls the cluster.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Ends the faults of one node's machine, and does nothing else.
@@ -33,7 +33,7 @@ pub fn heal_machine(world: &mut dyn Backend, node: NodeId) {
     }
 }
 
-/// Restarts a node that is kept out by quarantine, so that it is let in; whether it was one.
+/// Restarts a quarantined node with ClearQuarantine; returns whether it was quarantined.
 fn clear_quarantine(world: &mut dyn Backend, node: NodeId, seen: &NodeSeen) -> bool {
     if seen.is_kept_out() {
         machines::start_with(world, node, StartMode::ClearQuarantine);
@@ -41,7 +41,7 @@ fn clear_quarantine(world: &mut dyn Backend, node: NodeId, seen: &NodeSeen) -> b
     seen.is_kept_out()
 }
 
-/// A recovery under way. It respects what administrators have stopped or taken offline.
+/// A running recovery. It leaves alone what administrators have stopped or taken offline.
 #[derive(Debug)]
 pub struct Recovery {
     interval: Duration,
@@ -67,14 +67,14 @@ impl Recovery {
         }
     }
 
-    /// When the next poll is due.
+    /// Returns when the next poll is due.
     #[must_use]
     pub fn next(&self) -> Timestamp {
         self.next
     }
 
-    /// Polls, if that is due, and does what is needed; whether there may be more to do.
-    /// `is_starting` says that a process of the lab has not reported yet.
+    /// Polls, if that is due, and takes the necessary steps; returns whether more may be needed.
+    /// `is_starting` means that a process of the lab has not reported yet.
     pub fn poll(&mut self, session: &mut Session, is_starting: bool) -> bool {
         let now = session.world().now();
         if now < self.next {
@@ -89,7 +89,7 @@ impl Recovery {
         }
         let given_up = given_up(&seen, &session.world().plan.model);
         for &resource in &given_up {
-            // Nobody to ask now: the next poll tries again.
+            // If no member can be asked now, the next poll tries again.
             let _later = session.request(AdminCommand::OnlineResource { resource });
         }
         self.restart_arrays(session.world_mut(), &given_up);
@@ -97,8 +97,8 @@ impl Recovery {
         (!is_whole || is_starting) && now < self.until
     }
 
-    /// An array that had no room for its reservations refuses them until it is started again, so
-    /// disks that fail time and again have that done.
+    /// Power-cycles the arrays of disks that have failed at two polls in a row. An array that ran
+    /// out of space for its reservations refuses them until it is restarted.
     fn restart_arrays(&mut self, world: &mut dyn Backend, given_up: &[ResourceId]) {
         let failed = given_up
             .iter()
@@ -107,7 +107,7 @@ impl Recovery {
         let again = |it: &&plan::Disk| failed.contains(&it.id) && self.failed.contains(&it.id);
         let arrays = world.plan.disks.iter().filter(again).map(|it| it.array);
         let arrays: BTreeSet<usize> = arrays.collect();
-        // Whoever has just been started again is given some time.
+        // After a restart, count two new polls before the next one.
         self.failed = if arrays.is_empty() {
             failed
         } else {
@@ -119,7 +119,7 @@ impl Recovery {
     }
 }
 
-/// Whether all nodes but the stopped ones are members, and no resource may yet fail to start.
+/// Returns whether all nodes but the stopped ones are members, and no resource is Online Pending.
 fn is_settled(seen: &Observation) -> bool {
     let mut nodes = seen.nodes.values();
     let mut states = seen.resources.values().flat_map(|it| it.on.values());
@@ -127,8 +127,8 @@ fn is_settled(seen: &Observation) -> bool {
         && states.all(|it| *it != ResourceState::OnlinePending)
 }
 
-/// Resources that have failed, or are offline because of one that has, though an administrator
-/// wants them online.
+/// Returns the resources that should be online but have failed, or are offline in a group with a
+/// failed resource.
 fn given_up(seen: &Observation, model: &Model) -> Vec<ResourceId> {
     if seen.quorate().is_empty() {
         return Vec::new();

@@ -1,4 +1,4 @@
-//! What a run was: plain data for text, JSON, JUnit and events, equal for equal seeds.
+//! The report of a run: plain data for text, JSON, JUnit and events, equal for equal seeds.
 //!
 //! Times are milliseconds of virtual time with three decimals.
 
@@ -25,22 +25,22 @@ pub use target::Target;
 /// Version of the JSON document.
 pub const VERSION: u32 = 1;
 
-/// How something ended.
+/// The result of a step or of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
     /// It held.
     Passed,
-    /// It did not.
+    /// It did not hold.
     Failed,
     /// It ran but proved nothing.
     Inconclusive,
-    /// It cannot be done here, for a reason that is given.
+    /// It cannot be done on this backend; the detail gives the reason.
     NotApplicable,
 }
 
 impl Verdict {
-    /// The label for people.
+    /// Returns the label for text output.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -70,13 +70,13 @@ impl From<std::time::Duration> for Millis {
 }
 
 impl Millis {
-    /// The same as a span of time; zero if it is negative.
+    /// Converts it to a `Duration`; zero if it is negative.
     #[must_use]
     pub fn duration(self) -> std::time::Duration {
         std::time::Duration::try_from_secs_f64(self.seconds()).unwrap_or_default()
     }
 
-    /// The same in seconds.
+    /// Converts it to seconds.
     pub(crate) fn seconds(self) -> f64 {
         self.0 / 1_000.0
     }
@@ -87,26 +87,26 @@ impl Millis {
     }
 }
 
-/// What a step of the scenario was.
+/// The kind of a scenario step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum StepType {
-    /// Something was broken.
+    /// A fault was injected.
     Fault,
-    /// An administrator did something.
+    /// An administrator's action.
     Do,
     /// Time passed.
     Run,
-    /// Something had to be true.
+    /// An expectation.
     Expect,
-    /// Something was waited for before a step.
+    /// A condition that a step waited for.
     When,
-    /// A question to who learns from the lab.
+    /// A question to the student of a lesson.
     Ask,
 }
 
 impl StepType {
-    /// The keyword of the lab file.
+    /// Returns the keyword of the lab file.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -123,7 +123,7 @@ impl StepType {
 /// One step of the scenario, or one expectation of a step.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Step {
-    /// The file that it stands in, if the lab file includes that.
+    /// The included file that contains the step; absent if the lab file itself does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
     /// Its line in that file.
@@ -133,42 +133,42 @@ pub struct Step {
     /// The name that the file gives the step.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// What it was.
+    /// The kind of the step.
     pub step: StepType,
-    /// What the file has after the word.
+    /// The step's text in the file, after its keyword.
     pub text: String,
-    /// How it ended.
+    /// The result of the step.
     pub verdict: Verdict,
     /// When it began.
     pub at: Millis,
     /// When its verdict was known.
     pub until: Millis,
-    /// Why, where there is something to say.
+    /// The reason for the verdict, if there is one to give.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
-    /// What a reader should know although it does not change the verdict, such as the failure of an
-    /// operation that the step did not wait for.
+    /// A remark that does not change the verdict, such as the failure of an operation that the step
+    /// did not wait for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
     /// The targets of a fault.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub targets: Vec<Target>,
-    /// It was skipped because the lab file says that it is for other backends.
+    /// Whether it was skipped because the lab file restricts it to other backends.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub for_other_backends: bool,
-    /// What became of a question.
+    /// The graded answer, if the step is a question.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<crate::player::Answered>,
 }
 
 impl Step {
-    /// Whether it was skipped although the lab file does not say that it is for other backends.
+    /// Returns whether it was skipped although the lab file does not restrict it to other backends.
     #[must_use]
     pub fn is_skipped_unexpectedly(&self) -> bool {
         self.verdict == Verdict::NotApplicable && !self.for_other_backends
     }
 
-    /// Where it stands, for people.
+    /// Returns its location for messages, such as `line 30`.
     #[must_use]
     pub fn place(&self) -> String {
         match &self.file {
@@ -181,63 +181,63 @@ impl Step {
 /// The phases of a failover or move; a phase that did not occur is absent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct Phases {
-    /// From the fault until somebody knew: the node is down, or the resource has failed.
+    /// The time from the fault until a node detected the lost owner or the failed resource.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detection: Option<Millis>,
-    /// Until the survivors had agreed on a view.
+    /// The time until the survivors had agreed on a view.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub regroup: Option<Millis>,
-    /// Until that view had quorum, the witness included.
+    /// The time until that view had quorum, including arbitration for the witness.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub quorum: Option<Millis>,
-    /// Until the new owner was agreed on everywhere.
+    /// The time until the new owner was committed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub placement: Option<Millis>,
-    /// Until the new owner held the group's disks.
+    /// The time until the new owner held the group's disks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub arbitration: Option<Millis>,
-    /// While the new owner waited until the lost one had certainly stopped. That is a safety
-    /// measure of the emulator and has no source in Windows.
+    /// The time that the new owner waited until the lost one had certainly stopped. That is a
+    /// safety measure of the emulator and has no source in Windows.
     #[serde(rename = "emulator-wait", skip_serializing_if = "Option::is_none")]
     pub emulator_wait: Option<Millis>,
-    /// Until every resource of the group was online.
+    /// The time until every resource of the group was online.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub online: Option<Millis>,
 }
 
-/// A group that went to another node.
+/// A move of a group to another node, for any cause.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Failover {
     /// The group.
     pub group: String,
-    /// Where it was.
+    /// The old owner.
     pub from: String,
-    /// Where it went.
+    /// The new owner.
     pub to: String,
-    /// Why: `failover`, `move`, `failed-move`, `shutdown` or `unknown`.
+    /// The cause: `failover`, `move`, `failed-move`, `shutdown` or `unknown`.
     pub cause: &'static str,
-    /// When what led to it happened.
+    /// The time of the fault or request that led to it.
     pub at: Millis,
     /// Its phases.
     pub phases: Phases,
-    /// From the fault until the group was online; absent when it never was.
+    /// The time from the fault until the group was online; absent if it never was.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub total: Option<Millis>,
-    /// `total` without [`Phases::emulator_wait`], if there was one: what to expect of Windows.
+    /// `total` without [`Phases::emulator_wait`], if there was one: the time to expect on Windows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub predicted: Option<Millis>,
 }
 
-/// A time without an answer, as a client saw it.
+/// A period in which a client got no answer.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Outage {
-    /// When the first look had none.
+    /// The time of the first unanswered probe.
     pub at: Millis,
-    /// Until the next one that had, or to the end of the run.
+    /// The time until the next answered probe, or until the end of the run.
     pub took: Millis,
 }
 
-/// What a background client saw of an address.
+/// The results of a background client.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct WorkloadSeen {
     /// Its name.
@@ -246,28 +246,28 @@ pub struct WorkloadSeen {
     pub from: String,
     /// Its kind, as in the lab file.
     pub kind: &'static str,
-    /// What it looked at.
+    /// The address, name or role that it probed.
     pub target: String,
     /// Whether there ever was an answer.
     pub answered: bool,
     /// The longest time without an answer since the first one, in seconds.
     pub longest_outage_s: f64,
-    /// All of them.
+    /// All of its outages.
     pub outages: Vec<Outage>,
-    /// What became of its writes, for the kind `command`.
+    /// The results of its writes, for the kind `command`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub writes: Option<writes::Writes>,
 }
 
 impl WorkloadSeen {
-    /// Why its writes prove nothing, if so.
+    /// Returns why its writes are inconclusive, if they are.
     #[must_use]
     pub fn inconclusive(&self) -> Option<String> {
         let why = self.writes.as_ref()?.inconclusive.as_ref()?;
         Some(format!("workload {}: {why}", self.name))
     }
 
-    /// Its writes and its longest outage in one line, then a line for each loss and anomaly;
+    /// Returns one line for its writes and its longest outage, then one for each loss and anomaly;
     /// empty unless its kind is `command`.
     #[must_use]
     pub fn write_lines(&self) -> Vec<String> {
@@ -292,17 +292,17 @@ impl WorkloadSeen {
 /// A rule that did not hold.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Broken {
-    /// Which checker found it.
+    /// The name of the checker, limit or rule.
     pub invariant: String,
-    /// What the checker stands for.
+    /// The source of the rule, such as clauses of the register.
     pub clause: String,
-    /// When, in microseconds of virtual time.
+    /// The time of the violation, in microseconds of virtual time.
     pub at_us: u64,
     /// The description for people.
     pub what: String,
 }
 
-/// An invariant, limit or `verify` rule that the run says nothing about.
+/// An invariant, limit or `verify` rule that the run did not check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Unchecked {
     /// Its name, as a violation would have it.
@@ -316,7 +316,7 @@ pub struct Unchecked {
 pub struct Event {
     /// The time of the lab.
     pub at: Millis,
-    /// Who said it: a node, or nobody for the world and the scenario.
+    /// The node that logged it; absent for events of the lab and the scenario.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
     /// The id in the Windows event log, if it has one.
@@ -326,7 +326,7 @@ pub struct Event {
     pub text: String,
 }
 
-/// How a run failed.
+/// The kind of a run's failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FailureKind {
@@ -338,12 +338,12 @@ pub enum FailureKind {
     Expectation,
     /// Two runs of one seed differed.
     NotReproducible,
-    /// A node asserted that it is broken.
+    /// An assertion failed in a node.
     Assertion,
 }
 
 impl FailureKind {
-    /// The label for people, which JSON has too.
+    /// Returns the label for text output, which is the same as in JSON.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -356,21 +356,21 @@ impl FailureKind {
     }
 }
 
-/// A run of a scenario.
+/// The report of one run of a scenario.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct RunReport {
     /// Version of this document.
     pub version: u32,
     /// Name of the lab.
     pub lab: String,
-    /// What decided every draw.
+    /// The seed of all random choices.
     pub seed: u64,
     /// The release of Windows Server.
     #[serde(serialize_with = "generation_label")]
     pub generation: Generation,
-    /// Where it ran: `sim`, `local` or `docker`.
+    /// The backend: `sim`, `local` or `docker`.
     pub backend: &'static str,
-    /// How it ended.
+    /// The result of the run.
     pub verdict: Verdict,
     /// Why the run is inconclusive although no step is.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -384,24 +384,24 @@ pub struct RunReport {
     pub trace: String,
     /// How much virtual time passed.
     pub elapsed: Millis,
-    /// What was logged; written beside the report, not into it.
+    /// The log of the run; saved in separate files, not in the JSON report.
     #[serde(skip)]
     pub log: RunLog,
-    /// The cluster database of each node that ran at the end, by its name, if the lab file asks for
-    /// it; written like the logs.
+    /// The name and cluster database of each node that ran at the end, if the lab file asks for
+    /// them; saved in separate files.
     #[serde(skip)]
     pub databases: Vec<(String, String)>,
-    /// What the programs of each machine have printed, by its name; written like the logs.
+    /// The name of each machine with the output of its programs; saved in separate files.
     #[serde(skip)]
     pub program_logs: Vec<(String, Vec<u8>)>,
     /// Steps and expectations in the order in which they began.
     pub steps: Vec<Step>,
     /// Groups that went to another node.
     pub failovers: Vec<Failover>,
-    /// What background clients saw.
+    /// The results of the background clients.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub workloads: Vec<WorkloadSeen>,
-    /// How the programs of resources have failed, oldest first.
+    /// The failures of the resources' programs, oldest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub program_failures: Vec<ProgramFailure>,
     /// The first crash state that a server did not recover from.
@@ -412,7 +412,7 @@ pub struct RunReport {
     /// The programs that the backend did not run, in a sentence.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_tested: Option<String>,
-    /// The settings with which it differed from a real cluster.
+    /// The settings in which the run differed from a real cluster.
     #[serde(flatten)]
     pub settings: Settings,
     /// Rules that were not checked.
@@ -424,7 +424,8 @@ pub struct RunReport {
 }
 
 impl RunReport {
-    /// What was skipped, for the verdict line: `1 of 4 expectations skipped`; `None` if nothing.
+    /// Describes the skipped steps for the verdict line, as in `1 of 4 expectations skipped`;
+    /// `None` if there are none.
     #[must_use]
     pub fn skipped(&self) -> Option<String> {
         let count = |wanted: fn(&Step) -> bool| self.steps.iter().filter(|it| wanted(it)).count();
@@ -444,7 +445,7 @@ impl RunReport {
         }
     }
 
-    /// The rules that were not checked, one line for each reason.
+    /// Lists the rules that were not checked, one line for each reason.
     #[must_use]
     pub fn unchecked_lines(&self) -> Vec<String> {
         let line = |same: &[Unchecked]| {

@@ -13,7 +13,7 @@ pub fn ask(lab: &mut dyn Backend, node: NodeId, command: AdminCommand) -> Reques
     call(lab, node, command)
 }
 
-/// As [`ask`], without logging: for calls that come all the time.
+/// Sends a request like [`ask`], but without logging it: for frequent calls.
 pub fn call(lab: &mut dyn Backend, node: NodeId, command: AdminCommand) -> RequestId {
     let asked = Asked {
         at: lab.now(),
@@ -29,7 +29,7 @@ pub fn call(lab: &mut dyn Backend, node: NodeId, command: AdminCommand) -> Reque
     request
 }
 
-/// Nobody needs the reply to a request any more. The simulator keeps it for its checkers.
+/// Drops a request whose reply is not needed. The simulator keeps it for its checkers.
 pub fn forget(lab: &mut dyn Backend, request: RequestId) {
     if !lab.info.is_simulated {
         lab.state_mut().asked.remove(&request);

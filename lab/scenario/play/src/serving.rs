@@ -1,7 +1,8 @@
 //! The one definition of "serves": whether a client of a resource or a role gets an answer.
 //!
-//! Expectations, workloads, the outcomes of operations, the audit and the page read it here. It
-//! follows the disk, process, guest or replica itself, whatever the cluster has noticed so far.
+//! Expectations, workloads, the outcomes of operations, the audit and the page all use it. It
+//! depends on the real state of the disk, process, guest or replica, whether or not the cluster has
+//! detected that state.
 
 use std::fmt;
 
@@ -17,7 +18,7 @@ use crate::checkers::is_active;
 use crate::faults::disk_of;
 use crate::observation::really_on;
 
-/// Why clients get no answer, in words.
+/// A description of why clients get no answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outage(String);
 
@@ -105,7 +106,7 @@ pub fn guest(world: &dyn Backend, machine: ResourceId) -> Result<NodeId, Outage>
 /// has been started there is not checked.
 ///
 /// # Errors
-/// The machine stands still, or the resource has failed or does not answer.
+/// The machine is off or frozen, or the resource has failed or does not answer.
 pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Result<(), Outage> {
     let names = &world.plan.names;
     let (name, on) = (|| names.of_resource(resource), || names.of_node(node));

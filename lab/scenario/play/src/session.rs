@@ -1,5 +1,6 @@
-//! A lab with its world: faults and actions in the lab file's syntax, healing in time, and running
-//! until something is true. What a scenario does step by step, and what a conformance case drives.
+//! A lab with its backend. A session executes faults and actions written in the lab file's syntax,
+//! heals faults when they are due, and runs until a condition holds. Scenarios and conformance
+//! cases both drive one.
 
 mod act;
 mod administer;
@@ -43,34 +44,34 @@ use surroundings::Fault;
 use surroundings::FaultId;
 use surroundings::script::{Behaviour, Scope};
 
-/// Random stream of a scenario's own draws (`any 2`, `minority`).
+/// The random stream for a scenario's own choices (`any 2`, `minority`).
 const STREAM: u64 = 0x300;
 
-/// Why something that the lab file asks for could not be done now.
+/// The reason why a step cannot be executed at the moment.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unfit {
     /// A selector picks nothing at the moment.
     #[error("`{0}` picks nothing at the moment")]
     PicksNothing(String),
-    /// An expectation draws no nodes of its own.
+    /// An expectation uses a random selector that no earlier step has drawn.
     #[error("nothing before has drawn `{0}`, and an expectation draws no nodes of its own")]
     NotDrawn(String),
-    /// A node would stand on two sides of one cut.
+    /// A node would be on both sides of a partition or link.
     #[error("{0} stands on two sides at the moment")]
     TwoSides(String),
     /// There is no live node that an administrator could ask.
     #[error("no running node of the cluster can be asked")]
     NobodyToAsk,
-    /// A machine without power starts nothing.
+    /// The step needs a machine that has no power.
     #[error("{0} has no power")]
     NoPower(String),
     /// An active member cannot be started again.
     #[error("the cluster service of {0} is up already")]
     UpAlready(String),
-    /// Something that does not exist; the lab file's rules exclude it.
+    /// The step names an object that does not exist.
     #[error("there is no {0}")]
     Unknown(String),
-    /// What is to be made names something that is not there.
+    /// The step is invalid for the current configuration; the text gives the reason.
     #[error("{0}")]
     Unplanned(String),
     /// The backend has no way to do it.
@@ -78,14 +79,14 @@ pub enum Unfit {
     Unable(#[from] Unable),
 }
 
-/// What was so when the latest fault began.
+/// The state of the lab when the latest fault began.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Mark {
     /// The time of the lab.
     pub at: Timestamp,
-    /// Place in the log.
+    /// The length of the log at that time.
     pub entry: usize,
-    /// Who owned each group.
+    /// The owner of each group.
     pub owners: BTreeMap<GroupId, NodeId>,
     /// For each group that a step has moved since then, its owner before the latest move.
     pub moved_from: BTreeMap<GroupId, NodeId>,
@@ -105,7 +106,7 @@ struct Open {
 #[derive(Clone, Debug)]
 pub struct Session<W: ?Sized = dyn Backend> {
     lab: Lab,
-    /// The lab file as typed faults and steps refer to it; read when the first one comes.
+    /// The context for parsing faults and steps that are given as text; built on first use.
     context: OnceCell<Result<file::words::Context, String>>,
     rng: Rng,
     drawn: BTreeMap<select::Draw, NodeSet>,
@@ -135,7 +136,7 @@ impl<W: Backend> DerefMut for Session<W> {
 }
 
 impl<W: Backend> Session<W> {
-    /// A session on a backend that was built from the lab; `seed` decides what selectors draw.
+    /// Creates a session on a backend that was built from the lab; `seed` drives random selectors.
     #[must_use]
     pub fn on(lab: Lab, world: W, seed: u64) -> Self {
         let mut session = Self {
@@ -156,45 +157,45 @@ impl<W: Backend> Session<W> {
         session
     }
 
-    /// Ends the session, and returns its world.
+    /// Ends the session, and returns its backend.
     pub fn into_world(self) -> W {
         self.world
     }
 }
 
 impl<W: ?Sized> Session<W> {
-    /// The lab.
+    /// Returns the lab.
     #[must_use]
     pub fn lab(&self) -> &Lab {
         &self.lab
     }
 
-    /// The world.
+    /// Returns the backend.
     #[must_use]
     pub fn world(&self) -> &W {
         &self.world
     }
 
-    /// The world, to be broken in ways that the lab file has no words for.
+    /// Returns the backend for modification, such as faults that lab files cannot express.
     pub fn world_mut(&mut self) -> &mut W {
         &mut self.world
     }
 }
 
 impl Session {
-    /// What can be seen now.
+    /// Observes the whole lab.
     #[must_use]
     pub fn observe(&self) -> Observation {
         Observation::of(&self.world)
     }
 
-    /// Looks at single objects, which is quicker than [`Self::observe`].
+    /// Returns an observer of single objects, which is faster than [`Self::observe`].
     #[must_use]
     pub fn observer(&self) -> Observer<'_> {
         Observer::of(&self.world)
     }
 
-    /// What was so when the latest fault began.
+    /// Returns the state of the lab when the latest fault began.
     #[must_use]
     pub fn mark(&self) -> &Mark {
         &self.mark
@@ -226,7 +227,7 @@ impl Session {
 
     /// Calls `play` with a copy of the lab; `None` if the backend cannot be copied.
     pub(crate) fn with_copy<T>(&mut self, play: impl FnOnce(&mut Self) -> T) -> Option<T> {
-        // The log grows with the run, so the copy borrows it.
+        // The log grows with the run, so lend it to the copy instead of cloning it.
         let mut log = std::mem::replace(&mut self.world.state_mut().log, Log::new(true));
         let count = log.entries().len();
         let result = self.world.copy_session(self).map(|mut copy| {
@@ -240,7 +241,7 @@ impl Session {
         result
     }
 
-    /// Runs until something changes that could be seen, at most to `limit`; faults heal in time.
+    /// Runs until an observable change, at most to `limit`, and heals faults when they are due.
     pub fn run_to_change(&mut self, limit: Timestamp) -> Stop {
         self.is_mark_current = false;
         let heal_at = self.open.iter().filter_map(|open| open.heals_at).min();
@@ -261,7 +262,8 @@ impl Session {
         while self.run_to_change(limit) == Stop::Changed {}
     }
 
-    /// Runs until `done` holds, looking now and after every change; whether it did within `bound`.
+    /// Runs until `done` holds, testing it now and after every change; returns whether it did
+    /// within `bound`.
     pub fn run_until(&mut self, bound: Duration, mut done: impl FnMut(&Self) -> bool) -> bool {
         let limit = self.world.now() + bound;
         loop {
@@ -274,7 +276,7 @@ impl Session {
         }
     }
 
-    /// From now on a resource answers its two health checks like this, wherever it runs.
+    /// Fixes the results of a resource's two health checks, on every node.
     ///
     /// # Errors
     /// The backend has no way to do it.
@@ -291,7 +293,7 @@ impl Session {
         self.set_behaviour(resource, answers, Scope::ALL)
     }
 
-    /// From now on every entry point of a resource takes so much longer, wherever it runs.
+    /// Delays every entry point of a resource by `by`, on every node.
     ///
     /// # Errors
     /// The backend has no way to do it.
@@ -299,7 +301,7 @@ impl Session {
         self.set_behaviour(resource, Behaviour::Slow(by), Scope::ALL)
     }
 
-    /// From now on a resource does not come online: its Online fails with this error.
+    /// Makes a resource's Online fail with this error code.
     ///
     /// # Errors
     /// The backend has no way to do it.
@@ -311,8 +313,7 @@ impl Session {
         self.set_behaviour(resource, Behaviour::Refusing(code), online)
     }
 
-    /// What one health check of a resource looks at is gone where it runs, until it is started
-    /// again.
+    /// Removes the object that one health check of a resource tests, until the resource restarts.
     ///
     /// # Errors
     /// The backend has no way to do it.
@@ -321,7 +322,7 @@ impl Session {
         faults::inject(&mut self.world, id, Fault::Lost(resource, what))
     }
 
-    /// In place of what it was told before.
+    /// Sets a resource's behaviour, replacing the one that was set before.
     fn set_behaviour(
         &mut self,
         resource: ResourceId,
@@ -350,7 +351,7 @@ impl Session {
         }
     }
 
-    /// The answer to an administrator's request: none yet, done, or the reason of the refusal.
+    /// Returns the reply to an administrator's request; `None` until it has come.
     #[must_use]
     pub fn answer(&self, request: RequestId) -> Option<&top::api::AdminReply> {
         self.world.asked(request)?.reply.as_ref()
@@ -366,7 +367,7 @@ impl Session {
         }
     }
 
-    /// Remembers what is so now, because a fault begins. Faults that begin together share a mark.
+    /// Records the current state because a fault begins. Faults that begin together share a mark.
     fn set_mark(&mut self) {
         if std::mem::replace(&mut self.is_mark_current, true) {
             return self.mark.moved_from.clear();
@@ -382,7 +383,7 @@ impl Session {
         };
     }
 
-    /// Remembers the owner of a group, because a step moves it.
+    /// Records the owner of a group, because a step moves it.
     fn mark_move(&mut self, group: &str) {
         if let Ok(group) = self.group(group)
             && let Some(owner) = self.observer().group(group).owner()

@@ -19,7 +19,7 @@ pub trait Shell {
     /// Takes the result of a command with the time at which it finished, if it has.
     fn result(&mut self, id: CommandId) -> Option<(Timestamp, Finished)>;
 
-    /// Kills a command whose result is no longer needed.
+    /// Kills a command whose result is not needed.
     fn cancel(&mut self, id: CommandId);
 }
 
@@ -32,16 +32,16 @@ pub struct CommandId(pub u64);
 pub struct Command {
     /// The command line.
     pub line: String,
-    /// It is killed with all its descendants after this much real time.
+    /// The wall-clock time after which it is killed with all its descendants.
     pub timeout: Duration,
-    /// Only the last so many bytes of its standard output are kept.
+    /// The most bytes of its standard output that are kept, counted from the end.
     pub output_max: usize,
 }
 
-/// How a command ended.
+/// The way in which a command ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum End {
-    /// With this exit code; as in shells, 128 and its number if a signal ended it.
+    /// It exited with this code; as in shells, 128 plus the signal's number if a signal ended it.
     Exited(i32),
     /// It was killed at this timeout.
     TimedOut(Duration),
@@ -65,7 +65,7 @@ pub struct Finished {
 }
 
 impl Finished {
-    /// A result without output.
+    /// Creates a result without output.
     #[must_use]
     pub fn silent(end: End) -> Self {
         Self {
@@ -80,7 +80,7 @@ impl Finished {
         self.end == End::Exited(0)
     }
 
-    /// How it ended and what it printed last, to follow a subject such as "it".
+    /// Describes how it ended and its last output, as a phrase that follows a subject such as "it".
     pub(crate) fn describe(&self, expected: i32) -> String {
         let end = match &self.end {
             End::Exited(code) => format!("ended with {code}, not with exit code {expected}"),
@@ -93,7 +93,7 @@ impl Finished {
         end + &self.output()
     }
 
-    /// The last lines of both streams, each after a line break.
+    /// Returns the last lines of both streams, each after a line break.
     pub(crate) fn output(&self) -> String {
         let labelled = |(stream, text): (&str, &String)| {
             let lines = last_lines(text).into_iter();
@@ -107,7 +107,7 @@ impl Finished {
     }
 }
 
-/// The last lines of some output that are not blank, for a message.
+/// Returns the last non-blank lines of some output, for a message.
 pub(crate) fn last_lines(text: &str) -> Vec<String> {
     let lines = text.lines().rev().filter(|it| !it.trim().is_empty());
     let lines = lines
@@ -118,7 +118,7 @@ pub(crate) fn last_lines(text: &str) -> Vec<String> {
     lines
 }
 
-/// At most so many characters of a line, without those that would control a terminal.
+/// Truncates a line to `characters_max` characters, and replaces control characters by spaces.
 pub(crate) fn printable(line: &str, characters_max: usize) -> String {
     let shown = |it: char| if it.is_control() { ' ' } else { it };
     let characters = line.trim_end().chars().take(characters_max);

@@ -1,4 +1,4 @@
-//! Looking into a run: what every node shows at one moment, and how two moments differ.
+//! Text dumps of a lab's state at one moment, and the differences between two dumps.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -20,7 +20,7 @@ pub struct StateDump {
 }
 
 impl StateDump {
-    /// Takes one.
+    /// Dumps the current state of a lab.
     #[must_use]
     pub fn of(world: &dyn Backend) -> Self {
         let seen = Observation::of(world);
@@ -59,7 +59,7 @@ impl StateDump {
         Self { at: seen.at, rows }
     }
 
-    /// What is not as it was in `before`: `subject: old -> new`.
+    /// Lists the differences from `before`, each as `subject: old -> new`.
     #[must_use]
     pub fn changes_since(&self, before: &Self) -> Vec<String> {
         let subjects: BTreeSet<&String> = self.rows.keys().chain(before.rows.keys()).collect();
@@ -73,7 +73,7 @@ impl StateDump {
         changed.collect()
     }
 
-    /// The lines about one subject and its parts: a node, a group, a resource, a disk.
+    /// Returns the lines about one subject and its parts: a node, a group, a resource, a disk.
     #[must_use]
     pub fn about(&self, subject: &str) -> Vec<String> {
         let begins = |key: &str| {

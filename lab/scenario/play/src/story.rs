@@ -1,7 +1,7 @@
-//! What happened as a story for people who watch: one sentence at a time, with its reason.
+//! Turns the log of a run into a story: plain sentences, each with its reason.
 //!
-//! Made from what nodes and the world say, not from their words. What several nodes say at once is
-//! told once, and most of what they say is not told at all: the timeline has it.
+//! The sentences are built from notices and lab events, not from their timeline text. An event that
+//! several nodes log gives one sentence, and most entries give none: the timeline has those.
 
 mod disks;
 mod nodes;
@@ -25,10 +25,10 @@ use surroundings::net::{Rule, Stations};
 use crate::log::{Entry, What, WorldEvent};
 use crate::words::{command_text, fault_text, stations_text};
 
-/// The same thing said again within this time is no news.
+/// A sentence that repeats within this time is suppressed.
 const ECHO: Duration = Duration::from_secs(5);
 
-/// What a sentence is about.
+/// The subject area of a sentence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Topic {
@@ -36,35 +36,35 @@ pub enum Topic {
     Fault,
     /// Something works again.
     Repair,
-    /// An administrator did something.
+    /// An administrator's action.
     Order,
-    /// A node came, went or was missed.
+    /// A node joined, left or was detected as down.
     Node,
     /// Votes were counted, or the witness was asked.
     Votes,
-    /// A disk changed hands, or did not.
+    /// A disk's reservation was challenged, won or lost.
     Disk,
     /// A group or one of its resources changed.
     Group,
-    /// The cluster has waited for long; only in a summary.
+    /// A long wait of the cluster; only in a summary.
     Wait,
     /// A step has failed, or an invariant was broken; only in a summary.
     Failure,
 }
 
-/// One sentence.
+/// One sentence of a story.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Sentence {
-    /// What it is about.
+    /// Its subject area.
     pub topic: Topic,
-    /// What happened.
+    /// The text that describes the event.
     pub say: String,
-    /// Why, or what follows.
+    /// The reason for the event, or its consequence.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
 }
 
-/// Tells a run in the order of its log.
+/// The state for turning the entries of a log, in order, into sentences.
 #[derive(Clone, Debug, Default)]
 pub struct Story {
     told: BTreeMap<String, (Topic, Timestamp)>,
@@ -86,7 +86,7 @@ fn plainly(say: String) -> Option<Wording> {
 }
 
 impl Story {
-    /// The sentence for an entry of the log, if it is worth one.
+    /// Returns the sentence for an entry of the log; `None` if it is minor or a repetition.
     pub fn tell(&mut self, entry: &Entry, plan: &Plan) -> Option<Sentence> {
         self.nodes.note(entry);
         let (topic, (say, why)) = match &entry.what {
@@ -94,14 +94,14 @@ impl Story {
             What::Notice(node, notice) => self.of_node(entry.at, *node, notice, plan)?,
         };
         let news = match &entry.what {
-            // The first node to miss a peer speaks for the others.
+            // Only the first node that detects a lost peer gets a sentence.
             What::Notice(_, Notice::PeerLost { peer, .. }) => format!("lost {peer}"),
             _ => say.clone(),
         };
         if matches!(entry.what, What::World(WorldEvent::Asked(..)))
             && !self.told.contains_key(&news)
         {
-            // After another command, an earlier one and what came of it may be news again.
+            // After a different command, an earlier one and its effects are not repetitions.
             self.told
                 .retain(|_, (of, _)| !matches!(of, Topic::Order | Topic::Group));
         }
@@ -166,7 +166,7 @@ impl Story {
 
 fn breaks(fault: &Fault, names: &Names) -> Option<Wording> {
     match fault {
-        // Each direction on each network is one of these; people see one cut.
+        // There is one cut per direction and network, but the reader should see one partition.
         Fault::Network(Rule::Cut { from, to, .. }) => because(
             format!(
                 "The network is partitioned between {} and {}.",
@@ -188,7 +188,7 @@ fn breaks(fault: &Fault, names: &Names) -> Option<Wording> {
     }
 }
 
-/// Whole seconds in words; less than one in milliseconds.
+/// Formats a duration in whole seconds, or in milliseconds if it rounds to zero.
 fn seconds(span: Duration) -> String {
     match (span + Duration::from_millis(500)).as_secs() {
         0 => format!("{} ms", span.as_millis()),

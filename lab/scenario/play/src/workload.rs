@@ -1,8 +1,7 @@
-//! Background clients of a lab, and what each has seen: when it had no answer, and whether the
-//! answers were right.
+//! The background clients of a lab, with their outages and the verification of their replies.
 //!
-//! Where machines have adapters of their own a client's looks are real; elsewhere an address
-//! answers while a machine that is awake serves it and both reach each other.
+//! On backends with virtual NICs a client sends real probes. Elsewhere an address counts as
+//! answering while a responsive machine serves it and the two machines reach each other.
 
 mod by_name;
 mod calls;
@@ -47,24 +46,24 @@ use crate::report::writes::Writes;
 use crate::report::{Broken, Millis, Outage, Unchecked, WorkloadSeen};
 use crate::serving;
 
-/// One look of a client: when, and whether there was an answer.
+/// One probe of a client: its time, and whether it was answered.
 pub type Look = (Timestamp, bool);
 
-/// A client of a lab that looks at an address, in the numbers of its plan.
+/// A client that probes an IP address, with its names resolved to ids.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Client {
-    /// What the file says of it.
+    /// Its definition in the lab file.
     pub workload: Workload,
     /// The machine that it runs on.
     pub station: Station,
-    /// The resource that it looks at.
+    /// The IP Address resource that it probes.
     pub resource: ResourceId,
-    /// Where that is: its network and address.
+    /// The network and the address of that resource.
     pub target: (NetworkId, String),
 }
 
 impl Client {
-    /// The client of a workload; none where the plan lacks its machine or its target.
+    /// Creates the client of a workload; `None` if the target is not an IP Address of the plan.
     fn of(workload: &Workload, station: Station, target: ResourceId, plan: &Plan) -> Option<Self> {
         let parameters = &plan.model.resources.get(&target)?.parameters;
         let ResourceParameters::IpAddress { network, address } = parameters else {
@@ -78,13 +77,13 @@ impl Client {
         })
     }
 
-    /// Whether the target would answer now, as the lab's model has it.
+    /// Returns whether the target would answer now, according to the lab's model.
     pub fn is_answered(&self, backend: &dyn Backend) -> bool {
         answering(backend, self.station, self.resource).is_some()
     }
 }
 
-/// The node that answers a machine at the address of a resource, as the lab's model has it.
+/// Returns the node that answers `station` at the address of a resource, by the lab's model.
 fn answering(backend: &dyn Backend, station: Station, resource: ResourceId) -> Option<NodeId> {
     let (network, address) = address_of(&backend.plan.model.resources.get(&resource)?.parameters)?;
     let thing = Thing::Address(network, address.to_owned());
@@ -102,7 +101,7 @@ fn answering(backend: &dyn Backend, station: Station, resource: ResourceId) -> O
     served.iter().filter(works).find(answers)
 }
 
-/// The same for an address of any network.
+/// Returns the node that answers `station` at the address `wanted`, on any network.
 fn server_at(backend: &dyn Backend, station: Station, wanted: &str) -> Option<NodeId> {
     let mut resources = backend.plan.model.resources.iter();
     let (resource, _) = resources
@@ -118,7 +117,7 @@ fn address_of(parameters: &ResourceParameters) -> Option<(NetworkId, &str)> {
     }
 }
 
-/// What a client does.
+/// The implementation of a client, by the kind of its workload.
 #[derive(Clone, Debug)]
 enum Worker {
     Looking(Box<Client>),
@@ -131,32 +130,33 @@ enum Worker {
     Unable,
 }
 
-/// What a client has seen.
+/// A running client with its results so far.
 #[derive(Clone, Debug)]
 pub(crate) struct Record {
     workload: Workload,
     worker: Worker,
-    /// Those of the roles that it verifies.
+    /// The failovers of the roles that it verifies.
     failovers: Failovers,
     stakes: Stakes,
-    /// The target has answered once.
+    /// Whether the target has ever answered.
     answered: bool,
-    /// Before that: the length of the log when its target was first seen online.
+    /// Until the first answer: the log index from which faults count, set once the target is
+    /// online.
     online_from: Option<usize>,
-    /// When it last answered.
+    /// The time of the latest answer.
     answered_at: Timestamp,
-    /// Since when there is no answer.
+    /// The start of the current outage, if there is one.
     silent_since: Option<Timestamp>,
     outages: Vec<(Timestamp, Duration)>,
     last: Timestamp,
-    /// The scenario is over, and its client has not been told yet.
+    /// The scenario is over, and the client has yet to begin its final write and read.
     is_finishing: bool,
-    /// What became of its numbered writes, once the run is over.
+    /// The results of its numbered writes, once the run is over.
     writes: Option<Writes>,
 }
 
 impl Record {
-    /// A client that begins; none where the plan lacks its machine or its target.
+    /// Creates a client; `None` if the plan lacks its machine or its target.
     pub(crate) fn of(workload: &Workload, lab: &Lab, plan: &Plan) -> Option<Self> {
         let others = plan.others.iter().map(|it| it.name.as_str());
         let members = plan.members.iter().map(|it| it.machine.name.as_str());
@@ -212,7 +212,7 @@ impl Record {
         &self.workload.name
     }
 
-    /// The client does what is due, and sees what comes of it.
+    /// Runs the client's due requests, and records their results.
     pub(crate) fn work(&mut self, backend: &mut dyn Backend) {
         let now = backend.now();
         self.follow_failovers(backend);
@@ -238,8 +238,8 @@ impl Record {
         self.last = self.last.max(backend.now());
     }
 
-    /// The wait for the first answer is no outage, except from a fault on that comes after the
-    /// target was online.
+    /// Starts an outage before the first answer, if a fault comes after the target was online.
+    /// Otherwise the wait for the first answer does not count as an outage.
     fn note_early_fault(&mut self, backend: &dyn Backend) {
         let entries = backend.log.entries();
         let Some(from) = self.online_from else {
@@ -259,7 +259,8 @@ impl Record {
         self.online_from = Some(entries.len());
     }
 
-    /// Tells a `command` workload of a failover, and when to go on to its final read.
+    /// Notifies a `command` workload of failovers, and starts its final phase once none is
+    /// expected.
     fn follow_failovers(&mut self, backend: &mut dyn Backend) {
         let (now, entries) = (backend.now(), backend.log.entries());
         let failed_over = self
@@ -280,7 +281,7 @@ impl Record {
         }
     }
 
-    /// The scenario is over: a `command` workload goes on to its final read, after a failover that
+    /// Ends the scenario: a `command` workload proceeds to its final read, after any failover that
     /// the last steps may still cause.
     pub(crate) fn finish(&mut self, backend: &mut dyn Backend) {
         if self.runs_commands() {
@@ -293,7 +294,7 @@ impl Record {
         self.command_client().is_some()
     }
 
-    /// The run ends: an `smb-io` workload reads back what was acknowledged.
+    /// Makes an `smb-io` workload read back its acknowledged writes, at the end of the run.
     pub(crate) fn read_back(&mut self, backend: &mut dyn Backend) {
         if let Worker::Writing(writer) = &mut self.worker
             && !self.workload.verify.is_empty()
@@ -303,13 +304,13 @@ impl Record {
         }
     }
 
-    /// Whether a `command` write that began at this time or later was acknowledged.
+    /// Returns whether a `command` write that began at this time or later was acknowledged.
     pub(crate) fn has_written_since(&self, since: Timestamp) -> bool {
         self.command_client()
             .is_some_and(|it| it.has_written_since(since))
     }
 
-    /// Whether the run may end, after [`Self::finish`].
+    /// Returns whether the run may end, after [`Self::finish`].
     pub(crate) fn is_done(&self) -> bool {
         self.command_client().is_none_or(CommandClient::is_done)
     }
@@ -350,7 +351,7 @@ impl Record {
         };
     }
 
-    /// When the client has something to do even if nothing changes.
+    /// Returns when the client has to run even if nothing changes.
     pub(crate) fn next(&self) -> Option<Timestamp> {
         match &self.worker {
             Worker::Looking(_) | Worker::Unable => None,
@@ -362,7 +363,7 @@ impl Record {
         }
     }
 
-    /// What had to be true of the answers and was not.
+    /// Returns the `verify` rules that the replies have violated.
     pub(crate) fn broken(&self) -> Vec<Broken> {
         match &self.worker {
             Worker::Looking(_) | Worker::Connecting(_) | Worker::Unable => Vec::new(),
@@ -377,8 +378,8 @@ impl Record {
         }
     }
 
-    /// What had to be true of the answers, if the client had none at the end: what happened to its
-    /// data in that last outage was never read.
+    /// Returns the `verify` rules that could not be checked, because the writes are inconclusive or
+    /// the client had no answer at the end and could not read its data back.
     pub(crate) fn unchecked(&self) -> impl Iterator<Item = Unchecked> {
         let is_silent = !self.answered || self.silent_since.is_some();
         let (is_unchecked, why) = match &self.writes {
@@ -408,12 +409,12 @@ impl Record {
         }
     }
 
-    /// Whether its latest attempt was answered, and later than this.
+    /// Returns whether its latest attempt was answered, and later than `time`.
     pub(crate) fn is_answered_after(&self, time: Timestamp) -> bool {
         self.silent_since.is_none() && self.answered_at > time
     }
 
-    /// The longest time without an answer, one that goes on included; none before the first answer.
+    /// Returns the longest outage, including an ongoing one; `None` before the first answer.
     pub(crate) fn longest(&self) -> Option<Duration> {
         let over = self.outages.iter().map(|(_, took)| *took);
         let now = self.silent_since.map(|since| self.last.since(since));

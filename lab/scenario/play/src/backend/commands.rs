@@ -1,4 +1,4 @@
-//! What the shared rules ask a backend to do.
+//! The commands that the backend-independent rules send to a backend.
 
 use std::time::Duration;
 
@@ -10,26 +10,26 @@ use top::restype::CheckpointKey;
 
 use crate::machines::Due;
 
-/// Something to do to a node's machine. Its [`crate::MachineState`] is the caller's to change.
+/// A command for a node's machine. The caller updates the [`crate::MachineState`].
 #[derive(Clone, Copy, Debug)]
 pub enum MachineCommand<'a> {
-    /// End everything on it at once, and lose what it has in memory.
+    /// Kill all of its processes at once and drop its unwritten data.
     PowerOff,
-    /// Give it power again.
+    /// Power it on.
     PowerOn,
     /// Start the cluster service with the options of its machine, and mark it as running.
     StartService,
     /// Ask the cluster service to stop.
     StopService,
-    /// The cluster service has ended: end what is left of it.
+    /// Clean up after the cluster service has exited.
     ReapService,
     /// Pause everything on it, or with `service_only` its cluster service.
     Pause { service_only: bool },
     /// End that pause.
     Resume { service_only: bool },
-    /// Call [`crate::machines::on_due`] after this time.
+    /// Call [`crate::machines::on_due`] after this delay.
     Schedule(Duration, Due),
-    /// Call it once the pause has ended.
+    /// Call [`crate::machines::on_due`] once the pause has ended.
     Defer(Due),
     /// Remove the cluster database from its disk.
     RemoveDatabase,
@@ -39,9 +39,9 @@ pub enum MachineCommand<'a> {
     DamageDatabase(DatabaseDamage),
     /// Kill its resource hosts.
     KillHosts,
-    /// Whether its own disk refuses every write.
+    /// Make its local disk fail every write, or with `false` work again.
     FailDisk(bool),
-    /// Let its clock run this many parts in a million too fast.
+    /// Make its clock run fast by this many parts per million.
     SetClockRate(i32),
     /// Set its wall clock this many milliseconds ahead.
     SetWallClock(i64),
@@ -49,7 +49,7 @@ pub enum MachineCommand<'a> {
     WriteRegistry(&'a CheckpointKey, &'a [u8]),
 }
 
-/// Something to do to networks, disks or resources.
+/// A command that injects or heals a fault of networks, disks or resources.
 #[derive(Clone, Copy, Debug)]
 pub enum FaultCommand<'a> {
     /// Add these rules to the networks.
@@ -58,18 +58,18 @@ pub enum FaultCommand<'a> {
     LiftNetworkRules(&'a [net::Rule]),
     /// Remove the network rules and scripts of a fault.
     Heal(FaultId),
-    /// Power, processes, networks or disk paths have changed: end the sessions that have lost their
-    /// path, and tell nodes and targets.
+    /// After a change of power, processes, networks or disk paths: end the sessions that have lost
+    /// their path, and notify nodes and targets.
     UpdatePaths,
     /// Overwrite a disk at this offset, without a SCSI command.
     WriteDisk(DiskId, u64, &'a [u8]),
-    /// Take the reservation of a disk with a tool on this node.
+    /// Preempt the reservation of a disk, as a tool on this node would.
     Preempt(NodeId, DiskId),
     /// Clear the reservation and the registrations of a disk.
     ClearReservations(DiskId),
-    /// Switch the array at this place off and on.
+    /// Power-cycle the array with this index.
     CycleArray(usize),
-    /// Have a resource behave like this wherever it runs.
+    /// Apply this behaviour to a resource on every node that runs it.
     Script(FaultId, ResourceId, Behaviour, Scope),
     /// Break a resource where it runs, until it is restarted.
     BreakOnce(ResourceId),
@@ -77,6 +77,6 @@ pub enum FaultCommand<'a> {
     HangOnce(ResourceId),
     /// Remove the SMB share of a resource.
     RemoveShare(ResourceId),
-    /// Remove what one health check of a resource looks at.
+    /// Remove the object that this health check of a resource tests.
     Lose(ResourceId, Check),
 }

@@ -1,8 +1,8 @@
-//! Where a lab runs: the simulator, or real processes.
+//! The interface to whatever runs a lab: the simulator, or real processes.
 //!
-//! A [`Backend`] moves time, carries out commands that it gets as values, and reports what it
-//! observes. It decides nothing: [`crate::machines`], [`crate::faults`] and [`crate::requests`]
-//! have the rules, and [`LabState`] has the state that they share.
+//! A [`Backend`] advances time, executes commands, and reports what it observes. It decides
+//! nothing: [`crate::machines`], [`crate::faults`] and [`crate::requests`] have the rules, and
+//! [`LabState`] has the state that they share.
 
 mod commands;
 mod state;
@@ -33,17 +33,17 @@ use crate::workload::{Client, Look};
 pub use commands::{FaultCommand, MachineCommand};
 pub use state::{BackendInfo, LabState};
 
-/// A fault that a backend has no way to make.
+/// The error for a fault or command that a backend cannot execute.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("backend `{backend}` cannot do this: {what}")]
 pub struct Unable {
     /// The backend's name.
     pub backend: &'static str,
-    /// What is missing, in words.
+    /// A description of the action that failed.
     pub what: String,
 }
 
-/// An administrator's request and what became of it.
+/// An administrator's request and its reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Asked {
     /// When it was made.
@@ -56,30 +56,30 @@ pub struct Asked {
     pub reply: Option<AdminReply>,
 }
 
-/// Why a backend has stopped letting time pass.
+/// The reason why [`Backend::run_to_change`] returned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
-    /// Something changed that could be seen.
+    /// An observable change occurred.
     Changed,
-    /// The time is over; nothing happens before it any more.
+    /// The time limit was reached, and no earlier event is pending.
     Time,
 }
 
 /// A machine as its backend observes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MachineSeen {
-    /// How often it had been switched on again when it last booted; `None` once it is off and
-    /// nothing runs on it any more.
+    /// The number of power cycles before its current boot; `None` once it is off and all of its
+    /// processes have ended.
     pub boot: Option<u32>,
-    /// Everything on it stands still.
+    /// Whether the whole machine is paused.
     pub is_paused: bool,
-    /// Its cluster service alone stands still.
+    /// Whether only its cluster service is paused.
     pub is_hung: bool,
-    /// The processes of its cluster service that have not ended, each by a number of its own.
+    /// A unique number for each live process of its cluster service.
     pub services: BTreeSet<u64>,
-    /// The same for its resource hosts.
+    /// A unique number for each live resource host process.
     pub hosts: BTreeSet<u64>,
-    /// What GetNodeClusterState returns there, if the backend can tell.
+    /// The result of GetNodeClusterState on the machine, if the backend can determine it.
     pub cluster_state: Option<NodeClusterState>,
 }
 
@@ -88,15 +88,15 @@ pub type RequestServer = fn(&mut crate::Session) -> Option<Timestamp>;
 
 /// Runs a lab. It dereferences to the state that all backends have.
 ///
-/// Observations come from the parts themselves, such as the kernel's process list, and not from a
-/// record of the commands: they are the evidence that a fault has hit its targets.
+/// Observations come from the real source, such as the kernel's process list, and not from a record
+/// of the commands: they are the evidence that a fault has hit its targets.
 pub trait Backend: Any + Deref<Target = LabState> {
-    /// The shared state, for the rules to change.
+    /// Returns the shared state for modification.
     fn state_mut(&mut self) -> &mut LabState;
 
-    /// Time since the lab began.
+    /// Returns the time since the lab began.
     fn now(&self) -> Timestamp;
-    /// What correct clocks show.
+    /// Returns the current readings of clocks without drift or offset.
     fn clocks(&self) -> Clocks;
     /// Lets time pass until something observable changes, at most to `limit`.
     fn run_to_change(&mut self, limit: Timestamp) -> Stop;
@@ -105,7 +105,7 @@ pub trait Backend: Any + Deref<Target = LabState> {
         None
     }
 
-    /// Does something to a node's machine.
+    /// Executes a command on a node's machine.
     ///
     /// # Errors
     /// The backend cannot do it, or has failed to.
@@ -118,39 +118,39 @@ pub trait Backend: Any + Deref<Target = LabState> {
     /// Sends an administrator's request to a node. The reply goes to [`LabState::asked`].
     fn send(&mut self, node: NodeId, request: RequestId, command: AdminCommand);
 
-    /// Logs something that has happened to the lab.
+    /// Logs an event of the lab.
     fn record(&mut self, event: WorldEvent);
     /// Logs a step of the scenario.
     fn note_step(&mut self, text: &str);
-    /// Shows a change to the checkers.
+    /// Passes a change to the checkers.
     fn check(&mut self, change: &Change<'_>);
     /// Checks everything that has happened so far. A backend on the wall clock checks some
     /// invariants a moment after the fact, so call this before violations decide a verdict.
     fn finish_checks(&mut self);
-    /// Takes down whatever the lab has made outside this process, and checks that nothing is left
-    /// behind. What was last seen of the lab can still be read; time must not pass any more.
+    /// Removes all that the lab has created outside this process, and checks for leftovers. The
+    /// lab's last state can still be read, but time must not be advanced afterwards.
     fn end_lab(&mut self);
-    /// Hash of everything that happened; equal for equal seeds in the simulator.
+    /// Returns a hash of all events. In the simulator, equal seeds give equal hashes.
     fn trace_hash(&self) -> String;
 
-    /// A machine of the lab file, whether or not it is a cluster node.
+    /// Returns the observed state of a machine of the lab file, which need not be a cluster node.
     fn inspect(&self, machine: Station) -> MachineSeen;
-    /// Who holds the reservation of a disk, according to the target.
+    /// Returns the holder of a disk's reservation, according to the target.
     fn holder(&self, disk: DiskId) -> Option<NodeId>;
-    /// Bytes of a disk, read without a SCSI command.
+    /// Reads bytes of a disk without a SCSI command.
     fn read_disk(&self, disk: DiskId, offset: u64, count: usize) -> Option<Vec<u8>>;
-    /// Whether what a resource stands for is broken where it runs on a node.
+    /// Returns whether the service, address or program behind a resource is broken on a node.
     fn is_broken(&self, node: NodeId, resource: ResourceId) -> bool;
-    /// Whether a resource host has opened a resource, online or not.
+    /// Returns whether a resource host has opened a resource, online or not.
     fn is_open(&self, resource: ResourceId) -> bool;
-    /// The registry and the key store of a node's machine.
+    /// Returns the registry and the key store of a node's machine.
     fn registry(&self, node: NodeId) -> Option<BTreeMap<CheckpointKey, Vec<u8>>>;
-    /// The most memory, in bytes, that the process of a node has held so far.
+    /// Returns the peak memory use of a node process so far, in bytes.
     ///
     /// # Errors
-    /// The operating system does not tell.
+    /// The operating system does not report it.
     fn node_memory(&self) -> Result<u64, Unable>;
-    /// What a background client has seen since it was last asked, if it sends real packets.
+    /// Returns a background client's probe results since the last call, if it sends real packets.
     fn probes(&mut self, _client: &Client) -> Option<Vec<Look>> {
         None
     }
@@ -159,7 +159,7 @@ pub trait Backend: Any + Deref<Target = LabState> {
         None
     }
 
-    /// A client's request reaches the file server of a node: its answer, if there is one.
+    /// Delivers a client's file request to a node's file server, and returns the reply, if any.
     ///
     /// # Errors
     /// The backend has no such clients.
@@ -175,28 +175,28 @@ pub trait Backend: Any + Deref<Target = LabState> {
     fn copy_session(&self, _session: &Session) -> Option<Box<Session>> {
         None
     }
-    /// What runs commands on machines; there is one if there are [`Self::applications`].
+    /// Returns the shell that runs commands on machines. It exists if [`Self::applications`] does.
     fn shell(&mut self) -> Option<&mut dyn Shell> {
         None
     }
-    /// What builds crash states, if the backend mounts disks.
+    /// Returns the builder of crash states, if the backend mounts disks.
     fn crash_disks(&mut self) -> Option<&mut dyn CrashDisks> {
         None
     }
-    /// The user's programs, if the backend runs them.
+    /// Returns the user's programs, if the backend runs them.
     fn applications(&self) -> Option<&dyn Applications> {
         None
     }
 }
 
 impl dyn Backend {
-    /// What wall clocks showed when the lab began.
+    /// Returns the wall-clock time at which the lab began.
     pub fn wall_start(&self) -> WallTime {
         let clocks = self.clocks();
         WallTime(clocks.node.0.saturating_sub(clocks.mono.as_millis()))
     }
 
-    /// The tag of the copy of the cluster database on the witness disk, if there is a copy.
+    /// Returns the tag of the cluster database's copy on the witness disk, if there is a copy.
     pub fn witness_tag(&self) -> Option<PaxosTag> {
         let Witness::Disk(disk) = self.plan.settings.witness else {
             return None;
@@ -204,7 +204,7 @@ impl dyn Backend {
         middle::database::witness_tag(|offset, count| self.read_disk(disk, offset, count))
     }
 
-    /// Whether commands can run on the machines of nodes.
+    /// Checks that commands can run on the machines of nodes.
     ///
     /// # Errors
     /// The backend has no such machines.
@@ -214,7 +214,7 @@ impl dyn Backend {
     }
 }
 
-/// Logs why a command has failed, where nobody waits for its result.
+/// Logs the error of a command whose result has no other consumer.
 pub(crate) fn log_failure(lab: &mut dyn Backend, result: Result<(), Unable>) {
     if let Err(why) = result {
         lab.record(WorldEvent::Step(why.to_string()));

@@ -1,4 +1,4 @@
-//! The state that every backend has, and what follows from it.
+//! The state that all backends share, and queries on it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use crate::checkers::{Change, Checkers, Scene, is_active};
 use crate::faults::{ActiveFaults, disk_of};
 use crate::log::Log;
 
-/// What is constant about a backend.
+/// The fixed properties of a backend.
 #[derive(Clone, Copy, Debug)]
 pub struct BackendInfo {
     /// Its name in commands and reports.
@@ -32,22 +32,22 @@ pub struct BackendInfo {
     pub is_simulated: bool,
     /// Whether machines send real packets. Otherwise only cluster nodes send any, to each other.
     pub has_virtual_nics: bool,
-    /// How long a machine takes from power to the start of the cluster service.
+    /// The time from power-on to the start of the cluster service.
     pub boot_time: Duration,
-    /// How late, by the lab's clock, an event may be seen, because computing takes time.
+    /// The most, in lab time, by which CPU time may delay the observation of an event.
     pub lateness: Duration,
 }
 
 /// The ground truth of a lab.
 #[derive(Clone, Debug)]
 pub struct LabState {
-    /// Where it runs.
+    /// The properties of the backend.
     pub info: BackendInfo,
-    /// What it was built from.
+    /// The plan that the lab was built from.
     pub plan: Plan,
     /// The machines of the nodes, by index.
     pub machines: Vec<MachineState>,
-    /// What each node last reported, by index; nothing while its service does not run.
+    /// Each node's latest snapshot, by index; `None` while its service is not running.
     pub snapshots: Vec<Option<NodeSnapshot>>,
     /// The networks and their faults.
     pub networks: Networks,
@@ -55,29 +55,29 @@ pub struct LabState {
     pub disk_paths: DiskPaths,
     /// The servers of file share and cloud witnesses.
     pub shares: Shares,
-    /// What resources serve.
+    /// The addresses, names and applications that resources serve.
     pub outside: Outside,
-    /// How faults make resources behave.
+    /// The resource behaviour that faults have scripted.
     pub scripts: Scripts,
     /// Administrators' requests with their replies.
     pub asked: BTreeMap<RequestId, Asked>,
-    /// Everything that nodes and the lab have logged.
+    /// The log of the nodes and of the lab.
     pub log: Log,
     /// The frames that nodes have sent, if they are recorded.
     pub tap: Option<Tap>,
-    /// The checkers, and what they have found.
+    /// The checkers and their violations.
     pub checkers: Checkers,
-    /// Grows with every observable change.
+    /// A counter of observable changes.
     pub changes: u64,
     pub(crate) faults: ActiveFaults,
-    /// How many requests were made.
+    /// The number of administrator requests so far.
     pub(crate) requests: u64,
     /// When the application models are updated next.
     pub(crate) products_wake_at: Option<Timestamp>,
 }
 
 impl LabState {
-    /// A lab whose machines have power and run nothing yet.
+    /// Creates a lab whose machines have power and run nothing yet.
     #[must_use]
     pub fn new(info: BackendInfo, plan: Plan, networks: Networks, names: Names, log: Log) -> Self {
         Self {
@@ -101,58 +101,58 @@ impl LabState {
         }
     }
 
-    /// A node's machine.
+    /// Returns a node's machine.
     #[inline]
     #[must_use]
     pub fn machine(&self, node: NodeId) -> Option<&MachineState> {
         self.machines.get(node.index())
     }
 
-    /// A node's machine.
+    /// Returns a node's machine for modification.
     pub fn machine_mut(&mut self, node: NodeId) -> Option<&mut MachineState> {
         self.machines.get_mut(node.index())
     }
 
-    /// The nodes whose machines are like this.
+    /// Returns the nodes whose machines satisfy `wanted`.
     pub fn those(&self, wanted: impl Fn(&MachineState) -> bool) -> NodeSet {
         let machines = self.machines.iter().filter(|machine| wanted(machine));
         machines.map(|machine| machine.id).collect()
     }
 
-    /// The nodes whose machines answer others.
+    /// Returns the nodes whose machines respond on the network.
     #[must_use]
     pub fn awake(&self) -> NodeSet {
         self.those(MachineState::is_awake)
     }
 
-    /// The nodes whose cluster service runs on a machine that is not frozen.
+    /// Returns the nodes whose cluster service runs on a machine that is not frozen.
     #[must_use]
     pub fn live(&self) -> NodeSet {
         self.those(|machine| machine.run_state() == RunState::Running)
     }
 
-    /// What runs on a node's machine.
+    /// Returns the run state of a node's machine.
     #[must_use]
     pub fn run_state(&self, node: NodeId) -> RunState {
         self.machine(node)
             .map_or(RunState::Off, MachineState::run_state)
     }
 
-    /// The release that is installed on a node's machine.
+    /// Returns the release that is installed on a node's machine.
     #[must_use]
     pub fn version(&self, node: NodeId) -> Generation {
         self.machine(node)
             .map_or(self.plan.generation, |machine| machine.version)
     }
 
-    /// What a node last reported; nothing while its service does not run.
+    /// Returns a node's latest snapshot; `None` while its service is not running.
     #[must_use]
     #[inline]
     pub fn snapshot(&self, node: NodeId) -> Option<&NodeSnapshot> {
         self.snapshots.get(node.index())?.as_ref()
     }
 
-    /// The release that the cluster behaves like now, as its members have it.
+    /// Returns the cluster's functional level according to its running members.
     #[must_use]
     pub fn functional_level(&self) -> Generation {
         let live = self.live();
@@ -161,13 +161,13 @@ impl LabState {
         levels.max().unwrap_or(self.plan.generation)
     }
 
-    /// The witness share, if the lab has one.
+    /// Returns the witness share, if the lab has one.
     #[must_use]
     pub fn share(&self) -> Option<&Share> {
         self.shares.get(self.plan.settings.witness_endpoint)
     }
 
-    /// Whether a node's commands get to a disk and are answered as they should be.
+    /// Returns whether a node can reach a disk and the disk is healthy.
     #[must_use]
     pub fn serves(&self, node: NodeId, disk: DiskId) -> bool {
         self.disk_paths.reaches(node, disk, &self.networks) && self.disk_paths.is_healthy(disk)
@@ -182,14 +182,14 @@ impl LabState {
             && self.plan.settings.witness != Witness::Disk(disk)
     }
 
-    /// An administrator's request and what became of it.
+    /// Returns an administrator's request with its reply.
     #[must_use]
     pub fn asked(&self, request: RequestId) -> Option<&Asked> {
         self.asked.get(&request)
     }
 
-    /// The command that adds a server of the lab, with the release that it runs now. `None` if the
-    /// lab has no such server.
+    /// Returns the command that adds a server of the lab to the cluster, with its installed
+    /// release. `None` if the lab has no such server.
     #[must_use]
     pub fn addition(&self, node: NodeId) -> Option<AdminCommand> {
         let mut settings = self.plan.node_settings(node)?.clone();
@@ -197,7 +197,7 @@ impl LabState {
         Some(AdminCommand::AddNode { node, settings })
     }
 
-    /// The error for something that this backend cannot do, or has failed to do.
+    /// Creates the error for an action that this backend cannot do, or has failed to do.
     #[must_use]
     pub fn unable(&self, what: &str) -> Unable {
         Unable {
@@ -206,7 +206,7 @@ impl LabState {
         }
     }
 
-    /// A node reports another state: plan and name services follow its database.
+    /// Updates the plan and the name services from the database in a node's new snapshot.
     pub fn follow(&mut self, snapshot: &NodeSnapshot) {
         self.changes += 1;
         self.outside.names_mut().follow(&snapshot.hive);
@@ -221,7 +221,7 @@ impl LabState {
         self.log.notice(now, node, notice);
     }
 
-    /// Shows a change to the checkers. `queued` is the length of the simulator's queue.
+    /// Passes a change to the checkers. `queued` is the length of the simulator's event queue.
     pub fn show_checkers(&mut self, now: Timestamp, queued: usize, change: &Change<'_>) {
         let scene = Scene {
             now,

@@ -1,11 +1,11 @@
-//! What waits in the world stays within bounds: a cluster that talks more and
-//! more is broken even if every answer is right. The nodes assert their own queues.
+//! Checks that the simulator's event queue stays bounded: ever-growing traffic is a bug even if
+//! every result is right. The nodes assert the bounds of their own queues.
 
 use super::{Change, Checker, Scene};
 
-/// Room for everything that does not grow with the number of pairs.
+/// The allowance for events whose number does not depend on the number of node pairs.
 const WAITING_BASE: usize = 20_000;
-/// Datagrams under way from each node to each other one.
+/// The allowance for datagrams in flight from one node to another.
 const WAITING_PER_PAIR: usize = 200;
 
 /// Checks the invariant `bounds`.

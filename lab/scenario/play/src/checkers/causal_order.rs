@@ -6,13 +6,13 @@ use base::{NodeId, Notice, ViewId};
 
 use super::{Change, Checker, Scene};
 
-/// What one node delivered in one view.
+/// The multicasts that one node has delivered in one view.
 #[derive(Clone, Debug)]
 struct Seen {
     view: ViewId,
-    /// The last causal multicast of each sender.
+    /// The sequence number of each sender's last delivered multicast.
     last: BTreeMap<NodeId, u64>,
-    /// Up to which multicast of each sender something that was delivered depends on it.
+    /// For each sender, the highest sequence number that a delivered multicast depends on.
     needed: BTreeMap<NodeId, u64>,
 }
 

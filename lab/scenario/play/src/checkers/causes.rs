@@ -1,4 +1,4 @@
-//! Names the settings that decide how long a finding lasts.
+//! Lists the cluster settings that determine how long a finding (an exempted overlap) lasts.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use middle::settings::{Distance, Settings, Witness};
 
 use super::{Exempt, Reason, Scene};
 
-/// Returns those settings with their values, as the late node has them.
+/// Returns the names and values of those settings, as configured on the node that is late to stop.
 pub(super) fn settings(scene: &Scene<'_>, exempt: &Exempt) -> Vec<(String, String)> {
     let Some(late) = exempt.late.filter(|_| exempt.reason.is_finding()) else {
         return Vec::new();

@@ -1,4 +1,4 @@
-//! The times by which members have recorded that the nodes outside their view will have stopped.
+//! Tracks stop deadlines: the time by which, according to a member, a lost node will have stopped.
 
 use std::collections::BTreeMap;
 
@@ -39,7 +39,7 @@ impl Deadlines {
                     self.0.insert((*lost, *node), deadline);
                 }
             }
-            // A node that opens a view is not lost any more.
+            // A node that has opened a view is not lost.
             Change::NodeSnapshot(new)
                 if new.ready && !scene.snapshot(new.node).is_some_and(|it| it.ready) =>
             {
@@ -55,7 +55,7 @@ impl Deadlines {
         open.map(|it| it.since).max()
     }
 
-    /// Takes out those that have passed.
+    /// Removes and returns the deadlines that have passed.
     pub(super) fn take_passed(&mut self, now: Timestamp) -> Vec<Deadline> {
         let passed = self.0.extract_if(.., |_, it| it.at < now);
         passed.map(|(_, it)| it).collect()

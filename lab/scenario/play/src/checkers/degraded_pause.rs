@@ -1,5 +1,5 @@
-//! No node is paused while the cluster knows of a virtual disk that lacks copies (reference section
-//! 16), however a pause and that report overtake each other.
+//! No node is paused while the cluster database marks a virtual disk as degraded (reference section
+//! 16), even if the pause request races with the report of the degradation.
 
 use base::NodeState;
 use node::NodeSnapshot;

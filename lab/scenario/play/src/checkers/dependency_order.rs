@@ -1,6 +1,6 @@
-//! A resource comes online after what it depends on, and what it depends on goes offline after it
-//! (RCM-10, RCM-11). A provider that fails is gone at once; its dependents follow in their order.
-//! Each node is held to the dependencies of its own database.
+//! A resource comes online after its providers and goes offline before them (RCM-10, RCM-11). A
+//! provider that fails is down at once, and its dependents follow in dependency order. Each node is
+//! checked against the dependencies in its own database.
 
 use std::collections::BTreeSet;
 
@@ -44,9 +44,10 @@ fn check(plan: &Plan, old: &States, new: &NodeSnapshot) -> Result<(), String> {
     let model = plan.model_of(&new.hive, new.tag);
     let was = |id: ResourceId| old.get(&id).copied().unwrap_or_default();
     let is = |id: ResourceId| new.running.get(&id).copied().unwrap_or_default();
-    // Not gone in an orderly way; what had failed before may go offline at any time.
+    // Whether a provider is not being taken offline. One that had failed may go offline at any
+    // time.
     let stays = |id: ResourceId| was(id) != Online || !matches!(is(id), OfflinePending | Offline);
-    // Dependencies stay within a group, and one in which nothing changes breaks no order.
+    // Dependencies never cross groups, so only groups with a change need checking.
     let group = |(id, ..): (&ResourceId, _, _)| Some(model.resources.get(id)?.group);
     let groups: BTreeSet<GroupId> = old.diff(&new.running).filter_map(group).collect();
     for (resource, settings) in groups.into_iter().flat_map(|it| model.of_group(it)) {

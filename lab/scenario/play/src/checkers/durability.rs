@@ -1,10 +1,10 @@
-//! What a quorate view has committed is there in every later cluster (GUM-3, DM-6): whoever forms
-//! the cluster again has at least the newest tag that any active node has had.
+//! Updates that a quorate view has committed survive into every later cluster (GUM-3, DM-6): a node
+//! that forms the cluster again has at least the newest tag that any active node has had.
 //!
-//! A node that was frozen may enter a view that is long gone, on the strength of what was sent to
-//! it then. It forms nothing where most members are in a later view or a later incarnation: no
-//! update can be committed there, whatever DatabaseReadWriteMode says. Nor does it where the
-//! witness has gone from it to another node while it slept.
+//! A node that resumes from a freeze may install an obsolete view from queued messages. That does
+//! not count as forming if half of the members or more have a later view or incarnation, because
+//! the view can commit nothing, whatever DatabaseReadWriteMode is. Nor does it count if the witness
+//! passed from that node to another during the freeze.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -14,35 +14,35 @@ use node::NodeSnapshot;
 
 use super::{Change, Checker, Scene, is_active};
 
-/// Views remembered; whoever wakes up in an older one than that has slept through many.
+/// The number of recent views that are tracked.
 const REMEMBERED_MAX: usize = 256;
 
 /// Checks the invariant `durability`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Durability {
     newest: PaxosTag,
-    /// Views that some node has shown, newest first.
+    /// The views seen in snapshots, newest first.
     views: VecDeque<Known>,
     /// When the present incarnation of each node began.
     started: BTreeMap<NodeId, Timestamp>,
-    /// When each node last slept while the witness went from it to another one.
+    /// For each node, when it last lost the witness to another node while frozen.
     bereft: BTreeMap<NodeId, Timestamp>,
-    /// Who has last had the witness.
+    /// The latest holder of the witness.
     holder: Option<NodeId>,
 }
 
-/// A view that some node has shown.
+/// A view seen in a snapshot.
 #[derive(Clone, Copy, Debug)]
 struct Known {
     view: ViewId,
-    /// When the first did.
+    /// When it was first seen.
     since: Timestamp,
     /// Some node has been active in it.
     opened: bool,
 }
 
 impl Durability {
-    /// Remembers what this node shows; answers what is known of its view.
+    /// Returns the record of a view, creating it if necessary.
     fn remember(&mut self, scene: &Scene<'_>, view: ViewId) -> Option<&mut Known> {
         if !self.views.iter().any(|known| known.view == view) {
             self.views.truncate(REMEMBERED_MAX - 1);
@@ -55,7 +55,8 @@ impl Durability {
         self.views.iter_mut().find(|known| known.view == view)
     }
 
-    /// Whether this node is the first to be active in its view, and the view can still commit.
+    /// Returns whether this node is the first to be active in its view, and the view can still
+    /// commit.
     fn forms(&mut self, scene: &Scene<'_>, snapshot: &NodeSnapshot) -> bool {
         let Some((view, members)) = snapshot.view else {
             return false;
@@ -79,8 +80,7 @@ impl Durability {
         self.bereft.extend(sleeper.map(|it| (it, scene.now)));
     }
 
-    /// Whether half of the members or more have gone on without the view, by a later one or by a
-    /// later incarnation.
+    /// Returns whether half of the members or more have a later view or a later incarnation.
     fn is_gone(&self, scene: &Scene<'_>, view: ViewId, since: Timestamp, of: NodeSet) -> bool {
         let later = |node: NodeId| {
             let shown = scene.snapshots.get(node.index()).and_then(Option::as_ref);
@@ -133,8 +133,8 @@ impl Durability {
         let before = scene.snapshots.get(snapshot.node.index());
         let was_active = before.and_then(Option::as_ref).is_some_and(is_active);
         let content = |tag: PaxosTag| (tag.last_epoch, tag.sequence);
-        // A side that knows nothing of a forced start has its own history. So has one that runs
-        // without a majority: neither it nor the majority need know what the other has committed.
+        // A partition that missed a forced start has its own history. So has one that runs without
+        // a majority: it and the majority may each lack the other's commits.
         if snapshot.tag.authority() < self.newest.authority() || super::grace::is_forced(snapshot) {
             return Ok(());
         }

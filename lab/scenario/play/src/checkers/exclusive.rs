@@ -1,7 +1,8 @@
-//! Checks that only one node at a time does a thing.
+//! Shared logic of the checkers that allow only one node at a time to run a resource or to serve an
+//! address or name.
 //!
-//! Beside the exemptions of [`Grace`] there are the overlaps that Windows has too, because it does
-//! not wait for a lost owner. They are findings while that owner is within its deadlines.
+//! The exemptions of [`Grace`] apply. Windows does not wait for a lost owner, so it has overlaps
+//! too; these are findings, not violations, while that owner is within its stop deadlines.
 
 use base::{NodeId, NodeSet, ResourceId};
 
@@ -9,15 +10,15 @@ use super::deadlines::Deadlines;
 use super::grace::Grace;
 use super::{Change, Exempt, Reason, Scene};
 
-/// A thing that several nodes do.
+/// A resource, address or name that is active on several nodes at once.
 #[derive(Clone, Debug)]
 pub(super) struct Shared {
     pub(super) nodes: NodeSet,
-    /// Worded as a violation.
+    /// The text to report if it is a violation.
     pub(super) what: String,
-    /// The resource, if the thing is one.
+    /// The resource; `None` for an address or a name.
     pub(super) resource: Option<ResourceId>,
-    /// The nodes that only a lease lets go on, each with the reason why that is no violation.
+    /// The nodes that remain active only because of an unexpired lease, each with its exemption.
     pub(super) by_lease: Vec<(NodeId, Reason)>,
 }
 
@@ -32,25 +33,25 @@ impl Shared {
     }
 }
 
-/// The overlaps of one kind of thing.
+/// One checker's overlaps.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Exclusive {
     pub(super) grace: Grace,
     deadlines: Deadlines,
     exempt: Vec<Exempt>,
-    /// The thing of each entry of `exempt`.
+    /// The overlap behind each entry of `exempt`.
     shared: Vec<Shared>,
 }
 
 impl Exclusive {
-    /// `overlaps` are the things that several nodes do after the change.
+    /// Fails if an overlap is not exempt. `overlaps` are those that exist after the change.
     pub(super) fn check(
         &mut self,
         scene: &Scene<'_>,
         change: &Change<'_>,
         overlaps: impl Iterator<Item = Shared>,
     ) -> Result<(), String> {
-        // What this change ends has lasted until now, perhaps longer than its exemption.
+        // The previous overlaps have lasted until now, perhaps longer than their exemptions.
         self.exempt.clear();
         for shared in std::mem::take(&mut self.shared) {
             self.reason(scene, &shared).ok_or(shared.what)?;
@@ -76,7 +77,8 @@ impl Exclusive {
         &self.exempt
     }
 
-    /// Why an overlap is no violation, and which node is late in stopping if that is the reason.
+    /// Returns why an overlap is exempt, with the node that is late in stopping if that is the
+    /// reason.
     fn reason(&self, scene: &Scene<'_>, shared: &Shared) -> Option<(Reason, Option<NodeId>)> {
         let paused = |node| self.grace.paused(scene, node);
         let mut left: NodeSet = shared
@@ -105,8 +107,9 @@ impl Exclusive {
         None
     }
 
-    /// Returns the nodes of an overlap that nobody waits for and that are within their deadlines,
-    /// the latest to be lost first. None is if a disk should have prevented the overlap.
+    /// Returns the lost owners in an overlap that are within their stop deadlines, most recently
+    /// lost first. Empty if survivors wait for lost owners, or a disk should have prevented the
+    /// overlap.
     fn lost_owners(&self, scene: &Scene<'_>, shared: &Shared) -> Vec<(NodeId, Reason)> {
         let plan = scene.plan;
         let is_on_disk = shared

@@ -1,7 +1,7 @@
-//! Exemptions from the rule that only one node does a thing: for nodes that are paused or have just
-//! resumed ([`Pauses`]), and for forced quorum. Forcing quorum in one partition asks for a split
-//! brain until the other partition learns of it, so the two sides are not held against each other.
-//! Each side by itself is checked.
+//! Exemptions from the single-owner rules: for nodes that are paused or have just resumed
+//! ([`Pauses`]), and for forced quorum. Forcing quorum in one partition causes a split brain until
+//! the other partition learns of it, so overlaps between the two sides are exempt. Overlaps within
+//! a side are not.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,20 +13,20 @@ use plan::Plan;
 use super::pauses::Pauses;
 use super::{Change, Reason, Scene, is_active};
 
-/// Who is exempt.
+/// The state that decides which nodes are exempt.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Grace {
     pauses: Pauses,
-    /// The sides that each node has been on.
+    /// The sides of a forced quorum that each node has recently been on.
     sides: BTreeMap<NodeId, Vec<Side>>,
 }
 
-/// What sets the nodes of one side apart from those of another.
+/// The identity of one side of a forced quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Authority {
     /// The forced start that their database descends from; 0 where there never was one.
     forced_start: u64,
-    /// They still run without enough votes, so they cannot keep those with votes from running too.
+    /// The side runs without enough votes, so it cannot keep a quorate side from running too.
     lacks_votes: bool,
 }
 
@@ -39,17 +39,17 @@ impl Authority {
     }
 }
 
-/// Whether a node runs without enough votes because quorum was forced.
+/// Returns whether a node runs without enough votes because quorum was forced.
 pub(super) fn is_forced(snapshot: &NodeSnapshot) -> bool {
     snapshot.tally.is_some_and(|it| !it.has_quorum())
         && snapshot.hive.dword("", "FixQuorum") == Some(1)
 }
 
-/// A node was active on a side.
+/// A period in which a node was active on one side.
 #[derive(Clone, Copy, Debug)]
 struct Side {
     authority: Authority,
-    /// Until then; absent: still.
+    /// The end of the period; `None` while it lasts.
     until: Option<Timestamp>,
 }
 
@@ -60,7 +60,7 @@ impl Side {
 }
 
 impl Grace {
-    /// Remembers who is paused and who is on which side.
+    /// Updates the paused nodes and the side of each node.
     pub(super) fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
         self.pauses.see(scene, change);
         match change {
@@ -90,12 +90,12 @@ impl Grace {
         }));
     }
 
-    /// Why a node is exempt because of a pause, if it is.
+    /// Returns the exemption that a pause gives a node, if any.
     pub(super) fn paused(&self, scene: &Scene<'_>, node: NodeId) -> Option<Reason> {
         self.pauses.reason(scene.now, node)
     }
 
-    /// Whether these two are on different sides, or were until too recently to have stopped.
+    /// Returns whether two nodes are on different sides, or were too recently to have stopped.
     pub(super) fn are_apart(&self, scene: &Scene<'_>, one: NodeId, other: NodeId) -> bool {
         let (now, bound) = (scene.now, stop_bound(scene.plan));
         let sides = |node| {
@@ -110,8 +110,9 @@ impl Grace {
     }
 }
 
-/// The longest that a node outside the surviving view may take to stop: worst-case detection, all
-/// stages of a regroup twice (a second failure may restart it), arbitration, and some room.
+/// Returns the longest that a node outside the surviving view may take to stop: worst-case
+/// detection, all stages of a regroup twice (a second failure may restart it), arbitration, and a
+/// margin.
 pub(super) fn stop_bound(plan: &Plan) -> Duration {
     let defaults = &plan.defaults;
     let times = plan.settings.regroup;

@@ -1,7 +1,7 @@
-//! A resource host that ends takes only its own resources with it (RCM-12): what was online and
-//! fails at the same instant on that node was opened in that host, or depends on what was. Several
-//! hosts may end at one instant, or be seen to when a frozen machine goes on: then one of them. So
-//! an instant is checked when it is over.
+//! The exit of a resource host fails only its own resources (RCM-12): an online resource that fails
+//! on that node at the same instant was opened in that host, or depends on one that was. If several
+//! hosts exit at one instant, as when a frozen machine resumes, any of them may be the cause. So
+//! each instant is checked after it has ended.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,9 +15,9 @@ pub(super) struct Isolation {
     opened: BTreeMap<(NodeId, HostId), BTreeSet<ResourceId>>,
     /// The hosts that ended at this instant.
     ended: Vec<(NodeId, HostId)>,
-    /// What failed after the first of them.
+    /// The resources that failed after the first of those exits.
     failed: Vec<(NodeId, ResourceId)>,
-    /// What said at this instant that it is not alive: that is why it fails.
+    /// The resources whose IsAlive failed at this instant, which explains their failure.
     unwell: Vec<(NodeId, ResourceId)>,
     /// Resources outside of hosts, such as witnesses, whose own call has timed out. They fail when
     /// its stuck I/O completes, which may end a host at the same instant.
@@ -88,7 +88,7 @@ impl Isolation {
         hosts.any(|((on, _), opened)| *on == node && opened.contains(&resource))
     }
 
-    /// Checks what is over once time has gone on.
+    /// Checks the previous instant if time has advanced.
     fn instant_over(&mut self, scene: &Scene<'_>) -> Result<(), String> {
         if self.at == scene.now {
             return Ok(());

@@ -7,7 +7,7 @@ use base::{NodeId, Notice, Timestamp};
 
 use super::{Change, Checker, Scene};
 
-/// So soon after its disk's refusal a node must have ended its service.
+/// The time within which a node must stop its service after a write to its local disk has failed.
 const STOP_MAX: Duration = Duration::from_secs(1);
 
 /// Checks the invariant `local-commit`.

@@ -1,9 +1,8 @@
-//! The checkers: one file each, with the clause it stands for.
+//! The invariant checkers, one per file, each with the clause that it checks.
 //!
-//! They look only when something has changed that could be seen and every ten seconds of virtual
-//! time, never on the heartbeat path. Each
-//! is proven by a history that breaks its rule. A checker that has found something falls silent,
-//! because one broken rule tends to break again at every step.
+//! They run at each observable change and every ten seconds of virtual time, never on the heartbeat
+//! path. Each has a test with a history that violates its rule. A checker is disabled after its
+//! first violation, because a broken rule tends to break again at every step.
 
 mod address_unique;
 mod bounds;
@@ -73,14 +72,14 @@ pub enum Ended {
     Power,
 }
 
-/// One change that could be seen.
+/// An observable change in the lab.
 #[derive(Clone, Copy, Debug)]
 pub enum Change<'a> {
-    /// Only time passed: some rules are broken by what does not happen.
+    /// Only time has passed. This lets checkers detect missed deadlines.
     Time,
-    /// A node shows another state; the scene still has the one before.
+    /// A node has a new snapshot; the scene still has the previous one.
     NodeSnapshot(&'a NodeSnapshot),
-    /// A node said something.
+    /// A node logged a notice.
     Notice {
         /// The node that logged it.
         node: NodeId,
@@ -106,12 +105,12 @@ pub enum Change<'a> {
         /// The node on that machine.
         node: NodeId,
     },
-    /// A machine goes on.
+    /// A frozen machine resumed.
     Thawed {
         /// The node on that machine.
         node: NodeId,
     },
-    /// A resource really runs somewhere, or no longer.
+    /// A resource has actually started or stopped running on a node.
     Runs(RunChange),
     /// The models of SQL Server, Hyper-V and Storage Spaces Direct were updated.
     Products,
@@ -124,28 +123,28 @@ pub enum Change<'a> {
         /// The resource that was opened.
         resource: ResourceId,
     },
-    /// The target has another holder for a disk.
+    /// The holder of a disk's reservation changed at the target.
     Holder {
         /// Which disk.
         disk: DiskId,
         /// The new holder; none if the disk is free.
         holder: Option<NodeId>,
     },
-    /// A node wrote to the file system of a cluster shared volume, and the disk took it.
+    /// A node's write to the file system of a cluster shared volume succeeded.
     FileSystemWritten {
         /// Which disk.
         disk: DiskId,
         /// The node that wrote.
         node: NodeId,
-        /// Who holds the reservation of the disk.
+        /// The holder of the disk's reservation.
         holder: Option<NodeId>,
     },
-    /// The witness share has another holder.
+    /// The holder of the witness share changed.
     ShareHolder {
         /// The new holder; none if the share is free.
         holder: Option<NodeId>,
     },
-    /// A node's own disk refused an operation, and the node knows.
+    /// An operation on a node's local disk failed, and the node received the error.
     LocalDiskFailed {
         /// The node whose disk failed.
         node: NodeId,
@@ -166,16 +165,16 @@ pub enum Change<'a> {
     },
 }
 
-/// The world as checkers see it.
+/// The state of the lab that checkers can read.
 #[derive(Clone, Copy, Debug)]
 pub struct Scene<'a> {
-    /// World time.
+    /// The current lab time.
     pub now: Timestamp,
-    /// What the world was built from.
+    /// The plan that the lab was built from.
     pub plan: &'a Plan,
-    /// What each running node last showed.
+    /// The latest snapshot of each running node.
     pub snapshots: &'a [Option<NodeSnapshot>],
-    /// What resources have put into the world.
+    /// The addresses, names and applications that resources serve.
     pub outside: &'a Outside,
     /// Administrators' requests.
     pub asked: &'a BTreeMap<RequestId, Asked>,
@@ -183,31 +182,31 @@ pub struct Scene<'a> {
     pub running: NodeSet,
     /// Nodes whose machine is frozen.
     pub frozen: NodeSet,
-    /// Those of the frozen nodes on which only the cluster service stands still.
+    /// The frozen nodes on which only the cluster service is paused.
     pub hung: NodeSet,
-    /// How much longer than its timers say a node may take, because computing takes time.
+    /// The most by which CPU time may delay a node beyond its timers.
     pub lateness: Duration,
-    /// How much waits in the world's queue.
+    /// The length of the simulator's event queue.
     pub queued: usize,
 }
 
 impl<'a> Scene<'a> {
-    /// A node's name.
+    /// Returns a node's name.
     pub(crate) fn node(&self, node: NodeId) -> String {
         self.plan.names.of_node(node)
     }
 
-    /// The names of nodes.
+    /// Returns the names of the nodes as one text.
     pub(crate) fn nodes(&self, nodes: NodeSet) -> String {
         self.plan.names.of_nodes(nodes)
     }
 
-    /// What a node last showed.
+    /// Returns a node's latest snapshot.
     pub(crate) fn snapshot(&self, node: NodeId) -> Option<&'a NodeSnapshot> {
         self.snapshots.get(node.index())?.as_ref()
     }
 
-    /// What each node shows once a change of one snapshot is taken into account.
+    /// Iterates over the nodes' snapshots as they are after `change`.
     pub(crate) fn shown(
         &self,
         change: &'a Change<'a>,
@@ -222,7 +221,7 @@ impl<'a> Scene<'a> {
     }
 }
 
-/// Whether a node claims to be an active member of a quorate view.
+/// Returns whether a node reports itself as an active member of a quorate view.
 #[must_use]
 pub fn is_active(snapshot: &NodeSnapshot) -> bool {
     snapshot.ready && snapshot.quorum == QuorumState::Held && snapshot.view.is_some()
@@ -230,19 +229,19 @@ pub fn is_active(snapshot: &NodeSnapshot) -> bool {
 
 /// One rule that must hold at all times.
 pub trait Checker: fmt::Debug + DynClone + Send {
-    /// Its name in reports and lab files.
+    /// Returns its name in reports and lab files.
     fn name(&self) -> &'static str;
 
-    /// What it stands for: clauses of the register, or the section of the design.
+    /// Returns the source of the rule: clauses of the register, or a section of the design.
     fn clause(&self) -> &'static str;
 
-    /// Looks at a change; an error says in words what is broken.
+    /// Checks a change.
     ///
     /// # Errors
-    /// The rule does not hold.
+    /// The rule is violated; the text describes how.
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String>;
 
-    /// The overlaps that would break the rule now if they were not exempt.
+    /// Returns the current overlaps that would violate the rule if they were not exempt.
     fn exempt(&self) -> &[Exempt] {
         &[]
     }
@@ -253,21 +252,21 @@ dyn_clone::clone_trait_object!(Checker);
 /// A rule that did not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// The time of the lab at which it was broken.
+    /// The lab time of the violation.
     pub at: Timestamp,
-    /// Which checker found it.
+    /// The name of the checker that found it.
     pub checker: &'static str,
-    /// What the checker stands for.
+    /// The clauses that the checker covers.
     pub clause: &'static str,
     /// The description for people.
     pub what: String,
 }
 
-/// All checkers, and what they have found.
+/// All checkers, with the violations and overlaps that they have found.
 #[derive(Clone, Debug)]
 pub struct Checkers {
     checkers: Vec<Box<dyn Checker>>,
-    /// Those that see changes later, sorted by when they happened.
+    /// The deferred checkers, which get changes later, in chronological order.
     ordered: Vec<Box<dyn Checker>>,
     violations: Vec<Violation>,
     unchecked: Vec<&'static str>,
@@ -275,7 +274,7 @@ pub struct Checkers {
 }
 
 impl Checkers {
-    /// Every checker there is.
+    /// Creates the full set of checkers.
     #[must_use]
     pub fn standard() -> Self {
         Self {
@@ -317,19 +316,19 @@ impl Checkers {
         }
     }
 
-    /// Names and clauses of the checkers that check.
+    /// Iterates over the names and clauses of the enabled checkers.
     pub fn rules(&self) -> impl Iterator<Item = (&'static str, &'static str)> + '_ {
         let all = self.checkers.iter().chain(&self.ordered);
         all.map(|it| (it.name(), it.clause()))
     }
 
-    /// What was found so far.
+    /// Returns the violations so far.
     #[must_use]
     pub fn violations(&self) -> &[Violation] {
         &self.violations
     }
 
-    /// Lets only those check that `keep` says yes to.
+    /// Disables the checkers for whose name `keep` returns false.
     pub fn keep(&mut self, keep: impl Fn(&str) -> bool) {
         for checkers in [&mut self.checkers, &mut self.ordered] {
             let dropped = checkers.extract_if(.., |it| !keep(it.name()));
@@ -337,8 +336,8 @@ impl Checkers {
         }
     }
 
-    /// From now on these checkers get changes from [`Self::see_ordered`] only. That is for a
-    /// backend that hears of events in another order than they happened in.
+    /// Makes these checkers get changes from [`Self::see_ordered`] only. This is for a backend that
+    /// receives events out of order.
     pub fn defer(&mut self, names: &[&str]) {
         let deferred = self
             .checkers
@@ -346,23 +345,23 @@ impl Checkers {
         self.ordered.extend(deferred);
     }
 
-    /// Names of the checkers that [`Self::keep`] has turned off.
+    /// Returns the names of the checkers that [`Self::keep`] has disabled.
     #[must_use]
     pub fn unchecked(&self) -> &[&'static str] {
         &self.unchecked
     }
 
-    /// The overlaps that were exempted so far.
+    /// Iterates over the overlaps that were exempted so far.
     pub fn overlaps(&self) -> impl Iterator<Item = &Overlap> {
         self.overlaps.all()
     }
 
-    /// Shows a change to the checkers that are not deferred.
+    /// Passes a change to the checkers that are not deferred.
     pub fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
         self.show(false, scene, change);
     }
 
-    /// Shows a change to the deferred checkers.
+    /// Passes a change to the deferred checkers.
     pub fn see_ordered(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
         self.show(true, scene, change);
     }

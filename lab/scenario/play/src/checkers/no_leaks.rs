@@ -1,5 +1,5 @@
 //! Nothing is left behind when the lab ends: no resource still runs that its node has taken offline
-//! or deleted, and the backend has removed everything that it made.
+//! or deleted, and the backend has removed all that it created.
 
 use base::{NodeId, ResourceId, ResourceState};
 

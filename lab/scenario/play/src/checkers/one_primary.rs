@@ -1,10 +1,10 @@
-//! Of two active views without a common member, only one commits, and the other gives up as soon as
-//! it can know (MM-10, QRM-1).
+//! Of two active views without a common member, only one commits, and the other halts as soon as it
+//! can detect its loss of quorum (MM-10, QRM-1).
 //!
-//! Nodes learn of a loss at different moments, so a view that has lost a member or the witness may
-//! outlive the opening of its successor until it has detected that. It commits nothing meanwhile.
-//! It may take longer while a member is paused or has just resumed. Only forced quorum ([`Grace`])
-//! is exempt from the rule about commits.
+//! Nodes detect a loss at different times, so a view that has lost a member or the witness may stay
+//! active for a while after its successor has opened. It commits nothing meanwhile. It may take
+//! longer while a member is paused or has just resumed. Only forced quorum ([`Grace`]) is exempt
+//! from the rule about commits.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use node::NodeSnapshot;
 use super::grace::Grace;
 use super::{Change, Checker, Exempt, Reason, Scene, is_active};
 
-/// The invariant `one-primary`.
+/// Checks the invariant `one-primary`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OnePrimary {
     grace: Grace,
@@ -29,16 +29,18 @@ pub(super) struct OnePrimary {
 #[derive(Clone, Copy, Debug)]
 struct Split {
     views: [NodeSet; 2],
-    /// Since when one of the views can find out that it has no quorum, and how long that may take.
+    /// The time from which one of the views can detect its loss of quorum; `limit` is the time
+    /// allowed.
     since: Timestamp,
     limit: Duration,
-    /// The sequence number of each node's database when it began.
+    /// The sequence number of each node's database when the split began.
     sequences: [u64; 2],
 }
 
 impl Split {
-    /// Whether a view has committed something that the other one lacks and should have, given the
-    /// sequence numbers of now. The view that was behind may still apply what had been committed.
+    /// Returns whether both views have committed since the split, given their current sequence
+    /// numbers. The view that was behind may still apply updates that were committed before the
+    /// split.
     fn has_diverged(&self, now: [u64; 2]) -> bool {
         let common = self.sequences[0].max(self.sequences[1]);
         now.iter().all(|sequence| *sequence > common)
@@ -60,7 +62,7 @@ impl Checker for OnePrimary {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        // What this change ends has lasted until now, perhaps for too long.
+        // A split that this change ends has lasted until now, perhaps for too long.
         self.check_length(scene)?;
         self.grace.see(scene, change);
         if !matches!(
@@ -128,7 +130,7 @@ impl OnePrimary {
     }
 }
 
-/// The pairs of active nodes whose views have no common member.
+/// Returns the pairs of active nodes whose views have no common member.
 fn split_views<'a>(scene: &Scene<'a>, change: &'a Change<'a>) -> Vec<[&'a NodeSnapshot; 2]> {
     let active = || scene.shown(change).filter(|snapshot| is_active(snapshot));
     let common = active().map(members).reduce(NodeSet::intersection);
@@ -143,14 +145,15 @@ fn split_views<'a>(scene: &Scene<'a>, change: &'a Change<'a>) -> Vec<[&'a NodeSn
         .collect()
 }
 
-/// Whether a node is active in a view that could have no quorum by its own database, even with the
-/// witness. It has no loss to detect, and so gets no time.
+/// Returns whether a node is active in a view that, by its own database, lacks quorum even with the
+/// witness. Such a node has no loss to detect, so it gets no grace period.
 fn has_too_few_votes(snapshot: &NodeSnapshot) -> bool {
     let settings = Settings::read(&snapshot.hive);
     !settings.nodes.is_empty() && !Configuration::of(&settings).may_survive(members(snapshot))
 }
 
-/// A node has its detection time and one regroup, by the settings that it knows.
+/// Returns the time a node may take to halt: its detection time plus one regroup, by its own
+/// settings.
 fn time_to_give_up(snapshot: &NodeSnapshot) -> Duration {
     let settings = Settings::read(&snapshot.hive);
     settings.detection_max() + settings.regroup.undecided_max()

@@ -43,7 +43,7 @@ impl Checker for OnePrimaryReplica {
                 .contains(node)
                 .then_some((node, Reason::ServiceHung)),
         };
-        // An update follows at once, and is shown as well.
+        // Outdated models are skipped: their update follows at once and is checked too.
         let products = scene.outside.products();
         let groups = products
             .availability_groups()

@@ -1,4 +1,5 @@
-//! Overlaps that an invariant forbids but exempts for a reason, each with its length.
+//! Records exempted overlaps with their reason and length. An overlap is a period in which
+//! something exclusive, such as a resource or an address, is active on several nodes.
 
 use std::time::Duration;
 
@@ -13,7 +14,8 @@ pub enum Reason {
     Paused,
     /// The cluster service of one of the nodes hangs, while its resources keep running.
     ServiceHung,
-    /// One of the nodes has resumed after a pause or hang and cannot know yet that it was replaced.
+    /// One of the nodes has resumed after a pause or hang and cannot have detected yet that it was
+    /// replaced.
     Resuming,
     /// An administrator has forced quorum in one partition.
     ForcedQuorum,
@@ -57,7 +59,7 @@ impl Reason {
 /// An overlap that exists now and is exempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exempt {
-    /// What overlaps, worded as the violation would be.
+    /// The description of the overlap, worded as the violation would be.
     pub what: String,
     /// Why it is exempt.
     pub reason: Reason,
@@ -68,7 +70,7 @@ pub struct Exempt {
 }
 
 impl Exempt {
-    /// Creates one that is not about a resource or a late node.
+    /// Creates an exemption without a resource or a late node.
     #[must_use]
     pub fn new(what: String, reason: Reason) -> Self {
         Self {
@@ -85,7 +87,7 @@ impl Exempt {
 pub struct Overlap {
     /// The checker that exempted it.
     pub checker: &'static str,
-    /// What overlapped, and why that is exempt.
+    /// The overlap's description and the reason for its exemption.
     pub exempt: Exempt,
     /// When it started.
     pub from: Timestamp,
@@ -96,7 +98,7 @@ pub struct Overlap {
 }
 
 impl Overlap {
-    /// How long it has lasted by `now`.
+    /// Returns how long it has lasted by `now`.
     #[must_use]
     pub fn length(&self, now: Timestamp) -> Duration {
         self.until.unwrap_or(now).since(self.from)
@@ -111,7 +113,7 @@ pub(super) struct Overlaps {
 }
 
 impl Overlaps {
-    /// From `now` on, `current` is all that this checker exempts.
+    /// Replaces a checker's open overlaps by `current`, closing those that have ended at `now`.
     pub(super) fn update(
         &mut self,
         (checker, now): (&'static str, Timestamp),
@@ -139,7 +141,7 @@ impl Overlaps {
         }
     }
 
-    /// Those that have ended, then those that last.
+    /// Iterates over the closed overlaps, then the open ones.
     pub(super) fn all(&self) -> impl Iterator<Item = &Overlap> {
         self.closed.iter().chain(&self.open)
     }

@@ -1,9 +1,9 @@
-//! Nodes that cannot know that they were replaced: those that are paused or hung, and those that
-//! have only just resumed.
+//! Tracks the nodes that cannot have detected that they were replaced: those that are paused or
+//! hung, and those that have only just resumed.
 //!
-//! A node that resumes can know once it installs a current view, and at the latest once it has had
-//! the time to miss its peers' heartbeats. From then it has the time that a service may take to
-//! stop (`regroup.halt`).
+//! A resumed node can detect it once it installs a current view, and at the latest once it has had
+//! time to miss its peers' heartbeats. It then gets the time that a service may take to stop
+//! (`regroup.halt`).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use node::NodeSnapshot;
 
 use super::{Change, Reason, Scene};
 
-/// The nodes that are exempt. It describes the time since the last change that it was shown.
+/// The exempt nodes, as of the last change passed to `see`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pauses {
     frozen: NodeSet,
@@ -25,7 +25,7 @@ pub(super) struct Pauses {
 /// A node that has resumed.
 #[derive(Clone, Copy, Debug)]
 struct Resuming {
-    /// From when it can know.
+    /// The time from which it can detect that it was replaced.
     knows_at: Timestamp,
     /// How long it may take to stop after that.
     halt: Duration,
@@ -51,7 +51,7 @@ impl Pauses {
         }
     }
 
-    /// Why a node is exempt at this time, if it is.
+    /// Returns why a node is exempt at this time, if it is.
     pub(super) fn reason(&self, now: Timestamp, node: NodeId) -> Option<Reason> {
         if self.hung.contains(node) {
             return Some(Reason::ServiceHung);
@@ -65,7 +65,7 @@ impl Pauses {
 }
 
 impl Resuming {
-    /// By the node's own settings, which an administrator may have changed since setup.
+    /// Computes the times from the node's own settings, which may have changed since setup.
     fn new(scene: &Scene<'_>, node: NodeId) -> Self {
         let own = scene.snapshot(node).map(|it| Settings::read(&it.hive));
         let settings = own.as_ref().unwrap_or(&scene.plan.settings);
@@ -76,8 +76,8 @@ impl Resuming {
     }
 }
 
-/// Whether the node has installed a view that no other node has left behind. One that it installs
-/// from messages that waited during the pause tells it nothing.
+/// Returns whether the node has installed a new view that is at least as recent as every other
+/// node's. A stale view, built from messages queued during the pause, does not count.
 fn has_next_view(scene: &Scene<'_>, new: &NodeSnapshot) -> bool {
     let epoch = |it: &NodeSnapshot| it.view.map(|(view, _)| view.epoch);
     let is_new = scene.snapshot(new.node).and_then(epoch) < epoch(new);

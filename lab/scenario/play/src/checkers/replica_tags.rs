@@ -11,7 +11,7 @@ use middle::database::Hive;
 
 use super::{Change, Checker, Scene, is_active};
 
-/// Contents remembered; older ones are no longer compared.
+/// The number of recent tags whose content is stored for comparison.
 const REMEMBERED_MAX: usize = 64;
 
 /// Checks the invariant `replica-tags`.
@@ -19,7 +19,7 @@ const REMEMBERED_MAX: usize = 64;
 pub(super) struct ReplicaTags {
     contents: BTreeMap<PaxosTag, Arc<Hive>>,
     last: BTreeMap<NodeId, (PaxosTag, Arc<Hive>)>,
-    /// Nodes that have joined a running cluster and not shown their replica since.
+    /// Nodes that have joined a running cluster and have reported no active snapshot since.
     joined: NodeSet,
 }
 

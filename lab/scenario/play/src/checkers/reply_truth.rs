@@ -1,5 +1,5 @@
-//! What an administrator is told is true: an acknowledged pause or resume has
-//! its effect, a definite refusal has none.
+//! Replies to administrators are true: an acknowledged pause or resume takes effect, and a definite
+//! refusal has no effect.
 
 use std::time::Duration;
 
@@ -8,10 +8,10 @@ use top::api::{AdminCommand, AdminReply};
 
 use super::{Change, Checker, Scene, is_active};
 
-/// So long an acknowledged command may take to show.
+/// The time within which an acknowledged command must take effect.
 const EFFECT_MAX: Duration = Duration::from_secs(10);
 
-/// A promise that will be looked at.
+/// The pause state that a reply implies for a node, to be checked after [`EFFECT_MAX`].
 #[derive(Clone, Debug)]
 struct Promise {
     request: RequestId,
@@ -40,7 +40,7 @@ impl Checker for ReplyTruth {
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         match change {
             Change::Replied { request, reply, .. } => self.promise(scene, *request, reply),
-            // Who is paused is forgotten when the whole cluster ends, which this might be.
+            // The whole cluster may be going down, and then it loses the pause states.
             Change::Ended { .. } | Change::Frozen { .. } => self.promises.clear(),
             _ => {}
         }
@@ -61,14 +61,14 @@ impl ReplyTruth {
         else {
             return;
         };
-        // A node shows its state after all replies of one instant.
+        // A node's snapshot arrives after all replies of one instant, so it may be stale here.
         let just_done = self.done.filter(|it| (it.0, it.1) == (scene.now, node));
         let is_accepted = matches!(reply, AdminReply::Done | AdminReply::Accepted { .. });
         if is_accepted {
             self.done = Some((scene.now, node, wanted));
         }
         let present = shown(scene, node).map(|it| just_done.map_or(it, |done| done.2));
-        // Which of two that are under way together comes first is not decided by their replies.
+        // The replies do not reveal the order of two concurrent requests for one node.
         let open = |(other, asked): (&RequestId, &crate::backend::Asked)| {
             *other != request
                 && asked.reply.is_none()
@@ -114,7 +114,7 @@ fn check(scene: &Scene<'_>, promise: &Promise) -> Result<(), String> {
     }
 }
 
-/// The node that a command pauses or resumes.
+/// Returns the node that a command pauses (`true`) or resumes (`false`).
 fn subject(command: &AdminCommand) -> Option<(NodeId, bool)> {
     match command {
         AdminCommand::PauseNode { node, .. } | AdminCommand::DrainTo { node, .. } => {
@@ -125,7 +125,7 @@ fn subject(command: &AdminCommand) -> Option<(NodeId, bool)> {
     }
 }
 
-/// Whether an active node shows itself as paused.
+/// Returns whether a node reports itself as paused; `None` if it is not active.
 fn shown(scene: &Scene<'_>, node: NodeId) -> Option<bool> {
     let snapshot = scene.snapshots.get(node.index())?.as_ref()?;
     is_active(snapshot).then_some(snapshot.state == NodeState::Paused)

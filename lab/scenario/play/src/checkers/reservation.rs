@@ -1,6 +1,6 @@
-//! A node that believes to hold a disk is the one that the target names (DISK-1, DISK-2): after a
-//! preemption the loser finds out at its next check, which comes every few seconds. For a node
-//! that is paused, that time starts when it resumes.
+//! A node that reports holding a disk is the holder according to the target (DISK-1, DISK-2). After
+//! a preemption the loser detects it at its next reservation check, which comes every few seconds.
+//! For a paused node, that time starts when it resumes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,7 +29,7 @@ impl Checker for Reservation {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        // What this change ends has lasted until now.
+        // A mismatch that this change ends has lasted until now.
         let bound = notice_bound(scene.plan) + scene.lateness;
         let mut wrong = self.wrong_since.iter();
         if let Some((belief, _)) = wrong.find(|(_, since)| scene.now.since(**since) > bound) {
@@ -51,7 +51,7 @@ impl Checker for Reservation {
 }
 
 impl Reservation {
-    /// Notes which nodes believe what the target denies.
+    /// Records which nodes report holding a disk that the target has not reserved for them.
     fn compare(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
         let before = std::mem::take(&mut self.wrong_since);
         self.exempt.clear();
@@ -82,11 +82,11 @@ fn describe(scene: &Scene<'_>, (node, disk): (NodeId, DiskId)) -> String {
     format!("{node} still believes to hold {disk}, which the target denies")
 }
 
-/// How soon a node repeats a look that had no answer (docs/protocol/disk-arbitration.md).
+/// The delay before a node retries an unanswered check (docs/protocol/disk-arbitration.md).
 const REPEAT: Duration = Duration::from_secs(1);
 
-/// The loser checks once per interval, and a unit attention may cost it another. Then the look and
-/// its one repetition may each go unanswered.
+/// Returns the time allowed to detect a preemption. The loser checks once per interval, and a unit
+/// attention may cost it another. Then the check and its one retry may each time out.
 fn notice_bound(plan: &Plan) -> Duration {
     plan.settings.disk_arbitration_interval * 2 + ANSWER_DEADLINE * 2 + REPEAT
 }

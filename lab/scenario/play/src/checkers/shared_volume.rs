@@ -1,6 +1,6 @@
-//! The file system of a cluster shared volume is written by one node at a time, the coordinator,
-//! and there is at most one of them (BOT-4): the coordinator is the holder of the disk's
-//! reservation, and no two members of one view believe to be it.
+//! Only the coordinator writes the file system of a cluster shared volume, and there is at most one
+//! (BOT-4): the writer holds the disk's reservation, and no two members of one view report being
+//! the coordinator.
 
 use base::{DiskId, NodeId};
 

@@ -1,7 +1,8 @@
 //! At most one node runs a resource (RCM-8).
 //!
-//! What depends on a disk starts only after its reservation is won. Anything else is safe only if
-//! survivors wait for the lost owner. The exemptions and findings are those of [`Exclusive`].
+//! A resource that depends on a disk starts only after the disk's reservation is won. Others are
+//! safe only if survivors wait for the lost owner. The exemptions and findings are those of
+//! [`Exclusive`].
 
 use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exempt, Scene};

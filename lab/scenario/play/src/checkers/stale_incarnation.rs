@@ -1,5 +1,5 @@
-//! A node outside the surviving view stops or rejoins, within a bound (MM-11). The surviving view
-//! is the one that was installed last; epochs of clusters that formed apart say nothing.
+//! A node outside the surviving view stops or rejoins within a bound (MM-11). The surviving view is
+//! the one installed last, because epochs of separately formed clusters are not comparable.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ pub(super) struct StaleIncarnation {
     grace: Grace,
     /// The active view of each node, and since when it has it.
     views: BTreeMap<NodeId, (ViewId, Timestamp)>,
-    /// Since when a later active view goes without the node.
+    /// For each node, since when a later active view has excluded it.
     outside_since: BTreeMap<NodeId, Timestamp>,
 }
 
@@ -67,7 +67,7 @@ impl Checker for StaleIncarnation {
     }
 }
 
-/// Whether no active node is missing from the view of another, as nearly always.
+/// Returns whether every active node is in every active view, which is the usual case.
 fn are_in_all_views(scene: &Scene<'_>, change: &Change<'_>) -> bool {
     let (mut active, mut common) = (NodeSet::EMPTY, NodeSet(u64::MAX));
     for snapshot in scene.shown(change).filter(|it| is_active(it)) {
@@ -90,8 +90,8 @@ impl StaleIncarnation {
         }
     }
 
-    /// Whether a node of the same side has installed a view without this one since this one
-    /// installed its own.
+    /// Returns whether a node on the same side of any forced quorum has installed a view without
+    /// this node, later than this node installed its own.
     fn is_excluded(
         &self,
         scene: &Scene<'_>,

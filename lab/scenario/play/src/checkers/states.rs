@@ -36,7 +36,7 @@ impl Checker for States {
                 node,
                 notice: Notice::GroupMoved { group, .. },
             } => {
-                // With a new owner everything in the group counts as offline.
+                // After a move, all resources of the group count as offline.
                 let of_group = scene.plan.model.of_group(*group);
                 of_group.for_each(|(resource, _)| {
                     self.last.remove(&(*node, resource));
@@ -68,7 +68,7 @@ impl Checker for States {
 }
 
 impl States {
-    /// A resource that was deleted may come back under its number.
+    /// Forgets the state of deleted resources, because their ids may be reused.
     fn forget_gone(&mut self, old: Option<&NodeSnapshot>, new: &NodeSnapshot) {
         let changed = old.into_iter().flat_map(|it| it.running.diff(&new.running));
         let logged = self.logged.remove(&new.node).unwrap_or_default();

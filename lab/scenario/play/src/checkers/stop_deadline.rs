@@ -18,7 +18,7 @@ use super::{Change, Checker, Scene, is_active};
 pub(super) struct StopDeadline {
     deadlines: Deadlines,
     grace: Grace,
-    /// What ran until the change that is shown.
+    /// The resources that were running on each node before the current change.
     hosted: BTreeSet<(NodeId, ResourceId)>,
 }
 
@@ -59,7 +59,8 @@ impl StopDeadline {
             return Ok(());
         };
         let is_paused = |node| self.grace.paused(scene, node).is_some();
-        // A member starts nothing outside an open view, and records the deadline anew in the next.
+        // A member starts nothing outside an open view, and records a new deadline in the next
+        // view.
         let relies_on_it = scene.snapshot(recorder).is_some_and(is_active);
         if !relies_on_it
             || is_paused(lost)

@@ -1,4 +1,4 @@
-//! A harness for made-up histories: shows a checker what a broken world would show it.
+//! A test harness that feeds a checker a made-up history of changes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use top::rcm::ResourceParameters;
 use super::{Change, Checker, Ended, Reason, Scene};
 use crate::backend::Asked;
 
-/// A cluster with one resource of each kind that checkers know.
+/// A cluster with one resource of each kind that checkers distinguish.
 const LAB: &str = "
 lab: 1
 name: made-up
@@ -83,7 +83,7 @@ pub(super) fn counted(have: u32, needed: u32, total: u32, held: bool) -> Notice 
     }
 }
 
-/// An active member of a quorate view.
+/// Returns the snapshot of an active member of a quorate view.
 pub(super) fn active(by: u8, epoch: u64, members: &[u8]) -> NodeSnapshot {
     NodeSnapshot {
         events: std::sync::Arc::default(),
@@ -112,7 +112,7 @@ pub(super) fn active(by: u8, epoch: u64, members: &[u8]) -> NodeSnapshot {
     }
 }
 
-/// The resource of this name in the first group of the harness's plan.
+/// Returns the resource of this name in the first group of the harness's plan.
 pub(super) fn resource(name: &str) -> ResourceId {
     plan().names.resource("fs1", name).unwrap()
 }
@@ -122,7 +122,7 @@ pub(super) fn plan() -> Plan {
     Plan::new(&lab.unwrap()).unwrap()
 }
 
-/// Shows one checker a history.
+/// Feeds changes to one checker and keeps its first violation.
 #[derive(Debug)]
 pub(super) struct Harness<C> {
     checker: C,
@@ -161,7 +161,7 @@ impl<C: Checker> Harness<C> {
         self.verdict.as_ref().copied()
     }
 
-    /// The reasons of what is exempt now.
+    /// Returns the reasons of the current exemptions.
     pub(super) fn exempt(&self) -> Vec<Reason> {
         self.checker.exempt().iter().map(|it| it.reason).collect()
     }
@@ -207,7 +207,7 @@ impl<C: Checker> Harness<C> {
         self.snapshots[place] = Some(snapshot);
     }
 
-    /// The node shows this already.
+    /// Sets a node's snapshot without notifying the checker.
     pub(super) fn has(&mut self, snapshot: NodeSnapshot) {
         let place = snapshot.node.index();
         self.snapshots[place] = Some(snapshot);
@@ -254,7 +254,7 @@ impl<C: Checker> Harness<C> {
             network: base::NetworkId(9),
             address: address.to_owned(),
         };
-        // Without a link nobody detects the duplicate, which is what the checker is for.
+        // Bypass duplicate address detection, as a missing link would: the checker must catch it.
         self.outside
             .serve(node(on), ResourceId(number), &parameters);
         self.show_runs();

@@ -1,7 +1,8 @@
-//! Applied updates are one sequence and every node has a prefix of it (GUM-4, OM-5): after the same
-//! number of updates all active members of a view have the same tag and the same owners.
+//! Applied updates form one sequence and every node has a prefix of it (GUM-4, OM-5): after the
+//! same number of updates all active members of a view have the same tag and the same owners.
 //!
-//! Only within a view: who owns what is volatile and dies with the last member that knew it.
+//! Nodes are compared only within a view, because group ownership is held in memory and is lost
+//! with the last member.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +12,10 @@ use node::NodeSnapshot;
 
 use super::{Change, Checker, Scene, is_active};
 
-/// States remembered; older ones are no longer compared.
+/// The number of recent states that are stored for comparison.
 const REMEMBERED_MAX: usize = 256;
 
-/// What one place in the sequence looks like.
+/// The state after a given number of updates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct State {
     tag: PaxosTag,

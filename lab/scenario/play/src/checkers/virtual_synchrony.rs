@@ -9,7 +9,8 @@ use super::{Change, Checker, Scene};
 /// Checks the invariant `virtual-synchrony`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct VirtualSynchrony {
-    /// By the view that ended and the one that followed: who said first what was delivered.
+    /// For each pair of a closed view and its successor: the first node to report its delivered
+    /// multicasts, and their count per sender.
     closed: BTreeMap<(ViewId, ViewId), (NodeId, BTreeMap<NodeId, u64>)>,
 }
 

@@ -1,6 +1,6 @@
-//! The votes add up (QRM-1). Every reported count needs a majority and holds exactly when it has
-//! one. The count of an active node equals a recount from its database and its view, and that
-//! recount has a majority unless quorum was forced.
+//! The votes add up (QRM-1). Every reported count requires a majority, and reports quorum exactly
+//! when it has one. The count of an active node equals a recount from its database and its view,
+//! and that recount has a majority unless quorum was forced.
 //!
 //! The recount shares no code with the quorum manager.
 
@@ -92,7 +92,7 @@ impl Votes {
     }
 }
 
-/// Whether the node's last snapshot had the same count, view and settings.
+/// Returns whether the node's last snapshot had the same count, view and settings.
 fn is_checked(scene: &Scene<'_>, snapshot: &NodeSnapshot) -> bool {
     scene.snapshot(snapshot.node).is_some_and(|before| {
         is_active(before)
@@ -102,7 +102,7 @@ fn is_checked(scene: &Scene<'_>, snapshot: &NodeSnapshot) -> bool {
     })
 }
 
-/// The nodes that have a vote, and the votes of the witness.
+/// Returns the nodes that have a vote, and the number of witness votes.
 fn voters(hive: &Hive) -> (NodeSet, u32) {
     if hive.text("Quorum", "Type") == Some("No Majority") {
         return (NodeSet::EMPTY, 1);

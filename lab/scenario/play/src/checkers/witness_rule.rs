@@ -1,6 +1,6 @@
-//! The witness is tried when exactly one vote is missing and never when more are (QRM-3, QRM-4): by
-//! the count that the node had when it tried. Afterwards the votes may be others, because the copy
-//! on the witness may be newer than the node's own replica.
+//! A node arbitrates for the witness only when exactly one vote is missing (QRM-3, QRM-4), by the
+//! count that it had at that time. The count may differ afterwards, because the witness's copy of
+//! the database may be newer than the node's own replica.
 
 use base::Notice;
 

@@ -1,7 +1,7 @@
 //! The rows of the sections System and Operational, which have an event's text but not its number.
 //!
-//! Facts: reference section 17. A row has the key phrase by which tools tell its event, with the
-//! names quoted as Windows does. The rest of its wording is ours.
+//! Source: reference section 17. A row has the key phrase by which tools recognise its event, with
+//! the names quoted as in Windows. The rest of the wording is our own.
 
 use base::{Diagnostic, GroupState, HaltReason, Notice, ResourceId, StateChangeCause};
 use plan::Plan;

@@ -12,13 +12,13 @@ use top::eventlog::Component::{self, Core, Node, Quorum, Rcm, Res, Rgp, Rhs};
 
 use super::routes::Routes;
 
-/// What resource hosts log when the cluster service has ended, for whatever reason.
+/// The row that resource hosts log when the cluster service has ended, for whatever reason.
 pub(super) const SERVICE_TERMINATED: &str = "Cluster service has terminated";
 
-/// Who speaks, if the row has a tag, and what is said.
+/// A row's component tag, if it has one, and its text.
 pub(super) type Row = (Option<Component>, String);
 
-/// Words the notices of one node, in their order.
+/// Turns the notices of one node, given in order, into rows.
 pub(super) struct Phrases<'a> {
     plan: &'a Plan,
     routes: Routes<'a>,
@@ -40,7 +40,7 @@ impl<'a> Phrases<'a> {
 
     pub(super) fn of(&mut self, notice: &Notice) -> Vec<Row> {
         let mut rows = self.routes.rows(notice);
-        // Up to 2003 only the rows of routes have a source.
+        // For 2003, only the rows about routes are documented.
         if !self.plan.generation.has(Feature::LogLevels) {
             return Vec::from_iter(rows.into_iter().map(|(by, text)| (Some(by), text)));
         }
@@ -246,7 +246,7 @@ impl<'a> Phrases<'a> {
         // After the loss of a node Windows names the new owner twice.
         let (kind, from) = match cause {
             StateChangeCause::Move => ("Manual", from),
-            // No source has the word for this one.
+            // No source gives the MoveType of a shutdown, so this name is made up.
             StateChangeCause::Shutdown => ("Shutdown", from),
             _ if !self.view.1.contains(from) => ("NodeDown", to),
             _ => ("Failover", from),
@@ -316,7 +316,7 @@ pub(super) fn state_word(state: ResourceState) -> &'static str {
     }
 }
 
-/// `(1 2)`
+/// Formats node numbers as in `(1 2)`.
 fn numbers(nodes: NodeSet) -> String {
     let numbers: Vec<String> = nodes.iter().map(|it| it.number().to_string()).collect();
     format!("({})", numbers.join(" "))

@@ -1,7 +1,7 @@
-//! What stands before the rows in the file that Get-ClusterLog writes, from 2016 on.
+//! The sections before the rows in the file that Get-ClusterLog writes, from 2016 on.
 //!
-//! Facts: reference section 17. The head, the names of the sections and their order are those of
-//! Windows, and so are the names of the columns. Its tables have more of them, and GUIDs as ids.
+//! Source: reference section 17. The header, the section names and order, and the column names are
+//! those of Windows. Windows has more columns, and GUIDs as ids.
 
 use std::fmt::Write as _;
 
@@ -28,7 +28,7 @@ const EMPTY_LOGS: [&str; 3] = [
     "Microsoft-Windows-FailoverClustering/DiagnosticVerbose",
 ];
 
-/// The sections before the rows of a node, in a lab that began at `start`; empty for releases
+/// Returns the sections before a node's rows, for a lab that began at `start`; empty for releases
 /// whose logs have none.
 pub(super) fn sections(plan: &Plan, node: NodeId, entries: &[Entry], start: WallTime) -> String {
     if !plan.generation.has(Feature::LogSections) {

@@ -17,25 +17,25 @@ pub(crate) use points::choose;
 /// A write or a flush of a disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiskEvent {
-    /// When the disk completed it, before the file system heard of that.
+    /// When the disk completed it, which is before the file system received the completion.
     pub at: Timestamp,
     /// The disk.
     pub disk: DiskId,
     /// The blocks of a write; empty for a flush.
     pub blocks: Range<u64>,
-    /// Those from the first to the last whose content it has changed. A tear elsewhere shows
-    /// nothing.
+    /// The range from the first to the last block whose content it changed. Tearing the write
+    /// outside this range has no visible effect.
     pub changed: Range<u64>,
 }
 
 /// The writes and flushes of some disks since they were mounted.
 #[derive(Clone, Debug, Default)]
 pub struct Recording {
-    /// In the order of their times.
+    /// The events in chronological order.
     pub events: Vec<DiskEvent>,
     /// The time in which all disks were mounted and recorded.
     pub time: Range<Timestamp>,
-    /// The blocks that the file system takes to be written as one, such as its superblock.
+    /// The blocks that the file system assumes to be written atomically, such as its superblock.
     pub atomic: Vec<(DiskId, u64)>,
 }
 
@@ -44,12 +44,12 @@ pub struct Recording {
 pub struct DiskState {
     /// How many events came before the power loss.
     pub events: usize,
-    /// The writes among them that no flush covers, oldest first: each by its place, with the first
-    /// block that the disk keeps of it and the block after the last.
+    /// The unflushed writes among those events, oldest first: each with its index and the half-open
+    /// range of its blocks that reached the disk.
     pub unflushed: Vec<(usize, (u64, u64))>,
 }
 
-/// Builds crash states, and shows them to a node's programs in place of the real disks.
+/// Builds crash states, and mounts them for a node's programs in place of the real disks.
 ///
 /// Errors are sentences for the report.
 pub trait CrashDisks {

@@ -1,11 +1,11 @@
 //! Chooses the crash states of a recording.
 //!
-//! Between two flushes a disk can only be in states that it can also be in just before the second
-//! one completes, and by then the server has acknowledged the most. So every state is taken at such
-//! a point, which is both after an acknowledgement and around a flush.
+//! Any state that a disk can have between two flushes, it can also have just before the second one
+//! completes, and by then the server has acknowledged the most writes. So every state is taken just
+//! before a flush completes.
 //!
-//! Most points look alike. They are grouped by their pattern of writes and acknowledgements, and
-//! the groups take turns, rarest first, so that one log rotation among a thousand commits is
+//! Most such points are alike. They are grouped by their pattern of writes and acknowledgements,
+//! and the groups take turns, rarest first, so that one log rotation among a thousand commits is
 //! tested.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,20 +18,21 @@ use super::{DiskState, Recording};
 
 /// The random stream of crash states.
 const STREAM: u64 = 0x303;
-/// How many states are drawn for each that is wanted; a short recording has only a few.
+/// The most draws per requested state; a short recording has only a few distinct states.
 const DRAWS: usize = 8;
-/// Longer than a client usually needs from its answer to its exit.
+/// A bound on the time that a client usually takes from receiving its reply to exiting.
 const SLOW: Duration = Duration::from_millis(30);
 
 /// The moment before a flush completes.
 #[derive(Clone, Debug)]
 struct Point {
-    /// The place of the flush among the events.
+    /// The index of the flush among the events.
     flush: usize,
     unflushed: Vec<usize>,
-    /// How many writes the server has acknowledged since the flush before.
+    /// The number of writes that the server has acknowledged since the previous flush.
     acknowledged: usize,
-    /// That flush was long ago, so even a client that ends late was seen before this one.
+    /// The previous flush is at least [`SLOW`] ago, so even a slow client's acknowledgement was
+    /// recorded before this one.
     is_slow: bool,
 }
 
@@ -53,7 +54,8 @@ pub(crate) fn choose(
     let mut groups: Vec<Vec<Point>> = groups.into_values().collect();
     groups.sort_by_key(Vec::len);
     let has_acknowledged = |group: &&Vec<Point>| group.iter().any(|it| it.acknowledged > 0);
-    // Losing all shows an early acknowledgement, and losing a part a wrong order or a torn record.
+    // Losing all unflushed writes exposes early acknowledgements. Losing some exposes wrong
+    // ordering and torn records.
     let mut all_lost = groups.iter().filter(has_acknowledged).cycle();
     let mut partly_lost = groups.iter().cycle();
     let mut states = BTreeSet::new();
@@ -120,7 +122,7 @@ fn pattern(recording: &Recording, point: &Point) -> [Option<u32>; 3] {
     ]
 }
 
-/// Draws what the disk keeps of a write: all, nothing, its start or its end.
+/// Draws the blocks of a write that reach the disk: all, none, a prefix or a suffix.
 fn kept_part(recording: &Recording, place: usize, rng: &mut Rng) -> (u64, u64) {
     let event = &recording.events[place];
     let Range { start, end } = event.blocks;

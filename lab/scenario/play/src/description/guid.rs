@@ -1,10 +1,10 @@
-//! GUIDs that follow from what they stand for.
+//! Deterministic GUIDs, derived from the names of objects.
 
 /// Offset and prime of FNV-1a with 128 bits, as its authors publish them.
 const OFFSET: u128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d;
 const PRIME: u128 = 0x0000_0000_0100_0000_0000_0000_0000_013b;
 
-/// The GUID of what has these names: version 8 of RFC 9562, whose bits are its maker's own.
+/// Returns a GUID that is a hash of these names, as version 8 (custom) of RFC 9562.
 #[must_use]
 pub fn guid(names: &[&str]) -> String {
     let mut hash = OFFSET;

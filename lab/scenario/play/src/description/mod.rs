@@ -1,9 +1,9 @@
 //! Builds the [`Snapshot`] of a cluster.
 //!
-//! Properties come from the members: one tells of everything, the others of what they act for.
-//! What no member knows comes from the plan and from the world: machines without power, the sizes
-//! of disks, where the witness share is. Ids are GUIDs that follow from the lab's name and the
-//! object's number: they stay when the object is renamed, and when the lab is brought up again.
+//! Properties come from the members: one describes all objects, and each other one the objects that
+//! it is responsible for. The plan and the backend supply the rest: machines without power, disk
+//! sizes, the location of the witness share. Ids are GUIDs derived from the lab's name and the
+//! object's number, so they survive a rename and a restart of the lab.
 
 mod guid;
 mod objects;
@@ -23,21 +23,21 @@ use top::api::{AVAILABLE_STORAGE, Described, Object};
 use crate::backend::Backend;
 pub use guid::guid;
 
-/// What members have told.
+/// The members' descriptions of the cluster's objects.
 #[derive(Debug)]
 pub struct Told<'t> {
-    /// The member that told of everything.
+    /// The member that described all objects.
     pub by: NodeId,
-    /// All objects as it has them.
+    /// That member's description of all objects.
     pub all: &'t [Described],
-    /// The fault domains as it has them, by number.
+    /// That member's fault domains, by number.
     pub fault_domains: &'t [(u32, FaultDomain)],
-    /// What other members know of what they act for.
+    /// The other members' descriptions of the objects that they are responsible for.
     pub others: Vec<(NodeId, &'t [Described])>,
 }
 
 impl<'t> Told<'t> {
-    /// Each object as whoever acts for it knows it.
+    /// Returns all objects, each as described by its responsible member if possible.
     fn objects(&self) -> Vec<&'t Described> {
         let others = self.others.iter().map(|(_, objects)| *objects);
         let mut better = BTreeMap::new();
@@ -53,7 +53,7 @@ fn key(object: &Object) -> String {
     format!("{object:?}")
 }
 
-/// The snapshot; nothing if the members did not describe the cluster itself.
+/// Builds the snapshot; `None` if the members did not describe the cluster object itself.
 #[must_use]
 pub fn snapshot(world: &dyn Backend, lab: &Lab, told: &Told<'_>) -> Option<Snapshot> {
     let (all, plan) = (told.objects(), &world.plan);
@@ -107,7 +107,7 @@ fn typed(values: &[(String, Stored)]) -> Properties {
         .collect()
 }
 
-/// The state of a machine in the administration API.
+/// Converts a run state to the machine state of the administration API.
 #[must_use]
 pub fn machine_state(run_state: RunState) -> MachineState {
     match run_state {

@@ -1,4 +1,4 @@
-//! One object of the cluster in a snapshot.
+//! Converts the members' descriptions of cluster objects into the entries of a snapshot.
 
 use admin::snapshot::{
     ClusterInfo, FaultDomainInfo, GroupInfo, InterfaceInfo, NetworkInfo, NodeInfo, ResourceInfo,
@@ -20,7 +20,7 @@ use crate::backend::Backend;
 /// The GroupType of Available Storage.
 const AVAILABLE_TYPE: u64 = 2;
 
-/// The GUID of an object, by its kind and what it is counted by.
+/// Returns the GUID of an object, derived from its kind and its number.
 pub(super) fn id(plan: &Plan, kind: &str, number: &str) -> String {
     guid(&[&plan.lab, kind, number])
 }
@@ -64,7 +64,7 @@ pub(super) fn node(world: &dyn Backend, described: &Described) -> Option<NodeInf
     let Object::Node { node } = described.entry.object else {
         return None;
     };
-    // Members know nothing of a node that is cut off from them.
+    // The members cannot report a node as Joining, so use that node's own snapshot.
     let is_member = |other| {
         world
             .snapshot(other)
@@ -116,7 +116,7 @@ pub(super) fn group(world: &dyn Backend, described: &Described) -> Option<GroupI
     })
 }
 
-/// The group for unused disks has its id before it is made.
+/// Returns a group's GUID. That of Available Storage is the same before and after its creation.
 fn group_id(plan: &Plan, group: GroupId, name: &str) -> String {
     match name {
         AVAILABLE_STORAGE => id(plan, "group", AVAILABLE_STORAGE),
@@ -124,8 +124,8 @@ fn group_id(plan: &Plan, group: GroupId, name: &str) -> String {
     }
 }
 
-/// The group for unused disks of a cluster that has never had one: it is empty, and made with the
-/// first disk. It has the properties that a new group has.
+/// Returns a placeholder for Available Storage, which is created only with its first disk. It is
+/// empty and has the properties of a new group.
 pub(super) fn available_storage(world: &dyn Backend, objects: &[&Described]) -> GroupInfo {
     let core = objects.iter().find(|it| it.entry.object == Object::Cluster);
     let owner: Option<NodeId> = core.and_then(|it| it.entry.owner);
@@ -210,7 +210,7 @@ pub(super) fn disk_guid(plan: &Plan, disk: base::DiskId) -> String {
     format!("{{{}}}", id(plan, "disk", &disk.to_string()))
 }
 
-/// The path under which members know the share that votes.
+/// Returns the UNC path of the witness share.
 fn share_path(plan: &Plan) -> Option<String> {
     let share = plan.witness_share()?;
     let host = plan.machine_name(share.station);

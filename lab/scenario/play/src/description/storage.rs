@@ -1,4 +1,5 @@
-//! Disks in a snapshot: what uses them, who holds them, and how each node reaches a shared volume.
+//! The disks in a snapshot, with their resources, their reservation holders, and each node's access
+//! to shared volumes.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ use top::rcm::ResourceParameters;
 use super::objects::disk_guid;
 use crate::backend::Backend;
 
-/// Every disk that the members see.
+/// Describes every disk of the plan.
 pub(super) fn disks(world: &dyn Backend, objects: &[&Described]) -> Vec<DiskInfo> {
     let plan = &world.plan;
     let disk = |disk: &plan::Disk| {
@@ -36,7 +37,7 @@ pub(super) fn disks(world: &dyn Backend, objects: &[&Described]) -> Vec<DiskInfo
     plan.disks.iter().map(disk).collect()
 }
 
-/// What may be a witness beside disks, with the path under which members know it.
+/// Describes the file shares and cloud accounts that can be witnesses; shares have a UNC path.
 pub(super) fn endpoints(lab: &Lab) -> Vec<EndpointInfo> {
     let endpoint = |endpoint: &Endpoint| {
         let host = match &endpoint.host {
@@ -53,12 +54,12 @@ pub(super) fn endpoints(lab: &Lab) -> Vec<EndpointInfo> {
     lab.endpoints.iter().map(endpoint).collect()
 }
 
-/// The path of a share on a host.
+/// Returns the UNC path of a share on a host.
 pub(super) fn unc(host: &str, path: &str) -> String {
     format!("\\\\{host}\\{}", path.trim_matches(['\\', '/']))
 }
 
-/// The resource that stands for a disk.
+/// Returns the Physical Disk resource of a disk.
 fn user<'d>(
     world: &dyn Backend,
     objects: &[&'d Described],
@@ -75,7 +76,7 @@ fn user<'d>(
     objects.iter().find(stands_for).copied()
 }
 
-/// The state of a cluster shared volume on each running node; nothing for other disks.
+/// Returns the state of a cluster shared volume on each running node; `None` for other disks.
 fn volumes(world: &dyn Backend, disk: DiskId) -> Option<BTreeMap<String, VolumeAccess>> {
     let mut nodes = BTreeMap::new();
     for node in world.live().iter() {

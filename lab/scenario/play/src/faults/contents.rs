@@ -63,7 +63,7 @@ pub(super) fn corrupt(
     for piece in new.preparation.iter().chain([&new.broken]) {
         lab.apply(FaultCommand::WriteDisk(disk, piece.offset, &piece.bytes))?;
     }
-    // Only the first fault on an entry has seen it intact.
+    // An earlier active fault on the same entry has the intact bytes, so reuse its record.
     let corruption = in_force(lab, disk, &new).unwrap_or(new);
     lab.state_mut()
         .faults
@@ -72,7 +72,7 @@ pub(super) fn corrupt(
     Ok(())
 }
 
-/// The same damage, made by a fault that has not been healed.
+/// Returns the record of an active fault that has made the same damage, if any.
 fn in_force(lab: &dyn Backend, disk: DiskId, like: &Corruption) -> Option<Corruption> {
     let mut all = lab.faults.corruptions.iter();
     let same = all.find(|(_, on, it)| *on == disk && it.broken == like.broken);

@@ -1,7 +1,7 @@
-//! Checks that an operation which the cluster reports as done has done its job.
+//! Checks that an operation which the cluster reports as done has had its effect.
 //!
-//! The cluster knows only what entry points return. A role that was moved has to serve on its new
-//! node, and a guest that was migrated must not have booted.
+//! The cluster only sees what entry points return. This module also checks that a moved role serves
+//! on its new node, and that a migrated guest has not rebooted.
 
 use std::collections::BTreeMap;
 
@@ -13,17 +13,17 @@ use crate::backend::Backend;
 use crate::observation::authority;
 use crate::serving;
 
-/// The roles before an operation.
+/// The state of the roles before an operation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Before {
-    /// The owner of each role on a node that is drained, if the role is served.
+    /// The owner of each served role on a node that is being drained.
     drained: BTreeMap<GroupId, NodeId>,
-    /// How often each guest had booted that runs and is to keep its memory.
+    /// The boot count of each running guest that must not reboot.
     boots: BTreeMap<ResourceId, u32>,
 }
 
 impl Before {
-    /// Notes what the outcome of these commands will be compared with.
+    /// Records the state that the outcome of these commands will be compared with.
     pub(super) fn of(commands: &[AdminCommand], world: &dyn Backend) -> Self {
         let restarts = |it: &AdminCommand| {
             matches!(

@@ -1,8 +1,8 @@
-//! An administrator's operation from its request to its outcome, for steps, clients and the swarm.
+//! Tracks an administrator's operation from request to outcome, for steps, clients and the swarm.
 //!
-//! The cluster says what is left to do when it accepts a command, and how each such task ends
-//! (`task.rs`). A task that it reports as done must also have had its effect (`effect.rs`). What
-//! happens to a cluster service is seen on its machine (`service.rs`).
+//! When the cluster accepts a command it lists the remaining tasks, and later reports how each ends
+//! (`task.rs`). A task reported as done must also have had its effect (`effect.rs`). The start or
+//! stop of a cluster service is observed on its machine (`service.rs`).
 
 mod effect;
 mod service;
@@ -24,10 +24,10 @@ use task::TaskWait;
 /// How long a step waits for the end of an operation; the cmdlets' default is the same.
 pub const OPERATION_MAX: Duration = Duration::from_secs(3_600);
 
-/// How an operation, or one part of it, has ended.
+/// The outcome of an operation, or of one part of it.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Outcome {
-    /// It has done what it says.
+    /// It has had its effect.
     Succeeded,
     /// The cluster has not accepted it.
     Refused(Refusal),
@@ -41,7 +41,7 @@ impl Outcome {
         Self::Failed(Refusal { reason, code })
     }
 
-    /// The error for people; none for a success.
+    /// Returns the error message; `None` for a success.
     #[must_use]
     pub fn error(&self) -> Option<String> {
         match self {
@@ -63,7 +63,8 @@ enum Part {
 #[derive(Clone, Debug)]
 pub struct Underway {
     requests: Vec<RequestId>,
-    /// Waited for one at a time, so that a drain of many groups has one request open.
+    /// The remaining parts. They are awaited one at a time, so that a drain of many groups has only
+    /// one request open.
     left: VecDeque<Part>,
     /// The first refusal or failure so far.
     outcome: Outcome,
@@ -71,7 +72,7 @@ pub struct Underway {
 }
 
 impl Underway {
-    /// The operation that consists of these requests to the cluster.
+    /// Creates the operation that consists of these requests to the cluster.
     #[must_use]
     pub fn of_requests(requests: Vec<RequestId>) -> Self {
         Self {
@@ -99,13 +100,13 @@ impl Underway {
         }
     }
 
-    /// The requests that it began with; [`crate::LabState::asked`] has their replies.
+    /// Returns the requests that it began with; [`crate::LabState::asked`] has their replies.
     #[must_use]
     pub fn requests(&self) -> &[RequestId] {
         &self.requests
     }
 
-    /// Whether it goes on, or may, after the cluster has answered its requests.
+    /// Returns whether it continues, or may continue, after the cluster has answered its requests.
     #[must_use]
     pub fn takes_time(&self, world: &dyn Backend) -> bool {
         self.left.iter().any(|part| match part {
@@ -114,7 +115,7 @@ impl Underway {
         })
     }
 
-    /// When it has to be polled even if nothing changes.
+    /// Returns when it has to be polled even if nothing changes.
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
         match self.left.front()? {
@@ -124,7 +125,7 @@ impl Underway {
         }
     }
 
-    /// Its outcome, once all of it has ended.
+    /// Advances it, and returns its outcome once all parts have ended.
     pub fn poll(&mut self, world: &mut dyn Backend) -> Option<Outcome> {
         while let Some(part) = self.left.front_mut() {
             let (outcome, next) = match part {
@@ -141,7 +142,7 @@ impl Underway {
         Some(self.outcome.clone())
     }
 
-    /// What it waits for now, for a message.
+    /// Describes the part that it is waiting for, for a message.
     #[must_use]
     pub fn waits_for(&self, world: &dyn Backend) -> String {
         let names = &world.plan.names;
@@ -163,7 +164,7 @@ fn refusal(world: &dyn Backend, request: RequestId) -> Outcome {
     }
 }
 
-/// What follows the reply to a request; none before that has come.
+/// Returns the parts to wait for after the reply to a request; `None` until the reply has come.
 fn parts_after(world: &dyn Backend, request: RequestId) -> Option<Vec<Part>> {
     let asked = world.asked(request)?;
     Some(match (&asked.command, asked.reply.as_ref()?) {

@@ -1,4 +1,4 @@
-//! Waiting for a node's cluster service to end or to join. A cluster cannot report that of its last
+//! Waits for a node's cluster service to end or to join. A cluster cannot report that for its last
 //! or first member, so it is read from the machines, as the service control manager does.
 
 use std::time::Duration;
@@ -13,14 +13,14 @@ use crate::backend::Backend;
 use crate::checkers::is_active;
 use crate::observation::authority;
 
-/// How long a node may take to join a cluster that runs, its boot included. Our choice.
+/// The time allowed for a node to boot and join a running cluster. Our choice.
 const JOIN_MAX: Duration = Duration::from_secs(300);
 /// How long a service tries to form a cluster before it counts as waiting for more nodes.
 const FORM_MAX: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Awaited {
-    /// The service ends, and no member counts it any more.
+    /// The service ends, and no member has it in its view.
     End,
     /// A service that is started from now on becomes a member.
     Start,
@@ -34,14 +34,14 @@ pub(crate) struct ServiceWait {
     awaited: Awaited,
     /// The incarnation of the service that ran when the operation began.
     old: Option<u32>,
-    /// Since when that one has ended and its successor is waited for.
+    /// When that incarnation was seen to have ended, and the wait for its successor began.
     since: Option<Timestamp>,
-    /// Since when the successor runs without any cluster to join.
+    /// Since when the successor has been running without a cluster to join.
     alone_since: Option<Timestamp>,
 }
 
 impl ServiceWait {
-    /// For the end of the service that runs now.
+    /// Waits for the running service to end.
     pub(crate) fn end(world: &dyn Backend, node: NodeId) -> Self {
         Self {
             awaited: Awaited::End,
@@ -49,7 +49,7 @@ impl ServiceWait {
         }
     }
 
-    /// For the next start of the service.
+    /// Waits for the next start of the service.
     pub(crate) fn start(world: &dyn Backend, node: NodeId) -> Self {
         Self {
             old: running(world, node),
@@ -57,7 +57,7 @@ impl ServiceWait {
         }
     }
 
-    /// For the next start of the service, with an option.
+    /// Waits for the next start of the service with this option.
     pub(crate) fn start_with(world: &dyn Backend, node: NodeId, mode: StartMode) -> Self {
         let awaited = match mode {
             StartMode::ForceQuorum { .. } | StartMode::FixQuorum => Awaited::ForcedStart,
@@ -69,7 +69,7 @@ impl ServiceWait {
         }
     }
 
-    /// For a node that was just added.
+    /// Waits for a newly added node to join.
     pub(super) fn join(node: NodeId) -> Self {
         Self {
             node,
@@ -95,7 +95,7 @@ impl ServiceWait {
         }
     }
 
-    /// Whether no member has the old service in its view. A successor that has joined shows it too.
+    /// Returns whether no member has the old service in its view, or a successor has joined.
     fn is_out(&self, world: &dyn Backend) -> bool {
         let live = world.live();
         let snapshots = live.iter().filter_map(|it| world.snapshot(it));
@@ -104,8 +104,8 @@ impl ServiceWait {
         world.snapshot(self.node).is_some_and(is_active) || members.all(|it| !counts(it))
     }
 
-    /// Whether the node is active, and every member has recorded the release that it runs: the
-    /// next operation may depend on that.
+    /// Returns whether the node is active, and every member has recorded the release that it runs:
+    /// the next operation may depend on that.
     fn is_member(&self, world: &dyn Backend) -> bool {
         let Some(own) = world.snapshot(self.node).filter(|it| is_active(it)) else {
             return false;
@@ -153,8 +153,8 @@ impl ServiceWait {
     }
 }
 
-/// Returns the incarnation whose process exists. A real one outlives its last report, and no other
-/// can be started until it is gone.
+/// Returns the incarnation whose process exists. A real process outlives its last snapshot, and no
+/// other can be started until it has exited.
 fn running(world: &dyn Backend, node: NodeId) -> Option<u32> {
     let machine = world.machine(node).filter(|it| it.runs)?;
     Some(machine.incarnation)

@@ -1,4 +1,4 @@
-//! Waiting for the cluster to report the end of a task, at whichever member is responsible for it.
+//! Waits for the responsible member to report the end of a task.
 
 use std::time::Duration;
 
@@ -14,17 +14,18 @@ use crate::checkers::is_active;
 use crate::observation::authority;
 use crate::requests;
 
-/// The pause before a member is asked again that was not responsible.
+/// The delay before the same member is asked again after an inconclusive reply.
 const RETRY: Duration = Duration::from_millis(250);
-/// How long no member may have quorum. A regroup with arbitration ends sooner, or ends the service.
+/// How long the wait survives without any quorate member. A regroup with arbitration ends sooner,
+/// or ends the service.
 const NO_QUORUM_MAX: Duration = Duration::from_secs(90);
 
-/// One start of a member's cluster service.
+/// One incarnation of a member's cluster service.
 type Member = (NodeId, Incarnation);
 
 #[derive(Clone, Copy, Debug)]
 enum State {
-    /// Nobody is asked; this member is not to be asked before that time.
+    /// No request is open. The given member must not be asked again before the given time.
     Idle(Option<(Member, Timestamp)>),
     Asked(Member, RequestId),
 }
@@ -33,7 +34,7 @@ enum State {
 pub(super) struct TaskWait {
     task: Task,
     state: State,
-    /// When it fails, while no member has quorum.
+    /// When the wait fails; set while no member has quorum.
     fails_at: Option<Timestamp>,
 }
 
@@ -77,7 +78,7 @@ impl TaskWait {
         };
         self.fails_at = None;
         match self.state {
-            // It answers in any case, if only that it is no longer responsible.
+            // The member always replies, if only that it has ceased to be responsible.
             State::Asked(asked, _) if active(world, asked.0).map(member) == Some(asked) => {
                 return None;
             }
@@ -93,7 +94,8 @@ impl TaskWait {
         None
     }
 
-    /// The owner of the task's group, or its node, if that is an active member; else any.
+    /// Returns the owner of the task's group, or the task's node, if that is an active member;
+    /// otherwise any active member.
     fn responsible(&self, world: &dyn Backend) -> Option<Member> {
         let any = authority(world)?;
         let owner = |group| any.groups.get(&group).map(|it| it.owner);
@@ -125,7 +127,7 @@ impl TaskWait {
     }
 }
 
-/// Whether a refusal says nothing about the task.
+/// Returns whether an error code means "ask again" rather than that the task has failed.
 fn is_transient(code: u32) -> bool {
     [code::NOT_GROUP_OWNER, code::BUSY, code::CALL_FAILED].contains(&code)
 }

@@ -1,10 +1,10 @@
-//! Actions in the lab file's syntax.
+//! Formats actions in the lab file's syntax.
 
 use admin::{MigrationType, Operation, StartOption, Value, Witness};
 use file::model::{Action, Ending, Step};
 
-/// The action of a step in the lab file's syntax, without `do:`, and the error that it has to end
-/// with. It says `role` if the step does; reports of older files keep their text.
+/// Formats a step's action, without `do:`, with the error that it is expected to end with. It uses
+/// the key `role` only if the step does, so that reports of older files keep their text.
 pub(super) fn action_text(step: &Step, action: &Action, ending: Ending) -> String {
     let error = |key, code: Option<u32>| match code {
         Some(code) => format!(", {key}: {code}"),
@@ -53,7 +53,7 @@ pub(super) fn action_text(step: &Step, action: &Action, ending: Ending) -> Strin
     }
 }
 
-/// Whether an action stops or moves what clients use.
+/// Returns whether an action stops or moves something that clients use.
 #[must_use]
 pub fn is_disruptive(action: &Action) -> bool {
     matches!(
@@ -74,7 +74,7 @@ pub fn is_disruptive(action: &Action) -> bool {
     )
 }
 
-/// `key` is the word for a role.
+/// Formats an operation. `key` is the key for a role: `role` or `group`.
 fn operation_text(operation: &Operation, key: &str) -> String {
     let words = group_text(operation, key).or_else(|| resource_text(operation, key));
     let words = words.or_else(|| node_text(operation));
@@ -239,7 +239,7 @@ fn cluster_text(operation: &Operation) -> String {
         Operation::DeleteFaultDomain { name } => {
             format!("delete-fault-domain, fault-domain: {name}")
         }
-        // No step of a lab file.
+        // Lab files have no step for the other operations.
         other => format!("{other:?}"),
     }
 }
@@ -268,7 +268,7 @@ fn quorum_text(witness: &Witness, disk_only: bool) -> String {
     format!("quorum, witness: {witness}{model}")
 }
 
-/// A key that is true, or nothing.
+/// Returns `, key: true` if the flag is set, or else an empty string.
 fn flag(key: &str, is_set: bool) -> String {
     match is_set {
         true => format!(", {key}: true"),

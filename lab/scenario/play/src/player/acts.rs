@@ -1,4 +1,4 @@
-//! What somebody does beside the scenario while it is played.
+//! Faults and actions that a user performs manually during a run, outside the scenario.
 
 use base::Timestamp;
 use file::model::Step;
@@ -7,26 +7,26 @@ use super::Player;
 use super::task::{Task, begin};
 use crate::report::Verdict;
 
-/// Something that the lab file does not say, done at a time.
+/// A manual fault or action at a given time.
 #[derive(Clone, Debug)]
 pub struct Act {
-    /// When. Steps of the scenario that would begin at this time or later are left out.
+    /// The time of the act. Scenario steps that would begin at this time or later are skipped.
     pub at: Timestamp,
     /// The fault or action.
     pub step: Step,
 }
 
-/// Everything that somebody does beside the scenario.
+/// All manual acts of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Acts {
-    /// In the order of their times. From the first one on the scenario does and expects nothing
-    /// more; what it has broken heals when it said so.
+    /// The acts in chronological order. The first one ends the scenario's steps and expectations;
+    /// its active faults still heal at their scheduled times.
     pub list: Vec<Act>,
-    /// The run does not end before.
+    /// The earliest time at which the run may end.
     pub until: Timestamp,
 }
 
-/// Acts while they are done.
+/// The progress of the manual acts.
 pub(super) struct Hands<'s> {
     left: &'s [Act],
     under_way: Vec<Task<'s>>,
@@ -42,7 +42,7 @@ impl<'s> Hands<'s> {
         }
     }
 
-    /// Does what is due; whether nothing is left to do.
+    /// Begins and advances the acts that are due; returns whether all are done.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         while let Some((act, later)) = self.left.split_first()
             && act.at <= player.now()
@@ -55,7 +55,7 @@ impl<'s> Hands<'s> {
         self.left.is_empty() && self.under_way.is_empty() && player.now() >= self.until
     }
 
-    /// When something has to be done even if nothing changes.
+    /// Returns when it has to be polled even if nothing changes.
     pub(super) fn deadline(&self, now: Timestamp) -> Option<Timestamp> {
         let next = self.left.first().map(|act| act.at);
         let end = Some(self.until).filter(|until| *until > now);
@@ -65,12 +65,12 @@ impl<'s> Hands<'s> {
 }
 
 impl Player<'_> {
-    /// The scenario is over, because somebody goes on by hand.
+    /// Ends the scenario because the user continues manually.
     fn take_over(&mut self) {
         if std::mem::replace(&mut self.taken_over, true) {
             return;
         }
-        // What had to hold always was about the scenario alone.
+        // The `always` expectations apply only to the scenario.
         self.always.clear();
         self.step_limits.clear();
         self.confirm_before_step();

@@ -1,4 +1,4 @@
-//! Claims about what clients are told: records in DNS, and entries of neighbour tables.
+//! Evaluates claims about DNS records and about entries of neighbour (ARP) tables.
 
 use std::collections::BTreeSet;
 

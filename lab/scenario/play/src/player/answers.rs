@@ -1,4 +1,4 @@
-//! What an administrator does in a step: asked of whoever can be asked, and checked by how it ends.
+//! Runs a `do` step: sends the action to an available member and checks how it ends.
 
 use std::time::Duration;
 
@@ -12,25 +12,26 @@ use crate::operation::{OPERATION_MAX, Outcome, Underway};
 use crate::report::Verdict;
 use crate::session::{Session, Unfit};
 
-/// How long a step waits for a member to ask and, if it does not wait for the end, for the answer.
+/// The timeout for finding a member to ask and, if the step does not wait for the end of the
+/// operation, for the reply.
 const ANSWER_MAX: Duration = Duration::from_secs(90);
 
 /// A step's verdict with its reason.
 type Decision = (Verdict, Option<String>);
 
-/// An action whose answers or end are awaited.
+/// An action whose replies or outcome are awaited.
 pub(super) struct Answers<'s> {
     action: &'s Action,
     ending: Ending,
     row: usize,
-    /// None while no member could be asked: a cluster is between two views for some seconds after
-    /// each loss of a node, and takes calls again after that.
+    /// The operation; `None` while no member can be asked. After each loss of a node the cluster is
+    /// between two views for some seconds, and accepts calls again after that.
     underway: Option<Underway>,
     since: Timestamp,
 }
 
 impl<'s> Answers<'s> {
-    /// Those to `action`, which is the step of this row of the report.
+    /// Creates the wait for `action`, which is the step in this row of the report.
     pub(super) fn to(action: &'s Action, ending: Ending, row: usize, now: Timestamp) -> Self {
         Self {
             action,
@@ -41,7 +42,7 @@ impl<'s> Answers<'s> {
         }
     }
 
-    /// When it has to be polled even if nothing changes.
+    /// Returns when it has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Timestamp {
         let next = self.underway.as_ref().and_then(Underway::deadline);
         next.unwrap_or(Timestamp::NEVER)
@@ -59,7 +60,7 @@ impl<'s> Answers<'s> {
         }
     }
 
-    /// Whether the step is over.
+    /// Advances the step; returns whether it is over.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         let decision = self.decision(player.session);
         let is_late = player.now() >= self.since + self.timeout();
@@ -104,8 +105,8 @@ impl<'s> Answers<'s> {
         })
     }
 
-    /// The node whose synchronous replica still catches up, if a planned failover is to succeed
-    /// there: SQL Server would refuse it until then.
+    /// Returns the target node of a planned failover that is expected to succeed, while its
+    /// synchronous replica is still catching up. SQL Server would refuse the failover until then.
     fn synchronizing(&self, session: &Session) -> Option<&'s str> {
         let Operation::FailOverAvailabilityGroup {
             group,
@@ -131,7 +132,7 @@ impl<'s> Answers<'s> {
             .then_some(to)
     }
 
-    /// The verdict by the cluster's answers alone: the first wrong one, or all of them.
+    /// Returns the verdict from the replies alone, once one is wrong or all have come.
     fn by_replies(&self, session: &Session) -> Option<Decision> {
         let requests = self.underway.as_ref()?.requests();
         let replies = || requests.iter().filter_map(|it| session.answer(*it));
@@ -144,7 +145,7 @@ impl<'s> Answers<'s> {
         wrong.map(failed).or_else(|| is_complete.then(right))
     }
 
-    /// What is wrong with an answer, if anything.
+    /// Describes how a reply differs from the expected one; `None` if it matches.
     fn wrong(&self, reply: &AdminReply) -> Option<String> {
         match (reply, self.ending, self.action) {
             (AdminReply::Refused { code, .. }, Ending::Refused(wanted), _)
@@ -167,8 +168,8 @@ impl<'s> Answers<'s> {
         }
     }
 
-    /// An error that leaves open whether the action was carried out is no evidence for a step that
-    /// takes any error.
+    /// Returns an inconclusive verdict if the step expects any error, and the error leaves open
+    /// whether the action was carried out.
     fn doubt(&self, session: &Session) -> Option<Decision> {
         let takes_any = matches!(self.ending, Ending::Refused(None) | Ending::Fails(None));
         let mut requests = self

@@ -1,4 +1,4 @@
-//! An expectation or a condition of a scenario, from its row of the report to its verdict.
+//! Checks one expectation or condition of a scenario, and writes the verdict into its report row.
 
 use base::Timestamp;
 use file::model::Expectation;
@@ -16,7 +16,7 @@ use crate::workload::Record;
 pub(super) struct Check {
     pub(super) watch: Watch,
     pub(super) row: usize,
-    /// Steps wait for it: nothing was proved if it does not hold.
+    /// Whether it is a `when` condition, whose failure is inconclusive and skips the guarded steps.
     is_condition: bool,
     /// Before `lab: 4`: the limit that it would have in a newer file.
     newer_limit: Option<Box<StepLimit>>,
@@ -71,7 +71,7 @@ impl Check {
         self.watch.deadline()
     }
 
-    /// Checks it now; whether its step can go on.
+    /// Checks it; returns whether its step can continue.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         let found = match self.watch.poll(&mut player.facts()) {
             Some(found) => found,
@@ -85,8 +85,8 @@ impl Check {
         true
     }
 
-    /// The scenario is over. Decides it, unless its command or its workload still runs; whether
-    /// it did.
+    /// Decides it at the end of the scenario, unless its command or its workload is still running.
+    /// Returns whether it was decided.
     pub(super) fn close(&mut self, player: &mut Player<'_>) -> bool {
         let is_client_done = self.watch.client(&player.clients).map(Record::is_done);
         let may_change = self.watch.is_running() || is_client_done.is_some();

@@ -1,4 +1,4 @@
-//! Whether a claim of the lab file is true of what can be seen. An error says what was found
+//! Evaluates the claims of a lab file against the observed state. An error describes what was found
 //! instead.
 
 use std::collections::BTreeSet;
@@ -21,8 +21,8 @@ use crate::words;
 
 pub(super) type Found = Result<(), String>;
 
-/// Checks a claim. One about several groups begins with `blocker`, and leaves the group there that
-/// it fails on: while thousands come online one by one, each look then ends at once.
+/// Checks a claim. A claim about several groups starts at `blocker` and stores the failing group
+/// there, so that each check ends at once while thousands of groups come online one by one.
 pub(super) fn evaluate(claim: &Claim, session: &mut Session, blocker: &mut GroupId) -> Found {
     let mut evaluate = Evaluator { session };
     match claim {
@@ -81,7 +81,7 @@ pub(super) fn evaluate(claim: &Claim, session: &mut Session, blocker: &mut Group
             holder,
         } => evaluate.neighbour(&address.to_string(), at, holder.as_ref()),
         Claim::Event { id, node } => evaluate.event(*id, node.as_ref()),
-        // The player knows its clients.
+        // The player evaluates these itself, because it owns the clients.
         Claim::Workload { name, .. } => Err(format!("nobody has looked for {name}")),
         Claim::Log { text, node } => evaluate.log(text, node.as_ref()),
         // The player runs commands in the background.
@@ -117,7 +117,7 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Members that count votes at the moment: they have quorum again or end.
+    /// Returns the members that are in a regroup, after which they regain quorum or halt.
     fn regrouping(&self, asked: NodeSet) -> NodeSet {
         let active = |node: &NodeId| {
             self.node(*node).is_some_and(|seen| {
@@ -128,7 +128,7 @@ impl Evaluator<'_> {
         asked.iter().filter(active).collect()
     }
 
-    /// Whether active members run more than one release.
+    /// Checks that the active members run several releases if `mixed` is set, or else exactly one.
     fn versions(&self, members: NodeSet, mixed: bool) -> Found {
         let seen = members.iter().filter_map(|node| self.node(node));
         let releases: BTreeSet<Generation> = seen.filter_map(|it| it.version).collect();
@@ -142,7 +142,7 @@ impl Evaluator<'_> {
         })
     }
 
-    /// A member; `None` for a spare server.
+    /// Observes a member; `None` for a spare server.
     pub(super) fn node(&self, node: NodeId) -> Option<NodeSeen> {
         let is_member = self.session.world().plan.all().contains(node);
         is_member.then(|| self.session.observer().node(node))
@@ -231,7 +231,7 @@ impl Evaluator<'_> {
         seen.state == NodeState::Down && !is_awaited
     }
 
-    /// The nodes that go on running a resource of the group while their cluster service hangs.
+    /// Returns the nodes that still run a resource of the group while their cluster service hangs.
     fn hung_owners(&self, group: GroupId) -> NodeSet {
         let world = self.session.world();
         let is_hung = |node: &NodeId| {
@@ -314,7 +314,7 @@ impl Evaluator<'_> {
         Err(format!("the status of {group}/{resource} is `{status}`"))
     }
 
-    /// A resource that is expected to be online has to serve where it is.
+    /// Checks that a resource which is expected to be online serves clients on its node.
     fn check_service(
         &self,
         id: ResourceId,

@@ -1,4 +1,4 @@
-//! Sorts claims by what it shows that they hold while the cluster is still reacting to a fault.
+//! Classifies claims by whether they prove anything while the cluster is still reacting to a fault.
 
 use base::{GroupState, InterfaceState, NetworkState, NodeStanding, NodeState, ResourceState};
 use file::model::{
@@ -11,9 +11,9 @@ use crate::settling::Reaction;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
-    /// Something works. A fault that is not detected yet may end that.
+    /// The claim that something works. A fault that is not detected yet may falsify it.
     Healthy,
-    /// Something does not work. A fault causes that, and a repair may end it.
+    /// The claim that something does not work. A fault makes it true, and a repair may falsify it.
     Failed,
     /// A count, an owner or another value that the cluster's reaction may change.
     Value,
@@ -35,8 +35,8 @@ pub(super) fn awaits_settling(claim: &Claim, is_first_check: bool, session: &mut
     kind != Kind::Momentary && session.reaction().is_some_and(|it| is_open(it, kind))
 }
 
-/// Returns whether a claim is about what the members agree on, which is unknown during a regroup.
-/// The owner of a role that does not run is among that.
+/// Returns whether a claim is about state that the members agree on, which is unknown during a
+/// regroup. That includes the owner of a role that is not running.
 pub(super) fn needs_view(claim: &Claim) -> bool {
     matches!(
         claim,
@@ -49,7 +49,8 @@ pub(super) fn needs_view(claim: &Claim) -> bool {
     ) || matches!(claim, Claim::Group(it) if it.is != Some(GroupState::Online))
 }
 
-/// Returns whether a claim names an owner that all its roles have got since the latest fault.
+/// Returns whether a claim names an owner, and all of its roles have changed owner since the latest
+/// fault.
 fn has_new_owner(claim: &Claim, session: &mut Session) -> bool {
     let Claim::Group(GroupClaim {
         groups,
@@ -67,7 +68,7 @@ fn has_new_owner(claim: &Claim, session: &mut Session) -> bool {
     })
 }
 
-/// Without a wildcard, so that a new claim does not compile until it is sorted.
+/// Classifies a claim. The match has no wildcard, so that every new claim must be added here.
 fn kind(claim: &Claim) -> Kind {
     let healthy_if = |is_healthy| match is_healthy {
         true => Kind::Healthy,

@@ -1,9 +1,9 @@
 //! Confirms expectations that have passed before the cluster had settled.
 //!
-//! Before `lab: 4` a step does not wait for that, so its expectation is watched on beside the later
-//! steps. A later fault or action would change what it is about. The simulator therefore first
-//! plays the rest of the reaction on a copy of the lab; on other backends a loss after such a step
-//! is inconclusive.
+//! Before `lab: 4` a step does not wait for settling, so its expectation is still watched while
+//! later steps run. A later fault or action could falsify it, so the simulator first plays the rest
+//! of the reaction on a copy of the lab. On other backends, an expectation that stops holding after
+//! such a step is inconclusive.
 
 use base::Timestamp;
 
@@ -11,7 +11,7 @@ use super::watch::Watch;
 use super::{Nobody, Player, Watcher};
 use crate::report::{Step, Verdict};
 
-/// An expectation whose row has passed for the time being.
+/// An expectation whose row has passed provisionally.
 #[derive(Debug)]
 pub(super) struct Unconfirmed {
     pub(super) row: usize,
@@ -21,7 +21,7 @@ pub(super) struct Unconfirmed {
 }
 
 impl Player<'_> {
-    /// Goes on watching the expectation of a row until the cluster has settled.
+    /// Keeps watching the expectation of a row until the cluster has settled.
     pub(super) fn confirm_later(&mut self, row: usize, watch: Watch) {
         self.unconfirmed.push(Unconfirmed {
             row,
@@ -30,7 +30,8 @@ impl Player<'_> {
         });
     }
 
-    /// Checks the unconfirmed expectations now, and corrects the rows of those that are lost.
+    /// Checks the unconfirmed expectations, and corrects the rows of those that have stopped
+    /// holding.
     pub(super) fn watch_unconfirmed(&mut self) {
         for (lost, found) in self.poll_unconfirmed() {
             match lost.is_overtaken {
@@ -58,15 +59,15 @@ impl Player<'_> {
             return;
         }
         let is_undetected = self.session.reaction().is_some_and(|it| it.is_undetected);
-        // With every fault detected, the claims that hold have outlasted them.
+        // Once every fault is detected, a claim that still holds is confirmed.
         self.unconfirmed.retain_mut(|it| {
             let was_overtaken = std::mem::replace(&mut it.is_overtaken, true);
             is_undetected || was_overtaken || !it.watch.holds()
         });
     }
 
-    /// Decides the unconfirmed expectations on a copy of the lab to which nothing more is done.
-    /// Returns whether the backend can make one.
+    /// Decides the unconfirmed expectations on a copy of the lab that runs on without further
+    /// steps. Returns whether the backend can make a copy.
     pub(super) fn look_ahead(&mut self) -> bool {
         if self.unconfirmed.is_empty() {
             return true;
@@ -95,7 +96,8 @@ impl Player<'_> {
         true
     }
 
-    /// Runs until all are decided; returns the lost ones, each with its row and time.
+    /// Runs until all unconfirmed expectations are decided; returns the failed ones with row and
+    /// time.
     fn play_to_confirmation(&mut self) -> Vec<(usize, String, Timestamp)> {
         let mut all = Vec::new();
         loop {
@@ -109,7 +111,7 @@ impl Player<'_> {
         }
     }
 
-    /// Removes those that are decided; returns the lost ones with what was found instead.
+    /// Removes the decided expectations; returns the failed ones with what was found instead.
     fn poll_unconfirmed(&mut self) -> Vec<(Unconfirmed, String)> {
         let mut lost = Vec::new();
         for mut unconfirmed in std::mem::take(&mut self.unconfirmed) {

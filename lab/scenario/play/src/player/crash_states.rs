@@ -1,4 +1,4 @@
-//! The step that starts a role's programs on crash states, and reads each.
+//! The step that starts a role's programs on each crash state and verifies their data.
 //!
 //! The role's disks stay online, and each state is mounted over them. The cluster itself starts and
 //! stops the programs, so they get their users, environment and health checks as in a failover.
@@ -20,11 +20,11 @@ use reading::Reading;
 use server::Server;
 use source::Source;
 
-/// How often the step looks at the server even if nothing changes.
+/// The interval at which the step is polled even if nothing changes.
 const POLL: Duration = Duration::from_millis(50);
 
 enum Phase {
-    /// The clients' last commands run.
+    /// Waiting for the clients' last commands to finish.
     Pausing,
     Stopping,
     Starting(CrashState),
@@ -33,7 +33,7 @@ enum Phase {
     Restoring,
 }
 
-/// The step while it runs.
+/// The state of a running crash-state step.
 pub(super) struct CrashTest<'s> {
     row: usize,
     server: Server,
@@ -41,7 +41,7 @@ pub(super) struct CrashTest<'s> {
     phase: Phase,
     /// How many states have passed.
     passed: usize,
-    /// The verdict, once it is no pass.
+    /// The verdict and its reason, once the step has failed or become inconclusive.
     outcome: Option<(Verdict, String)>,
     pub(super) deadline: Timestamp,
 }
@@ -75,7 +75,7 @@ impl<'s> CrashTest<'s> {
         })
     }
 
-    /// Goes on as far as possible now; returns whether the step is over.
+    /// Advances as far as possible; returns whether the step is over.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         loop {
             self.deadline = player.now() + POLL;
@@ -180,5 +180,5 @@ impl<'s> CrashTest<'s> {
     }
 }
 
-/// The step has ended.
+/// The marker that the step has ended.
 struct Over;

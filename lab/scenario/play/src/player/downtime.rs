@@ -1,7 +1,7 @@
 //! Measures how long each role is not served, for the limit `failover-p99` and for scripts.
 //!
-//! The log has a failover only for a role that has got another owner. This finds the roles that
-//! stay down, or come back late on their old node.
+//! The log shows a failover only for a role that changed owner. This module also finds the roles
+//! that stay down, or come back late on their old node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -87,7 +87,7 @@ impl Downtime {
         names.into_iter().map(of_role).collect()
     }
 
-    /// Returns when a change that has not been checked yet will be.
+    /// Returns the time of the next check, if the lab has changed since the last one.
     pub(super) fn deadline(&self, world: &dyn Backend) -> Option<Timestamp> {
         (world.changes != self.checked.1).then(|| self.checked.0 + RESOLUTION)
     }

@@ -12,7 +12,7 @@ use crate::log::What;
 use crate::report::{StepType, Verdict};
 use crate::workload::{CommandClient, Record, roles};
 
-/// How long a burst goes on after its step, so that the next fault meets it.
+/// How long a burst continues after its step, so that the next fault hits during the burst.
 const BURST_TAIL: Duration = Duration::from_millis(200);
 
 /// A step that waits for the server.
@@ -20,7 +20,7 @@ pub(super) struct Awaiting<'s> {
     step: &'s DrillStep,
     row: usize,
     began: Timestamp,
-    /// How many entries the log had then.
+    /// The length of the log when the step began.
     entries: usize,
     pub(super) deadline: Timestamp,
 }
@@ -62,7 +62,7 @@ pub(super) fn begin<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player
     }
 }
 
-/// Begins a burst, unless the reads have shown that the run fails: more rounds only take time then.
+/// Begins a burst, unless the reads have already shown that the run fails.
 fn burst<'s>(row: usize, clients: u32, lasts: Duration, player: &mut Player<'_>) -> Task<'s> {
     if let Some(why) = player.certain_failure() {
         player.decide(row, Verdict::Failed, Some(why));
@@ -131,7 +131,7 @@ impl Player<'_> {
             .filter_map(Record::command_client_mut)
     }
 
-    /// Has the `command` workloads read before a fault; returns whether all of them are done.
+    /// Makes the `command` workloads read before a fault; returns whether all of them are done.
     pub(super) fn clients_have_read(&mut self) -> bool {
         let now = self.now();
         let waiting = self.command_clients().map(|it| it.has_read(now));

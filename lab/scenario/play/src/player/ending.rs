@@ -1,4 +1,4 @@
-//! The end of a run: waits for what the last steps have set off, and closes what is still open.
+//! The end of a run: waits for the effects of the last steps, and decides the open expectations.
 
 use std::time::Duration;
 
@@ -6,12 +6,12 @@ use super::Player;
 use crate::report::Verdict;
 use crate::workload::Record;
 
-/// How often the end is checked for while nothing changes.
+/// The interval at which the end condition is polled while nothing changes.
 const CLOSING_POLL: Duration = Duration::from_millis(250);
 
 impl Player<'_> {
-    /// Ends the scenario: what always held, held. Commands that still run are waited for, and so
-    /// are the final reads of workloads.
+    /// Ends the scenario, and passes the `always` expectations that have held throughout. It waits
+    /// for running commands and for the final reads of workloads.
     pub(super) fn close(&mut self) {
         self.await_reaction();
         let ended = self.now();
@@ -20,7 +20,7 @@ impl Player<'_> {
             record.finish(self.session.world_mut());
         }
         loop {
-            // What must always hold is watched for as long as the run goes on.
+            // The `always` expectations are checked until the run is really over.
             let is_over = self.has_evidence(ended) && self.clients.iter().all(Record::is_done);
             checks.retain_mut(|check| {
                 if is_over {

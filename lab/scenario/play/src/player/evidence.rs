@@ -1,5 +1,5 @@
-//! Steps that the scenario does not wait for, but that pass only on evidence which is still to
-//! come: a fault has hit its targets, and a client's outage has ended in time.
+//! Steps that the scenario does not wait for, but that pass only on later evidence: that a fault
+//! has hit its targets, or that a client's outage has ended in time.
 
 use std::time::Duration;
 
@@ -13,13 +13,12 @@ use crate::report::{Target, Verdict};
 use crate::session::Injection;
 use crate::workload::Record;
 
-/// How long a run goes on after its scenario for evidence: a machine may take that long to shut
-/// down.
+/// The longest wait for evidence after the scenario; a machine may take that long to shut down.
 const CLOSING_MAX: Duration = SHUTDOWN_TIMEOUT.saturating_add(Duration::from_secs(10));
-/// How often clients are looked at, whose answers are no change in the lab.
+/// The interval at which clients are polled, because their replies do not count as a change.
 const CLIENT_POLL: Duration = Duration::from_millis(100);
 
-/// What a row of the report still needs.
+/// The evidence that a row of the report still needs.
 #[derive(Debug)]
 pub(super) enum Awaited {
     Targets(Injection),
@@ -35,7 +34,7 @@ pub(super) enum Awaited {
 }
 
 impl Player<'_> {
-    /// A fault has begun. Its row passes unless a target turns out not to be hit.
+    /// Passes the row of an injected fault provisionally, until its targets are confirmed as hit.
     pub(super) fn await_targets(&mut self, row: usize, injection: Injection) {
         self.decide(row, Verdict::Passed, None);
         if injection.is_decided() {
@@ -55,9 +54,9 @@ impl Player<'_> {
         }
     }
 
-    /// An expectation holds. If it limits the outages of a client that has had no answer since the
-    /// latest fault, or has none now, then that outage counts too, however late it ends. So does
-    /// the outage that an undetected fault will cause.
+    /// Keeps checking a passed expectation that limits a client's outages. If the client has had no
+    /// answer since the latest fault, or has none now, that outage counts too, however late it
+    /// ends. So does the outage that an undetected fault will cause.
     pub(super) fn await_answer(&mut self, row: usize, expectation: &Expectation) {
         let Claim::Workload {
             name,
@@ -99,7 +98,7 @@ impl Player<'_> {
         self.awaited = awaited;
     }
 
-    /// When evidence has to be looked for even if nothing changes.
+    /// Returns when evidence has to be polled even if nothing changes.
     pub(super) fn evidence_deadline(&self) -> Option<Timestamp> {
         let lateness = self.session.world().info.lateness;
         let interval = |(_, it): &(usize, Awaited)| match it {
@@ -124,13 +123,13 @@ impl Player<'_> {
         })
     }
 
-    /// Whether no more evidence is waited for, after a scenario that ended at `ended`.
+    /// Returns whether the wait for evidence is over, for a scenario that ended at `ended`.
     pub(super) fn has_evidence(&mut self, ended: Timestamp) -> bool {
         self.collect_evidence();
         self.awaited.is_empty() || self.now() >= ended + CLOSING_MAX
     }
 
-    /// The run ends: the rows that lack their evidence are inconclusive.
+    /// Marks the rows that still lack their evidence as inconclusive, at the end of the run.
     pub(super) fn give_up_evidence(&mut self) {
         for (row, awaited) in std::mem::take(&mut self.awaited) {
             match awaited {

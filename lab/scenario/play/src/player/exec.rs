@@ -14,7 +14,8 @@ use crate::report::Verdict;
 use crate::session::Session;
 use crate::shell::{Command, CommandId, End, MESSAGE_BYTES, Shell};
 
-/// How often the command of an expectation is run: its result may change unseen by the lab.
+/// The interval at which an expectation's command is rerun, since the lab cannot see its result
+/// change.
 const REPEAT_EVERY: Duration = Duration::from_secs(1);
 
 /// One run of a command, on all its machines at once.
@@ -53,7 +54,7 @@ impl Run {
         }
     }
 
-    /// The result, once the command has finished everywhere.
+    /// Returns the result once the command has finished on all machines.
     fn poll(&mut self, shell: &mut dyn Shell) -> Option<Found> {
         self.running.retain(|(machine, id)| {
             let Some((_, finished)) = shell.result(*id) else {
@@ -91,7 +92,7 @@ impl Run {
         }
     }
 
-    /// Decides the row of `do: exec` once the command has finished; whether it has.
+    /// Decides the row of `do: exec` once the command has finished; returns whether it has.
     pub(super) fn poll_action(&mut self, player: &mut Player<'_>, row: usize) -> bool {
         let shell = player.session.world_mut().shell();
         match shell.and_then(|it| self.poll(it)) {
@@ -103,10 +104,10 @@ impl Run {
     }
 }
 
-/// The command of an expectation, run again and again.
+/// The command of an expectation, which is run repeatedly.
 ///
 /// Without a `timeout`, a run may take all of `within`. It may be slow, or it may hang on a server
-/// that is gone, so after [`EXEC_TIMEOUT`] short runs are tried beside it.
+/// that is gone, so after [`EXEC_TIMEOUT`] short runs are tried in parallel to it.
 #[derive(Debug)]
 pub(super) struct Probe {
     line: String,
@@ -118,10 +119,10 @@ pub(super) struct Probe {
     last_start: Option<Timestamp>,
 }
 
-/// How an expectation stands, as far as that decides when its command runs.
+/// The times of an expectation that determine when its command runs.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Schedule {
-    /// It does not hold yet, and must by this time.
+    /// The time by which it must hold, while it does not hold yet.
     pub(super) waits_until: Option<Timestamp>,
     /// A result at this time decides it.
     pub(super) decided_at: Option<Timestamp>,
@@ -144,7 +145,7 @@ impl Probe {
         !self.runs.is_empty()
     }
 
-    /// The result of a run that has finished. A success cancels the other run.
+    /// Returns the result of a run that has finished. A success cancels the other run.
     pub(super) fn result(&mut self, shell: &mut dyn Shell) -> Option<Found> {
         let mut results = Vec::new();
         self.runs
@@ -157,7 +158,7 @@ impl Probe {
         Some(Ok(()))
     }
 
-    /// When it has to be polled even if nothing changes.
+    /// Returns when it has to be polled even if nothing changes.
     pub(super) fn deadline(&self, schedule: Schedule) -> Option<Timestamp> {
         let unstarted = self.runs.iter().find(|it| it.running.is_empty());
         unstarted.map(|it| it.started).or(self.next_start(schedule))

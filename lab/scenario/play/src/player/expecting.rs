@@ -9,11 +9,11 @@ use super::watch::{Facts, Watch};
 use crate::report::Millis;
 use crate::session::Session;
 
-/// Expectations that are checked side by side.
+/// Expectations that are checked concurrently.
 #[derive(Debug)]
 pub struct Expecting {
     began: Timestamp,
-    /// Each with its watch until it is decided.
+    /// The result of each expectation, with its watch until it is decided.
     all: Vec<(ExpectationResult, Option<Watch>)>,
 }
 
@@ -21,7 +21,7 @@ impl Expecting {
     /// Begins to check an expectation, or a list of them, written as in a lab file.
     ///
     /// # Errors
-    /// What is wrong with the text, ready to print.
+    /// The text is invalid; the message is ready to print.
     pub fn begin(session: &Session, text: &str) -> Result<Self, String> {
         let began = session.world().now();
         let all = session.parse_expectations(text)?.into_iter();
@@ -29,14 +29,14 @@ impl Expecting {
         Ok(Self { began, all })
     }
 
-    /// When it has to be polled even if nothing changes.
+    /// Returns when it has to be polled even if nothing changes.
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
         let watches = self.all.iter().filter_map(|(_, watch)| watch.as_ref());
         watches.filter_map(Watch::deadline).min()
     }
 
-    /// Checks those that are still open; returns the verdict once all are decided.
+    /// Checks the undecided expectations; returns the verdict once all are decided.
     pub fn poll(&mut self, session: &mut Session) -> Option<Response> {
         let took = Millis::from(session.world().now().since(self.began));
         let clients = &[];
@@ -51,7 +51,7 @@ impl Expecting {
         is_over.then(|| self.verdict(session))
     }
 
-    /// As in a run, a violated invariant fails it whatever the expectations say.
+    /// Returns the overall verdict. As in a run, a violated invariant fails it in any case.
     fn verdict(&self, session: &Session) -> Response {
         let rules = &session.lab().invariants.rules;
         let violations = session.world().checkers.violations().iter();

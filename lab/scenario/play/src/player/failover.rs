@@ -1,4 +1,4 @@
-//! How long each failover took, by phase, from what was logged.
+//! Computes from the log how long each phase of each failover took.
 
 mod trigger;
 
@@ -14,7 +14,7 @@ use top::rcm::model::ResourceSettings;
 use crate::log::{Entry, What};
 use crate::report::{Failover, Millis, Phases};
 
-/// Every move of a group from one node to another, with its place in the log.
+/// Iterates over the moves of groups between nodes, each with its index in the log.
 fn moves(
     entries: &[Entry],
 ) -> impl Iterator<Item = (usize, GroupId, (NodeId, NodeId), StateChangeCause)> {
@@ -33,14 +33,15 @@ fn moves(
         else {
             return None;
         };
-        // A move may be told again. A group that starts with a new cluster has not moved.
+        // A move may be logged more than once. A group that starts with a new cluster has not
+        // moved.
         let is_new = owners.insert(*group, *to) != Some(*to);
         let from = from.filter(|from| is_new && from != to)?;
         Some((place, *group, (from, *to), *cause))
     })
 }
 
-/// How often a group has failed over.
+/// Returns how often a group has failed over.
 pub(super) fn count(entries: &[Entry], of: GroupId) -> u32 {
     let all = moves(entries);
     let own =
@@ -48,7 +49,7 @@ pub(super) fn count(entries: &[Entry], of: GroupId) -> u32 {
     own.fold(0, |count, _| count + 1)
 }
 
-/// How each move of a group went.
+/// Returns the phases and durations of each move of a group.
 pub(super) fn breakdown(entries: &[Entry], plan: &Plan) -> Vec<Failover> {
     let index = Index::of(entries, plan);
     let describe = |(place, group, (from, to), cause): (_, _, _, StateChangeCause)| {
@@ -66,7 +67,7 @@ pub(super) fn breakdown(entries: &[Entry], plan: &Plan) -> Vec<Failover> {
     moves(entries).map(describe).collect()
 }
 
-/// What an entry of the log can say something about.
+/// The moves that a log entry can be relevant to.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Topic {
     /// Any move.
@@ -76,7 +77,7 @@ enum Topic {
     Target(NodeId),
 }
 
-/// Places in the log by topic, so that a move reads only what can concern it.
+/// The indexes of log entries by topic, so that a move reads only the relevant ones.
 struct Index(BTreeMap<Topic, Vec<usize>>);
 
 impl Index {
@@ -128,10 +129,10 @@ fn topic(entry: &Entry, plan: &Plan, disks: &BTreeMap<DiskId, GroupId>) -> Optio
 }
 
 struct Move<'a> {
-    /// Those that can concern it.
+    /// The log entries that can be relevant to the move.
     entries: &'a [&'a Entry],
     plan: &'a Plan,
-    /// Where they have it.
+    /// The index of the move in `entries`.
     place: usize,
     group: GroupId,
     from: NodeId,
@@ -182,7 +183,7 @@ impl Move<'_> {
         }
     }
 
-    /// When the wait for the lost owner ended, if the group had to wait that long.
+    /// Returns when the wait for the lost owner ended, if the group had to wait that long.
     fn wait_end(&self, began: usize, until: Timestamp) -> Option<Timestamp> {
         let entries = self.entries[began..].iter().take_while(|it| it.at <= until);
         let own = entries.filter_map(|entry| match &entry.what {
@@ -198,7 +199,7 @@ impl Move<'_> {
         ends.last().filter(|it| *it <= until)
     }
 
-    /// When the group moves again.
+    /// Returns when the group moves again.
     fn next_move(&self) -> Timestamp {
         let again = |entry: &&&Entry| {
             matches!(&entry.what, What::Notice(_, Notice::GroupMoved { group, from, .. })
@@ -261,7 +262,7 @@ impl Move<'_> {
     }
 }
 
-/// Measures one phase after the other; one that did not occur leaves the time to the next.
+/// A lap timer for consecutive phases. The time of a skipped phase goes to the next one.
 struct PhaseClock(Timestamp);
 
 impl PhaseClock {

@@ -1,4 +1,4 @@
-//! Steps that break something: a fault of the lab file, and drawn ones.
+//! Steps that inject faults: those of the lab file, and random ones.
 
 use file::model::{Fault, RandomFaults, Step};
 
@@ -8,7 +8,7 @@ use crate::report::{StepType, Verdict};
 use crate::session::{Drawing, Unfit};
 
 impl Player<'_> {
-    /// Makes the fault of a row.
+    /// Injects the fault of a row.
     pub(super) fn inject(&mut self, row: usize, fault: &Fault) {
         match self.session.inject(fault) {
             Ok(injection) => self.await_targets(row, injection),
@@ -16,7 +16,7 @@ impl Player<'_> {
         }
     }
 
-    /// Draws a fault and makes it. One that the backend has no way to make is drawn no more.
+    /// Draws a random fault and injects it. A kind that the backend lacks is not drawn again.
     pub(super) fn draw(&mut self, step: &Step, random: &RandomFaults, drawing: &mut Drawing) {
         let Some(drawn) = self.session.draw_fault(random, drawing) else {
             return;
@@ -57,7 +57,7 @@ impl Player<'_> {
         Some(false)
     }
 
-    /// Whether a `random` step is over. One that has broken nothing has shown nothing.
+    /// Returns whether a `random` step is over. It is inconclusive if none of its faults has hit.
     pub(super) fn end_drawing(&mut self, step: &Step, drawing: &Drawing) -> bool {
         let is_over = drawing.is_over(self.now());
         if is_over && !drawing.has_hit {

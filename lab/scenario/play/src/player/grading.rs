@@ -1,6 +1,6 @@
-//! Whether a student's words are the right answer.
+//! Grades a student's free-text answer.
 //!
-//! Every function gives `None` for words that it does not understand. They go to the trainer,
+//! Every function returns `None` for text that it cannot interpret. Such answers go to the trainer,
 //! because a guess marks wrong answers right as often as right ones wrong.
 
 use std::collections::BTreeSet;
@@ -9,12 +9,12 @@ use file::model::Selector;
 
 const NUMBERS: &str = "zero one two three four five six seven eight nine ten eleven twelve \
                        thirteen fourteen fifteen sixteen seventeen eighteen nineteen twenty";
-/// Words that say nothing about which answer is meant.
+/// Words that do not help to tell answers apart.
 const FILLERS: &str = "a about after and are at be both by exactly go goes in is it its just node \
                        nodes of on only run runs site stays that the them those to will";
 /// Words that change what the rest means, though the question may have them too.
 const MODIFIERS: &str = "no not never or than more less over under until";
-/// What may follow "yes" or "no" without a comma.
+/// Words that may follow "yes" or "no" without a comma.
 const SUBJECTS: &str = "it they the there because since both";
 const REFUSALS: [&str; 6] = [
     "no idea",
@@ -91,7 +91,7 @@ pub(super) fn nodes(
     Some(named(&given_answer, members)? == right)
 }
 
-/// The members that words name, if all other words are fillers.
+/// Returns the members that the words name, if all other words are fillers.
 fn named<'a>(given_answer: &[String], members: &[Member<'a>]) -> Option<BTreeSet<&'a str>> {
     let mut found = BTreeSet::new();
     for word in given_answer {
@@ -108,7 +108,7 @@ fn named<'a>(given_answer: &[String], members: &[Member<'a>]) -> Option<BTreeSet
     (!found.is_empty()).then_some(found)
 }
 
-/// The only number that was said, if the other words are the question's own, such as its unit.
+/// Returns the answer's only number, if its other words come from the question, such as the unit.
 fn quantity<'a>(given_answer: &'a [String], question: &str) -> Option<&'a String> {
     let asked = terms(question);
     let is_asked = |word: &String| {
@@ -119,7 +119,7 @@ fn quantity<'a>(given_answer: &'a [String], question: &str) -> Option<&'a String
     (numbers.len() == 1 && others.into_iter().all(is_asked)).then(|| numbers[0])
 }
 
-/// The only option that has all that was said, if that is at least half of it.
+/// Returns the only option that contains all words of the answer, if they are at least half of it.
 fn option<'a>(given_answer: &[String], options: &'a [String]) -> Option<&'a String> {
     let fits = |option: &&String| {
         let own = terms(option);
@@ -136,7 +136,7 @@ fn option<'a>(given_answer: &[String], options: &'a [String]) -> Option<&'a Stri
         .filter(|_| found.next().is_none() && !given_answer.is_empty())
 }
 
-/// The words that carry meaning, with numbers as digits and apart from their unit.
+/// Returns the meaningful words, with numbers as digits and separated from their unit.
 fn terms(text: &str) -> Vec<String> {
     let words = split(text);
     let parts = words.iter().flat_map(|word| {
@@ -154,7 +154,7 @@ fn terms(text: &str) -> Vec<String> {
         .collect()
 }
 
-/// Words in lower case. Signs that change a number, as in `-1` and `>10`, stay with them.
+/// Splits text into lower-case words. Signs that change a number, as in `-1` and `>10`, are kept.
 fn split(text: &str) -> Vec<String> {
     let words = text.split(|it: char| !it.is_alphanumeric() && !"-_<>!+%".contains(it));
     let words = words

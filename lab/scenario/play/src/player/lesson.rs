@@ -1,4 +1,4 @@
-//! Questions to who learns from a lab: put before a step is played, graded by what came of it.
+//! The questions of a lesson: each is asked before its step runs, and graded by the step's outcome.
 
 use base::NodeId;
 use file::Position;
@@ -11,31 +11,31 @@ use super::{Player, grading};
 use crate::observation::NodeSeen;
 use crate::session::{Session, Unfit};
 
-/// Who learns from a lab while it is played.
+/// The student who answers the questions while a lab is played.
 pub trait Pupil {
-    /// A step with a question is about to be played. Nothing: no answer.
+    /// Asks the question of the step that is about to run. Returns `None` for no answer.
     fn ask(&mut self, asking: &Asking<'_>) -> Option<String>;
 
-    /// As [`Self::ask`], where the question at a place of the file asks for a task. It is tried in
-    /// a run of its own, so that the lesson goes on whatever it does to the cluster.
+    /// Asks the student to do the task of the question at this position in the file. The attempt
+    /// gets a run of its own, so that it cannot disturb the lesson's cluster.
     fn attempt(&mut self, _asking: &Asking<'_>, _question: Position) -> Option<Attempt> {
         None
     }
 
-    /// The step is over: what was right, and why things went as they did.
+    /// Shows the right answer and the step's explanation, once the step is over.
     fn hear(&mut self, answered: &Answered, explain: Option<&str>);
 }
 
-/// What somebody did who was asked for a task.
+/// A student's attempt at a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attempt {
     /// The commands, as they were given.
     pub commands: String,
-    /// What was asked for came of them.
+    /// Whether the commands achieved the task.
     pub is_done: bool,
 }
 
-/// Nobody learns: questions stay open.
+/// The pupil of a run without a student: questions stay unanswered.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Nobody;
 
@@ -52,35 +52,35 @@ impl Pupil for Nobody {
 pub struct Asking<'q> {
     /// The name of the step.
     pub step: Option<&'q str>,
-    /// Faults and actions of the step in the lab file's syntax; what it expects is not among them.
+    /// The step's faults and actions in the lab file's syntax, without its expectations.
     pub ahead: Vec<String>,
     /// The question.
     pub text: &'q str,
-    /// What to choose from; empty: anything.
+    /// The options to choose from; empty for a free-text answer.
     pub options: &'q [String],
-    /// Something to think of.
+    /// A hint for the student.
     pub hint: Option<&'q str>,
-    /// What there is to see now: nodes with what they own, and the votes.
+    /// The current state as lines of text: each node with its groups, and the votes.
     pub picture: Vec<String>,
 }
 
-/// What became of a question.
+/// A graded question.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Answered {
     /// The right answer.
     pub answer: String,
-    /// What was said.
+    /// The student's answer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub given: Option<String>,
-    /// Whether that is right; absent where nothing was said.
+    /// Whether the student's answer is right; absent if none was given.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub right: Option<bool>,
-    /// What was said was not understood, so a person has to grade it; `right` is false then.
+    /// The answer could not be interpreted, so a person has to grade it; `right` is false then.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub undecided: bool,
 }
 
-/// What steps are about to do, in the lab file's syntax.
+/// Returns the faults, actions and waits of these steps in the lab file's syntax.
 #[must_use]
 pub fn ahead(steps: &[Step]) -> Vec<String> {
     let of_step = |step: &Step| match &step.kind {
@@ -88,7 +88,7 @@ pub fn ahead(steps: &[Step]) -> Vec<String> {
             let text = step.text.strip_prefix("fault:").unwrap_or(&step.text);
             vec![format!("fault: {}", text.trim_start())]
         }
-        // That it will fail may be the answer.
+        // Omit the expected failure, which could give away the answer.
         StepKind::Do(action, Ending::Fails(_)) => {
             vec![format!(
                 "do: {}",
@@ -113,14 +113,14 @@ pub fn ahead(steps: &[Step]) -> Vec<String> {
     steps.iter().flat_map(of_step).collect()
 }
 
-/// The commands of a step, as somebody would give them who is asked for its task.
+/// Returns the actions of a step, which are the model answer to its task.
 fn commands(step: &Step) -> String {
     let mut commands = ahead(std::slice::from_ref(step));
     commands.retain(|it| it.starts_with("do: "));
     commands.join("; ")
 }
 
-/// A line for each node, with its groups, and one for the votes.
+/// Returns a line for each node, with its groups, and one for the votes.
 #[must_use]
 pub fn picture(session: &Session) -> Vec<String> {
     let seen = session.observe();
@@ -154,7 +154,7 @@ pub fn picture(session: &Session) -> Vec<String> {
 }
 
 impl Player<'_> {
-    /// Puts the question of a step: what was said, and whether that did the task, if it is one.
+    /// Asks the question of a step. Returns the answer and, for a task, whether it was achieved.
     pub(super) fn put(&mut self, step: &Step, question: &Question) -> (Option<String>, bool) {
         self.show_world();
         let mut asking = Asking {
@@ -173,7 +173,7 @@ impl Player<'_> {
         (self.pupil.ask(&asking), false)
     }
 
-    /// Grades what was said to a question by what is true now.
+    /// Grades the student's answer against the current state.
     ///
     /// `holds` is the result of a question that asks whether something holds.
     ///
@@ -207,7 +207,7 @@ impl Player<'_> {
         })
     }
 
-    /// The nodes that a selector picks now, and whether `said` names them.
+    /// Returns the nodes that a selector picks now, and whether `given_answer` names them.
     fn answered_nodes(
         &mut self,
         selector: &Selector,

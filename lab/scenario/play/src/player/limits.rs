@@ -1,4 +1,4 @@
-//! Figures of the lab file that a run must not exceed.
+//! Checks the lab file's limits on failover time and node memory.
 
 use file::model::Lab;
 
@@ -6,7 +6,7 @@ use super::downtime::{Outage, RESOLUTION};
 use crate::backend::Backend;
 use crate::report::{Broken, Failover, Millis, Unchecked};
 
-/// What was exceeded. `outages` are those of roles that are longer than the limit of failovers.
+/// Returns the exceeded limits. `outages` are the role outages longer than the failover limit.
 pub(super) fn exceeded(
     lab: &Lab,
     failovers: &[Failover],
@@ -25,7 +25,7 @@ pub(super) fn exceeded(
     slow.into_iter().chain(big).collect()
 }
 
-/// The limit of failover times, if the run had no failover to measure.
+/// Reports the failover limit as unchecked if the run had no failover to measure.
 pub(super) fn unchecked(
     lab: &Lab,
     failovers: &[Failover],
@@ -58,7 +58,7 @@ fn too_slow(
     Some(what)
 }
 
-/// A limit that nobody can look at is not kept either.
+/// Describes a violation of the memory limit. Memory that cannot be measured counts as one.
 fn too_big(lab: &Lab, world: &dyn Backend) -> Option<String> {
     let most = lab.invariants.node_memory_max?;
     let mib = |bytes: u64| bytes >> 20;
@@ -72,9 +72,9 @@ fn too_big(lab: &Lab, world: &dyn Backend) -> Option<String> {
     }
 }
 
-/// The nearest rank; a group that was not online before it went on to another node counts until it
-/// was, and one that never was until the end of the run. An outage that no move has measured counts
-/// as a failover.
+/// Returns the 99th percentile (nearest rank) of failover times. A failover lasts until its group
+/// is online on any node, or else until the end of the run. An outage that no move has measured
+/// counts as a failover.
 fn percentile_99(failovers: &[Failover], outages: &[Outage], elapsed: Millis) -> Option<Millis> {
     let took = |(place, it): (usize, &Failover)| {
         let mut later = failovers[place..]

@@ -1,8 +1,8 @@
 //! Plays the scenario of a lab file and checks its expectations.
 //!
-//! Steps run in order. Faults return at once, actions when they have ended or are accepted;
-//! expectations wait as their words say; what must always hold is checked at every change until the
-//! end.
+//! Steps run in order. Faults return at once, and actions when they have ended or are accepted.
+//! Expectations wait as their timing keys specify; those with `always` are checked at every change
+//! until the end.
 
 mod action;
 mod acts;
@@ -64,13 +64,13 @@ use watch::Facts;
 /// How long a lab without a scenario is watched.
 const WITHOUT_SCENARIO: Duration = Duration::from_secs(300);
 
-/// Plays the scenario of a session's lab; `progress` hears of each step as it begins.
+/// Plays the scenario of a session's lab; `progress` is called as each step begins.
 #[must_use]
 pub fn play_in(session: &mut Session, seed: u64, progress: &mut dyn FnMut(&Step)) -> RunReport {
     play_watched(session, seed, progress, &mut |_| true)
 }
 
-/// As [`play_in`]; `watch` looks at the backend after every change and says whether to go on.
+/// Plays like [`play_in`], and calls `watch` after every change; it returns whether to continue.
 #[must_use]
 pub fn play_watched(
     session: &mut Session,
@@ -86,7 +86,7 @@ pub fn play_watched(
     )
 }
 
-/// As [`play_watched`], with what somebody does beside the scenario.
+/// Plays like [`play_watched`], with a user's manual faults and actions.
 #[must_use]
 pub fn play_with(
     session: &mut Session,
@@ -97,7 +97,7 @@ pub fn play_with(
     play_all(session, seed, acts, (&mut |_| {}, watch, &mut Nobody))
 }
 
-/// As [`play_in`], for somebody who learns from it.
+/// Plays like [`play_in`], and asks `pupil` the questions of the steps.
 #[must_use]
 pub fn play_lesson(session: &mut Session, seed: u64, pupil: &mut dyn Pupil) -> RunReport {
     play_all(
@@ -132,10 +132,10 @@ pub fn prepare(session: &mut Session) -> Vec<Step> {
     player.rows
 }
 
-/// Looks at the backend after a change, and says whether to go on.
+/// A callback that gets the backend after each change, and returns whether to continue.
 pub type Watcher<'a> = dyn FnMut(&dyn Backend) -> bool + 'a;
 
-/// Who hears of each step, who looks at each change, and who answers questions.
+/// The callbacks of a run: for each step, for each change, and for questions.
 type Audience<'p> = (
     &'p mut dyn FnMut(&Step),
     &'p mut Watcher<'p>,
@@ -153,7 +153,8 @@ struct Player<'p> {
     step_limits: Vec<StepLimit>,
     /// Present if the lab limits the time of failovers.
     downtime: Option<Downtime>,
-    /// The run does not end before, so that its timeline shows what a look ahead has found.
+    /// The earliest end of the run, so that its timeline shows a failure that `look_ahead` has
+    /// found.
     shown_until: Timestamp,
     /// Rows whose evidence is still to come.
     awaited: Vec<(usize, evidence::Awaited)>,
@@ -164,11 +165,11 @@ struct Player<'p> {
     /// The row of the first step that has failed.
     first_failure: Option<usize>,
     clients: Vec<Record>,
-    /// Decides which crash states are tested.
+    /// The seed that selects the crash states to test.
     seed: u64,
     /// The first crash state that has failed.
     crash_state: Option<CrashState>,
-    /// Somebody goes on by hand: the scenario is over.
+    /// The user continues manually, so the scenario is over.
     taken_over: bool,
     progress: &'p mut dyn FnMut(&Step),
     watch: &'p mut Watcher<'p>,
@@ -255,8 +256,7 @@ impl<'p> Player<'p> {
         }
     }
 
-    /// Lets time pass until something changes, at most to `limit`; clients do meanwhile what is
-    /// due.
+    /// Lets time pass until something changes, at most to `limit`, running the clients meanwhile.
     fn run_to_change(&mut self, limit: Timestamp) -> Stop {
         loop {
             let server = self.session.world().request_server();
@@ -279,7 +279,7 @@ impl<'p> Player<'p> {
         }
     }
 
-    /// Lets the watcher see the world as a step finds it. Whether to go on is asked again later.
+    /// Calls the watcher before a step acts. Its result is ignored here and asked for again later.
     fn show_world(&mut self) {
         self.goes_on();
     }
@@ -351,7 +351,8 @@ impl<'p> Player<'p> {
         }
     }
 
-    /// Whether the step that is next is left out because one has failed; that one then says so.
+    /// Returns whether the next step is skipped because one has failed, and notes that on the
+    /// failed row.
     fn stop_after_failure(&mut self) -> bool {
         let stops = self.session.lab().stops_at_failure && !self.taken_over;
         let failed = self.first_failure.filter(|_| stops);
@@ -367,7 +368,7 @@ impl<'p> Player<'p> {
         }
     }
 
-    /// Whether the backend has what a claim is about.
+    /// Checks that the backend can run the commands that a claim needs.
     fn can_evaluate(&self, claim: &Claim) -> Result<(), Unable> {
         let workloads = &self.session.lab().workloads;
         let runs_commands = match claim {
@@ -383,7 +384,7 @@ impl<'p> Player<'p> {
         }
     }
 
-    /// Remembers that the step of a row, which begins now, may cost clients their writes.
+    /// Records that the step of a row, which begins now, may make clients lose writes.
     fn note_disruption(&mut self, row: usize) {
         let now = self.now();
         self.disruptions.push((row, now));
@@ -398,7 +399,8 @@ impl<'p> Player<'p> {
         self.always = watches;
     }
 
-    /// Checks everything that is watched beside the steps.
+    /// Polls all background checks: clients, `always` and unconfirmed expectations, operations,
+    /// downtime.
     fn watch_all(&mut self) {
         self.hear_clients();
         self.watch_always();

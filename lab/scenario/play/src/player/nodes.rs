@@ -16,7 +16,7 @@ impl Evaluator<'_> {
         }
     }
 
-    /// What other nodes think of nodes, by their views.
+    /// Checks the state of `nodes` according to the views of the nodes `at`.
     pub(super) fn nodes_seen(&mut self, nodes: &Selector, is: NodeClaim, at: &Selector) -> Found {
         let selected = self.session.expected_nodes(nodes).map_err(text)?;
         for by in self.session.expected_nodes(at).map_err(text)? {
@@ -92,7 +92,7 @@ impl Evaluator<'_> {
         Ok(())
     }
 
-    /// By the cluster database of the newest active view.
+    /// Checks whether nodes have a vote, according to the database of the newest active view.
     pub(super) fn vote(&mut self, nodes: &Selector, has_vote: bool) -> Found {
         let nodes = self.session.expected_nodes(nodes).map_err(text)?;
         let settings = Settings::read(&self.member()?.hive);
@@ -111,7 +111,8 @@ impl Evaluator<'_> {
         })
     }
 
-    /// As the newest active view counts them; without one, the node that has most of them.
+    /// Checks the vote count of the newest active view or, without one, of the node with most
+    /// votes.
     pub(super) fn votes(&self, total: Option<u32>, have: Option<u32>, need: Option<u32>) -> Found {
         let world = self.session.world();
         let tallies = world

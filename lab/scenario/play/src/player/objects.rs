@@ -1,4 +1,4 @@
-//! Claims about shared volumes, networks and adapters, as the live members have them.
+//! Evaluates claims about shared volumes, networks and adapters, as the live members report them.
 
 use base::{DiskId, InterfaceState, NetworkId, NetworkState, NodeId, NodeSet, VolumeState};
 use file::model::{NicSelector, Selector, VolumeKeyword};
@@ -84,13 +84,14 @@ impl Evaluator<'_> {
         found
     }
 
-    /// What a member of the newest quorate view shows: all of them show the same.
+    /// Returns the snapshot of a member of the newest quorate view; all of its members agree.
     pub(super) fn member(&self) -> Result<&NodeSnapshot, String> {
         let member = authority(self.session.world());
         member.ok_or_else(|| "no running node belongs to a view with quorum".to_owned())
     }
 
-    /// Nodes send no heartbeats on a network without a role, so there its links count.
+    /// Returns whether a network has the role None. It carries no heartbeats, so its state is
+    /// derived from its links.
     fn is_unmonitored(&self, network: NetworkId) -> bool {
         let settings = self.session.world().plan.settings.networks.get(&network);
         settings.is_some_and(|it| it.role == NetworkRole::None)

@@ -10,8 +10,8 @@ use super::claim::{Evaluator, Found, text, within};
 use crate::serving;
 
 impl Evaluator<'_> {
-    /// The owners of a group with an availability group are its primaries: a replica that stays
-    /// RESOLVING serves nobody.
+    /// Returns the primaries of a group's availability group, if it has one. They count as its
+    /// owners, because a replica that stays RESOLVING serves no client.
     pub(super) fn primaries(&self, group: GroupId) -> Option<NodeSet> {
         let world = self.session.world();
         let mut resources = world.plan.model.of_group(group);
@@ -106,7 +106,8 @@ impl Evaluator<'_> {
         }
     }
 
-    /// The model of a pool knows its members and drives, but no faults of arrays, LUNs and paths.
+    /// Returns whether no node can use a disk. The pool model alone cannot show that, because it
+    /// ignores faults of arrays, LUNs and paths.
     fn serves_nobody(&self, disk: base::DiskId) -> bool {
         let world = self.session.world();
         !world.plan.all().iter().any(|node| world.serves(node, disk))

@@ -1,5 +1,5 @@
-//! A graceful fault, such as `reboot`, takes a while. Its step ends when the node has left the
-//! cluster, or what follows would be checked on the node as it was before.
+//! Waits for a graceful fault, such as `reboot`. Its step ends only when the node has left the
+//! cluster; otherwise the next steps would see the node's state from before the fault.
 
 use base::Timestamp;
 
@@ -16,7 +16,8 @@ pub(super) struct Shutdown {
 }
 
 impl Shutdown {
-    /// For the fault of this row, which was just injected; none where steps do not wait.
+    /// Creates the wait for the fault that this row has just injected; `None` if it stopped no
+    /// service, or the lab's steps do not wait.
     pub(super) fn of_fault(row: usize, player: &Player<'_>) -> Option<Self> {
         let (session, world) = (&player.session, player.session.world());
         let asked = |entry: &Entry| match entry.what {
@@ -41,7 +42,7 @@ impl Shutdown {
         self.until
     }
 
-    /// Whether the step is over.
+    /// Advances the step; returns whether it is over.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         let has_ended = self.underway.poll(player.session.world_mut()).is_some();
         if has_ended || player.now() < self.until {

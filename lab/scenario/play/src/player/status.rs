@@ -1,8 +1,8 @@
-//! The status text of a resource, which `status-contains` looks at: what nodes have logged about
-//! the resource since it last began to come online.
+//! Builds the status text that `status-contains` searches: the nodes' messages about a resource
+//! since it last began to come online.
 //!
-//! It leaves out the resource's own name, its earlier states and the lines of the scenario. A text
-//! could be found in those whatever the resource does.
+//! It omits the resource's own name, its earlier states and the lines of the scenario, because
+//! those could match regardless of what the resource does.
 
 use std::cell::Cell;
 
@@ -13,7 +13,7 @@ use top::rcm::ResourceParameters;
 
 use crate::log::{Entry, What};
 
-/// The messages about a resource, oldest first and each once.
+/// Returns the messages about a resource, oldest first and without duplicates.
 #[must_use]
 pub fn messages(entries: &[Entry], plan: &Plan, resource: ResourceId) -> Vec<String> {
     let about = About::new(plan, resource);
@@ -39,7 +39,7 @@ fn begins_online(notice: &Notice, of: ResourceId) -> bool {
         if *resource == of)
 }
 
-/// Words notices, and finds out on the way whether they name one resource or its disk.
+/// A naming that records whether a formatted notice mentions one resource or its disk.
 struct About<'a> {
     names: &'a Names,
     resource: ResourceId,

@@ -15,7 +15,7 @@ pub(super) struct StepLimit {
     watch: Watch,
     pub(super) began: Timestamp,
     pub(super) limit: Timestamp,
-    /// What was found at the limit or after it, if the claim did not hold.
+    /// The mismatch found at or after the limit, if the claim did not hold.
     pub(super) missed: Option<String>,
 }
 
@@ -39,7 +39,7 @@ impl Player<'_> {
         }
     }
 
-    /// Checks the claims whose limit has passed before their turn.
+    /// Checks the claims whose limit has passed before their expectation has begun.
     pub(super) fn watch_step_limits(&mut self) {
         let (now, mut limits) = (self.now(), std::mem::take(&mut self.step_limits));
         for limit in &mut limits {

@@ -1,4 +1,4 @@
-//! What a run comes to: its verdict, what was not checked, and the rest of its report.
+//! Builds the report of a run, with its verdict and the list of what was not checked.
 
 use base::Timestamp;
 use file::model::{Invariant, Keep, Lab, Skipped};
@@ -15,8 +15,7 @@ use crate::report::{
 use crate::workload::{Disruption, Record};
 use crate::{Applications, database_text};
 
-/// Whether a checker runs when these rules are in force; checkers without a rule of their own
-/// always do.
+/// Returns whether these rules enable a checker. Checkers without a rule of their own always run.
 pub(super) fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
     let rule = match checker {
         "single-owner" | "stop-deadline" => Invariant::SingleOwner,
@@ -38,7 +37,8 @@ impl Player<'_> {
     /// Ends the lab and reports the run.
     pub(super) fn report(&mut self, lab: &Lab, seed: u64) -> RunReport {
         self.session.world_mut().finish_checks();
-        // Taking the lab down takes time, and ends the processes that limits are about.
+        // Measure first: taking the lab down takes time, and ends the processes that limits apply
+        // to.
         let disruptions = self.disruptions();
         for record in &mut self.clients {
             record.assess(&disruptions, self.session.world());
@@ -66,7 +66,7 @@ impl Player<'_> {
         report
     }
 
-    /// The verdict of the steps, with the reason if none of them has it.
+    /// Returns the verdict of the run, with a reason if no single step explains it.
     fn verdict(&self, lab: &Lab, report: &RunReport) -> (Verdict, Option<String>) {
         let any = |verdict| self.rows.iter().any(|it| it.verdict == verdict);
         match self
@@ -81,7 +81,7 @@ impl Player<'_> {
         }
     }
 
-    /// Why a run in which nothing failed has not shown what the lab is about.
+    /// Returns why a run without failures is inconclusive, if it is.
     fn doubt(&self, lab: &Lab, workloads: &[WorkloadSeen]) -> Option<String> {
         if let Some(why) = workloads.iter().find_map(WorkloadSeen::inconclusive) {
             return Some(why);
@@ -103,7 +103,7 @@ impl Player<'_> {
         unheard.map(|name| format!("workload {name} never had an answer"))
     }
 
-    /// A limit or `verify` rule of the lab file for which the run has no measurement.
+    /// Describes a limit or `verify` rule of the lab file for which the run has no measurement.
     fn unmeasured(&self, lab: &Lab, report: &RunReport) -> Option<String> {
         let rules = self.clients.iter().flat_map(Record::unchecked);
         let mut all = rules.chain(limits::unchecked(lab, &report.failovers, &self.outages()));
@@ -123,10 +123,10 @@ impl Player<'_> {
         self.rows.iter().filter(counts).count()
     }
 
-    /// The faults and disruptive actions that were carried out.
+    /// Returns the faults and disruptive actions that were carried out.
     fn disruptions(&self) -> Vec<Disruption> {
         let disruption = |(row, at): &(usize, Timestamp)| {
-            // A drawn fault that found nothing to break has passed, and says so.
+            // A random fault that found nothing to break has passed too, but has a detail.
             let is_done = |it: &&Step| it.verdict == Verdict::Passed && it.detail.is_none();
             let row = self.rows.get(*row).filter(is_done)?;
             let key = format!("{}:", row.step.label());
@@ -168,7 +168,7 @@ impl Player<'_> {
         all
     }
 
-    /// All but the steps, the verdict and what the checkers have found.
+    /// Builds the report without the steps, the verdict and the checkers' violations.
     fn report_so_far(&self, lab: &Lab, seed: u64) -> RunReport {
         let world = self.session.world();
         let (entries, plan) = (world.log.entries(), &world.plan);
@@ -230,7 +230,7 @@ fn exempted(mut overlaps: Vec<Overlap>, end: Timestamp) -> Vec<Exempted> {
     overlaps.into_iter().map(row).collect()
 }
 
-/// The cluster database of each node that runs, by its name.
+/// Returns the name and the cluster database, as text, of each running node.
 fn databases(world: &dyn Backend) -> Vec<(String, String)> {
     let nodes = world.live().iter();
     let shown = nodes.filter_map(|node| {
@@ -241,7 +241,7 @@ fn databases(world: &dyn Backend) -> Vec<(String, String)> {
     shown.collect()
 }
 
-/// A violation as a row of a report.
+/// Converts a violation to a row of a report.
 fn broken(violation: &Violation) -> Broken {
     Broken {
         invariant: violation.checker.to_owned(),

@@ -1,4 +1,4 @@
-//! Steps as small machines: each is polled after every change and at its deadline.
+//! Steps as state machines: each is polled after every change and at its deadline.
 
 use std::collections::VecDeque;
 
@@ -23,9 +23,9 @@ use crate::session::{Drawing, Unfit};
 pub(super) enum Task<'s> {
     /// Not begun.
     Waiting(&'s Step),
-    /// One after the other; the rest, first one first.
+    /// Steps that run in sequence; `left` has the remaining ones in order.
     Serial { left: VecDeque<Self> },
-    /// All at once.
+    /// Steps that run concurrently.
     Parallel(Vec<Self>),
     /// Time passes.
     Until { at: Timestamp, row: usize },
@@ -33,11 +33,11 @@ pub(super) enum Task<'s> {
     Answers(Answers<'s>),
     /// A graceful fault takes effect.
     Shutdown(Shutdown),
-    /// Expectations are checked side by side.
+    /// Expectations that are checked concurrently.
     Watches(Vec<Check>),
     /// The command of `do: exec` runs.
     Command { run: Run, row: usize },
-    /// Faults are drawn.
+    /// A `random` step draws faults.
     Drawing {
         step: &'s Step,
         random: &'s RandomFaults,
@@ -50,7 +50,7 @@ pub(super) enum Task<'s> {
         check: Box<Check>,
         steps: &'s [Step],
     },
-    /// A question was put; the steps check its answer.
+    /// A question was asked; the inner steps determine the right answer.
     Asked(Asked<'s>),
     /// A drill waits for its server.
     Awaiting(Awaiting<'s>),
@@ -73,7 +73,7 @@ impl<'s> Task<'s> {
         Self::serial(steps)
     }
 
-    /// Goes on as far as possible now; whether the step is over.
+    /// Advances as far as possible; returns whether the step is over.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         loop {
             let Some(next) = self.advance(player) else {
@@ -83,7 +83,7 @@ impl<'s> Task<'s> {
         }
     }
 
-    /// What it has become, if its present part is over.
+    /// Returns the task's next state if the current one has ended.
     fn advance(&mut self, player: &mut Player<'_>) -> Option<Self> {
         let is_over = match self {
             Self::Waiting(step) if needs_read(step) && !player.clients_have_read() => false,
@@ -149,7 +149,7 @@ impl<'s> Task<'s> {
         is_over.then_some(Self::Done)
     }
 
-    /// When it has to be polled even if nothing changes.
+    /// Returns when it has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Option<Timestamp> {
         match self {
             Self::Waiting(_) | Self::Command { .. } | Self::Done => None,
@@ -183,7 +183,7 @@ fn changes_lab(step: &Step) -> bool {
     )
 }
 
-/// Returns whether a step begins with something that may cost writes. Clients read before the whole
+/// Returns whether a step begins with something that may lose writes. Clients read before the whole
 /// step, so that the read is not counted in its `within`.
 fn needs_read(step: &Step) -> bool {
     match &step.kind {
@@ -311,7 +311,7 @@ fn watches(
     for expectation in expectations {
         let check = Check::begin(expectation, name, StepType::Expect, player);
         match expectation.timing.always {
-            // The next step may change at this very instant what it is about.
+            // Check it at once, because the next step may change the lab at this same instant.
             true => {
                 let open = check.and_then(|mut it| (!it.poll(player)).then_some(it));
                 player.always.extend(open);
@@ -322,14 +322,14 @@ fn watches(
     waiting
 }
 
-/// A question that was put.
+/// A question that was asked and is not graded yet.
 pub(super) struct Asked<'s> {
     step: &'s Step,
     question: &'s Question,
     row: usize,
-    /// What was said, and whether that did the task, if it is one.
+    /// The student's answer and, for a task, whether it was achieved.
     given: (Option<String>, bool),
-    /// What the answer is checked by.
+    /// The steps that run before the answer is graded.
     inner: Box<Task<'s>>,
     /// Checks an answer that is an expectation, once the steps are over.
     answer: Option<Box<Watch>>,
@@ -356,7 +356,7 @@ impl<'s> Asked<'s> {
         }
     }
 
-    /// Whether the answer is an expectation that holds; `None` while its command runs.
+    /// Returns whether the question's claim holds; `None` while its command runs.
     fn holds(&mut self, player: &mut Player<'_>) -> Option<bool> {
         let claim = match &self.question.answer {
             Answer::Holds(claim) if player.can_evaluate(claim).is_ok() => claim,
@@ -375,7 +375,8 @@ impl<'s> Asked<'s> {
         watch.poll(&mut player.facts()).map(|it| it.is_ok())
     }
 
-    /// Once the steps are over the answer is known. A wrong one is no failure of the lab.
+    /// Grades the answer once the steps are over; returns whether it has. A wrong answer does not
+    /// fail the lab.
     fn poll(&mut self, player: &mut Player<'_>) -> bool {
         if !self.inner.poll(player) {
             return false;
@@ -398,8 +399,8 @@ impl<'s> Asked<'s> {
     }
 }
 
-/// What cannot be done at the moment proves nothing; what a backend cannot do at all does not
-/// apply to it.
+/// Returns the verdict of a step that could not run: not applicable if the backend lacks the
+/// ability, or else inconclusive.
 pub(super) fn verdict_of(why: &Unfit) -> Verdict {
     match why {
         Unfit::Unable(_) => Verdict::NotApplicable,

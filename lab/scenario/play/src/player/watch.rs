@@ -1,4 +1,4 @@
-//! An expectation while it is checked: in a scenario, or against a running lab.
+//! Tracks an expectation while it is checked, in a scenario or against a running lab.
 
 use std::time::Duration;
 
@@ -15,14 +15,14 @@ use crate::workload::Record;
 /// How long after `within` the success of a command still counts.
 const LAST_RUN: Duration = Duration::from_secs(1);
 
-/// What claims are checked against.
+/// The state that claims are checked against.
 pub(super) struct Facts<'a> {
     pub(super) session: &'a mut Session,
     pub(super) clients: &'a [Record],
 }
 
 impl Facts<'_> {
-    /// Whether a claim holds now, and what was found instead.
+    /// Checks a claim; an error describes what was found instead.
     fn check(&mut self, claim: &Claim, blocker: &mut GroupId) -> Found {
         let Claim::Workload {
             name,
@@ -39,7 +39,7 @@ impl Facts<'_> {
     }
 }
 
-/// Whether the longest outage of a client so far is within these bounds.
+/// Checks that the longest outage of a client so far is within these bounds.
 pub(super) fn check_pause(client: &Record, least: Duration, most: Option<Duration>) -> Found {
     let name = client.name();
     let pause = client.longest();
@@ -60,9 +60,9 @@ pub(super) fn check_pause(client: &Record, least: Duration, most: Option<Duratio
 enum Evidence {
     /// It has not been checked yet.
     Unchecked,
-    /// It has been checked, and owes nothing to the time before a fault.
+    /// It has been checked, and its result is not a leftover from before a fault.
     Own,
-    /// It counts once the cluster has settled, which is asked again at this time.
+    /// It counts once the cluster has settled; settling is checked again at this time.
     Provisional(Option<Timestamp>),
     /// It counts the moment that it holds.
     Immediate,
@@ -125,7 +125,7 @@ impl Watch {
         self.counted_from = start;
     }
 
-    /// Returns a watch that goes on in place of this one.
+    /// Returns a copy of this watch that takes over its running command.
     pub(super) fn hand_over(&mut self) -> Self {
         Self {
             expectation: self.expectation.clone(),
@@ -155,8 +155,8 @@ impl Watch {
         matches!(self.claim(), Claim::Workload { .. })
     }
 
-    /// Checks the claim without deciding anything. A command is not run for that, and so has not
-    /// succeeded. A claim about the members' view is not checked during a regroup.
+    /// Checks the claim without deciding anything. No command is run, so an `exec` claim fails. A
+    /// claim about the members' view is not checked during a regroup.
     pub(super) fn check_in_passing(&mut self, facts: &mut Facts<'_>) -> Found {
         let found = facts.check(&self.expectation.claim, &mut self.blocker);
         found.or_else(|why| match self.is_unknown(facts.session) {
@@ -173,12 +173,12 @@ impl Watch {
         self.holds_since.is_some()
     }
 
-    /// Whether its command is running.
+    /// Returns whether its command is running.
     pub(super) fn is_running(&self) -> bool {
         self.probe.as_ref().is_some_and(Probe::is_running)
     }
 
-    /// The `command` workload that it is about.
+    /// Returns the `command` workload that the claim is about.
     pub(super) fn client<'r>(&self, clients: &'r [Record]) -> Option<&'r Record> {
         let Claim::Workload { name, .. } = &self.expectation.claim else {
             return None;
@@ -187,7 +187,7 @@ impl Watch {
         all.find(|it| it.name() == name && it.runs_commands())
     }
 
-    /// When it has to be polled even if nothing changes.
+    /// Returns when it has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Option<Timestamp> {
         match &self.probe {
             Some(probe) => probe.deadline(self.schedule()),
@@ -205,11 +205,12 @@ impl Watch {
         result
     }
 
-    /// As [`Self::poll`], but starts no command.
+    /// Polls like [`Self::poll`], but starts no command.
     pub(super) fn collect(&mut self, facts: &mut Facts<'_>) -> Option<Found> {
         let now = facts.session.world().now();
         if self.holds() || now >= self.first_by() {
-            // A failure may be final now, and names the first group that it is true of.
+            // A failure may be final now, so start at the first group to name the first one that
+            // fails.
             self.blocker = GroupId(0);
         }
         let found = match &mut self.probe {
@@ -233,7 +234,8 @@ impl Watch {
             return None;
         }
         if found.is_ok() {
-            // Even if the poll is late: one that came in time and found nothing has failed it.
+            // Success counts even after the deadline: a poll at the deadline would already have
+            // failed it.
             return self.note_holding(facts.session).then_some(found);
         }
         if self.only_awaits_settling() && self.is_unknown(facts.session) {
@@ -257,7 +259,7 @@ impl Watch {
         is_over.then(|| found.map_err(|why| self.explain(why)))
     }
 
-    /// Takes in that the claim holds now; returns whether it has passed.
+    /// Records that the claim holds now; returns whether the expectation has passed.
     fn note_holding(&mut self, session: &mut Session) -> bool {
         let now = session.world().now();
         let is_first_check = self.evidence == Evidence::Unchecked;
@@ -296,8 +298,8 @@ impl Watch {
         }
     }
 
-    /// From `lab: 3`, a command that has waited past `within` for its success does not count. The
-    /// last run starts at the end of `within`, and has [`LAST_RUN`].
+    /// Fails a command that has succeeded only after `within`, from `lab: 3` on. The last run
+    /// starts at the end of `within`, and is allowed [`LAST_RUN`].
     fn check_in_time(&self, session: &Session) -> Found {
         let (world, within) = (session.world(), self.expectation.timing.within);
         let is_late = world.now() > self.first_by() + LAST_RUN + world.info.lateness;
@@ -308,12 +310,12 @@ impl Watch {
         Ok(())
     }
 
-    /// By when it must begin to hold.
+    /// Returns the time by which the claim must begin to hold.
     fn first_by(&self) -> Timestamp {
         self.counted_from + self.expectation.timing.within.unwrap_or_default()
     }
 
-    /// When it is decided if things stay as they are.
+    /// Returns when the expectation is decided if nothing changes.
     fn decided_at(&self) -> Option<Timestamp> {
         let timing = self.expectation.timing;
         match self.holds_since {

@@ -68,9 +68,9 @@ pub enum Class {
 }
 
 impl Class {
-    /// Returns whether one run must not have both classes, because no administrator could make one
-    /// cluster of what they leave: two partitions give one number to different objects, evict each
-    /// other or end up releases apart; or no node has a vote.
+    /// Returns whether one run must not have both classes, because together they can leave a
+    /// cluster that cannot be recovered: two partitions give one id to different objects, evict
+    /// each other or end up on incompatible releases, or no node has a vote.
     #[must_use]
     pub fn excludes(self, other: Self) -> bool {
         use Class::{Disks, Force, Members, Objects, Upgrade, Weights};
@@ -183,8 +183,8 @@ pub const FAULTS: &[Kind] = &[
         "directory: netbios, do: <down|take-name, account: <account>>, for: <long>"),
 ];
 
-/// The operations: every kind of [`admin::Operation`] has at least one. Only what [`PREPARATION`]
-/// makes is deleted, so that the roles of the lab can still recover.
+/// The operations: every kind of [`admin::Operation`] has at least one. Only objects that
+/// [`PREPARATION`] creates are deleted, so that the roles of the lab can still recover.
 #[rustfmt::skip]
 pub const OPERATIONS: &[Kind] = &[
     named("move", Class::Roles, "action: move-group, group: <role>"),
@@ -271,10 +271,10 @@ pub const OPERATIONS: &[Kind] = &[
         name: NodeWeight, value: <0|1|1>"),
 ];
 
-/// The operations that a class needs before its own have anything to act on.
+/// The operations that create the objects which a class's random operations act on.
 #[rustfmt::skip]
 pub const PREPARATION: &[Kind] = &[
-    // Steps come fast: a node that is added at once meets more of them.
+    // Steps follow each other fast, so without the delay a re-added node is hit by more of them.
     kind(Class::Members,
         "action: set-property, target: { kind: cluster }, name: AddEvictDelay, value: 0"),
     kind(Class::Disks, "action: add-disk, disk: san/free"),
@@ -287,12 +287,12 @@ pub const PREPARATION: &[Kind] = &[
     kind(Class::Objects, "action: create-fault-domain, domain: { name: east, kind: site }"),
 ];
 
-/// Returns the template that a word of other templates stands for.
+/// Returns the template that a `<word>` placeholder expands to.
 pub(super) fn phrase(word: &str) -> Option<&'static str> {
     Some(match word {
         "flag" => "<true|false>",
         "lasts" => "<500..120000>ms",
-        // Less than DeadlockTimeout, more, and more than the watchdog waits.
+        // Ranges below DeadlockTimeout, above it, and above the watchdog's timeout.
         "long" => "<<1..120>|<1..600>|<1..2400>>s",
         "lossy" => {
             "{ delay: <1..100>ms, jitter: <1..50>ms, loss: <1..25>%, duplicate: <1..10>%, \

@@ -1,8 +1,8 @@
 //! The generator of random faults and operations, which are steps of a lab file.
 //!
 //! [`catalog`] has a template for each kind of step, and a [`Generator`] fills it with the names of
-//! a lab. Its users decide only which kinds come when: the step `random`, and the seeds and
-//! races of the simulator.
+//! a lab. Its callers decide only which kinds come when: the step `random`, and the simulator's
+//! swarm and races.
 
 pub mod catalog;
 mod properties;
@@ -25,7 +25,7 @@ pub struct Generator<'a> {
     lab: &'a Lab,
     plan: &'a Plan,
     rng: &'a mut Rng,
-    /// The words that have a value for the whole step.
+    /// The placeholders whose value is fixed for the whole step.
     bound: Vec<(&'static str, String)>,
 }
 
@@ -40,7 +40,7 @@ impl<'a> Generator<'a> {
         }
     }
 
-    /// Gives a word a value, as YAML, instead of a random one.
+    /// Fixes the value of a placeholder, given as YAML.
     fn with(mut self, word: &'static str, value: String) -> Self {
         self.bound.push((word, value));
         self
@@ -66,7 +66,7 @@ impl<'a> Generator<'a> {
         self.with("via", value.unwrap_or_default())
     }
 
-    /// Fills a template. Returns `None` if the lab has nothing for one of its words.
+    /// Fills a template. Returns `None` if the lab has no object for one of its placeholders.
     pub fn fill(&mut self, template: &str) -> Option<String> {
         let (mut text, mut rest) = (String::new(), template);
         while let Some((before, after)) = rest.split_once('<') {
@@ -121,7 +121,7 @@ impl<'a> Generator<'a> {
         }
     }
 
-    /// Draws one member or, if `several` may be, up to all but one.
+    /// Draws one member or, if `several` is set, possibly more, up to all but one.
     fn draw_members(&mut self, several: bool) -> NodeSet {
         let nodes: Vec<NodeId> = self.plan.all().iter().collect();
         let most = u64::from(self.plan.all().len().max(2) - 1);

@@ -6,7 +6,7 @@ use base::{Generation, Rng};
 /// Properties with the values that are drawn for them, as an administrator types them.
 type Table = &'static [(&'static str, &'static [&'static str])];
 
-/// These decide who votes, and who has to agree to an update.
+/// The properties that decide which nodes vote, and which must acknowledge an update.
 const QUORUM: Table = &[
     ("DatabaseReadWriteMode", &["0", "1", "2"]),
     ("DynamicQuorum", &["0", "1"]),
@@ -110,7 +110,7 @@ pub(super) fn draw(table: &str, release: Generation, rng: &mut Rng) -> Option<St
     is_known.then(|| format!("name: {name}, value: \"{value}\""))
 }
 
-/// The tables by the word that templates have for them.
+/// The tables, each with its name in the placeholder `<NAME-property>` and its kind of object.
 const TABLES: [(&str, Owner, Table); 8] = [
     ("quorum", Owner::Cluster, QUORUM),
     ("cluster", Owner::Cluster, CLUSTER),

@@ -14,12 +14,12 @@ use super::ranges::Ranges;
 const FILE: &str = "state.json";
 /// The version of that file.
 pub(crate) const VERSION: u32 = 1;
-/// Unflushed writes that text lists; JSON has all.
+/// The most unflushed writes that text output lists; JSON has all.
 const SHOWN_MAX: usize = 8;
 /// The most numbers that a saved state may require: as many as a read can print.
 const REQUIRED_MAX: u64 = 32 << 20;
 
-/// The disks of a role as a power loss could have left them, and what the server had promised.
+/// The disks of a role as a power loss could have left them, and the data that must survive.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CrashState {
     /// The version of this format.
@@ -30,7 +30,7 @@ pub struct CrashState {
     pub at: Millis,
     /// The writes to the disks that no flush had covered, oldest first.
     pub unflushed: Vec<Unflushed>,
-    /// What each workload has to read.
+    /// The data that each workload must be able to read.
     pub expected: Vec<Expected>,
     /// The images of the disks, while they are not saved.
     #[serde(skip)]
@@ -44,20 +44,20 @@ pub struct Unflushed {
     pub disk: String,
     /// Its first and its last block.
     pub blocks: (u64, u64),
-    /// The first and the last of those that the state has; absent if the write is lost.
+    /// The first and the last block that reached the disk; absent if the write is lost.
     pub kept: Option<(u64, u64)>,
 }
 
-/// What a workload has to read of a crash state.
+/// The data that a workload must find on a crash state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Expected {
     /// The workload's name.
     pub workload: String,
     /// The numbers that were acknowledged or read before the power loss.
     pub required: Ranges,
-    /// The numbers that anybody has written.
+    /// The numbers that any client has tried to write.
     pub possible: Ranges,
-    /// The numbers that no client had a reason to send twice.
+    /// The numbers that no client had a reason to send twice, so they must not be duplicated.
     pub unique: Ranges,
 }
 
@@ -93,7 +93,7 @@ impl CrashState {
     /// Reads a saved state, without its images.
     ///
     /// # Errors
-    /// The file that is missing, damaged or of a later version.
+    /// The file is missing, damaged or of another version.
     pub fn load(folder: &Path) -> Result<Self, String> {
         let path = folder.join(FILE);
         let json = fs::read(&path).map_err(|why| why.to_string());
@@ -120,7 +120,7 @@ impl CrashState {
     }
 }
 
-/// The time of the power loss, then a line for each workload and for the unflushed writes.
+/// Writes the time of the power loss, then a line for each workload and for the unflushed writes.
 impl Display for CrashState {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         write!(

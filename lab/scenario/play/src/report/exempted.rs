@@ -12,7 +12,7 @@ pub struct Exempted {
     pub invariant: &'static str,
     /// Why it was exempt.
     pub reason: Reason,
-    /// What overlapped.
+    /// The description of the overlap.
     pub what: String,
     /// When it began.
     pub at: Millis,
@@ -32,11 +32,11 @@ impl std::fmt::Display for Exempted {
 }
 
 impl RunReport {
-    /// The exempted overlaps in one line, with the longest of them; `None` without any.
+    /// Summarises the exempted overlaps in one line, with the longest; `None` without any.
     #[must_use]
     pub fn exempted_summary(&self) -> Option<String> {
         let all = &self.exempted_overlaps;
-        // Of equal ones, that which names a resource.
+        // Among overlaps of equal length, prefer one that names a resource.
         let rank = |it: &&Exempted| (it.took.duration(), it.invariant == "single-owner");
         let longest = all.iter().max_by_key(rank)?;
         let mut reasons: Vec<&str> = all.iter().map(|it| it.reason.label()).collect();

@@ -10,24 +10,24 @@ use super::Millis;
 use crate::backend::Backend;
 use crate::checkers::{Overlap, Reason};
 
-/// A time in which a node had not stopped yet what another one had taken over.
+/// A period in which a node still ran something that another node had already taken over.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Finding {
-    /// Why it had not stopped.
+    /// The reason why the node had not stopped.
     pub reason: Reason,
-    /// The node that had not.
+    /// The node that was late to stop.
     pub node: String,
-    /// What overlapped: the primary replicas, or else the resource that did for the longest time.
+    /// The main overlap: that of primary replicas, or else of the resource that overlapped longest.
     pub what: String,
-    /// What else overlapped meanwhile.
+    /// The other overlaps in that period.
     pub also: BTreeSet<String>,
     /// When the first overlap began.
     pub at: Millis,
-    /// How long it was until the last one ended, at most to the end of the run.
+    /// The time until the last overlap ended, at most to the end of the run.
     pub took: Millis,
     /// The settings that decide the length, with their values.
     pub settings: BTreeMap<String, String>,
-    /// What overlapped, for how long and why, in a sentence.
+    /// A sentence with the main overlap, its length and its reason.
     pub text: String,
 }
 

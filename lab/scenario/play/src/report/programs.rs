@@ -12,13 +12,13 @@ use crate::shell;
 pub struct ProgramFailure {
     /// Its resource, as `GROUP/NAME`.
     pub resource: String,
-    /// Where it ran.
+    /// The node on which it ran.
     pub node: String,
     /// When it first failed like this on that node.
     pub at: Millis,
-    /// How often it did.
+    /// The number of such failures.
     pub count: usize,
-    /// What happened, to follow the resource's name: `exited with 42`.
+    /// The failure as a phrase that follows the resource's name: `exited with 42`.
     pub what: String,
     /// The exit code of the program, script or health check, if it had one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -28,14 +28,14 @@ pub struct ProgramFailure {
 }
 
 impl ProgramFailure {
-    /// The lines of a program's output that a report shows.
+    /// Returns the lines of a program's output that a report shows.
     #[must_use]
     pub fn lines_of(output: &str) -> Vec<String> {
         shell::last_lines(output)
     }
 }
 
-/// One line, without the output.
+/// Writes one line, without the output.
 impl Display for ProgramFailure {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let (resource, node, at) = (&self.resource, &self.node, self.at.seconds());

@@ -4,7 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use serde::{Deserialize, Serialize};
 
-/// Ranges that text lists; JSON has all.
+/// The most ranges that text output lists; JSON has all.
 pub(super) const SHOWN_MAX: usize = 20;
 
 /// A set of numbers as ascending ranges, each with its first and its last number.
@@ -49,7 +49,7 @@ impl FromIterator<i64> for Ranges {
     }
 }
 
-/// Such as `3, 8-10, 15`.
+/// Writes the ranges as in `3, 8-10, 15`.
 impl Display for Ranges {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         for (place, (first, last)) in self.0.iter().take(SHOWN_MAX).enumerate() {

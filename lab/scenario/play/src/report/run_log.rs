@@ -1,4 +1,4 @@
-//! The log of a run, from which its timeline and cluster logs are written when they are wanted.
+//! The log of a run, from which its timeline and cluster logs are generated on demand.
 
 use base::WallTime;
 use plan::Plan;
@@ -27,7 +27,7 @@ impl RunLog {
         }
     }
 
-    /// The timeline.
+    /// Returns the timeline: all entries except the routine ones.
     #[must_use]
     pub fn events(&self) -> Vec<Event> {
         let events = self.entries.iter().filter(|entry| !entry.is_routine());
@@ -36,13 +36,13 @@ impl RunLog {
             .collect()
     }
 
-    /// The timeline as a story, with the times of its sentences.
+    /// Returns the story (the timeline in plain sentences), with the time of each sentence.
     #[must_use]
     pub fn story(&self) -> Vec<(Millis, Sentence)> {
         self.told().map(|(_, at, it)| (at, it)).collect()
     }
 
-    /// Tells the story, with the place and the time of each sentence's entry.
+    /// Iterates over the story's sentences, each with the index and the time of its log entry.
     fn told(&self) -> impl Iterator<Item = (usize, Millis, Sentence)> {
         let mut story = Story::default();
         let entries = self.entries.iter().enumerate();
@@ -50,7 +50,7 @@ impl RunLog {
             .filter_map(move |(place, it)| Some((place, it.at.into(), story.tell(it, &self.plan)?)))
     }
 
-    /// The cluster log of each node, by its name.
+    /// Returns the name and the cluster log of each node.
     #[must_use]
     pub fn cluster_logs(&self) -> Vec<(String, String)> {
         cluster_log::of_all(&self.plan, &self.entries, self.start)
@@ -64,7 +64,7 @@ impl RunLog {
 }
 
 impl RunReport {
-    /// Returns the lines that matter in the run.
+    /// Returns the summary: the most important lines of the run's story.
     #[must_use]
     pub fn summary(&self) -> Vec<Line> {
         let log = &self.log;

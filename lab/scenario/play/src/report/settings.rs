@@ -1,4 +1,4 @@
-//! The settings with which a run differed from a real cluster.
+//! The settings in which a run differed from a real cluster.
 
 use std::collections::BTreeSet;
 
@@ -19,12 +19,12 @@ pub struct Settings {
     pub properties_without_effect: Vec<Setting>,
 }
 
-/// One of them.
+/// A short timer, or a property without effect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Setting {
     /// The name of the property.
     pub property: String,
-    /// The file that first has it, if the lab file includes that.
+    /// The included file that first sets it; absent if the lab file itself does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
     /// Its line in that file.
@@ -34,7 +34,7 @@ pub struct Setting {
 }
 
 impl Settings {
-    /// Collects those of a lab that held from the start, or whose step is among `steps` and ran.
+    /// Collects a lab's settings that applied from the start, or that one of `steps` has set.
     pub(crate) fn of(lab: &Lab, steps: &[Step]) -> Self {
         let has_run = |it: &&Step| it.step == StepType::Do && it.verdict != Verdict::NotApplicable;
         let places = steps.iter().filter(has_run);
@@ -60,7 +60,7 @@ impl Settings {
         }
     }
 
-    /// Says why they make a run of this lab inconclusive, if they do.
+    /// Returns why these settings make a run of this lab inconclusive, if they do.
     pub(crate) fn doubt(&self, lab: &Lab) -> Option<String> {
         let all = self.properties_without_effect.iter();
         let names: Vec<&str> = all.map(|it| it.property.as_str()).collect();
@@ -70,7 +70,7 @@ impl Settings {
         })
     }
 
-    /// Returns a line for each.
+    /// Returns a line for each setting.
     pub fn lines(&self) -> impl Iterator<Item = String> {
         let timers = self.short_timers.iter().map(|it| ("short timer", it));
         let others = self.properties_without_effect.iter();

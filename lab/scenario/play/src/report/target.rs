@@ -1,4 +1,4 @@
-//! What a fault has hit.
+//! The targets of a fault in a report, and whether each was hit.
 
 use serde::Serialize;
 
@@ -9,12 +9,12 @@ pub struct Target {
     pub name: String,
     /// Whether the backend has observed the fault on it.
     pub hit: bool,
-    /// What the backend has observed, in words.
+    /// A description of the target's observed state.
     pub observed: String,
 }
 
 impl Target {
-    /// Those that were not hit, one line for each; `None` if all were.
+    /// Describes the targets that were not hit, one per line; `None` if all were.
     #[must_use]
     pub fn misses(targets: &[Self]) -> Option<String> {
         let missed = targets.iter().filter(|it| !it.hit);

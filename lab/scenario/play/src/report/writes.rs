@@ -1,4 +1,4 @@
-//! What became of the writes of a `command` or `sql-writes` workload.
+//! The results of the writes of a `command` or `sql-writes` workload.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::Millis;
 use super::ranges::{Ranges, SHOWN_MAX};
 
-/// The writes of a workload. What only the final read can tell is `None` without one.
+/// The write counts of a workload. Counts that need the final read are `None` without one.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Writes {
     /// Writes that exited with 0.
@@ -16,16 +16,16 @@ pub struct Writes {
     pub lost: Option<usize>,
     /// Writes that failed or timed out; they may or may not have been stored.
     pub indeterminate: usize,
-    /// Those of them that the final read found.
+    /// Indeterminate writes that the final read found.
     pub indeterminate_applied: Option<usize>,
     /// Writes that a read found more than once.
     pub duplicated: Option<usize>,
     /// The lost writes, in the order of their numbers.
     pub lost_writes: Vec<LostWrites>,
-    /// What else was wrong with its reads.
+    /// The anomalies of its reads, other than lost writes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub anomalies: Vec<AnomalySeen>,
-    /// Every write and read of the kind `command`, by their starts; written beside the report.
+    /// Every write and read of a `command` workload, by start time; saved in a separate file.
     #[serde(skip)]
     pub calls: Vec<Call>,
     /// How often its server failed over, was moved or was restarted.
@@ -64,12 +64,12 @@ pub struct Call {
     pub end: Option<Millis>,
     /// The number that it wrote, or those that it read.
     pub values: Ranges,
-    /// How it failed, if it did.
+    /// The error, if it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
 }
 
-/// The writes that began in a short time.
+/// The counts of the writes that began in one short interval.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Interval {
     /// When the first of them began.
@@ -92,15 +92,15 @@ pub struct LostWrites {
     pub first: i64,
     /// The last number.
     pub last: i64,
-    /// How many they are.
+    /// The number of lost writes.
     pub count: usize,
-    /// False if only reads have shown them, so that the two times are those of reads.
+    /// False if they were only read and never acknowledged; the next two times are then of reads.
     pub was_acknowledged: bool,
     /// When the first was acknowledged.
     pub acknowledged_from: Millis,
-    /// When the last was.
+    /// When the last was acknowledged.
     pub acknowledged_until: Millis,
-    /// The latest time at which the server is known to have had the first one lost.
+    /// The latest time at which the server is known to have still had the first of them.
     pub last_seen: Millis,
     /// The end of the first read that lacked them; absent for `sql-writes`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -109,9 +109,10 @@ pub struct LostWrites {
     pub output: String,
     /// The latest fault or disruptive action before they began.
     pub previous_fault: Option<StepRef>,
-    /// The one that caused `failover`, if any did; without a failover, the first after they began.
+    /// The fault that caused `failover`, if any did; without a failover, the first after they
+    /// began.
     pub next_fault: Option<StepRef>,
-    /// The failover or restart that lost them: the first one between those two times.
+    /// The failover or restart that lost them: the first between `last_seen` and `first_missed`.
     pub failover: Option<FailoverRef>,
 }
 
@@ -120,9 +121,9 @@ pub struct LostWrites {
 pub struct FailoverRef {
     /// The server's role.
     pub group: String,
-    /// Where it ran before.
+    /// The node on which it ran before.
     pub from: String,
-    /// Where it started; the same node for a restart.
+    /// The node on which it started; the same node for a restart.
     pub to: String,
     /// When it began to start.
     pub at: Millis,
@@ -133,9 +134,9 @@ pub struct FailoverRef {
 pub struct StepRef {
     /// The time of the lab at which it began.
     pub at: Millis,
-    /// Where it stands, such as `line 30`.
+    /// Its location, such as `line 30`.
     pub place: String,
-    /// What the lab file says.
+    /// Its text in the lab file.
     pub text: String,
 }
 

@@ -1,4 +1,4 @@
-//! The steps of a lab file as operations of the administration API: selectors become names.
+//! Converts a lab file's actions to operations of the administration API, resolving selectors.
 
 use admin::{Kind, Operation};
 use file::model::{Action, Selector};

@@ -1,4 +1,4 @@
-//! What an administrator does to the nodes of the cluster, to their machines and to its quorum.
+//! An administrator's operations on the cluster's nodes, their machines and its quorum.
 
 use admin::StartOption;
 use base::{Generation, NodeId, NodeSet, NodeState, StartMode};
@@ -76,7 +76,7 @@ impl Session {
         Ok(Underway::of_services(waits))
     }
 
-    /// Whether the cluster database tells tools to start a node so that it only joins
+    /// Returns whether the cluster database requires a node to be started so that it only joins
     /// (NeedsPreventQuorum; reference section 4.3).
     fn needs_prevent_quorum(&self, node: NodeId) -> bool {
         let key = NodeSettings::key(node);
@@ -86,7 +86,7 @@ impl Session {
         active.any(|it| it.hive.dword(&key, "NeedsPreventQuorum") == Some(1))
     }
 
-    /// Takes nodes into the configuration as the lab file describes them.
+    /// Returns the commands that add these nodes, configured as in the lab file.
     pub(super) fn additions(&mut self, nodes: &[String]) -> Result<Vec<AdminCommand>, Unfit> {
         let nodes = self.select(nodes)?;
         let command = |node| self.world.addition(node);

@@ -1,6 +1,6 @@
-//! What administrators are told: properties, and the answers to what they do.
+//! Synchronous requests of an administrator: reading properties and performing actions.
 //!
-//! Answers are plain text here, so that whoever checks them needs no word of the managers'.
+//! Replies are converted to plain text, so that callers need none of the managers' types.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,10 +19,10 @@ use crate::shell::{Command, End};
 /// How long an administrator waits for an answer.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// How long an administrator waits for a cluster that takes calls.
+/// How long an administrator waits for a member that accepts calls.
 const MEMBER_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What has properties, by the lab file's names.
+/// An object that has properties, identified by its names in the lab file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Of {
     /// The cluster.
@@ -41,16 +41,16 @@ pub enum Of {
     Interface(String, String),
 }
 
-/// What an administrator is told.
+/// The reply to an administrator's request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Told {
-    /// It is done, or under way where it takes time.
+    /// The request succeeded, or was accepted if it takes time.
     Done,
-    /// A value: a number in decimal, a text as it is, several texts with commas between.
+    /// A value: a number in decimal, a text as it is, or several texts joined by commas.
     Value(String),
-    /// It is not done, with the Windows error number and the reason in words.
+    /// The request was refused, with the Windows error code and the reason.
     Refused(u32, String),
-    /// Nothing, for as long as anybody would wait.
+    /// No reply came within the timeout.
     Silence,
 }
 
@@ -80,8 +80,8 @@ impl Session {
         Ok(self.told(request))
     }
 
-    /// Does what an administrator would do and waits for the answer. Of several nodes the first
-    /// refusal counts.
+    /// Performs an action and waits for its replies. Of several, the first that is not `Done` is
+    /// returned.
     ///
     /// # Errors
     /// It picks nothing at the moment, or nobody can be asked.
@@ -92,8 +92,8 @@ impl Session {
         Ok(refused.unwrap_or(Told::Done))
     }
 
-    /// As [`Session::act`], and waits for a member that takes the call, for a minute at most:
-    /// between two views nobody does.
+    /// Begins an action like [`Session::act`], but waits up to a minute for a member that accepts
+    /// calls, as none does between two views.
     ///
     /// # Errors
     /// It picks nothing at the moment, or nobody can be asked.
@@ -114,8 +114,7 @@ impl Session {
         });
     }
 
-    /// Sends a control code to the cluster or to a resource; answered by bytes, in hexadecimal
-    /// digits.
+    /// Sends a control code to the cluster, a resource or a type; the reply is in hexadecimal.
     ///
     /// # Errors
     /// There is no such object, nobody can be asked, or the object takes no control codes here.
@@ -149,7 +148,7 @@ impl Session {
         Ok(self.told(request))
     }
 
-    /// Asks for something through the lowest active member.
+    /// Sends a command to the lowest active member.
     ///
     /// # Errors
     /// Nobody can be asked.
@@ -162,7 +161,7 @@ impl Session {
         ))
     }
 
-    /// As [`Self::request`], for what only reads: nothing of it stays in the log.
+    /// Sends a read-only command like [`Self::request`], but without logging it.
     ///
     /// # Errors
     /// Nobody can be asked.
@@ -175,7 +174,7 @@ impl Session {
         ))
     }
 
-    /// From now on, or no longer, a node's own disk refuses to write.
+    /// Makes a node's local disk fail all writes, or work again.
     ///
     /// # Errors
     /// There is no such node, or the backend has no way to do it.
@@ -193,7 +192,7 @@ impl Session {
         Ok(())
     }
 
-    /// Runs a command of the shell on a node's machine: its exit code, if it ended in time.
+    /// Runs a shell command on a node's machine; returns its exit code if it ended in time.
     ///
     /// # Errors
     /// There is no such node, or the backend has no machines.
@@ -216,8 +215,8 @@ impl Session {
         Ok(None)
     }
 
-    /// A node's replica of the cluster database as it shows it now: keys with their values. Nothing
-    /// while its service does not run.
+    /// Returns the keys and values of a node's replica of the cluster database; `None` while its
+    /// service is not running.
     #[must_use]
     pub fn database(&self, node: &str) -> Option<BTreeMap<String, BTreeMap<String, String>>> {
         let node = self.world.plan.names.node(node)?;
@@ -248,7 +247,7 @@ impl Session {
         }
     }
 
-    /// What a request of an administrator calls an object.
+    /// Resolves names to the object that requests refer to.
     ///
     /// # Errors
     /// There is no such object.
@@ -278,7 +277,7 @@ impl Session {
     }
 }
 
-/// What was written to a page; zeros fill it up.
+/// Returns the text in a page of a shared volume, without its trailing zero padding.
 #[must_use]
 pub fn page_text(bytes: &[u8]) -> String {
     let end = bytes.iter().rposition(|byte| *byte != 0);
@@ -286,7 +285,7 @@ pub fn page_text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes.get(..end).unwrap_or_default()).into_owned()
 }
 
-/// A value in words.
+/// Formats a value of the cluster database as text.
 #[must_use]
 pub fn text(value: &Value) -> String {
     match value {

@@ -1,6 +1,7 @@
-//! New groups and resources: as a lab file defines them, or empty, to be filled in afterwards.
+//! Commands that create groups and resources: defined in lab file syntax, or empty, to be
+//! configured afterwards.
 //!
-//! Names of the latter are taken as they are; lab files allow fewer characters.
+//! The names of empty ones are not validated here; lab files allow fewer characters.
 
 use std::collections::BTreeMap;
 
@@ -42,9 +43,9 @@ impl Session {
         }
     }
 
-    /// A resource of a type, built in or registered. An address is on the first network that
-    /// clients use; a network name depends on the addresses of its group at once, because it cannot
-    /// be without one; a disk has to be one that is free.
+    /// Returns the command that creates an unconfigured resource of a built-in or registered type.
+    /// An address gets the first client network. A network name depends on the addresses of its
+    /// group, because it requires one. A disk resource needs `disk`, which has to be free.
     pub(super) fn bare_resource(
         &self,
         group: &str,

@@ -1,4 +1,4 @@
-//! Asking all members what they know, for one document of the whole cluster.
+//! Asks all members to describe the cluster, and merges their replies into one snapshot.
 
 use admin::Snapshot;
 use base::{NodeId, RequestId};
@@ -8,12 +8,13 @@ use super::{Session, Unfit};
 use crate::description::{self, Told};
 use crate::requests;
 
-/// Who was asked, and for what; the first for everything.
+/// The describe requests to the members. The first asks for all objects, and each other one for the
+/// objects that its member is responsible for.
 #[derive(Debug)]
 pub struct Inquiry(Vec<(NodeId, RequestId)>);
 
 impl Session {
-    /// Asks every active member. Nothing of it stays in the log.
+    /// Sends a describe request to every active member, without logging it.
     ///
     /// # Errors
     /// Nobody can be asked.
@@ -31,8 +32,8 @@ impl Session {
         Ok(Inquiry(asked))
     }
 
-    /// The document, once the member that was asked for everything has answered; what the others
-    /// have not said yet, it knows well enough. With `waits_for_all` all answers are waited for.
+    /// Returns the snapshot once the first member has replied; its data stands in for missing
+    /// replies. With `waits_for_all` it returns `None` until all have replied.
     #[must_use]
     pub fn learned(&self, inquiry: &Inquiry, waits_for_all: bool) -> Option<Snapshot> {
         let answers = inquiry.0.iter().map(|(node, request)| {
@@ -63,7 +64,7 @@ impl Session {
         description::snapshot(&self.world, &self.lab, &told)
     }
 
-    /// Whether a member has refused to answer: it has just lost its quorum, or its service ended.
+    /// Returns whether the first member has refused, because it has just lost quorum or stopped.
     #[must_use]
     pub fn is_refused(&self, inquiry: &Inquiry) -> bool {
         let first = inquiry
@@ -73,7 +74,7 @@ impl Session {
         matches!(first, Some(AdminReply::Refused { .. }))
     }
 
-    /// Nobody asks for these answers any more.
+    /// Drops the requests of an inquiry whose replies are not needed.
     pub fn forget(&mut self, inquiry: Inquiry) {
         for (_, request) in inquiry.0 {
             requests::forget(&mut self.world, request);

@@ -1,4 +1,4 @@
-//! Faults of the directory in the lab file as faults of the world.
+//! Converts the lab file's directory faults to those of the backend, resolving names to ids.
 
 use base::ResourceId;
 use file::model;
@@ -25,7 +25,7 @@ impl Session {
         })
     }
 
-    /// The resource of a network name.
+    /// Returns the Network Name resource that has this name.
     fn network_name(&self, name: &str) -> Result<ResourceId, Unfit> {
         let is_it = |parameters: &ResourceParameters| match parameters {
             ResourceParameters::NetworkName { name: own, .. } => own.eq_ignore_ascii_case(name),

@@ -1,4 +1,4 @@
-//! Faults of the lab file as faults of the world.
+//! Converts the lab file's faults to those of the backend, and injects them.
 
 mod machines;
 
@@ -22,16 +22,15 @@ use crate::backend::Unable;
 use crate::faults;
 
 impl Session {
-    /// Begins a fault; it heals by itself when the file says so.
+    /// Injects a fault. It heals automatically if the file gives it a duration.
     ///
     /// # Errors
-    /// It picks nothing to break at the moment, or the backend has no way to break it; then
-    /// nothing is broken.
+    /// It selects no target at the moment, or the backend cannot inject it; then nothing is broken.
     pub fn fault(&mut self, fault: &model::Fault) -> Result<(), Unfit> {
         self.inject(fault).map(drop)
     }
 
-    /// As [`Self::fault`], and compares its targets with what the backend observes.
+    /// Injects a fault like [`Self::fault`], and checks whether it has hit its targets.
     ///
     /// # Errors
     /// As [`Self::fault`].
@@ -69,7 +68,7 @@ impl Session {
         Ok(())
     }
 
-    /// What is wrong with the networks from the start, and for good.
+    /// Applies the permanent impairments that the lab file declares for networks and links.
     pub(super) fn impair_for_good(&mut self) {
         let networks = self.lab.networks.iter();
         let networks = networks.filter_map(|it| {
@@ -84,7 +83,7 @@ impl Session {
         });
         for kind in networks.chain(links).collect::<Vec<_>>() {
             let id = faults::next_id(&mut self.world);
-            // The file names nothing that is not there.
+            // This cannot fail, because the file's names have been validated.
             for made in self.translate(&kind, true).unwrap_or_default() {
                 let _made = self.make(id, made);
             }
@@ -229,7 +228,7 @@ impl Session {
         Ok(picked)
     }
 
-    /// Every way between two sets of machines.
+    /// Returns every directed link (sender, receiver, network) between two sets of machines.
     fn ways(&mut self, of: &Ways) -> Result<Vec<(Station, Station, NetworkId)>, Unfit> {
         let sides = self.sides(&[of.between.0.clone(), of.between.1.clone()])?;
         let mut ways = Vec::new();
@@ -296,7 +295,7 @@ impl Session {
         })
     }
 
-    /// A restart repairs a resource unless `for` keeps it broken.
+    /// Converts a resource fault. A restart repairs the resource unless `for` keeps it broken.
     fn resource_fault(
         &self,
         resource: ResourceId,
@@ -320,7 +319,7 @@ impl Session {
         })
     }
 
-    /// One fault for each node that is named, or one for all.
+    /// Returns one fault for each selected node, or one for all nodes.
     fn call_faults(&mut self, resource: ResourceId, fault: &CallFault) -> Result<Vec<Made>, Unfit> {
         let entry = fault.entry;
         let behaviour = Behaviour::of(fault.effect, entry);
@@ -332,7 +331,7 @@ impl Session {
         Ok(nodes.into_iter().map(on).collect())
     }
 
-    /// The nearest disk among the providers of a share, which has its files.
+    /// Returns the nearest disk among the providers of a share, which has its files.
     fn disk_below(&self, share: ResourceId) -> Result<DiskId, Unfit> {
         let plan = &self.world.plan;
         let providers = plan.model.providers_of(share, |_| true);
@@ -401,17 +400,17 @@ impl Session {
     }
 }
 
-/// What a fault of the file amounts to.
+/// One backend action that a fault of the lab file translates to.
 pub(super) enum Made {
     Fault(Fault),
     Rules(Vec<Rule>),
-    /// Something comes up again before its fault heals.
+    /// Remove these network rules before their fault heals.
     Lift(Vec<Rule>),
-    /// So does a member's machine.
+    /// Power on a member's machine before its fault heals.
     PowerOn(NodeId),
-    /// With a machine that is no cluster node; `None` switches it on.
+    /// A fault of a machine that is not a cluster node; `None` powers it on.
     Other(Station, Option<MachineFault>),
-    /// A machine was named to which this fault cannot happen, and why.
+    /// The fault cannot apply to this selected machine, for the given reason.
     Nothing(Station, &'static str),
 }
 

@@ -1,8 +1,8 @@
-//! The targets of a fault, compared with what the backend observes.
+//! Checks whether a fault has hit its targets, by what the backend observes.
 //!
 //! A fault that leaves its target in a state, such as `power-off`, has hit it when the target is in
-//! that state. One that is an event, such as `crash`, also needs something there to hit. Evidence
-//! may come late: a graceful stop takes its time, and real processes confirm a moment later.
+//! that state. One that is an event, such as `crash`, also needs a running target. Evidence may
+//! come late: a graceful stop takes time, and real processes confirm a moment later.
 
 mod calls;
 mod machines;
@@ -18,11 +18,11 @@ use super::fault::Made;
 use crate::backend::Backend;
 use crate::report::Target;
 
-/// What is known of one target, in words.
+/// The result for one target, with a description of its observed state.
 #[derive(Clone, Debug)]
 enum Finding {
     Hit(String),
-    /// It is hit once the backend's processes have confirmed what they were told.
+    /// It is hit once the backend's processes have confirmed the fault.
     Told(String),
     /// It has not been hit so far.
     Pending(String),
@@ -38,7 +38,7 @@ impl Finding {
         Self::Missed(observed.to_owned())
     }
 
-    /// For a fault that shows at once, or not at all.
+    /// Returns the result for a fault that is visible at once, or never.
     fn shown(is_shown: bool, observed: &str) -> Self {
         match is_shown {
             true => Self::Told(observed.to_owned()),
@@ -47,10 +47,10 @@ impl Finding {
     }
 }
 
-/// How a target is checked, with what was so before the fault.
+/// The check of one target, with its state before the fault.
 #[derive(Clone, Debug)]
 enum Probe {
-    /// It was known beforehand, provided that the backend makes the fault without an error.
+    /// The result is known beforehand, provided that the injection returns no error.
     Known(Finding),
     Machine(machines::Probe),
     Network(networks::Probe),
@@ -59,10 +59,10 @@ enum Probe {
     Calls(calls::Probe),
 }
 
-/// A target by its name.
+/// A target's name with its check.
 type Named = (String, Probe);
 
-/// A fault that has begun, with what is known of its targets.
+/// An injected fault, with the results for its targets.
 #[derive(Clone, Debug)]
 pub struct Injection {
     targets: Vec<(Named, Finding)>,
@@ -71,7 +71,7 @@ pub struct Injection {
 }
 
 impl Injection {
-    /// Notes the targets and their state before the fault is made.
+    /// Records the targets and their state before the fault is injected.
     pub(super) fn before(kind: &FaultKind, made: &[Made], world: &dyn Backend) -> Self {
         let mut targets: Vec<Named> = made
             .iter()
@@ -88,7 +88,7 @@ impl Injection {
         }
     }
 
-    /// Looks again at the targets that are not decided.
+    /// Checks the undecided targets again.
     pub fn check(&mut self, world: &dyn Backend) {
         self.unconfirmed = world.unconfirmed();
         for ((_, probe), finding) in &mut self.targets {
@@ -108,14 +108,14 @@ impl Injection {
         }
     }
 
-    /// Whether every target is known to be hit or missed.
+    /// Returns whether every target is known to be hit or missed.
     #[must_use]
     pub fn is_decided(&self) -> bool {
         let mut findings = self.targets.iter().map(|(_, finding)| finding);
         findings.all(|it| matches!(it, Finding::Hit(_) | Finding::Missed(_)))
     }
 
-    /// The targets as reports list them; one that is not decided has not been hit.
+    /// Returns the targets for the report; an undecided one counts as not hit.
     #[must_use]
     pub fn targets(&self) -> Vec<Target> {
         let target = |((name, _), finding): &(Named, Finding)| Target {
@@ -130,7 +130,7 @@ impl Injection {
         self.targets.iter().map(target).collect()
     }
 
-    /// The targets that cannot be hit any more, one line for each; `None` if there are none.
+    /// Describes the targets that are definitely missed, one per line; `None` if there are none.
     #[must_use]
     pub fn misses(&self) -> Option<String> {
         let all = self.targets().into_iter().zip(&self.targets);
@@ -139,7 +139,7 @@ impl Injection {
     }
 }
 
-/// Returns the targets of one part of `whole`, which is all that a fault of the file amounts to.
+/// Returns the targets of `made`, which is one of the actions (`whole`) of a lab file's fault.
 fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec<Named> {
     match made {
         Made::Fault(Fault::Machine(node, fault)) => {

@@ -1,4 +1,4 @@
-//! What the names in an operation stand for.
+//! Parses steps given as text, and resolves the names in an operation to ids.
 
 use admin::{Kind, Target};
 use base::{DiskId, GroupId, NodeId, NodeSet, ResourceId};
@@ -9,26 +9,26 @@ use top::api::Object;
 use super::{Of, Session, Unfit};
 
 impl Session {
-    /// Reads a step with `do`, which may name whatever the cluster has now.
+    /// Parses a step with `do`, which may name any object that the cluster currently has.
     ///
     /// # Errors
-    /// What is wrong with it, ready to print.
+    /// The text is invalid; the message is ready to print.
     pub fn parse_action(&self, text: &str) -> Result<Action, String> {
         self.context()?.action(&self.known(), text)
     }
 
-    /// Reads a fault, which may name whatever the cluster has now.
+    /// Parses a fault, which may name any object that the cluster currently has.
     ///
     /// # Errors
-    /// What is wrong with it, ready to print.
+    /// The text is invalid; the message is ready to print.
     pub fn parse_fault(&self, text: &str) -> Result<Fault, String> {
         self.context()?.fault(&self.known(), text)
     }
 
-    /// Reads an expectation or a list of them, which may name whatever the cluster has now.
+    /// Parses an expectation or a list of them, which may name any current object of the cluster.
     ///
     /// # Errors
-    /// What is wrong with it, ready to print.
+    /// The text is invalid; the message is ready to print.
     pub fn parse_expectations(&self, text: &str) -> Result<Vec<Expectation>, String> {
         self.context()?.expectations(&self.known(), text)
     }
@@ -38,7 +38,7 @@ impl Session {
         context.as_ref().map_err(String::clone)
     }
 
-    /// The groups and resources that the cluster has now, by name.
+    /// Returns the names of the cluster's current groups, each with those of its resources.
     fn known(&self) -> Vec<(String, Vec<String>)> {
         let model = &self.world.plan.model;
         let groups = model.groups.iter().map(|(id, group)| {
@@ -48,7 +48,7 @@ impl Session {
         groups.collect()
     }
 
-    /// The nodes of these names or selectors, in the order of their numbers.
+    /// Returns the nodes of these names or selectors, in the order of their numbers.
     pub(super) fn select(&mut self, nodes: &[String]) -> Result<Vec<NodeId>, Unfit> {
         let mut selected = NodeSet::EMPTY;
         for text in nodes {
@@ -76,7 +76,7 @@ impl Session {
         group.ok_or_else(|| Unfit::Unknown(format!("group `{name}`")))
     }
 
-    /// A disk by `ARRAY/LUN`.
+    /// Resolves `ARRAY/LUN` to a disk.
     pub(super) fn disk_named(&self, name: &str) -> Result<DiskId, Unfit> {
         let plan = &self.world.plan;
         let mut disks = plan.disks.iter().map(|it| it.id);
@@ -89,8 +89,8 @@ impl Session {
         self.resource(&group, &name)
     }
 
-    /// Group and name of a resource that is given as `GROUP/RESOURCE`, or by a name that only one
-    /// group has.
+    /// Returns the group and name of a resource that is given as `GROUP/RESOURCE`, or by a name
+    /// that only one group has.
     pub(super) fn split(&self, path: &str) -> Result<(String, String), Unfit> {
         if let Some((group, name)) = path.split_once('/') {
             return Ok((group.to_owned(), name.to_owned()));

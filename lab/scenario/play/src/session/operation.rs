@@ -1,7 +1,7 @@
-//! Operations of the administration API as commands for the cluster: names become ids.
+//! Converts operations of the administration API to commands for the cluster: names become ids.
 //!
-//! Nothing is decided here. What an operation does to machines, such as starting a service, is done
-//! at once.
+//! Nothing is decided here. Operations on machines, such as starting a service, are executed at
+//! once.
 
 use admin::Operation;
 use base::NodeId;
@@ -99,7 +99,7 @@ impl Session {
                     true => AdminCommand::RemovePossibleOwner { resource, node },
                 })
             }
-            // There is nothing in it to start or stop.
+            // Available Storage has no resources to start or stop before it is created.
             Operation::OnlineGroup { group } | Operation::OfflineGroup { group }
                 if self.is_future_storage(group) =>
             {
@@ -109,7 +109,7 @@ impl Session {
         }
     }
 
-    /// The command of an operation on one object.
+    /// Returns the command of an operation on one object.
     fn command(&self, operation: &Operation) -> Result<AdminCommand, Unfit> {
         let of_tree = |change| AdminCommand::ChangeFaultDomains { change };
         Ok(match operation {
@@ -303,7 +303,7 @@ impl Session {
         })
     }
 
-    /// Whether it names Available Storage before the cluster has created that group.
+    /// Returns whether `group` is Available Storage, and the cluster has not created it yet.
     fn is_future_storage(&self, group: &str) -> bool {
         group == AVAILABLE_STORAGE && self.group(group).is_err()
     }

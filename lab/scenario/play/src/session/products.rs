@@ -24,7 +24,7 @@ impl Session {
             .collect())
     }
 
-    /// The nodes that a fault names, or else those where its resource runs.
+    /// Returns the nodes that a fault selects, or else those where its resource runs.
     fn server_nodes(
         &mut self,
         of: ResourceId,
@@ -65,7 +65,7 @@ impl Session {
         })
     }
 
-    /// The availability group in a group.
+    /// Returns the availability group resource of a group.
     pub(super) fn availability_group(&self, group: &str) -> Result<ResourceId, Unfit> {
         let mut resources = self.world.plan.model.of_group(self.group(group)?);
         let found = resources.find(|(_, it)| it.kind().is_replicated());

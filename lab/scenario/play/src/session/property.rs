@@ -40,7 +40,8 @@ impl Session {
         })
     }
 
-    /// The documented type of a private property; one that an administrator created has none.
+    /// Returns the documented type of a private property; one that an administrator created has
+    /// none.
     fn private_form(&self, object: &Object, name: &str) -> Option<Form> {
         let Object::Resource { resource } = object else {
             return None;
@@ -53,7 +54,7 @@ impl Session {
     }
 }
 
-/// A common property. The cluster refuses a value of the wrong type.
+/// Converts the value of a common property. The cluster refuses a value of the wrong type.
 fn common(form: Option<Form>, text: String) -> Stored {
     match (form, text.parse()) {
         (Some(Form::Texts), _) => {

@@ -9,39 +9,40 @@ use file::model::{Fault, RandomFault, RandomFaults};
 use super::Session;
 use crate::random::{Generator, catalog};
 
-/// What a fault looks like whose draw has been made, and which begins later.
+/// A fault that has been drawn, with the later time at which it begins.
 type Planned = (Timestamp, Drawn);
 
-/// How long after each other the nodes of a swizzle clog, and are well again.
+/// The interval at which a swizzle clogs (delays the traffic of) one node after another, and heals
+/// them.
 const SWIZZLE_STEP: Duration = Duration::from_secs(1);
-/// Random stream of draws with a seed of their own.
+/// The random stream of a `random` step that has its own seed.
 const STREAM: u64 = 0x301;
 
-/// A draw under way.
+/// The state of a running `random` step.
 #[derive(Clone, Debug)]
 pub struct Drawing {
-    /// A fault of it has hit something.
+    /// Whether any of its faults has hit a target.
     pub has_hit: bool,
-    /// When no more faults begin.
+    /// The time after which no more faults begin.
     until: Timestamp,
-    /// When the next one begins.
+    /// The time of the next fault.
     next: Timestamp,
-    /// When the last one has healed.
+    /// The time by which all faults so far have healed.
     healed: Timestamp,
-    /// What the backend has no way to make.
+    /// The kinds of fault that the backend cannot inject.
     left_out: Vec<RandomFault>,
-    /// Members that a fault has taken away, and until when.
+    /// The members that are under a fault, and until when.
     disturbed: Vec<(NodeId, Timestamp)>,
-    /// What a draw has begun that goes on.
+    /// The faults of a swizzle that have yet to begin.
     planned: Vec<Planned>,
-    /// The source of the draws that have a seed of their own.
+    /// The step's own random number generator, if it has a seed.
     rng: Option<Rng>,
 }
 
 /// A fault that was drawn.
 #[derive(Clone, Debug)]
 pub struct Drawn {
-    /// Which of those that may happen.
+    /// The kind of the fault.
     pub what: RandomFault,
     /// The fault, or why this lab cannot have it.
     pub fault: Result<Fault, String>,
@@ -50,7 +51,7 @@ pub struct Drawn {
 }
 
 impl Drawing {
-    /// When it has to be looked at again.
+    /// Returns when it has to be polled next.
     #[must_use]
     pub fn deadline(&self) -> Timestamp {
         let next = if self.next < self.until {
@@ -62,28 +63,28 @@ impl Drawing {
         planned.chain([next]).min().unwrap_or(next)
     }
 
-    /// Whether no fault begins any more and all have healed.
+    /// Returns whether no more faults will begin and all have healed.
     #[must_use]
     pub fn is_over(&self, now: Timestamp) -> bool {
         let is_healed = now >= self.until.max(self.healed);
         self.next >= self.until && is_healed && self.planned.is_empty()
     }
 
-    /// Whether a fault is due.
+    /// Returns whether a fault is due.
     #[must_use]
     pub fn is_due(&self, now: Timestamp) -> bool {
         let planned = self.planned.iter().any(|(at, _)| *at <= now);
         planned || (self.next < self.until && now >= self.next)
     }
 
-    /// Draws no more of these, which the backend has no way to make.
+    /// Excludes a kind of fault that the backend cannot inject from later draws.
     pub fn leave_out(&mut self, what: RandomFault) {
         self.left_out.push(what);
     }
 }
 
 impl Session {
-    /// Begins to draw.
+    /// Begins a `random` step.
     pub fn begin_drawing(&mut self, random: &RandomFaults) -> Drawing {
         let now = self.world.now();
         let mut drawing = Drawing {
@@ -102,7 +103,7 @@ impl Session {
         drawing
     }
 
-    /// Draws the next fault, which begins now; none if nothing can be broken at the moment.
+    /// Draws the next fault, which begins now; `None` if nothing can be broken at the moment.
     pub fn draw_fault(&mut self, random: &RandomFaults, drawing: &mut Drawing) -> Option<Drawn> {
         let now = self.world.now();
         let due = drawing.planned.iter().position(|(at, _)| *at <= now);
@@ -114,7 +115,7 @@ impl Session {
         })
     }
 
-    /// Draws from the source that the draw has, its own or that of the run.
+    /// Calls `draw` with the step's own random number generator, or else with that of the run.
     fn with_rng_of<T>(
         &mut self,
         drawing: &mut Drawing,
@@ -150,7 +151,7 @@ impl Session {
         Some(drawn)
     }
 
-    /// Clogs several nodes one after the other; they are well again in an order of its own.
+    /// Clogs several nodes one after the other, and heals them in a different random order.
     fn swizzle(
         &mut self,
         random: &RandomFaults,
@@ -160,7 +161,7 @@ impl Session {
         let now = self.world.now();
         let mut nodes = Vec::new();
         while let Some(node) = self.victim(random, drawing) {
-            // Until it is known when each is well again.
+            // Exclude the node from further picks; its real end time is set below.
             drawing.disturbed.push((node, Timestamp::NEVER));
             nodes.push(node);
         }
@@ -183,7 +184,7 @@ impl Session {
         Some(drawing.planned.remove(first).1)
     }
 
-    /// A span in whole milliseconds.
+    /// Draws a duration from a range, in whole milliseconds.
     fn span(&mut self, (shortest, longest): (Duration, Duration)) -> Duration {
         let millis = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
         Duration::from_millis(self.rng.between(millis(shortest), millis(longest)))
@@ -204,7 +205,7 @@ impl Session {
         None
     }
 
-    /// A member that is not disturbed yet, if enough others stay, and enough whole sites.
+    /// Draws a member that is not under a fault, if enough members and whole sites stay unaffected.
     fn victim(&mut self, random: &RandomFaults, drawing: &Drawing) -> Option<NodeId> {
         let gone: NodeSet = drawing.disturbed.iter().map(|(node, _)| *node).collect();
         let calm = self.world.plan.all().difference(gone);
@@ -219,7 +220,7 @@ impl Session {
         self.rng.pick(&calm).copied()
     }
 
-    /// In how many sites no member is among these.
+    /// Returns the number of sites that have no member in `gone`.
     fn whole_sites(&self, gone: NodeSet) -> usize {
         let members = || {
             self.world

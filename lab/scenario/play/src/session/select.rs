@@ -1,4 +1,4 @@
-//! Selectors at the moment when a step runs.
+//! Resolves selectors to machines, networks and groups at the moment when a step runs.
 
 use base::{GroupId, NetworkId, NodeId, NodeSet};
 use file::model::Selector;
@@ -8,7 +8,7 @@ use surroundings::net::{Station, Stations};
 
 use super::{Session, Unfit};
 
-/// What the seed draws, the choosiest last.
+/// A random selector. The sides of a partition are drawn in the order of these variants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Draw {
     Any(u32),
@@ -16,20 +16,20 @@ pub(super) enum Draw {
     Majority,
 }
 
-/// What a selector that draws means.
+/// The way in which a random selector, such as `any 2`, is resolved.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Drawn {
-    /// A draw of its own: actions.
+    /// A new draw, for actions.
     Anew,
-    /// The same among the members that are neither off nor frozen: faults.
+    /// A new draw among the members that are neither off nor frozen, for faults.
     Victims,
-    /// What was drawn last by the same words: expectations, which would otherwise check other nodes
-    /// than those that something was done to, and others each time they look.
+    /// The latest draw of the same selector, for expectations. They must check the nodes that were
+    /// acted on, and the same ones at each check.
     Before,
 }
 
 impl Session {
-    /// The members that a selector picks now, in the order of their numbers.
+    /// Returns the members that a selector picks now, in the order of their numbers.
     ///
     /// # Errors
     /// It picks none.
@@ -38,8 +38,8 @@ impl Session {
         self.members(picked, selector)
     }
 
-    /// The members that a selector means in an expectation: it draws none, but means those that
-    /// were drawn last by the same words.
+    /// Returns the members that a selector picks in an expectation. A random selector repeats its
+    /// latest draw.
     ///
     /// # Errors
     /// It picks none, or none were drawn.
@@ -57,18 +57,18 @@ impl Session {
         Ok(picked)
     }
 
-    /// The members that a fault is for.
+    /// Returns the members that a selector picks as the targets of a fault.
     pub(super) fn victims(&mut self, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
         let picked = self.pick(selector, Drawn::Victims)?;
         self.members(picked, selector)
     }
 
-    /// All machines that a selector means in an expectation, those that are no members included.
+    /// Returns all machines that a selector picks in an expectation, including non-members.
     pub(crate) fn expected_stations(&mut self, selector: &Selector) -> Result<Stations, Unfit> {
         self.stations(selector, Drawn::Before)
     }
 
-    /// All machines that a selector picks now; every part of a list has to pick one.
+    /// Returns all machines that a selector picks now; every part of a list has to pick one.
     pub(super) fn stations(&mut self, selector: &Selector, how: Drawn) -> Result<Stations, Unfit> {
         if let Selector::List(parts) = selector {
             let add = |all: Stations, part| Ok(all.union(self.stations(part, how)?));
@@ -82,12 +82,13 @@ impl Session {
         }
     }
 
-    /// The machines that `do: exec` runs on. A pattern that matches members means only those.
+    /// Returns the machines that `do: exec` runs on. A pattern that matches members picks only
+    /// those.
     pub(crate) fn command_machines(&mut self, selector: &Selector) -> Result<Vec<Station>, Unfit> {
         self.members_or_others(selector, Drawn::Anew)
     }
 
-    /// The same for an expectation, which draws nothing.
+    /// Returns the machines that the `exec` of an expectation runs on; it makes no new draw.
     pub(crate) fn expected_command_machines(
         &mut self,
         selector: &Selector,
@@ -117,7 +118,7 @@ impl Session {
         }
     }
 
-    /// Machines outside the cluster that a selector picks, as stations.
+    /// Returns the machines outside the cluster that a selector picks.
     pub(super) fn other_stations(&self, selector: &Selector) -> Vec<Station> {
         let plan = &self.world.plan;
         let members = plan
@@ -131,7 +132,7 @@ impl Session {
         picked.map(|(number, _)| Station(number)).collect()
     }
 
-    /// The networks that a selector picks; absent: all.
+    /// Returns the networks that a selector picks, or all without a selector.
     ///
     /// # Errors
     /// It picks none.
@@ -152,7 +153,7 @@ impl Session {
         Ok(picked)
     }
 
-    /// The groups that a selector picks; the core group only by its own name.
+    /// Returns the groups that a selector picks; the core group only by its own name.
     ///
     /// # Errors
     /// It picks none, or a part of its list does.
@@ -167,7 +168,7 @@ impl Session {
         Ok(picked)
     }
 
-    /// The groups that a selector picks: from `first` on, and then those before it.
+    /// Iterates over the groups that a selector picks: from `first` on, and then those before it.
     pub(crate) fn groups_from(
         &self,
         selector: &Selector,
@@ -242,7 +243,7 @@ impl Session {
         })
     }
 
-    /// The members that a selector picks whatever happens.
+    /// Returns the members that a selector picks regardless of cluster state and random draws.
     pub(super) fn fixed(&self, selector: &Selector) -> NodeSet {
         let members = self.world.plan.members.iter();
         let picks = |member: &&plan::Member| {
@@ -255,7 +256,7 @@ impl Session {
         members.filter(picks).map(|member| member.id).collect()
     }
 
-    /// Faults that begin together all mean the owners from before the first of them.
+    /// Returns a group's owner. Faults that begin together all get the owner from before the first.
     fn owner(&self, group: GroupId, how: Drawn) -> Option<NodeSet> {
         let owner = match how == Drawn::Victims && self.is_mark_current {
             true => self.mark.owners.get(&group).copied(),
@@ -264,7 +265,7 @@ impl Session {
         owner.map(NodeSet::one)
     }
 
-    /// The members that are neither off nor frozen.
+    /// Returns the members that are neither off nor frozen.
     pub(super) fn unharmed(&self) -> NodeSet {
         let runs = |it: &NodeId| {
             matches!(
@@ -275,7 +276,7 @@ impl Session {
         self.world.plan.all().iter().filter(runs).collect()
     }
 
-    /// Draws for `any`, which never means fewer than it says.
+    /// Draws the nodes for `any COUNT`; fails if `from` has fewer.
     pub(super) fn draw_any(&mut self, from: NodeSet, count: u32) -> Result<NodeSet, Unfit> {
         if from.len() < count {
             let left = from.len();
@@ -285,14 +286,14 @@ impl Session {
         Ok(self.draw(Draw::Any(count), from, count))
     }
 
-    /// Draws so many of these, and remembers them for the expectations that follow.
+    /// Draws `count` nodes of `from`, and records them for the expectations that follow.
     pub(super) fn draw(&mut self, draw: Draw, from: NodeSet, count: u32) -> NodeSet {
         let drawn = self.some(from, count).into_iter().collect();
         self.drawn.insert(draw, drawn);
         drawn
     }
 
-    /// So many of these, or all that there are, in the order in which they were drawn.
+    /// Returns up to `count` random nodes of `from`, in the order in which they were drawn.
     pub(super) fn some(&mut self, from: NodeSet, count: u32) -> Vec<NodeId> {
         let mut left: Vec<NodeId> = from.iter().collect();
         let mut drawn = Vec::new();
@@ -307,12 +308,12 @@ impl Session {
     }
 }
 
-/// The most of these that are fewer than half of them.
+/// Returns the size of the largest minority of these nodes.
 pub(super) fn minority_of(live: NodeSet) -> u32 {
     live.len().saturating_sub(1) / 2
 }
 
-/// The fewest of these that are more than half of them.
+/// Returns the size of the smallest majority of these nodes.
 pub(super) fn majority_of(live: NodeSet) -> u32 {
     live.len() / 2 + 1
 }

@@ -1,4 +1,4 @@
-//! Sides of a partition or of a link: picked together, so that no machine stands on two.
+//! Picks the sides of a partition or of a link together, so that no machine is on two.
 
 use base::{NodeId, NodeSet};
 use file::model::{PartitionShape, Selector};
@@ -7,7 +7,7 @@ use surroundings::net::{Station, Stations};
 use super::select::{Draw, majority_of, minority_of};
 use super::{Session, Unfit};
 
-/// Who does not get to whom when none of these sides reaches another.
+/// Returns the cuts that separate each of these sides from every other.
 pub(super) fn apart(sides: &[Stations]) -> Vec<Cut> {
     let mut cuts = Vec::new();
     for (one, from) in sides.iter().enumerate() {
@@ -20,7 +20,7 @@ pub(super) fn apart(sides: &[Stations]) -> Vec<Cut> {
     cuts
 }
 
-/// Senders, and those who do not hear them.
+/// A one-way cut: the senders, and the receivers that their packets do not reach.
 pub type Cut = (Stations, Stations);
 
 /// One side while it is being picked.
@@ -32,11 +32,11 @@ struct Side {
 }
 
 impl Session {
-    /// The machines of each side. What the seed draws for one side is drawn from the nodes that no
-    /// other side has; a `majority` beside a `minority` is all that is left.
+    /// Returns the machines of each side. A random selector draws from the nodes that no other side
+    /// has; a `majority` opposite a `minority` gets all that are left.
     ///
     /// # Errors
-    /// A side picks nothing at the moment, or a node would stand on two.
+    /// A side picks nothing at the moment, or a node would be on two sides.
     pub fn sides(&mut self, selectors: &[Selector]) -> Result<Vec<Vec<Station>>, Unfit> {
         let mut sides = Vec::new();
         for selector in selectors {
@@ -57,8 +57,8 @@ impl Session {
         }
     }
 
-    /// Who does not get to whom when the members stand apart like this. What an expectation calls
-    /// `any 1` afterwards is the one that stands alone or in between.
+    /// Returns the cuts of a random partition of this shape. In later expectations, `any 1` is the
+    /// isolated node or the bridge node.
     pub fn shaped(&mut self, shape: PartitionShape) -> Result<Vec<Cut>, Unfit> {
         let all = self.world.plan.all();
         let sides = match shape {
@@ -82,7 +82,8 @@ impl Session {
         Ok(apart(&sides.map(Stations::from)))
     }
 
-    /// Each member reaches so many neighbours on both sides of a ring that they are a majority.
+    /// Returns the cuts of a ring in which each member reaches just enough neighbours for a
+    /// majority.
     fn ring(&mut self, all: NodeSet) -> Vec<Cut> {
         let ring = self.some(all, all.len());
         let reach = usize::try_from((majority_of(all) - 1).div_ceil(2)).unwrap_or(ring.len());
@@ -98,7 +99,7 @@ impl Session {
         ring.iter().enumerate().map(cut).collect()
     }
 
-    /// Takes what the running cluster decides, and notes what is left to the seed.
+    /// Adds the nodes that depend on cluster state to a side, and records its random selectors.
     fn settle(&mut self, selector: &Selector, side: &mut Side) -> Result<(), Unfit> {
         match selector {
             Selector::List(parts) => {

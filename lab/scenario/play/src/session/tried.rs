@@ -12,9 +12,9 @@ use crate::operation::Underway;
 pub struct Tried {
     /// Its first request to the cluster.
     pub request: RequestId,
-    /// What is left of it.
+    /// The remaining parts of the operation.
     pub underway: Underway,
-    /// The start of the asked node's service; an unanswered request ends with it.
+    /// The incarnation of the asked node's service; an unanswered request is lost when it ends.
     incarnation: u32,
 }
 

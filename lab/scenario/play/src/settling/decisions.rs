@@ -10,20 +10,20 @@ use base::{GroupId, NodeId, Notice, ResourceId, ResourceState, Timestamp};
 use crate::backend::Backend;
 use crate::log::{Entry, What};
 
-/// How long a role may take to leave for the owner that was chosen. The move may also be given up
-/// without a notice.
+/// The time allowed for a role to leave for its chosen owner. It is bounded because the move may be
+/// abandoned without a notice.
 const DEPARTURE_MAX: Duration = Duration::from_secs(30);
 
-/// What has been decided and is still to be done.
+/// The pending restarts and moves.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Decisions {
     restarts: BTreeSet<(NodeId, ResourceId)>,
-    /// Each with the time at which its next owner was chosen.
+    /// The groups that are to move, each with the time at which its next owner was chosen.
     moves: BTreeMap<GroupId, Timestamp>,
 }
 
 impl Decisions {
-    /// Takes in the next entry of the log.
+    /// Processes the next entry of the log.
     pub(super) fn read(&mut self, entry: &Entry) {
         let What::Notice(node, notice) = &entry.what else {
             return;

@@ -1,4 +1,4 @@
-//! How long a cluster may take to detect each fault, and which faults it has detected.
+//! Computes how long a cluster may take to detect each fault, and tracks which it has detected.
 
 use std::time::Duration;
 
@@ -18,20 +18,20 @@ use crate::machines::hang_policy;
 use crate::observation::really_on;
 use crate::serving::{has_failed, is_believed_online};
 
-/// How long a node takes to miss a disk: it renews its reservation every 3 s, and waits for the
-/// answer.
+/// The time that a node takes to detect a lost disk: it renews its reservation every 3 s, and waits
+/// for the answer.
 const DISK_DETECTION: Duration = ANSWER_DEADLINE.saturating_add(Duration::from_secs(3));
 
-/// What shows that a fault was detected before its time has passed.
+/// The evidence that a fault was detected before its detection time has passed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Sign {
     /// No running node has this one in its view.
     Removed(NodeId),
     /// The resource has failed, or is not online on this node, or with `None` on any.
     Failed(ResourceId, Option<NodeId>),
-    /// The watchdog has stopped this machine, or no I/O is stuck on it any more.
+    /// The watchdog has stopped this machine, or none of its I/O is still stuck.
     BugCheck(NodeId),
-    /// Only the time tells.
+    /// There is no evidence, so the whole detection time is waited.
     None,
 }
 
@@ -59,7 +59,7 @@ struct Lasting {
 pub(super) struct Detection {
     undetected: Vec<Undetected>,
     lasting: Vec<Lasting>,
-    /// Those that a health check has found before, for each resource that is online again.
+    /// The lasting faults that were detected before, and whose resource is online again.
     recurring: Vec<Undetected>,
 }
 
@@ -69,17 +69,18 @@ impl Detection {
         earliest(&mut self.undetected, world)
     }
 
-    /// As [`Self::until`], for the faults that were detected and will fail their resource again.
+    /// Returns the same as [`Self::until`], for detected faults that will fail their resource
+    /// again.
     pub(super) fn recurs_until(&mut self, world: &dyn Backend) -> Option<Timestamp> {
         earliest(&mut self.recurring, world)
     }
 
-    /// Takes in the next entry of the log.
+    /// Processes the next entry of the log.
     pub(super) fn read(&mut self, entry: &Entry, world: &dyn Backend) {
         let mut add = |fault, (sign, time): (Sign, Duration)| {
             let until = entry.at + time + world.info.lateness;
             let new = Undetected { fault, sign, until };
-            // A partition is a fault for every pair of machines.
+            // Skip duplicates: a partition logs a fault for every pair of machines.
             if until > world.now() && !self.undetected.contains(&new) {
                 self.undetected.push(new);
             }

@@ -2,8 +2,8 @@
 //!
 //! A cluster has settled when every fault is detected or its detection time has passed
 //! ([`detection`]), and no regroup, arbitration, restart or move is pending. Until then its state
-//! says little about the latest fault. The answer comes from the log and the nodes' snapshots, so
-//! it is the same on every backend.
+//! may not reflect the latest fault. The answer comes from the log and the nodes' snapshots, so it
+//! is the same on every backend.
 
 mod decisions;
 mod detection;
@@ -18,9 +18,9 @@ use crate::log::{Entry, What, WorldEvent};
 use decisions::Decisions;
 use detection::Detection;
 
-/// How long after the latest fault or action a cluster counts as settled, whatever it still does.
-/// A resource can be restarted for ever. The slowest reaction at default settings, the watchdog of
-/// a resource host, takes 26 minutes.
+/// The time after the latest fault or action at which a cluster counts as settled in any case,
+/// since a resource can be restarted for ever. The slowest reaction at default settings, the
+/// watchdog of a resource host, takes 26 minutes.
 const SETTLING_MAX: Duration = Duration::from_secs(30 * 60);
 /// The longest pause between two steps of one reaction, such as a failure and the move after it.
 const QUIET: Duration = Duration::from_secs(1);
@@ -127,7 +127,7 @@ impl Settling {
         }
     }
 
-    /// Nodes notice a repair by their next heartbeats.
+    /// Records a repair. The cluster is active until the nodes' next heartbeats have detected it.
     fn repair(&mut self, at: Timestamp, world: &dyn Backend) {
         (self.disturbed_at, self.repaired_at) = (Some(at), Some(at));
         self.follows_repair = true;
@@ -176,7 +176,8 @@ fn is_busy(world: &dyn Backend) -> bool {
         })
 }
 
-/// Returns how long the step of a reaction that a notice reports goes on; `None` for other notices.
+/// Returns how long the activity that a notice reports will last; `None` if the notice is not part
+/// of a reaction.
 ///
 /// The stages of a regroup do not count, because a node without quorum repeats them for ever.
 fn activity(notice: &Notice) -> Option<Duration> {

@@ -1,4 +1,4 @@
-//! Sentences about machines, their cluster services, and what nodes find out about each other.
+//! Sentences about machines, their cluster services, and the detection of lost nodes.
 
 use std::collections::BTreeMap;
 
@@ -14,29 +14,29 @@ use crate::words::world_text;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Nodes {
-    /// The latest fault of each machine, which says why its service or its power goes.
+    /// The latest fault of each machine, which explains why its service ends or it goes off.
     faults: BTreeMap<NodeId, MachineFault>,
-    /// When each cluster service that runs was started.
+    /// The start time of each running cluster service.
     started: BTreeMap<NodeId, Timestamp>,
-    /// Those of them that have formed or joined a cluster.
+    /// The nodes whose running service has formed or joined a cluster.
     members: NodeSet,
-    /// Those of them that were asked to stop.
+    /// The nodes whose service was asked to stop.
     stopping: NodeSet,
     /// When each machine was last thawed.
     thawed: BTreeMap<NodeId, Timestamp>,
     /// Nodes that the cluster treats as isolated; that ends a moment after they have joined.
     isolated: NodeSet,
-    /// Nodes whose drain has ended, until that is told.
+    /// Nodes whose drain has ended and has no sentence yet.
     drained: NodeSet,
     /// The members of each node's last view.
     views: BTreeMap<NodeId, NodeSet>,
 }
 
 impl Nodes {
-    /// Takes note of an entry, before anything is told of it.
+    /// Updates the state from an entry; call it before building the entry's sentence.
     pub(super) fn note(&mut self, entry: &Entry) {
         match entry.what {
-            // What is done to a machine that is off changes nothing.
+            // A fault of a machine that is off changes nothing.
             What::World(WorldEvent::Fault(_, Fault::Machine(node, fault)))
                 if is_told(fault) && !self.is_kept_off(node) =>
             {
@@ -92,15 +92,14 @@ impl Nodes {
         self.members
     }
 
-    /// Returns whether the silence of a peer is news to a node. Heartbeats that it has missed while
-    /// it was frozen say nothing about the peer, and one that is outside its view was detected
-    /// before.
+    /// Returns whether a lost peer deserves a sentence. It does not if the node itself was frozen
+    /// while it missed the heartbeats, or if the peer is already outside its view.
     pub(super) fn has_missed(&self, node: NodeId, peer: NodeId, last_heard: Timestamp) -> bool {
         let was_frozen = self.thawed.get(&node).is_some_and(|it| last_heard < *it);
         !was_frozen && self.view_of(node).contains(peer)
     }
 
-    /// Returns the plural of the verb with which a machine goes off.
+    /// Returns the plural verb phrase for the way in which a machine goes off.
     pub(super) fn how_they_go_off(&self, node: NodeId) -> &'static str {
         match self.faults.get(&node) {
             Some(MachineFault::PowerOff) => " lose power",
@@ -114,7 +113,7 @@ impl Nodes {
         self.views.get(&node).copied().unwrap_or(NodeSet::one(node))
     }
 
-    /// Whether a cluster service runs outside the view of a node.
+    /// Returns whether a cluster service runs outside the view of a node.
     pub(super) fn run_without(&self, node: NodeId) -> bool {
         let view = self.view_of(node);
         self.started.keys().any(|it| !view.contains(*it))
@@ -174,7 +173,8 @@ impl Nodes {
         })
     }
 
-    /// The end of a drain, once the new owners have its roles: the drained node learns of it first.
+    /// Returns the sentence for the end of a drain, once the new owners have the roles. The drained
+    /// node logs the end before they do.
     pub(super) fn of_drain(&mut self, roles: &Roles, plan: &Plan) -> Option<Wording> {
         let node = self
             .drained
@@ -276,7 +276,7 @@ impl Nodes {
     }
 }
 
-/// Whether the world tells by itself what comes of a fault of a machine.
+/// Returns whether a machine fault causes lab events with their own sentences, so it needs none.
 pub(super) fn is_told(fault: MachineFault) -> bool {
     matches!(
         fault,

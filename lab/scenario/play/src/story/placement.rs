@@ -1,17 +1,17 @@
-//! Why a role went where it went, from what resource control decided by.
+//! Explains the choice of a role's owner from the inputs of resource control's placement.
 
 use base::{NodeId, NodeSet, Placement, PlacementRule};
 use plan::Names;
 
-/// The rule that chose `to`, and why nodes that a reader would expect were passed over. `members`
-/// are those of the view in which it was chosen.
+/// Describes the rule that chose `to`, and why nodes that a reader would expect were passed over.
+/// `members` are those of the view in which it was chosen.
 pub(super) fn why_there(
     placement: &Placement,
     (from, to): (Option<NodeId>, NodeId),
     members: NodeSet,
     names: &Names,
 ) -> String {
-    // Where every node is avoided, none is passed over for that.
+    // If anti-affinity excludes every node, it is not the reason why any was passed over.
     let avoided = match placement.avoided.contains(to) {
         true => NodeSet::EMPTY,
         false => placement.avoided.intersection(placement.possible),
@@ -75,7 +75,7 @@ fn reason(
         PlacementRule::NextPreferred => {
             format!("{to} is the next of its preferred owners ({preferred}) that can take it.")
         }
-        // After a failure the list goes on below the last owner, past those above it.
+        // After a failure the search continues after the last owner, skipping earlier list entries.
         PlacementRule::NextByNumber if !preferred.is_empty() => format!(
             "No further preferred owner can take it, so the next node by number gets it: {to}."
         ),

@@ -14,9 +14,9 @@ use super::{Wording, because, placement, plainly, seconds};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Roles {
     owners: BTreeMap<GroupId, NodeId>,
-    /// The next owner, what it was chosen by, and the members at that time.
+    /// Each role's chosen next owner, with the placement inputs and the members at that time.
     chosen: BTreeMap<GroupId, (NodeId, Placement, NodeSet)>,
-    /// Those that are not online for another reason than a planned move.
+    /// The roles that are not online for a reason other than a planned move.
     interrupted: BTreeSet<GroupId>,
     /// When the last fault began; none after a planned stop.
     broken_at: Option<Timestamp>,

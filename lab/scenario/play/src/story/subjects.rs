@@ -1,4 +1,4 @@
-//! What a line of the summary is about, and how several such things are named together.
+//! The objects that summary lines are about, and the naming of several of them in one line.
 
 use base::{DiskId, GroupId, NodeId, ResourceId};
 use plan::Plan;
@@ -6,7 +6,7 @@ use top::restype::ResourceKind;
 
 /// A list of names with more characters is left to a line of its own.
 const LIST_LENGTH_MAX: usize = 48;
-/// So many roles, resources or disks are listed; more are counted.
+/// The most roles, resources or disks that are listed by name; more are counted.
 const LISTED_MAX: usize = 3;
 const MACHINES: &str = "virtual machines";
 
@@ -56,7 +56,7 @@ impl Subject {
     }
 }
 
-/// Names subjects, which are sorted. Returns their list apart if it is too long for a sentence.
+/// Returns the phrase that names sorted subjects, and their list separately if it is too long.
 pub(super) fn named(subjects: &[Subject], plan: &Plan) -> (String, Option<String>) {
     let list = listed(subjects.iter().map(|it| it.name(plan)));
     let is_short = list.chars().count() <= LIST_LENGTH_MAX;
@@ -93,7 +93,7 @@ fn listed(names: impl Iterator<Item = String>) -> String {
     runs.iter().map(text).collect::<Vec<_>>().join(", ")
 }
 
-/// Returns the name with the next number. That of a resource has it in the name of its role.
+/// Returns the name with its last number incremented. For `vm1/disk` that is `vm2/disk`.
 fn successor(name: &str) -> Option<String> {
     let is_digit = |it: char| it.is_ascii_digit();
     let head = name.trim_end_matches(|it| !is_digit(it));

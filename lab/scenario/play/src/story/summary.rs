@@ -1,8 +1,8 @@
-//! Selects what matters in a run: the lines that `run` prints and the page steps through.
+//! Builds the summary of a run: the lines that `run` prints and the page steps through.
 //!
 //! They are the sentences of the story without its details, the warnings and errors of the event
-//! log, every wait of more than 5 s, and what has failed. What repeats for many objects is one
-//! line.
+//! log, every wait of more than 5 s, and the failures. An event that repeats for many objects is
+//! one line.
 
 mod forms;
 mod grouping;
@@ -29,29 +29,29 @@ pub use shorten::{Row, shorten};
 /// One line of a summary.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Line {
-    /// When it became true of everything that it names.
+    /// The time of the last event that it covers.
     pub at: Millis,
-    /// Its words.
+    /// Its text.
     #[serde(flatten)]
     pub sentence: Sentence,
-    /// The numbers under which Windows logs it.
+    /// The ids of its events in the Windows event log.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ids: Vec<u16>,
-    /// The names of the objects that it only counts.
+    /// The names of its objects, if the sentence gives only their count.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub names: Option<String>,
-    /// Whether even a shortened summary has it: a cause, quorum, a failure or a long wait.
+    /// Whether a shortened summary must keep it: a cause, quorum, a failure or a long wait.
     #[serde(skip)]
     pub is_decisive: bool,
-    /// How many entries of the log come before it, its own included.
+    /// The number of log entries up to and including its own.
     #[serde(skip)]
     pub heard: usize,
-    /// Whether it stands for the sentence of the last of those entries, and for nothing else.
+    /// Whether it is exactly the story's sentence for the last of those entries.
     #[serde(skip)]
     pub is_sentence: bool,
 }
 
-/// Summarises a run. `story` has the sentences that were told, by the places of their entries.
+/// Summarises a run. `story` has the story's sentences by the indexes of their log entries.
 #[must_use]
 pub fn of(
     entries: &[Entry],
@@ -106,7 +106,7 @@ fn failures(entries: &[Entry], report: &RunReport) -> Vec<Line> {
         )
     });
     let line = |(at, say, why): (Millis, String, Option<String>)| {
-        // A scenario that fails ends, and heals its faults in the same moment.
+        // A failed scenario heals its faults at the same instant; list the failure before that.
         let is_later = |entry: &Entry| match entry.what {
             What::World(WorldEvent::Healed(_)) => Millis::from(entry.at) >= at,
             _ => Millis::from(entry.at) > at,

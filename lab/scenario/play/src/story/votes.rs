@@ -10,15 +10,15 @@ use super::{Wording, because, plainly};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Votes {
-    /// How many votes there were in all when quorum was last held.
+    /// The total number of votes when quorum was last held.
     total: Option<u32>,
     /// The view in which each node has found quorum, and with what total.
     counted: BTreeMap<NodeId, (NodeSet, u32)>,
 }
 
 impl Votes {
-    /// Takes note of a count; whether every member of the view has it now. Until then the others
-    /// have the one before, and a node that joins may count by its old database.
+    /// Records a node's count; returns whether every member of its view has the same total. Until
+    /// then the others have the previous count, and a joining node may count by its old database.
     fn is_agreed(&mut self, node: NodeId, total: u32, nodes: &Nodes) -> bool {
         let view = nodes.view_of(node);
         self.counted.insert(node, (view, total));
@@ -45,7 +45,8 @@ impl Votes {
                 total,
                 held: true,
             } => {
-                // A node that stops hands its vote over last; the view without it tells the result.
+                // A stopping node gives up its vote last, so wait for the count of the view without
+                // it.
                 if !self.is_agreed(node, *total, nodes) || nodes.is_stopping(node) {
                     return None;
                 }

@@ -24,10 +24,10 @@ pub(super) use reasons::{Limit, Reason};
 /// Longer waits are named. The margin leaves out timers of 5 s that fire a little late.
 const LONG: Duration = Duration::from_millis(5_050);
 
-/// How a wait has ended.
+/// The way in which a wait has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ending {
-    /// Its time was over.
+    /// It reached its time limit.
     Expired,
     /// Something else ended it before its limit.
     Early,
@@ -54,7 +54,7 @@ pub(super) struct Wait {
     pub(super) until: Timestamp,
 }
 
-/// Tells apart the waits that one subject can have at the same time.
+/// The kind of a wait, which distinguishes the concurrent waits of one subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Slot {
     Heartbeats,
@@ -80,16 +80,16 @@ enum Slot {
     Product,
 }
 
-/// The node whose cluster service waits, if the wait ends with that service; its slot and subject.
+/// The identity of a wait: the node whose service's end also ends it, its slot, and its subject.
 type Key = (Option<NodeId>, Slot, Subject);
 
 #[derive(Clone, Copy, Debug)]
 struct Begun {
     since: Timestamp,
     reason: Reason,
-    /// The part of it that is named as other waits.
+    /// The part of its length that is reported as other waits.
     covered: Duration,
-    /// When it expires, if the log does not say so.
+    /// The time at which it expires, if no log entry will mark that.
     due: Option<Timestamp>,
 }
 
@@ -137,7 +137,7 @@ impl Timers {
         self.end(key, Ending::of(has_expired))
     }
 
-    /// Forgets a wait without naming it; returns when it began.
+    /// Drops a wait without reporting it; returns when it began.
     fn cancel(&mut self, key: Key) -> Option<Timestamp> {
         self.begun.remove(&key).map(|it| it.since)
     }
@@ -172,14 +172,14 @@ impl Timers {
         }
     }
 
-    /// Notes that a part of a wait is named as another one.
+    /// Records that a part of a wait is reported as another wait.
     fn cover(&mut self, key: Key, span: Duration) {
         if let Some(begun) = self.begun.get_mut(&key) {
             begun.covered += span;
         }
     }
 
-    /// Lets time pass, in which waits may expire.
+    /// Advances the time, and ends the waits that expire meanwhile.
     fn advance(&mut self, to: Timestamp) {
         while let Some(due) = self.next_due.filter(|it| *it <= to) {
             self.now = self.now.max(due);
@@ -193,7 +193,7 @@ impl Timers {
     }
 }
 
-/// Follows a log, entry by entry.
+/// Finds the long waits in a log, entry by entry.
 #[derive(Debug, Default)]
 pub(super) struct Waits {
     timers: Timers,
@@ -205,7 +205,8 @@ pub(super) struct Waits {
 }
 
 impl Waits {
-    /// Returns the long waits that have ended until an entry, or with it. `nodes` has noted it.
+    /// Returns the long waits that have ended up to and including an entry. `nodes` must have noted
+    /// it.
     pub(super) fn hear(&mut self, entry: &Entry, nodes: &Nodes, plan: &Plan) -> Vec<Wait> {
         let timers = &mut self.timers;
         timers.advance(entry.at);

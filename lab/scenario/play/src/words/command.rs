@@ -1,4 +1,4 @@
-//! What administrators ask for, in words.
+//! Formats administrators' commands as text with the lab's names.
 
 use base::migration::Migration;
 use base::{GroupId, NodeId, ResourceId};
@@ -9,7 +9,7 @@ use plan::Names;
 use top::api::fault_domains::FaultDomainChange;
 use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, Object};
 
-/// What an administrator asks for.
+/// Describes an administrator's command.
 #[must_use]
 pub fn command_text(command: &AdminCommand, names: &Names) -> String {
     let node = |id: &NodeId| names.of_node(*id);

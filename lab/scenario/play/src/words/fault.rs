@@ -1,4 +1,4 @@
-//! Faults in words with the lab's names.
+//! Formats faults as text with the lab's names.
 
 use file::model::{DatabaseDamage, SqlFault};
 use plan::Names;
@@ -9,7 +9,7 @@ use surroundings::script::{Behaviour, Scope};
 use surroundings::{Fault, MachineFault, storage};
 use top::restype::Check;
 
-/// A fault as a person would tell it.
+/// Describes a fault.
 #[must_use]
 pub fn fault_text(fault: &Fault, names: &Names) -> String {
     match fault {

@@ -1,4 +1,4 @@
-//! What happened, in words with the lab's names: for timelines, logs and events.
+//! Formats log entries as text with the lab's names, for timelines, logs and events.
 
 mod command;
 mod fault;
@@ -15,7 +15,8 @@ pub(crate) use fault::stations_text;
 pub use property::{PropertyText, properties};
 pub use top::eventlog::notice_text;
 
-/// Lines that contain the first text had the third in place of the second in earlier versions.
+/// Changes of wording since earlier versions, as (marker, current, earlier): a line that contains
+/// the marker had `earlier` in place of `current`.
 const REWORDED: [(&str, &str, &str); 6] = [
     ("cluster service starts", "incarnation", "life"),
     ("Alive of ", " fails", " says no"),
@@ -25,22 +26,22 @@ const REWORDED: [(&str, &str, &str); 6] = [
     ("fault ", " is cut from", " carries nothing from"),
 ];
 
-/// A line of the timeline and its wording in earlier versions, which lab files and scripts may look
-/// for.
+/// Returns a line of the timeline and its wordings in earlier versions, which lab files and scripts
+/// may search for.
 pub fn wordings(line: &str) -> impl Iterator<Item = String> {
     let changes = REWORDED.iter().filter(|(mark, ..)| line.contains(mark));
     let earlier = changes.map(|(_, now, before)| line.replace(now, before));
     earlier.chain([line.to_owned()])
 }
 
-/// The level of an event of the cluster service; those of other products have none here.
+/// Returns the level of an event of the cluster service; `None` for events of other products.
 #[must_use]
 pub fn event_level(id: u16) -> Option<String> {
     let is_of_product = base::ProductEvent::ALL.iter().any(|it| it.id() == id);
     (!is_of_product).then(|| format!("{:?}", top::eventlog::level(id)))
 }
 
-/// An entry of the log as a line of the timeline.
+/// Converts an entry of the log to a line of the timeline.
 #[must_use]
 pub fn event(entry: &Entry, names: &Names) -> Event {
     match &entry.what {
@@ -59,7 +60,7 @@ pub fn event(entry: &Entry, names: &Names) -> Event {
     }
 }
 
-/// What the world did.
+/// Describes an event of the lab.
 #[must_use]
 pub fn world_text(event: &WorldEvent, names: &Names) -> String {
     match event {

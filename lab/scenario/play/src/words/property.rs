@@ -1,4 +1,4 @@
-//! What the tables of properties say about one of them.
+//! Describes the cluster's properties for users, from the tables that declare them.
 
 use base::property::{Form, NONE, Property, Unset};
 use base::restype::ResourceKind;
@@ -11,7 +11,7 @@ use top::api::Object;
 pub struct PropertyText {
     /// Its documented spelling.
     pub name: &'static str,
-    /// What has it, such as `a role`.
+    /// The kind of object that has it, such as `a role`.
     pub of: String,
     /// Its values and default, for each span of releases in which they are the same.
     pub values: Vec<String>,
@@ -21,7 +21,7 @@ pub struct PropertyText {
     pub is_only_stored: bool,
 }
 
-/// Every common and private property, for each kind of object that has it.
+/// Returns every common and private property, for each kind of object that has it.
 #[must_use]
 pub fn properties() -> Vec<PropertyText> {
     let (node, network, label) = (NodeId::FIRST, NetworkId(0), String::new());
@@ -62,7 +62,7 @@ pub fn properties() -> Vec<PropertyText> {
     all
 }
 
-/// The properties that one kind of object has in any release.
+/// Returns the properties that one kind of object has in any release.
 fn texts(
     of: &str,
     of_release: impl Fn(Generation) -> Vec<&'static Property>,

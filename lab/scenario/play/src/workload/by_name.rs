@@ -1,5 +1,5 @@
-//! A client that connects to a name and tries its addresses in turn, as programs do that know
-//! nothing of clusters over several subnets (reference section 13).
+//! A client that connects to a name and tries its addresses in turn, like a program without support
+//! for multi-subnet clusters (reference section 13).
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -48,7 +48,7 @@ impl Connector {
         })
     }
 
-    /// Tries the address whose turn it is.
+    /// Tries the next address, if an attempt is due.
     pub(super) fn work(&mut self, backend: &dyn Backend) -> Vec<Look> {
         let now = backend.now();
         if now < self.next {

@@ -1,7 +1,7 @@
 //! A management tool that reads and sets a property of the cluster, several calls at a time.
 //!
-//! The property is the interval of a health check of a resource type that the lab does not use, so
-//! that nothing follows from it.
+//! The property is the health check interval of a resource type that the lab does not use, so
+//! setting it has no side effects.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ use crate::requests;
 
 /// How long the tool waits for an answer.
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// The values that it writes count up from here: above all that a lab could have set.
+/// The start of the values that it writes, above any that a lab could have set.
 const FIRST_VALUE: u32 = 1_000_000_000;
 const PROPERTY: &str = "IsAlivePollInterval";
 /// Random stream of calls.
@@ -32,11 +32,12 @@ const STREAM: u64 = 0x302;
 struct Pending {
     request: RequestId,
     began: Timestamp,
-    /// What it writes, if it does.
+    /// The value that it writes; `None` for a read.
     writes: Option<u32>,
 }
 
-/// A type whose poll interval can be changed without effect on the lab; the rarest one if possible.
+/// Returns a type whose poll interval can be changed without effect on the lab, preferring the
+/// rarest.
 fn unused_type(plan: &Plan) -> ResourceKind {
     const RAREST: ResourceKind = ResourceKind::WinsService;
     let all = || ResourceKind::ALL.iter().copied();
@@ -84,7 +85,7 @@ impl Caller {
         }
     }
 
-    /// What the answers so far amount to.
+    /// Checks the history so far for linearizability, and returns the violations.
     pub(super) fn findings(&self) -> Findings {
         let mut wrong = self.wrong.clone();
         if let Some(why) = self.history.objection().filter(|_| wrong.is_wanted) {
@@ -93,7 +94,7 @@ impl Caller {
         wrong
     }
 
-    /// Takes answers, and makes the call that is due.
+    /// Collects replies, and makes the call that is due.
     pub(super) fn work(&mut self, backend: &mut dyn Backend) -> Vec<Look> {
         let now = backend.now();
         let mut looks = Vec::new();
@@ -127,7 +128,7 @@ impl Caller {
         looks
     }
 
-    /// The node that the tool talks to: its own, or any that it reaches.
+    /// Returns the node that the tool calls: its own, or any that it reaches.
     fn node(&mut self, backend: &dyn Backend) -> Option<NodeId> {
         let members = &backend.plan.members;
         if let Some(own) = members.get(usize::from(self.station.0)) {
@@ -165,7 +166,7 @@ impl Caller {
         });
     }
 
-    /// Notes what is known of a call now; whether it was answered.
+    /// Records a finished or timed-out call in the history; returns whether it was answered.
     fn answered(&mut self, call: Pending, reply: Option<&AdminReply>, now: Timestamp) -> bool {
         let Pending { began, writes, .. } = call;
         match (reply, writes) {

@@ -1,4 +1,4 @@
-//! Which step of the scenario caused a failover.
+//! Finds the step of the scenario that caused a failover.
 
 use base::{GroupId, NodeId, Timestamp};
 use plan::Plan;
@@ -10,7 +10,7 @@ use super::Disruption;
 use super::failovers::Failover;
 use crate::log::{Entry, What, WorldEvent};
 
-/// How likely a step is the cause, least first.
+/// The likelihood that a step is the cause, in ascending order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Relevance {
     /// It hit something that all nodes share, or the owner outlived it or had stopped before.
@@ -21,8 +21,8 @@ enum Relevance {
     Direct,
 }
 
-/// The latest of the most relevant steps since the server's previous start. A fault of another
-/// node is never the cause. `steps` are in the order of their times.
+/// Returns the latest of the most relevant steps since the server's previous start. A fault of
+/// another node is never the cause. `steps` are in chronological order.
 pub(super) fn of<'a>(
     failover: &Failover,
     (log, plan): (&[Entry], &Plan),
@@ -58,7 +58,7 @@ pub(super) fn of<'a>(
     best.map(|(_, step)| step)
 }
 
-/// Whether an entry of the log is likely to take a role from its owner.
+/// Returns whether an entry of the log is likely to take a role from its owner.
 pub(super) fn threatens(entry: &Entry, (role, owner): (GroupId, NodeId), plan: &Plan) -> bool {
     match &entry.what {
         What::World(WorldEvent::Fault(_, fault)) => {
@@ -98,7 +98,7 @@ fn relevance(fault: &Fault, (role, owner): (GroupId, NodeId), plan: &Plan) -> Op
     }
 }
 
-/// Whether the cluster service of a node ends in these entries.
+/// Returns whether the cluster service of a node ends in these entries.
 fn has_stopped(entries: &[Entry], owner: NodeId) -> bool {
     entries.iter().any(|entry| {
         matches!(

@@ -1,8 +1,8 @@
 //! The workload `command`: a real client program stores numbers, and reads show which are left.
 //!
-//! This file decides when commands run; `set` judges their results. The store is read at the start,
-//! so that numbers of an earlier run cannot stand in for lost writes, then before each fault, after
-//! each failover, and at the end. Writes overlap only in the bursts of a drill.
+//! This file schedules the commands; `set` checks their results. The store is read at the start, so
+//! that numbers of an earlier run cannot mask lost writes, then before each fault, after each
+//! failover, and at the end. Writes overlap only in the bursts of a drill.
 
 mod assess;
 mod expected;
@@ -25,7 +25,7 @@ use set::{STALL, SetHistory};
 
 /// Time between two reads that are retried, and at most between two writes after the scenario.
 const RETRY_EVERY: Duration = Duration::from_millis(500);
-/// A fault needs no read of its own so soon after another.
+/// A fault that comes within this time of a read needs no new read.
 const READ_LASTS: Duration = Duration::from_secs(1);
 /// How long the final read is repeated while it lacks values, before they count as lost.
 const STALE_MAX: Duration = Duration::from_secs(5);
@@ -46,19 +46,20 @@ enum Phase {
     FinalRead {
         until: Timestamp,
     },
-    /// `was_read` says whether the last read is the final one.
+    /// The workload has ended. `was_read` is whether the final read succeeded.
     Done {
         was_read: bool,
     },
 }
 
-/// When a client's writes begin.
+/// The schedule of a client's writes.
 #[derive(Clone, Copy, Debug)]
 struct Pace {
     every: Duration,
-    /// `None` until the first read has been tried.
+    /// The time of the next write; `None` until the first read has been tried.
     next: Option<Timestamp>,
-    /// Until this time so many writes run at once, and the next begins when one is acknowledged.
+    /// The end of the current burst and its number of concurrent writes. During a burst, the next
+    /// write begins as soon as one is acknowledged.
     burst: (Timestamp, usize),
 }
 
@@ -79,7 +80,7 @@ pub(crate) struct CommandClient {
     failed_over: Option<Timestamp>,
     /// A step waits for one attempt to read.
     is_read_awaited: bool,
-    /// The latest acknowledgement, and the longest time that one has taken.
+    /// The time of the latest acknowledgement, and the longest latency so far.
     acknowledged: Option<(Timestamp, Duration)>,
     /// A write that began after the scenario was acknowledged.
     has_recovered: bool,
@@ -107,7 +108,7 @@ impl CommandClient {
         }
     }
 
-    /// Takes results and starts what is due.
+    /// Collects the results of finished commands, and starts those that are due.
     pub(super) fn work(&mut self, now: Timestamp, shell: &mut dyn Shell) -> Vec<Look> {
         let mut ended = Vec::new();
         self.writing.retain(|(id, number)| {
@@ -161,13 +162,13 @@ impl CommandClient {
         !self.is_read_awaited
     }
 
-    /// Runs so many writes at once, without a pause, until a time.
+    /// Begins a burst: `clients` concurrent writes without pauses, until `until`.
     pub(crate) fn burst(&mut self, now: Timestamp, until: Timestamp, clients: u32) {
         self.pace.burst = (until, clients as usize);
         self.pace.next = self.pace.next.map(|_| now);
     }
 
-    /// Starts no more commands, or goes on; returns whether none runs.
+    /// Pauses or resumes the start of commands; returns whether none is running.
     pub(crate) fn set_paused(&mut self, is_paused: bool) -> bool {
         if matches!(self.phase, Phase::Scenario | Phase::Paused) {
             self.phase = if is_paused {
@@ -179,14 +180,14 @@ impl CommandClient {
         self.writing.is_empty() && self.reading.is_none()
     }
 
-    /// Returns when it has something to do even if nothing changes.
+    /// Returns when it has to run even if nothing changes.
     pub(super) fn next(&self, now: Timestamp) -> Option<Timestamp> {
         self.write_due(now).into_iter().chain(self.read_due()).min()
     }
 
     /// Ends the scenario; the last write and the final read follow.
     pub(super) fn finish(&mut self, now: Timestamp, shell: &mut dyn Shell) {
-        // It began before the last write, so it must not count as the final read.
+        // A running read began before the last write, so it must not count as the final read.
         if let Some((id, _)) = self.reading.take() {
             shell.cancel(id);
         }
@@ -298,7 +299,7 @@ impl CommandClient {
         stalled.into_iter().chain([(at, true)]).collect()
     }
 
-    /// Goes on to the final read when there is no reason to write any more.
+    /// Proceeds to the final read once the last write is acknowledged or `settle` has passed.
     fn end_writing(&mut self, now: Timestamp) {
         let (Phase::LastWrite { since }, true) = (self.phase, self.writing.is_empty()) else {
             return;
@@ -312,7 +313,8 @@ impl CommandClient {
         let until = match self.has_recovered {
             _ if self.acknowledged.is_none() => None,
             true => Some(now + settle),
-            // The server has had its time; one read may still show lost writes.
+            // The server has not recovered within `settle`, but one read may still show lost
+            // writes.
             false if has_tried && now >= since + settle => Some(now),
             false => return,
         };
@@ -342,7 +344,7 @@ impl CommandClient {
         }
     }
 
-    /// Returns whether values are missing, in a lab that tells a stale read from a loss.
+    /// Returns whether values are missing, in a lab that distinguishes a stale read from a loss.
     fn may_come_back(&self) -> bool {
         let mut rules = self.commands.forbidden.iter().chain(&self.commands.allowed);
         rules.any(|it| *it == Anomaly::StaleRead) && self.history.missing().next().is_some()

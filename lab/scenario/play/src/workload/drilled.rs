@@ -1,4 +1,4 @@
-//! What a drill needs of a workload.
+//! The methods of a workload that drills use.
 
 use base::{GroupId, Timestamp};
 
@@ -24,7 +24,7 @@ impl Record {
         self.runs_commands() && self.failovers.roles().any(|it| it == role)
     }
 
-    /// Returns whether it may write to a role: one that verifies nothing names no role.
+    /// Returns whether it may write to a role. A workload without `verify` may write to any.
     pub(crate) fn uses(&self, role: GroupId) -> bool {
         self.reads(role) || self.runs_commands() && self.workload.verify.is_empty()
     }
@@ -51,7 +51,7 @@ impl Record {
             .is_none_or(|it| it.set_paused(is_paused))
     }
 
-    /// Notes that its server has recovered from so many more crash states.
+    /// Records that its server has recovered from `count` more crash states.
     pub(crate) fn note_crash_states(&mut self, count: usize) {
         self.stakes.crash_states += count;
     }

@@ -1,5 +1,5 @@
-//! Whether the writes of a verified workload say something about each failover, and about the
-//! disks of its role.
+//! Checks that the writes of a verified workload really test each failover and the disks of its
+//! role.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use crate::log::{What, WorldEvent};
 /// every 10 ms.
 const FILE_TIME_LAG: Duration = Duration::from_millis(20);
 
-/// The failovers by name, each with the step that caused it.
+/// Returns the failovers with names, each with the step that caused it.
 pub(super) fn explained(
     failovers: &Failovers,
     steps: &[Disruption],
@@ -36,7 +36,7 @@ pub(super) fn explained(
     failovers.all().iter().map(explain).collect()
 }
 
-/// Why the writes of a `command` workload, all of which were read back, prove nothing.
+/// Returns why a `command` workload is inconclusive although all its writes were read back.
 pub(super) fn doubt(
     client: &CommandClient,
     failovers: &Failovers,
@@ -55,12 +55,12 @@ pub(super) fn doubt(
     })
 }
 
-/// What decides, beside the run's faults, whether a workload's writes were at risk.
+/// The inputs, besides the run's faults, that decide whether a workload's writes were at risk.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Stakes {
     /// How many crash states its server has recovered from.
     pub(super) crash_states: usize,
-    /// From `lab: 4`: a server without a mounted disk has to meet a failure too.
+    /// From `lab: 4`: a server without a mounted disk must also have failed at least once.
     pub(super) needs_failure: bool,
 }
 
@@ -128,9 +128,9 @@ fn has_torn(disk: DiskId, backend: &dyn Backend) -> bool {
     })
 }
 
-/// Data beside the disk survives a power-off whether it was synced or not, and so proves nothing.
-/// Each disk must have been written to, and one of them while writes were acknowledged: a lock file
-/// from the server's start does not show that its data is there.
+/// Returns a doubt if the application's data is not on the role's disks, since data elsewhere
+/// survives a power-off even if it was not synced. Each disk must have been written to, and one of
+/// them while writes were acknowledged: a lock file from the server's start is not enough.
 fn unused_disk(
     client: &CommandClient,
     failovers: &Failovers,
@@ -174,8 +174,8 @@ fn is_used(
     })
 }
 
-/// From the middle write of a time to its end. A server without a health check is online before it
-/// has finished starting.
+/// Returns the span from the middle write within `time` to its end. The first half is omitted,
+/// because a server without a health check is online before it has finished starting.
 fn serving(client: &CommandClient, time: Range<Timestamp>) -> Option<Range<Timestamp>> {
     let writes: Vec<_> = client.acknowledged_within(time.clone()).collect();
     let middle = writes.get(writes.len() / 2)?;

@@ -1,7 +1,7 @@
-//! Each time that the server of a workload was started again: on another node, or in place.
+//! Finds each new start of a workload's server: on another node, or in place.
 //!
-//! A move in which the server never began to start, because its disk did not come online for
-//! example, is part of the next one.
+//! A move in which the server never began to start, for example because its disk did not come
+//! online, counts as part of the next move.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -15,7 +15,7 @@ use super::{cause, roles};
 use crate::log::{Entry, What, WorldEvent};
 use crate::report::writes::FailoverRef;
 
-/// How long an owner that is cut off may go on serving, beside twice the detection time.
+/// How long an owner that is cut off may keep serving, in addition to twice the detection time.
 const REGROUP: Duration = Duration::from_secs(5);
 
 /// A failover, a move, or a restart in place.
@@ -62,21 +62,22 @@ pub(super) struct Failovers {
 
 #[derive(Clone, Debug, Default)]
 struct Role {
-    /// Empty if the server is a model of ours. That has no recovery which could fail, so it counts
-    /// as started only once it is online, and its restarts do not count.
+    /// The resources that run the server. Empty if the server is a built-in model, which has no
+    /// recovery that could fail: it counts as started only once it is online, and its restarts do
+    /// not count.
     programs: BTreeSet<ResourceId>,
-    /// As the owner itself has it; a node that was frozen may believe something else.
+    /// The owner as reported by that node itself; a node that was frozen may report another.
     owner: Option<NodeId>,
     is_move: bool,
-    /// Where the server was last started, and the place of that in the log.
+    /// The node on which the server was last started, and the log index of that start.
     started: Option<(NodeId, usize)>,
     /// The programs that have begun to start since then.
     attempted: BTreeSet<ResourceId>,
-    /// Those whose next start is a restart: they were online, or a step has interfered. Other
-    /// starts are the cluster's own retries.
+    /// The programs whose next start is a restart: they were online, or a step has interfered.
+    /// Other starts are the cluster's own retries.
     restartable: BTreeSet<ResourceId>,
-    /// When one of those began to start again. That counts once it is online or a step interferes;
-    /// if the cluster moves the role instead, only the move does.
+    /// The program that began to restart, and when. The restart counts once it is online or a step
+    /// interferes; if the cluster moves the role instead, only the move does.
     restarting: Option<(ResourceId, Timestamp)>,
     /// Each time that one of its programs came online.
     online: Vec<Timestamp>,
@@ -136,7 +137,7 @@ impl Failovers {
         latest
     }
 
-    /// The part of a period in which the programs of a role had finished starting.
+    /// Returns the part of a period in which the programs of a role had finished starting.
     pub(super) fn after_start(&self, role: GroupId, period: &Period<'_>) -> Range<Timestamp> {
         let (time, role) = (period.time(), self.roles.get(&role));
         let mut online = role.into_iter().flat_map(|it| &it.online);
@@ -145,7 +146,8 @@ impl Failovers {
             .map_or(time.start, |it| *it)..time.end
     }
 
-    /// Until when a step that has hit a role since its last start may still lead to a failover.
+    /// Returns until when a step that has hit a role since its last start may still cause a
+    /// failover.
     pub(super) fn expected_until(&self, entries: &[Entry], plan: &Plan) -> Option<Timestamp> {
         let hit = self.roles.iter().filter_map(|(id, role)| {
             let (owner, since) = role.started?;
@@ -155,15 +157,15 @@ impl Failovers {
         hit.map(|it| it.at + plan.detection_max * 2 + REGROUP).max()
     }
 
-    /// The times between the failovers of a role: each begins and ends with one, or with the run.
+    /// Iterates over the periods into which the failovers of a role divide the run.
     pub(super) fn periods(&self, role: GroupId) -> impl Iterator<Item = Period<'_>> {
         let own = move || self.all.iter().filter(move |it| it.role == role).map(Some);
         let pairs = [None].into_iter().chain(own()).zip(own().chain([None]));
         pairs.map(|(after, before)| Period { after, before })
     }
 
-    /// Why the writes say nothing about one of the failovers. `has_write` tells whether a write
-    /// began and was acknowledged within a time; the period without one is returned too.
+    /// Returns why one of the failovers is not verified by writes, with the period that lacks one.
+    /// `has_write` returns whether a write began and was acknowledged within a time span.
     pub(super) fn unverified(
         &self,
         plan: &Plan,
@@ -245,7 +247,7 @@ impl Role {
         })
     }
 
-    /// Takes in the new state of a resource; if the server is started with it, when that began.
+    /// Processes a resource's new state; if that starts the server, returns when the start began.
     fn start(
         &mut self,
         node: NodeId,
@@ -282,7 +284,7 @@ impl Role {
     }
 }
 
-/// A time in which one start of a server served.
+/// The period between two consecutive starts of a server.
 pub(super) struct Period<'a> {
     after: Option<&'a Failover>,
     before: Option<&'a Failover>,

@@ -24,7 +24,7 @@ pub(super) struct Writer {
     resolver: Resolver,
     /// How many requests have been answered.
     answered: u64,
-    /// What was acknowledged last, by place.
+    /// The latest acknowledged value of each slot of the file.
     acknowledged: Vec<u64>,
     lost: Findings,
     stale: Findings,
@@ -63,7 +63,7 @@ impl Writer {
         }
         self.next = now + self.every;
         let io = self.request();
-        // A write would hide that the number before it in this place was lost.
+        // Read the slot first, because overwriting it would hide the loss of its previous value.
         if let FileIo::Write { slot, .. } = io {
             self.read_back(backend, slot..slot + 1);
         }
@@ -76,19 +76,19 @@ impl Writer {
         wait.into_iter().chain([(now + took, true)]).collect()
     }
 
-    /// The run ends: everything that was acknowledged is read once more.
+    /// Reads all acknowledged values once more, at the end of the run.
     pub(super) fn finish(&mut self, backend: &mut dyn Backend) -> Look {
         (backend.now(), self.read_back(backend, 0..SLOTS))
     }
 
-    /// Checks what was written to these places; whether all of it could be read.
+    /// Verifies the values in these slots; returns whether all could be read.
     fn read_back(&mut self, backend: &mut dyn Backend, mut slots: Range<usize>) -> bool {
         slots.all(|slot| {
             self.acknowledged[slot] == 0 || self.send(backend, FileIo::Read { slot }).is_some()
         })
     }
 
-    /// Makes a request and checks its answer; how long that took, if there is one.
+    /// Makes a request and checks its answer; returns the latency, or `None` without an answer.
     fn send(&mut self, backend: &mut dyn Backend, io: FileIo) -> Option<Duration> {
         let (now, share, at) = (backend.now(), self.share.share, self.server(backend)?);
         serving::resource(backend, at, share).ok()?;
@@ -96,7 +96,7 @@ impl Writer {
         match io {
             FileIo::Write { slot, value } => self.acknowledged[slot] = value,
             FileIo::Read { slot } if answer.value < self.acknowledged[slot] => {
-                // Nobody waits for it a second time.
+                // Lower the expected value, so that the same loss is reported only once.
                 let wanted = std::mem::replace(&mut self.acknowledged[slot], answer.value);
                 let what = format!(
                     "{wanted} was acknowledged, and {} read at {slot}",
@@ -114,8 +114,8 @@ impl Writer {
         Some(answer.after)
     }
 
-    /// Writes and reads in turn: what was written last, and one place after the other. One that was
-    /// not answered is made again.
+    /// Returns the next request. Writes alternate with reads, and the reads alternate between the
+    /// slot just written and a sweep over all slots. An unanswered request is repeated.
     fn request(&self) -> FileIo {
         let count = self.answered + 1;
         let place = |number: u64| usize::try_from(number % SLOTS as u64).unwrap_or(0);
@@ -130,7 +130,7 @@ impl Writer {
         }
     }
 
-    /// The node that answers at an address of the server's name.
+    /// Returns the node that answers at an address of the server's name.
     fn server(&mut self, backend: &dyn Backend) -> Option<NodeId> {
         let mut addresses = self.resolver.addresses(backend).iter();
         addresses.find_map(|address| server_at(backend, self.station, address))

@@ -28,12 +28,12 @@ fn broken(rule: &str, workload: &str, at: Timestamp, what: String) -> Broken {
     }
 }
 
-/// Answers that should not have been.
+/// The violations of one `verify` rule.
 #[derive(Clone, Debug)]
 pub(super) struct Findings {
     verify: Verify,
     workload: String,
-    /// The lab file asks for them.
+    /// Whether the lab file lists the rule.
     pub(super) is_wanted: bool,
     count: usize,
     first: Option<(Timestamp, String)>,
@@ -55,7 +55,7 @@ impl Findings {
         self.first.get_or_insert((at, what));
     }
 
-    /// A rule that did not hold, if it was to hold.
+    /// Returns the violation for the report, if there is one and the lab file lists the rule.
     pub(super) fn broken(&self) -> Option<Broken> {
         let (at, what) = self.first.as_ref().filter(|_| self.is_wanted)?;
         let more = match self.count {

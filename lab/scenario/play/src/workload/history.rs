@@ -1,20 +1,20 @@
-//! Whether the answers of a register can be explained by one order of its reads and writes.
+//! Checks that the history of a register's reads and writes is linearizable.
 //!
-//! Every write has a value of its own, so that the calls of a value, its write and its reads, form
-//! a zone from the first of their ends to the last of their beginnings. Where that is a span, the
-//! register must have had the value all through it; otherwise it had it at some moment between the
-//! two. The history is linearizable just when no two spans overlap and no such pair of moments lies
-//! within a foreign span (P. Gibbons and E. Korach, Testing Shared Memories, 1997).
+//! Every write has a unique value. The calls of one value (its write and its reads) form a zone
+//! from their earliest end to their latest start. If the end comes first, the register must have
+//! had the value throughout that span; otherwise it had it at some moment between the two times.
+//! The history is linearizable exactly when no two spans overlap and no such pair of times lies
+//! within another value's span (P. Gibbons and E. Korach, Testing Shared Memories, 1997).
 
 use std::collections::BTreeMap;
 
 use base::Timestamp;
 
-/// When a call began and ended.
+/// The start and end of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Call {
     pub(super) began: Timestamp,
-    /// `NEVER` where no answer has come.
+    /// `NEVER` if no answer has come.
     pub(super) ended: Timestamp,
 }
 
@@ -33,7 +33,7 @@ pub(super) struct History {
 }
 
 impl History {
-    /// A write that was answered, or may have had its effect all the same.
+    /// Records a write that was acknowledged, or that may have taken effect without an answer.
     pub(super) fn wrote(&mut self, value: u32, call: Call) {
         self.values.entry(value).or_default().write = Some(call);
     }
@@ -44,14 +44,14 @@ impl History {
         *reads = Some((ended.min(call.ended), began.max(call.began)));
     }
 
-    /// Why no order explains the answers, if none does.
+    /// Returns why the history is not linearizable; `None` if it is.
     pub(super) fn objection(&self) -> Option<String> {
         let mut spans: Vec<(Timestamp, Timestamp, u32)> = Vec::new();
         let mut moments: Vec<(Timestamp, Timestamp, u32)> = Vec::new();
         let mut first = None;
         for (value, calls) in &self.values {
             let (ended, began) = match (calls.write, calls.reads) {
-                // Nobody has seen whether it had an effect.
+                // An unanswered write whose value was never read may not have taken effect.
                 (Some(write), None) if write.ended == Timestamp::NEVER => continue,
                 (Some(write), None) => (write.ended, write.began),
                 (Some(write), Some((ended, _))) if ended < write.began => {
@@ -60,7 +60,7 @@ impl History {
                 (Some(write), Some((ended, began))) => {
                     (ended.min(write.ended), began.max(write.began))
                 }
-                // What the register had at first.
+                // A value that was never written is the register's initial value.
                 (None, reads) => {
                     if let Some(other) = first.replace(value) {
                         return Some(format!("{other} and {value} were read, and never written"));

@@ -4,7 +4,7 @@ use base::Timestamp;
 
 use crate::report::writes::{FailoverRef, LostWrites, StepRef};
 
-/// A step that may cost writes: a fault, or an action that stops or moves something.
+/// A step that may lose writes: a fault, or an action that stops or moves something.
 #[derive(Clone, Debug)]
 pub(crate) struct Disruption {
     pub(crate) at: Timestamp,
@@ -20,7 +20,7 @@ pub(super) struct Explained {
     pub(super) cause: Option<StepRef>,
 }
 
-/// What may have cost writes; both lists are in the order of their times.
+/// The possible causes of lost writes; both lists are in chronological order.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Suspects<'a> {
     pub(super) steps: &'a [Disruption],
@@ -37,12 +37,12 @@ pub(super) struct Lost<'a> {
     pub(super) stored: Timestamp,
     /// The end of the first read that lacked it, if reads came before the end.
     pub(super) missed: Option<Timestamp>,
-    /// What its write printed; `None` unless that was acknowledged.
+    /// The output of its write; `None` unless that was acknowledged.
     pub(super) output: Option<&'a str>,
 }
 
 impl Suspects<'_> {
-    /// Ranges of consecutive numbers that one failover lost. The writes are in order.
+    /// Groups lost writes, given in order, into ranges of consecutive numbers with the same cause.
     pub(super) fn ranges(self, lost: &[Lost<'_>]) -> Vec<LostWrites> {
         let joins = |one: &Lost<'_>, next: &Lost<'_>| {
             let kind = |it: &Lost<'_>| (self.suspect(it), it.missed, it.output.is_some());
@@ -52,8 +52,8 @@ impl Suspects<'_> {
         ranges.filter_map(|it| self.range(it)).collect()
     }
 
-    /// Returns the place of the first failover while a value went missing; without one, that of the
-    /// first step after its write began.
+    /// Returns the index of the first failover between a value's last sighting and its first miss;
+    /// without one, `Err` with the index of the first step after its write began.
     fn suspect(self, write: &Lost<'_>) -> Result<usize, usize> {
         let place = self.failovers.partition_point(|it| it.at <= write.stored);
         match self.failovers.get(place) {

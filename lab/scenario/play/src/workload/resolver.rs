@@ -1,5 +1,5 @@
-//! How a client finds its server, as people's computers do: it asks for the addresses of the name
-//! and remembers them for as long as their record says, whether they still answer or not.
+//! A client's DNS cache: it resolves a name and keeps the addresses for the record's TTL, whether
+//! or not they still answer.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use top::rcm::ResourceParameters;
 
 use crate::backend::Backend;
 
-/// What one machine knows of one name.
+/// One machine's cache entry for one name.
 #[derive(Clone, Debug)]
 pub(super) struct Resolver {
     station: Station,
@@ -30,7 +30,7 @@ impl Resolver {
         }
     }
 
-    /// The addresses as the machine has them now; none while it gets no answer.
+    /// Returns the cached addresses, resolving them again if expired; empty if DNS does not answer.
     pub(super) fn addresses(&mut self, backend: &dyn Backend) -> &[String] {
         if self.addresses.is_empty() || self.until <= backend.now() {
             let outside = &backend.outside;

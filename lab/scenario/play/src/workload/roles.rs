@@ -1,4 +1,4 @@
-//! Which roles a workload depends on.
+//! Finds the roles that a workload depends on.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use file::model::{Workload, WorkloadCommands};
 use plan::Plan;
 use top::rcm::ResourceParameters;
 
-/// The roles whose data a workload verifies.
+/// Returns the roles whose data a workload verifies.
 pub(super) fn of(workload: &Workload, plan: &Plan) -> BTreeSet<GroupId> {
     match (&workload.commands, &workload.target) {
         _ if workload.verify.is_empty() => BTreeSet::new(),
@@ -21,8 +21,8 @@ pub(super) fn of(workload: &Workload, plan: &Plan) -> BTreeSet<GroupId> {
     }
 }
 
-/// The roles whose name or address the commands mention. If none of those has a mounted disk the
-/// data may be anywhere, so every role that runs a program counts too.
+/// Returns the roles whose name or address the commands mention. If none of those has a mounted
+/// disk the data may be anywhere, so every role that runs a program counts too.
 fn of_commands(commands: &WorkloadCommands, plan: &Plan) -> BTreeSet<GroupId> {
     let lines = [Some(&commands.write), commands.read.as_ref()];
     let is_named = |host: &str| lines.iter().flatten().any(|line| mentions(line, host));
@@ -36,13 +36,13 @@ fn of_commands(commands: &WorkloadCommands, plan: &Plan) -> BTreeSet<GroupId> {
     roles
 }
 
-/// The resources of a role that run a program of the user's.
+/// Returns the resources of a role that run a program of the user's.
 pub(crate) fn programs(plan: &Plan, role: GroupId) -> BTreeSet<ResourceId> {
     let own = plan.programs_of_resources().filter(|it| it.1.group == role);
     own.map(|(id, _)| id).collect()
 }
 
-/// The disks of a role that its owner mounts, each with its path.
+/// Returns the disks of a role that its owner mounts, each with its path.
 pub(crate) fn mounted_disks(plan: &Plan, role: GroupId) -> Vec<(DiskId, &str)> {
     let mounted = plan.model.of_group(role).filter_map(|(_, it)| {
         let ResourceParameters::PhysicalDisk { disk, .. } = it.parameters else {
@@ -63,7 +63,7 @@ fn host(parameters: &ResourceParameters) -> Option<&str> {
     }
 }
 
-/// Whether a command line has a host name, with or without its domain, or an address.
+/// Returns whether a command line contains a host name, with or without its domain, or an address.
 fn mentions(line: &str, host: &str) -> bool {
     let is_inside = |it: char| it.is_alphanumeric() || "-_.".contains(it) || host.contains(it);
     line.split(|it| !is_inside(it)).any(|word| {

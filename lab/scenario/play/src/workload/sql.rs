@@ -50,7 +50,7 @@ impl SqlClient {
         vec![(now, commit.is_some())]
     }
 
-    /// The primary that the client reaches: at an address of the listener, if there is one.
+    /// Returns the primary that the client reaches, through a listener address if there is one.
     fn server(&self, backend: &dyn Backend) -> Option<NodeId> {
         let model = backend.outside.products().availability_group(self.group)?;
         let addresses = listener(&backend.plan, self.group);
@@ -104,7 +104,7 @@ impl SqlClient {
     }
 }
 
-/// The addresses in the group of an availability group.
+/// Returns the address resources in the role of an availability group.
 fn listener(plan: &Plan, resource: ResourceId) -> Vec<ResourceId> {
     let group = plan.model.resources.get(&resource).map(|it| it.group);
     let resources = group.into_iter().flat_map(|it| plan.model.of_group(it));

@@ -30,7 +30,7 @@ impl Reading {
         }
     }
 
-    /// Returns whether all reads have passed, or why one has failed for good.
+    /// Returns whether all reads have passed, or the error of one that will not be retried.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> Result<bool, String> {
         let now = player.now();
         while let Some(expected) = self.left.last() {

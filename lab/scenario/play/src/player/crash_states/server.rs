@@ -11,14 +11,14 @@ use crate::observation::Observer;
 use crate::requests;
 use crate::workload::roles;
 
-/// When a request without effect is sent again; the cluster refuses one for a pending resource.
+/// The interval at which a request is resent; the cluster refuses one for a pending resource.
 const REPEAT_AFTER: Duration = Duration::from_secs(1);
 
 /// A start or a stop that is under way.
 #[derive(Clone, Copy)]
 struct Attempt {
     began: Timestamp,
-    /// How many entries the log had then.
+    /// The length of the log when it began.
     entries: usize,
     next_request: Timestamp,
 }

@@ -1,4 +1,4 @@
-//! When a move began: the entry of the log that led to it.
+//! Finds the log entry that caused a move, from which its duration is counted.
 
 use std::time::Duration;
 
@@ -12,8 +12,8 @@ use crate::log::{Entry, What, WorldEvent};
 const HEARTBEAT_MAX: Duration = Duration::from_secs(4);
 
 impl Move<'_> {
-    /// The fault behind a failover, or else the latest fault, heal or request, or else the latest
-    /// symptom. Later faults and heals, which the cluster did not fail over for, do not restart the
+    /// Returns the index of the fault behind a failover, or else of the latest fault, heal or
+    /// request, or else of the latest symptom. Later, unrelated faults and heals do not restart the
     /// clock.
     pub(super) fn trigger(&self, cause: StateChangeCause) -> usize {
         let before = &self.entries[..self.place];
@@ -62,7 +62,8 @@ impl Move<'_> {
             .or_else(|| until.iter().rposition(|entry| is_cause(entry)))
     }
 
-    /// Whether the group has just come to its old owner, or online there.
+    /// Returns whether an entry logs the group's previous move, or its coming online on the old
+    /// owner.
     fn is_settled(&self, entry: &Entry) -> bool {
         match &entry.what {
             What::Notice(node, Notice::GroupState { group, state }) => {
@@ -73,7 +74,8 @@ impl Move<'_> {
         }
     }
 
-    /// If the new owner reports the loss of the old one: when that last answered a heartbeat.
+    /// Returns when the old owner last answered a heartbeat, if the entry is the new owner's report
+    /// of its loss.
     fn last_heard(&self, entry: &Entry) -> Option<Timestamp> {
         match &entry.what {
             What::Notice(node, Notice::PeerLost { peer, last_heard }) => {
@@ -83,7 +85,7 @@ impl Move<'_> {
         }
     }
 
-    /// Whether it is a fault that names a resource of the group.
+    /// Returns whether an entry is a fault of one of the group's resources.
     fn is_own_fault(&self, entry: &Entry) -> bool {
         use Fault::{BreakOnce, HangOnce, Lost, Resource, ShareRemoved};
         match &entry.what {
@@ -96,7 +98,7 @@ impl Move<'_> {
     }
 }
 
-/// Whether it is a fault or an administrator's request.
+/// Returns whether an entry is a fault or an administrator's request.
 fn is_cause(entry: &Entry) -> bool {
     matches!(
         entry.what,

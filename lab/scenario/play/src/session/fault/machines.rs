@@ -11,7 +11,8 @@ use crate::session::select::Drawn;
 use crate::session::{Open, Session, Unfit};
 
 impl Session {
-    /// A pattern means the machines to which the fault can happen, if it picks any such.
+    /// Translates a fault of machines. A pattern skips the machines to which the fault cannot
+    /// apply, unless it matches no others.
     pub(super) fn node_faults(
         &mut self,
         nodes: &Selector,
@@ -56,7 +57,8 @@ impl Session {
         }
     }
 
-    /// A machine that is no cluster node shuts down at once, and boots as long as a node does.
+    /// Injects a fault into a machine that is not a cluster node. It shuts down at once, and takes
+    /// as long to boot as a node.
     pub(super) fn break_other(&mut self, id: FaultId, at: Station, fault: Option<MachineFault>) {
         let (off, paused) = (Rule::Off(at), Rule::Paused(at));
         let is_off = self.world.networks.has(off);
@@ -82,8 +84,8 @@ impl Session {
     }
 }
 
-/// A machine that crashes boots again at once; with `for` it stays down that long. `None` switches
-/// a machine on.
+/// Converts a node fault; `None` means power on. A crashed machine boots again at once, unless
+/// `for` keeps it down.
 fn machine_fault(fault: NodeFault, stays_off: bool) -> Option<MachineFault> {
     Some(match fault {
         NodeFault::PowerOn => return None,

@@ -1,4 +1,5 @@
-//! Whether a fault of some calls of a resource has hit: only a call to which it applies does that.
+//! Checks whether a fault of some entry points of a resource has hit, which takes a call that the
+//! fault applies to.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,7 +13,7 @@ use crate::backend::Backend;
 use crate::log::{Entry, What, WorldEvent};
 use crate::words::fault_text;
 
-/// How long after the end of its interval a health check has surely been called and answered.
+/// The time after the end of its interval by which a health check has surely been answered.
 const CALL_DELAY_MAX: Duration = Duration::from_secs(1);
 
 /// Follows the log for a call that a fault applies to.
@@ -58,7 +59,7 @@ pub(super) fn of(
             .snapshot(node)
             .and_then(|it| it.running.get(&resource));
         match state {
-            // An Online that is pending ends as the fault says, though it is not slowed down.
+            // The fault decides the result of a pending Online, but does not slow it down.
             Some(ResourceState::OnlinePending) if !matches!(behaviour, Behaviour::Slow(_)) => {
                 probe.call(EntryName::Online);
             }
@@ -145,13 +146,14 @@ impl Probe {
         }
     }
 
-    /// A fault of all entry points acts on a resource that is online at once.
+    /// Records that the resource is online on a node. A fault of all entry points hits it at once.
     fn come_online(&mut self, node: NodeId, at: Timestamp) {
         self.is_called |= self.scope.entry.is_none() && !self.flaps();
         self.online.insert(node, at);
     }
 
-    /// Nodes do not log a health check that passes, but call one in each of its intervals.
+    /// Counts a health check as called once a whole interval has passed, because nodes do not log a
+    /// check that passes.
     fn poll_until(&mut self, now: Timestamp, world: &dyn Backend) {
         let plan = &world.plan;
         let settings = plan.model.resources.get(&self.resource);

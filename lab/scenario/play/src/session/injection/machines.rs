@@ -1,4 +1,4 @@
-//! Whether a fault has hit a machine or its processes.
+//! Checks whether a fault has hit a machine or its processes.
 
 use surroundings::MachineFault;
 use surroundings::net::Station;
@@ -28,7 +28,7 @@ pub(super) fn of(station: Station, fault: Option<MachineFault>, world: &dyn Back
     (name, probe)
 }
 
-/// What the state before the fault decides.
+/// Returns the result if the state before the fault already determines it.
 fn known(fault: MachineFault, before: &MachineSeen) -> Option<Finding> {
     use MachineFault as F;
     let (is_off, has_service) = (before.boot.is_none(), !before.services.is_empty());

@@ -1,4 +1,4 @@
-//! Whether a fault has hit networks, adapters, or the machines at the ends of links.
+//! Checks whether a fault has hit networks, adapters, or the machines at the ends of links.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use surroundings::net::{Networks, Rule, Station, Stations};
 use super::{Finding, Named};
 use crate::backend::Backend;
 
-/// Most machines that are named in one finding.
+/// The most machines that are named in one finding.
 const NAMES_MAX: usize = 8;
 
 const NO_LINK: &str = "it has no link to the other end on these networks";
@@ -19,14 +19,14 @@ const NO_PACKETS: &str = "this backend sends no packets there, so only `down` an
 
 #[derive(Clone, Debug)]
 pub(super) struct Probe {
-    /// What makes the fault at this target.
+    /// The network rules that implement the fault at this target.
     rules: Vec<Rule>,
-    /// The rules are made; otherwise they are lifted.
+    /// Whether the rules are added; otherwise they are removed.
     is_made: bool,
     observed: String,
 }
 
-/// A target while the rules are gone through.
+/// The data collected for one target from the fault's rules.
 #[derive(Default)]
 struct Draft {
     rules: Vec<Rule>,
@@ -36,11 +36,11 @@ struct Draft {
     is_affected: bool,
 }
 
-/// What a target is; a machine without a network stands for the end of links.
+/// The identity of a target: a network, an adapter, or (without a network) one end of links.
 type Key = (Option<Station>, Option<NetworkId>);
 
-/// A target on which the fault can have no effect is left out if only a pattern has picked it, and
-/// others are left.
+/// Returns the targets of network rules. One that the fault cannot affect is omitted if only a
+/// pattern has picked it and other targets remain.
 pub(super) fn of(
     rules: &[Rule],
     is_made: bool,
@@ -63,7 +63,7 @@ pub(super) fn of(
     drafts.into_iter().map(named).collect()
 }
 
-/// The targets of a rule, each with the other ends of its links.
+/// Returns the targets of a rule, each with the other ends of its links.
 fn targets(rule: Rule) -> Vec<(Key, Stations)> {
     let all = Stations::ALL;
     match rule {
@@ -104,7 +104,8 @@ fn affects(rule: Rule, (station, _): Key, peers: Stations, world: &dyn Backend) 
     ends.any(|it| linked(it, network).0 & senders.0 != 0)
 }
 
-/// Those whose traffic on a network is packets, which can be delayed, damaged or partly lost.
+/// Returns the stations whose traffic on a network is real packets, which can be delayed, damaged
+/// or partly lost.
 fn senders(network: NetworkId, world: &dyn Backend) -> Stations {
     let plan = &world.plan;
     if world.info.has_virtual_nics {
@@ -122,7 +123,7 @@ fn senders(network: NetworkId, world: &dyn Backend) -> Stations {
     }
 }
 
-/// Whether the fault names everything that the target is made of.
+/// Returns whether the fault gives the target's machine and network by name, not by a pattern.
 fn is_named((station, network): Key, kind: &FaultKind, world: &dyn Backend) -> bool {
     let (machines, networks): (Vec<&Selector>, _) = match kind {
         FaultKind::ImpairNetwork { networks, .. } => (Vec::new(), Some(networks)),
@@ -193,7 +194,7 @@ impl Probe {
     }
 }
 
-/// Whether the networks carry no more than the rule lets them.
+/// Returns whether a rule is in effect on the networks.
 fn shows(rule: Rule, networks: &Networks) -> bool {
     let is_unlinked = |it, network| !networks.is_linked(it, network);
     match (rule, rule.cut()) {
@@ -209,7 +210,7 @@ fn shows(rule: Rule, networks: &Networks) -> bool {
     }
 }
 
-/// Whether what a rule did is still so after it was lifted.
+/// Returns whether the effect of a removed rule persists, because of another rule.
 fn stays(rule: Rule, networks: &Networks) -> bool {
     match rule.cut() {
         Some((from, to, on)) => from

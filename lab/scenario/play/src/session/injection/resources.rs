@@ -1,4 +1,4 @@
-//! Whether a fault has hit a resource, the product behind one, or the directory.
+//! Checks whether a fault has hit a resource, the product behind one, or the directory.
 
 use base::{NodeId, NodeSet, ResourceId, ResourceState};
 use surroundings::Fault;
@@ -17,7 +17,7 @@ use crate::words::fault_text;
 pub(super) struct Probe {
     resource: ResourceId,
     fault: Fault,
-    /// Where it ran before the fault.
+    /// The nodes on which it ran before the fault.
     ran_on: NodeSet,
 }
 
@@ -76,8 +76,8 @@ impl Probe {
     }
 }
 
-/// The directory and the products are models in this process: a fault is in force once there is
-/// something that it applies to.
+/// Returns the target of a directory fault. The directory and the products are models in this
+/// process, so a fault has hit if its target exists.
 pub(super) fn of_directory(fault: DirectoryFault, world: &dyn Backend) -> Named {
     let (plan, directory) = (&world.plan, world.outside.names());
     let has_domain = plan.directory.as_ref().is_some_and(|it| it.has_accounts);

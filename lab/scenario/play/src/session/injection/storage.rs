@@ -1,4 +1,4 @@
-//! Whether a fault has hit disks, their reservations, or the paths to an array or the witness.
+//! Checks whether a fault has hit disks, their reservations, or the paths to an array or witness.
 
 use base::{DiskId, NodeId, NodeSet};
 use middle::settings::Witness;
@@ -10,7 +10,7 @@ use crate::backend::Backend;
 
 #[derive(Clone, Debug)]
 pub(super) enum Probe {
-    /// The unit is like this.
+    /// This rule is in effect on the LUN.
     Unit(DiskId, Rule),
     /// A node has no path to an array, or to one of its portals.
     Path(NodeId, usize, Option<usize>),
@@ -59,11 +59,11 @@ pub(super) fn of_witness(from: NodeSet, world: &dyn Backend) -> Vec<Named> {
     from.iter().map(path).collect()
 }
 
-/// `by` preempts the reservation; without it the reservation is cleared.
+/// Returns the target of a fault that preempts a reservation from `by`, or else clears it.
 pub(super) fn of_reservation(disk: DiskId, by: Option<NodeId>, world: &dyn Backend) -> Named {
     let probe = match world.holder(disk) {
         None => super::Probe::Known(Finding::missed("no node holds its reservation")),
-        // The target tells initiators apart by more than their node.
+        // The target identifies initiators, so another one on the same node can preempt.
         Some(holder) if Some(holder) == by => super::Probe::Known(Finding::hit(
             "another initiator on its holder has preempted the reservation",
         )),
@@ -77,7 +77,7 @@ pub(super) fn of_dirty_bit(disk: DiskId, world: &dyn Backend) -> Named {
     (world.plan.names.of_disk(disk), probe)
 }
 
-/// Whether a node reaches the witness; `None` if the cluster has none.
+/// Returns whether a node reaches the witness; `None` if the cluster has none.
 pub(super) fn reaches_witness(node: NodeId, world: &dyn Backend) -> Option<bool> {
     match world.plan.settings.witness {
         Witness::None => None,

@@ -1,4 +1,4 @@
-//! How an entry of the log reads when it is true of several objects.
+//! The plural wording of log entries, for a summary line that covers several objects.
 
 use base::{GroupId, GroupState, NodeId, Notice, ProductEvent, ResourceId, StateChangeCause};
 use plan::Plan;
@@ -8,7 +8,7 @@ use crate::log::{Entry, What, WorldEvent};
 use crate::story::nodes::Nodes;
 use crate::story::subjects::Subject;
 
-/// A sentence in the plural: `before`, the subjects, `after`, and the nodes where it happened.
+/// A sentence in the plural: `before`, the subjects, `after`, and the node where it happened.
 #[derive(Clone, Debug)]
 pub(super) struct Form {
     pub(super) subject: Subject,
@@ -32,7 +32,7 @@ impl Form {
         Self { place, ..self }
     }
 
-    /// Makes a form of a sentence in which `words` stand for the subject.
+    /// Derives an "each of …" form from the sentence `say`, in which `words` name the subject.
     fn each(say: &str, words: &str, subject: Subject) -> Option<Self> {
         let (before, after) = say.strip_suffix('.')?.split_once(words)?;
         let before = match before.trim_end().trim_end_matches(" resource") {
@@ -43,7 +43,7 @@ impl Form {
     }
 }
 
-/// Returns the plural of `say`, which tells an entry.
+/// Returns the plural form of an entry whose singular sentence is `say`.
 pub(super) fn of(entry: &Entry, say: &str, nodes: &Nodes, plan: &Plan) -> Option<Form> {
     let each = |it| Form::each(say, &plan.names.of_resource(it), Subject::Resource(it));
     match &entry.what {

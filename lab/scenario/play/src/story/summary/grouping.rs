@@ -1,4 +1,5 @@
-//! Makes one line of items that say the same of several objects at about the same time.
+//! Merges items that report the same event for several objects at about the same time into one
+//! line.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,24 +14,26 @@ use crate::story::subjects::{Subject, named};
 use crate::story::waits::Ending;
 use crate::story::{ECHO, Topic};
 
-/// Faults within this time are simultaneous. Of others, the order and the pause may decide.
+/// Faults within this time count as simultaneous. Others stay on separate lines, because their
+/// order and spacing may affect the outcome.
 const SIMULTANEOUS: Duration = Duration::from_millis(250);
 /// Virtual machines start and migrate one after another, with pauses up to this.
 const MACHINE_GAP: Duration = Duration::from_secs(60);
 /// Fewer roles or resources keep their own sentences, which give reasons.
 const ROLES_MIN: usize = 3;
-/// How long after its detection a node may be removed.
+/// The longest time from a node's detection as down to its removal, for both to share a line.
 const REMOVAL_GAP: Duration = Duration::from_secs(30);
 
-/// What items of one line have in common: their words, the kind of subject, and the event.
+/// The data that the items of one line share: the words before and after the subjects, the kind of
+/// subject, the event id, and whether they are unfinished waits.
 type Key = (String, String, &'static str, Option<u16>, bool);
 
-/// Items with the same key, each with its place among all items.
+/// Items with the same key, each with its index among all items.
 #[derive(Debug, Default)]
 struct Group {
     items: Vec<(usize, Item)>,
     subjects: BTreeSet<Subject>,
-    /// The event that has removed its nodes from the cluster.
+    /// The id of the event that has removed its nodes from the cluster.
     removal: Option<u16>,
 }
 
@@ -44,9 +47,9 @@ impl Group {
 #[derive(Debug, Default)]
 pub(super) struct Grouping {
     groups: Vec<Group>,
-    /// The groups that can still grow, by their places.
+    /// The indexes of the groups that can still grow.
     open: BTreeMap<Key, usize>,
-    /// The last group that says of each node that it is detected as down.
+    /// For each node, the index of the last group that reports it as detected down.
     detections: BTreeMap<Subject, usize>,
     count: usize,
 }
@@ -63,7 +66,7 @@ impl Grouping {
         }
         let is_cause = matches!(item.sentence.topic, Topic::Fault | Topic::Repair);
         if is_cause {
-            // What follows a fault is not put together with what came before it.
+            // Close the open groups, so that events after a fault are not merged with earlier ones.
             let groups = &self.groups;
             let is_recent = |it: &Group| item.at.since(it.last_at()) <= SIMULTANEOUS;
             let is_same = |it: &Group| {
@@ -84,7 +87,7 @@ impl Grouping {
         if let Some(group) = self.groups.get_mut(place) {
             if let Some(form) = &item.form {
                 group.subjects.insert(form.subject);
-                // Of sentences about nodes, only a detection says where it happened.
+                // Among forms about nodes, only a detection has a `place`.
                 if matches!(form.subject, Subject::Node(_)) && form.place.is_some() {
                     self.detections.insert(form.subject, place);
                 }
@@ -93,7 +96,7 @@ impl Grouping {
         }
     }
 
-    /// Returns the place of an item's group, which may be new; nothing if the item is an echo.
+    /// Returns the index of an item's group, which may be new; `None` if the item is a repetition.
     fn place_for(&mut self, item: &Item, plan: &Plan) -> Option<usize> {
         let new = self.groups.len();
         if let Some(form) = &item.form {
@@ -123,7 +126,7 @@ impl Grouping {
         Some(new)
     }
 
-    /// Returns the lines. That of a group stands where its last item does.
+    /// Returns the lines. A group's line is placed at the position of its last item.
     pub(super) fn lines(self, plan: &Plan) -> Vec<Line> {
         let mut lines: Vec<(usize, Line)> = Vec::new();
         for group in &self.groups {

@@ -1,4 +1,4 @@
-//! Decides which entries of a log matter, and which of those are decisive.
+//! Selects the log entries that go into a summary, and marks those that shortening must keep.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,14 +17,14 @@ use crate::story::subjects::Subject;
 use crate::story::waits::{Ending, Limit, Wait};
 use crate::story::{Sentence, Topic};
 
-/// Where the words of an item come from.
+/// The origin of an item's text.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Source {
     /// A sentence of the story.
     Story,
     /// A resource has failed.
     Failure,
-    /// A notice that several nodes may log alike.
+    /// A notice of the event log, which several nodes may log identically.
     EventLog,
     /// A node was removed, which belongs to the line of its detection if there is one.
     Removal(NodeId),
@@ -32,11 +32,11 @@ pub(super) enum Source {
     Wait(Wait),
 }
 
-/// Something that matters, before it is grouped with others like it.
+/// An event of the summary, before it is merged with similar ones.
 #[derive(Clone, Debug)]
 pub(super) struct Item {
     pub(super) at: Timestamp,
-    /// How many entries of the log come before it, its own included.
+    /// The number of log entries up to and including its own.
     pub(super) heard: usize,
     pub(super) source: Source,
     pub(super) sentence: Sentence,
@@ -72,20 +72,20 @@ fn plain(topic: Topic, say: String) -> Sentence {
     Sentence { topic, say, why }
 }
 
-/// Follows a log, entry by entry.
+/// Selects the items of a summary from a log, entry by entry.
 #[derive(Debug, Default)]
 pub(super) struct Selector {
-    /// Where each role runs.
+    /// The node on which each role runs.
     running: BTreeMap<GroupId, NodeId>,
     /// Nodes that have lost a peer and not counted their votes since. They may stop their roles
     /// for lack of quorum before their service ends.
     in_doubt: NodeSet,
-    /// For each cluster service that has found no quorum: what was told of its attempts since.
+    /// For each node without quorum, the sentences already shown for its attempts to regain it.
     attempts: BTreeMap<NodeId, BTreeSet<String>>,
 }
 
 impl Selector {
-    /// Returns the item of an entry with its sentence, if it matters. `nodes` has noted it.
+    /// Returns the item for an entry, if the summary needs one. `nodes` must have noted the entry.
     pub(super) fn select(
         &mut self,
         entry: &Entry,
@@ -134,7 +134,7 @@ impl Selector {
         })
     }
 
-    /// Notes whose quorum is in doubt, and who is without.
+    /// Tracks the nodes whose quorum is in doubt, and those that have none.
     fn follow_votes(&mut self, entry: &Entry) {
         let What::Notice(node, notice) = &entry.what else {
             return;
@@ -160,7 +160,7 @@ impl Selector {
         known.is_some_and(|it| !it.insert(words.to_owned()))
     }
 
-    /// Returns the item of a wait, unless it is one of a node that tries again for quorum.
+    /// Returns the item of a wait, unless it repeats one of a node that is retrying for quorum.
     pub(super) fn select_wait(&mut self, wait: Wait, heard: usize) -> Option<Item> {
         match wait.subject {
             Subject::Node(node) if self.is_retry(node, &format!("{:?}", wait.reason)) => None,
@@ -168,7 +168,7 @@ impl Selector {
         }
     }
 
-    /// Notes where roles run; returns those that an entry ends with their node.
+    /// Tracks where roles run; returns the roles that go down with a node in this entry.
     fn follow(&mut self, entry: &Entry, plan: &Plan) -> Vec<Subject> {
         let (node, keeps_guests) = match entry.what {
             What::Notice(node, Notice::GroupState { group, state }) if group != CORE_GROUP => {
@@ -195,8 +195,8 @@ impl Selector {
     }
 }
 
-/// Returns whether a notice is left to the story: how a service starts, and how the cluster moves
-/// its own group. The wait for a lost owner has a line when it is over.
+/// Returns whether a notice is too detailed for the summary: a service start, an automatic move of
+/// the core group, or the start of a wait for a lost owner, which gets a line when it ends.
 fn is_detail(notice: &Notice) -> bool {
     match *notice {
         Notice::ServiceStarted { .. } | Notice::LostOwnerAwaited { .. } => true,
@@ -208,7 +208,7 @@ fn is_detail(notice: &Notice) -> bool {
     }
 }
 
-/// Returns words for a notice that matters although the story has no sentence for it.
+/// Returns a sentence for a notice that the summary needs although the story has none for it.
 fn untold(node: NodeId, notice: &Notice, plan: &Plan) -> Option<(Source, Sentence)> {
     let names = &plan.names;
     let logged = |source| {
@@ -234,7 +234,7 @@ fn untold(node: NodeId, notice: &Notice, plan: &Plan) -> Option<(Source, Sentenc
         Notice::AntiAffinityConflict { .. } | Notice::DiskWithoutReservations { .. } => {
             logged(Source::EventLog)
         }
-        // The story tells these, once.
+        // The story has a sentence for these, and omits only their repetitions.
         Notice::Halted { .. }
         | Notice::OfProduct { .. }
         | Notice::NodeIsolated { .. }
@@ -250,7 +250,7 @@ fn untold(node: NodeId, notice: &Notice, plan: &Plan) -> Option<(Source, Sentenc
     }
 }
 
-/// Returns whether an event without a sentence says why a product does not serve.
+/// Returns whether an event without a sentence explains why a product does not serve.
 fn is_product_trouble(event: ProductEvent) -> bool {
     matches!(
         event,
@@ -264,7 +264,7 @@ fn is_product_trouble(event: ProductEvent) -> bool {
     )
 }
 
-/// Returns whether an entry is a cause, is about quorum, or says that something has failed.
+/// Returns whether an entry is a cause, is about quorum, or reports a failure.
 fn is_decisive(entry: &Entry, topic: Topic, id: Option<u16>) -> bool {
     let What::Notice(_, notice) = &entry.what else {
         return true;

@@ -1,4 +1,4 @@
-//! Shortens a long summary for a terminal, without hiding what is decisive.
+//! Shortens a long summary for a terminal, keeping its decisive lines.
 
 use std::collections::BTreeMap;
 
@@ -7,11 +7,11 @@ use crate::report::Millis;
 
 /// A summary with more lines is shortened.
 const LINES_MAX: usize = 40;
-/// The last lines say how a run has ended, so they are never folded.
+/// The number of final lines that are never folded, because they show how the run ended.
 const TAIL: usize = 6;
-/// A line that comes more often than this is counted between its first and last occurrences.
+/// If a line occurs more often than this, its middle occurrences are replaced by a count.
 const REPEATS_MAX: usize = 8;
-/// How many of its first and of its last occurrences are shown then.
+/// The number of first and of last occurrences that are still shown.
 const REPEATS_SHOWN: usize = 2;
 
 /// One row of a shortened summary.
@@ -19,9 +19,9 @@ const REPEATS_SHOWN: usize = 2;
 pub enum Row<'a> {
     /// A line as it is.
     Line(&'a Line),
-    /// A line that comes so many times from its own time until another.
+    /// A repeated line, with the number of its occurrences and the time of the last.
     Repeated(&'a Line, usize, Millis),
-    /// So many lines, none of them decisive, are left out.
+    /// The number of omitted lines, none of which is decisive.
     Folded(usize),
 }
 

@@ -1,4 +1,4 @@
-//! Waits of whole groups: for an owner, for a lost one, and for other groups.
+//! Waits of whole groups: for an owner, for a lost owner to stop, and for other groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,9 +18,9 @@ const OWN_PERIOD: &str = "ResiliencyPeriod";
 
 #[derive(Debug, Default)]
 pub(super) struct Groups {
-    /// Those that have had an owner. With those of the lab file, they exist when a cluster forms.
+    /// The groups that have had an owner. These and the lab file's exist when a cluster forms.
     placed: BTreeSet<GroupId>,
-    /// Those whose ResiliencyPeriod an administrator has set.
+    /// The groups whose ResiliencyPeriod an administrator has set.
     with_own_period: BTreeSet<GroupId>,
     /// When each node last joined.
     joined: BTreeMap<NodeId, Timestamp>,
@@ -106,7 +106,7 @@ impl Groups {
     }
 }
 
-/// Follows the waits of a group that has an owner.
+/// Tracks the waits of a group that has an owner.
 fn of_owner(timers: &mut Timers, node: NodeId, notice: &Notice, plan: &Plan) {
     let here = |slot, group| (Some(node), slot, Subject::Group(group));
     match *notice {

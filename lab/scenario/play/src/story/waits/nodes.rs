@@ -24,7 +24,7 @@ pub(super) fn of_service(node: NodeId, slot: Slot) -> Key {
     (Some(node), slot, Subject::Node(node))
 }
 
-/// Returns the key of a wait that outlasts it.
+/// Returns the key of a wait that outlasts the node's cluster service.
 fn of_machine(node: NodeId, slot: Slot) -> Key {
     (None, slot, Subject::Node(node))
 }
@@ -214,7 +214,7 @@ fn witness_delay(plan: &Plan) -> Option<Reason> {
     }
 }
 
-/// Notes that the members of a node's view have spent a time on its arbitration.
+/// Records that the members of a node's view have spent `span` waiting for its arbitration.
 fn cover_view(timers: &mut Timers, node: NodeId, span: Duration, nodes: &Nodes) {
     for member in nodes.view_of(node).iter() {
         timers.cover(of_service(member, Slot::Quorum), span);

@@ -18,7 +18,8 @@ pub(super) struct Products {
 }
 
 impl Products {
-    /// Begins the waits of the primaries whose secondary stops, which cannot log their end.
+    /// Begins a primary's wait for a secondary that has gone off. The secondary cannot log the end
+    /// of that wait, so it gets a due time.
     pub(super) fn of_world(&mut self, timers: &mut Timers, event: &WorldEvent, plan: &Plan) {
         let (WorldEvent::PowerOff(node) | WorldEvent::BugCheck(node, _)) = *event else {
             return;
@@ -91,7 +92,7 @@ impl Products {
     }
 }
 
-/// Names the wait of a primary that gives up a secondary one session timeout after a fault.
+/// Reports the wait of a primary that drops a secondary one session timeout after a fault.
 fn session_ended(timers: &mut Timers, resource: ResourceId, plan: &Plan) {
     let server = plan.products.sql.get(&resource);
     if let Some((server, fault)) = server.zip(timers.last_fault)

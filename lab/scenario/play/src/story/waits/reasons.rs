@@ -1,17 +1,17 @@
-//! What a cluster can wait for, and which property decides how long.
+//! The events that a cluster can wait for, each with the property that limits the wait.
 
 use middle::settings::Distance;
 
-/// What decides the length of a wait.
+/// The setting that determines the length of a wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::story) enum Limit {
     /// A property of Windows, or a key of lab files.
     Property(&'static str),
-    /// No property does; this says what else.
+    /// No property applies; the text describes the limit.
     Other(&'static str),
 }
 
-/// What is waited for: the words before and after its subject.
+/// The description of a wait: the words before and after its subject, and its limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::story) struct Reason {
     pub(in crate::story) before: &'static str,

@@ -24,7 +24,7 @@ const CALL_TIME: Duration = Duration::from_secs(6);
 
 #[derive(Debug, Default)]
 pub(super) struct Resources {
-    /// Where each resource is online, and since when nothing was found wrong with it.
+    /// The node of each online resource, and since when it has been considered healthy.
     online: BTreeMap<ResourceId, (NodeId, Timestamp)>,
     /// The faults that last until they are healed, with their resources.
     lasting: BTreeMap<FaultId, (ResourceId, Fault)>,
@@ -121,7 +121,7 @@ impl Resources {
                     await_check(timers, node, resource, *fault);
                 }
             }
-            // A witness is tried again and again.
+            // A failed witness is retried without limit.
             ResourceState::Failed if plan.witness_resource == Some(resource) => {
                 await_retry(timers, node, resource, plan);
             }
@@ -159,7 +159,7 @@ impl Resources {
         }
     }
 
-    /// Names the time from a fault to the check or the report that has found it.
+    /// Reports the time from a fault to the health check or health report that detected it.
     fn of_check(&mut self, timers: &mut Timers, node: NodeId, notice: &Notice, plan: &Plan) {
         let Some((resource, reason, interval)) = finding(notice, plan) else {
             return;
@@ -169,7 +169,7 @@ impl Resources {
             return;
         };
         let healthy = std::mem::replace(since, timers.now);
-        // A fault of something else is taken for the cause if the check could have missed it.
+        // Without a fault of this resource, assume the latest fault if it is within one interval.
         let other = timers.last_fault.map(|it| it.max(healthy));
         let other = other.filter(|it| timers.now.since(*it) <= interval.saturating_add(CALL_TIME));
         if let Some(began) = aimed.or(other) {
@@ -179,7 +179,8 @@ impl Resources {
     }
 }
 
-/// Returns the resource that a notice finds unhealthy, what was waited for, and the longest wait.
+/// Returns the resource that a notice reports as unhealthy, the wait's reason, and its longest
+/// length.
 fn finding(notice: &Notice, plan: &Plan) -> Option<(ResourceId, Reason, Duration)> {
     let intervals = |resource| {
         let settings = plan.model.resources.get(&resource)?;

@@ -1,4 +1,4 @@
-//! Waits for heartbeats on one network, where the peer is still heard on another.
+//! Waits for heartbeats on one network, while the peer is still reachable on another.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,10 +9,10 @@ use plan::Plan;
 use super::{Ending, Reason, Timers, reasons};
 use crate::story::subjects::Subject;
 
-/// How long after the loss of a route the cluster may take to blame an interface.
+/// The longest time from the loss of a route until the cluster marks an interface as failed.
 const VERDICT_TIME: Duration = Duration::from_secs(5);
 
-/// By listener and peer: when a route went down, and after what silence.
+/// For each node and peer: when a route went down, and how long its heartbeats had been missing.
 #[derive(Debug, Default)]
 pub(super) struct Routes(BTreeMap<(NodeId, NodeId), (Timestamp, Duration)>);
 

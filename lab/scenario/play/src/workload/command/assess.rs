@@ -1,4 +1,4 @@
-//! What the writes and the reads of a `command` workload prove.
+//! Evaluates the writes and reads of a `command` workload: losses, anomalies, or inconclusive.
 
 use std::ops::Range;
 
@@ -19,7 +19,7 @@ const ANOMALIES: [Anomaly; 4] = [
 ];
 
 impl CommandClient {
-    /// Returns the result. `further_doubt` is asked if all was read back, and nothing is wrong.
+    /// Returns the result. `further_doubt` is called if all was read back, and nothing is wrong.
     pub(in crate::workload) fn assess(
         &self,
         suspects: Suspects<'_>,
@@ -56,7 +56,7 @@ impl CommandClient {
         writes
     }
 
-    /// Returns what the reads so far show, if the run fails for it whatever later reads print.
+    /// Describes a failure that the reads so far have shown and that no later read can undo.
     pub(crate) fn certain_failure(&self) -> Option<String> {
         let missing: Ranges = self.history.missing().map(|it| it.0).collect();
         if !missing.is_empty() && self.forbids(Anomaly::StaleRead) {
@@ -114,8 +114,8 @@ impl CommandClient {
         writes.filter_map(|it| Some((it, it.acknowledged()?)))
     }
 
-    /// Returns the times of the writes that began and were acknowledged within a time. A number
-    /// that was stored before the run shows nothing, and does not count.
+    /// Returns the time spans of the writes that began and were acknowledged within `time`. A
+    /// number that was stored before the run proves nothing, and does not count.
     pub(in crate::workload) fn acknowledged_within(
         &self,
         time: Range<Timestamp>,
@@ -128,8 +128,9 @@ impl CommandClient {
             .filter(move |it| it.end <= time.end)
     }
 
-    /// Returns how a typical write within a time has failed, to follow a sentence; empty if none
-    /// did. The first and the last ones fail because the server is starting or stopping.
+    /// Returns the error of a typical failed write within `time`, as a suffix for a sentence; empty
+    /// if none failed. It takes the middle one, because the first and the last fail while the
+    /// server starts or stops.
     pub(crate) fn error_within(&self, time: Range<Timestamp>) -> String {
         let failed = self.failed().filter(|it| time.contains(&it.started));
         let failed: Vec<&Write> = failed.collect();
@@ -144,8 +145,8 @@ impl CommandClient {
         self.history.writes.iter().filter(|it| it.result.is_err())
     }
 
-    /// Returns whether a value is lost. Without a final read the last one may have been stale,
-    /// which counts only where that fails the run too.
+    /// Returns whether a value is lost. Without a final read, the last read may only have been
+    /// stale, so a missing value then counts only if stale reads are forbidden too.
     pub(super) fn is_lost(&self, number: i64) -> bool {
         let value = self.history.values.get(&number);
         value.is_some_and(|it| it.missed.is_some())
@@ -169,7 +170,7 @@ impl CommandClient {
         suspects.ranges(&lost.collect::<Vec<_>>())
     }
 
-    /// Returns why the absence of lost writes proves nothing.
+    /// Returns why the absence of lost writes is inconclusive, if it is.
     fn doubt(
         &self,
         suspects: Suspects<'_>,
@@ -209,7 +210,7 @@ impl CommandClient {
         doubt.or_else(further_doubt)
     }
 
-    /// Numbers from another source could just as well have replaced lost ones.
+    /// Returns a doubt if a read has numbers from another source, which could mask lost writes.
     fn foreign(&self) -> Option<String> {
         let is_allowed = self.commands.allowed.contains(&Anomaly::UnwrittenValue);
         let mut found = self.history.found(Anomaly::UnwrittenValue).into_keys();
@@ -220,7 +221,7 @@ impl CommandClient {
         ))
     }
 
-    /// Only a write that is acknowledged before a fault can be lost by it.
+    /// Returns a doubt if no write was acknowledged before the last fault, so none could be lost.
     fn untested(&self, disruptions: &[Disruption]) -> Option<String> {
         let last_fault = disruptions.iter().rfind(|it| it.is_fault);
         let last = last_fault.or(disruptions.last())?;

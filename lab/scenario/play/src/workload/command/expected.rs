@@ -1,4 +1,4 @@
-//! What a read of a server that was started on a crash state has to print.
+//! Computes and checks the numbers that a read must print after the server starts on a crash state.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::report::crash::Expected;
 use crate::report::ranges::Ranges;
 use crate::shell::Finished;
 
-/// Why a read of a crash state is not accepted.
+/// The reason why the read of a crash state is rejected.
 #[derive(Debug)]
 pub(crate) struct Objection {
     pub(crate) what: String,
@@ -20,10 +20,10 @@ pub(crate) struct Objection {
 }
 
 impl CommandClient {
-    /// Returns what the store must and may have after a power loss at this time.
+    /// Returns the numbers that the store must and may have after a power loss at this time.
     pub(crate) fn expected_at(&self, workload: &str, at: Timestamp) -> Expected {
         let (writes, values) = (&self.history.writes, &self.history.values);
-        // What the real disk has lost is reported as that.
+        // Omit values that the real disk has lost; those are reported as lost writes.
         let known = values
             .iter()
             .filter(|(_, it)| it.known <= at && it.missed.is_none());

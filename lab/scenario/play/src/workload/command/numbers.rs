@@ -13,7 +13,7 @@ pub(crate) struct Numbers {
     pub(super) all: BTreeSet<i64>,
     /// Those that were printed more than once.
     pub(super) repeated: BTreeSet<i64>,
-    /// The first line that is no number.
+    /// The first line that is not a number.
     pub(super) damaged: Option<String>,
 }
 

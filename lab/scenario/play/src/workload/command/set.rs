@@ -36,11 +36,11 @@ impl Write {
 #[derive(Clone, Debug)]
 pub(super) struct Read {
     pub(super) time: Range<Timestamp>,
-    /// What it printed, or why it failed.
+    /// The numbers that it printed, or why it failed.
     pub(super) result: Result<Ranges, String>,
 }
 
-/// A value that is known.
+/// A known value: one that was acknowledged or read.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Value {
     pub(super) known: Timestamp,
@@ -60,15 +60,15 @@ pub(super) struct SetHistory {
     /// Reads never overlap each other.
     pub(super) reads: Vec<Read>,
     pub(super) values: BTreeMap<i64, Value>,
-    /// The first read during the scenario, if it has values of an earlier run; else empty. `None`
-    /// until one has succeeded.
+    /// The result of the first read during the scenario if it has values of an earlier run, or else
+    /// empty. `None` until a read has succeeded.
     inherited: Option<BTreeSet<i64>>,
     /// When faults and failovers began, in order.
     disturbances: Vec<Timestamp>,
     stale: Found,
     unwritten: Found,
     pub(super) repeated: Found,
-    /// The first line that was no number, with the end of its read.
+    /// The first line that was not a number, with the end of its read.
     pub(super) damaged: Option<(Timestamp, String)>,
     /// A read has printed numbers and nothing else.
     pub(super) prints_only_numbers: bool,
@@ -99,7 +99,7 @@ impl SetHistory {
         }
     }
 
-    /// Takes in a read. The first one that `may_inherit` says what the store had before the run.
+    /// Records a read. The first one with `may_inherit` defines the store's content before the run.
     pub(super) fn read(
         &mut self,
         time: Range<Timestamp>,
@@ -119,7 +119,7 @@ impl SetHistory {
         let is_new = |it: &i64| !self.values.contains_key(it) && self.write(*it).is_none();
         let foreign: Vec<i64> = numbers.all.iter().copied().filter(is_new).collect();
         if is_first {
-            // With old data there is no telling who stored the numbers written so far.
+            // With old data present, the numbers written so far may come from the earlier run.
             let has_old = foreign.iter().any(|it| *it > 0);
             self.inherited = Some(numbers.all.iter().copied().filter(|_| has_old).collect());
         } else {
@@ -147,7 +147,7 @@ impl SetHistory {
         }
     }
 
-    /// Notes that the server had a value at some moment within a time.
+    /// Records that the server had a value at some moment within `time`.
     fn store(&mut self, number: i64, time: Range<Timestamp>) {
         let value = self.values.entry(number).or_insert(Value {
             known: time.end,
@@ -177,7 +177,7 @@ impl SetHistory {
         self.inherited.is_some()
     }
 
-    /// Returns whether an earlier run may have stored a number, so that its write shows nothing.
+    /// Returns whether an earlier run may have stored a number, so that its write proves nothing.
     pub(super) fn is_inherited(&self, number: i64) -> bool {
         self.inherited
             .as_ref()

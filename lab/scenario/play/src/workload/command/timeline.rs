@@ -8,12 +8,12 @@ use super::CommandClient;
 use super::set::{Read, Write};
 use crate::report::writes::{Call, Interval};
 
-/// A longer run has longer intervals.
+/// The most intervals in a timeline; a longer run has longer intervals.
 const INTERVALS_MAX: u32 = 1_000;
 const INTERVAL_MIN: Duration = Duration::from_millis(10);
 
 impl CommandClient {
-    /// The intervals in which writes began.
+    /// Returns the intervals in which writes began.
     pub(super) fn timeline(&self) -> Vec<Interval> {
         let begin = |it: &Write| it.started.since(Timestamp::ZERO);
         let length = self.history.writes.last().map(begin).unwrap_or_default();
