@@ -1,7 +1,6 @@
-//! What a cluster costs, counted in the world: messages of a regroup, updates that are carried out.
+//! Counts the work of a simulated cluster: the messages of a regroup, and the applied updates.
 //!
-//! Counts are deterministic, so tests hold them to a bound; what they cost in processor time is the
-//! benchmarks' to measure.
+//! The counts are deterministic, so tests can bound them. The benchmarks measure their CPU time.
 
 use std::time::Duration;
 
@@ -16,7 +15,7 @@ use crate::world::{Options, World};
 /// Virtual time in which a cluster forms and settles before anything is counted.
 const SETTLING: Duration = Duration::from_secs(60);
 
-/// A cluster without a witness that has formed.
+/// Returns a formed cluster without a witness.
 ///
 /// # Errors
 /// The shape cannot be built.
@@ -37,8 +36,7 @@ pub fn settled(nodes: u8, groups: u8, record_frames: bool) -> Result<World, Plan
     Ok(world)
 }
 
-/// How many datagrams of membership one regroup takes: the one that takes out a node that lost its
-/// power.
+/// Returns the number of membership datagrams in the regroup that follows one node's power loss.
 ///
 /// # Errors
 /// The shape cannot be built.
@@ -54,8 +52,8 @@ pub fn regroup_messages(nodes: u8) -> Result<usize, PlanError> {
     Ok(frames.filter(|it| it.service == "membership").count())
 }
 
-/// Has a group moved to and fro as fast as the cluster answers, for `span` of virtual time; how
-/// many updates were carried out.
+/// Moves a group every two seconds for `span` of virtual time; returns the number of updates that
+/// were applied.
 pub fn updates(world: &mut World, span: Duration) -> u64 {
     let applied = |world: &World| {
         let first = world.live().first();

@@ -1,8 +1,8 @@
-//! The memory of the file servers in front of the disks.
+//! The write caches of the simulated file servers.
 //!
-//! The server of a plain share acknowledges a write that it has in memory, and writes it to the
-//! disk a while later; the server of a continuously available one writes it there first. How long a
-//! server waits is a constant of this model: unsourced, and asserted nowhere.
+//! The server of a plain share acknowledges a write once it is in memory, and writes it to the disk
+//! later; that of a continuously available share writes it to the disk first. The delay is a
+//! constant of this model: it has no source, and no test asserts it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use volume::{PAGE_BYTES, SharedFile};
 
 /// How long a server keeps a write in memory before it writes it to the disk.
 pub(crate) const WRITTEN_BACK_AFTER: Duration = Duration::from_secs(1);
-/// Bytes of a number.
+/// The size of a stored number in bytes.
 pub(crate) const NUMBER: usize = 8;
 
 /// One page of a file.
@@ -33,36 +33,36 @@ impl Page {
     }
 }
 
-/// What the server of a node has in memory of a share's file.
+/// A node's cached copy of a share's file.
 #[derive(Clone, Debug)]
 pub(crate) struct Memory {
     pub(crate) page: Page,
-    /// Some of it is not on the disk yet.
+    /// Whether it has changes that are not on the disk yet.
     pub(crate) is_dirty: bool,
 }
 
 /// The files of all shares that clients write to.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Files {
-    /// Where each disk has its file, and the length of its blocks.
+    /// The location of the file on each disk.
     pub(crate) places: BTreeMap<DiskId, SharedFile>,
     pub(crate) memory: BTreeMap<(NodeId, ResourceId), Memory>,
 }
 
 impl Files {
-    /// Where the page of a disk's file begins, in bytes.
+    /// Returns the byte offset of the file's page on a disk.
     pub(crate) fn offset(&self, disk: DiskId) -> Option<u64> {
         let file = self.places.get(&disk)?;
         Some(file.page * u64::from(PAGE_BYTES))
     }
 
-    /// Where a number of that page begins, if the page has such a place.
+    /// Returns the byte offset of a slot of that page on the disk; `None` if it is out of range.
     pub(crate) fn offset_of(&self, disk: DiskId, slot: usize) -> Option<u64> {
         let within = Some((slot * NUMBER) as u64).filter(|at| *at < u64::from(PAGE_BYTES))?;
         Some(self.offset(disk)? + within)
     }
 
-    /// A machine without power remembers nothing.
+    /// Drops the cache of a machine that has lost power.
     pub(crate) fn lose(&mut self, node: NodeId) {
         self.memory.retain(|(at, _), _| *at != node);
     }

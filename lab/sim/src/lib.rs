@@ -1,7 +1,9 @@
-//! The virtual world: a clock, disks and machines that play a lab from one seed.
+//! The simulator: a virtual clock, disks and machines that run a lab deterministically from one
+//! seed.
 //!
-//! A second shell around the very same node: it performs effects in virtual time and breaks
-//! whatever the shell's contract allows to break. Decides nothing that a node decides.
+//! It is a second shell around the same node logic. It performs the nodes' effects in virtual time,
+//! injects every failure that the shell's contract allows, and makes no cluster decisions. Start
+//! with [`world`] for the event loop, and [`swarm`] for runs with random faults.
 
 pub mod cost;
 mod disk;
@@ -22,13 +24,13 @@ use play::report::RunReport;
 pub use service::Service;
 pub use world::{Options, World};
 
-/// A lab in the virtual world.
+/// A lab in the simulator.
 pub type Session = play::Session<World>;
 
 /// Builds the world of a lab; its machines start at once.
 ///
 /// # Errors
-/// What the lab file may say and this version cannot build.
+/// The lab file is valid, but describes something that this version cannot build.
 pub fn open(lab: Lab, options: Options) -> Result<Session, PlanError> {
     let world = World::new(Plan::new(&lab)?, options.for_lab(&lab));
     Ok(Session::on(lab, world, options.seed))
@@ -37,7 +39,7 @@ pub fn open(lab: Lab, options: Options) -> Result<Session, PlanError> {
 /// Plays a lab with a seed.
 ///
 /// # Errors
-/// What the lab file may say and this version cannot build.
+/// The lab file is valid, but describes something that this version cannot build.
 pub fn play(lab: &Lab, options: Options) -> Result<RunReport, PlanError> {
     let mut session = open(lab.clone(), options)?;
     Ok(play::play_in(&mut session, options.seed, &mut |_| {}))

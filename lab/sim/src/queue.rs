@@ -1,16 +1,15 @@
-//! What will happen, in order of time: a heap for the odd cases and one lane per steady stream.
+//! The simulator's event queue: a heap, plus one FIFO lane for each steady stream of events.
 //!
 //! Entries are ordered by (time, tie). The tie is the order of insertion, or a seeded draw, which
-//! explores orders that equal times hide. A lane is a plain queue for entries that are put in
-//! with times that never go back (datagrams of an unimpaired network all take equally long), which
-//! spares the heap on the heartbeat path.
+//! explores other orders of simultaneous events. A lane holds entries that are inserted in time
+//! order, such as the datagrams of an unimpaired network, and so keeps heartbeats off the heap.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 
 use base::{Rng, Timestamp};
 
-/// An entry with its place in the order.
+/// An entry with its sort key.
 #[derive(Clone, Debug)]
 struct Entry<T> {
     at: u64,
@@ -44,7 +43,7 @@ impl<T> Ord for Entry<T> {
     }
 }
 
-/// Where the earliest entry is.
+/// The container that has the earliest entry.
 #[derive(Clone, Copy)]
 enum Place {
     Heap,
@@ -61,7 +60,7 @@ pub(crate) struct Queue<T> {
 }
 
 impl<T> Queue<T> {
-    /// An empty queue with so many lanes; `shuffle` draws the ties of equal times.
+    /// Creates an empty queue with `lanes` lanes; `shuffle` draws the ties of equal times.
     pub(crate) fn new(lanes: usize, shuffle: Option<Rng>) -> Self {
         Self {
             heap: BinaryHeap::new(),
@@ -71,13 +70,13 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Puts an entry in.
+    /// Inserts an entry.
     pub(crate) fn push(&mut self, at: Timestamp, what: T) {
         let entry = self.entry(at, what);
         self.heap.push(Reverse(entry));
     }
 
-    /// Puts an entry in that keeps its order among others put in this way, even where ties are
+    /// Inserts an entry that keeps its order among others inserted this way, even if ties are
     /// shuffled: the messages of one connection.
     pub(crate) fn push_in_order(&mut self, at: Timestamp, what: T) {
         let tie = self.inserted;
@@ -88,15 +87,15 @@ impl<T> Queue<T> {
         self.heap.push(Reverse(entry));
     }
 
-    /// Puts an entry in without a draw, so that all other entries keep their order.
+    /// Inserts an entry without a random draw, so that all other entries keep their order.
     pub(crate) fn push_passive(&mut self, at: Timestamp, what: T) {
         let (at, tie) = (at.0, self.inserted);
         self.inserted += 1;
         self.heap.push(Reverse(Entry { at, tie, what }));
     }
 
-    /// Puts an entry in whose time is not before those put into the same lane earlier; if it is,
-    /// or while ties are shuffled, it goes to the heap.
+    /// Appends an entry to a lane. It goes to the heap instead if it is earlier than the lane's
+    /// last entry, or if ties are shuffled.
     pub(crate) fn push_lane(&mut self, lane: usize, at: Timestamp, what: T) {
         let entry = self.entry(at, what);
         let steady = self.shuffle.is_none();
@@ -108,13 +107,13 @@ impl<T> Queue<T> {
         }
     }
 
-    /// The time of the earliest entry.
+    /// Returns the time of the earliest entry.
     #[cfg(test)]
     pub(crate) fn next_at(&self) -> Option<Timestamp> {
         self.earliest().map(|(key, _)| Timestamp(key.0))
     }
 
-    /// Takes the earliest entry out unless it is later than `limit`.
+    /// Removes and returns the earliest entry, unless it is later than `limit`.
     pub(crate) fn pop_until(&mut self, limit: Timestamp) -> Option<(Timestamp, T)> {
         let (key, place) = self.earliest()?;
         if key.0 > limit.0 {
@@ -127,7 +126,7 @@ impl<T> Queue<T> {
         Some((Timestamp(entry.at), entry.what))
     }
 
-    /// How many entries wait.
+    /// Returns the number of entries.
     pub(crate) fn len(&self) -> usize {
         self.heap.len() + self.lanes.iter().map(VecDeque::len).sum::<usize>()
     }

@@ -1,5 +1,5 @@
-//! The cluster service as the world drives it. `node::Node` is the one that matters; tests of the
-//! world itself use smaller ones.
+//! The interface through which the simulator drives a cluster service. `node::Node` is the real
+//! implementation; the simulator's own tests use smaller ones.
 
 use std::fmt;
 
@@ -8,10 +8,10 @@ use bottom::netft::{Heartbeat, Routine};
 use dyn_clone::DynClone;
 use node::{Effect, Event, Frame, Node, NodeConfig, NodeSnapshot};
 
-/// One incarnation of a cluster service. The driving rule: after any call, take all effects, then
-/// come back at the deadline or with the next event.
+/// One incarnation of a cluster service. After any call, the driver must drain all effects, then
+/// call again at the deadline or with the next event.
 pub trait Service: DynClone + Send {
-    /// Whether it can turn frames into bytes and back.
+    /// Returns whether it can encode frames as bytes and decode them.
     #[must_use]
     fn has_bytes() -> bool
     where
@@ -23,35 +23,35 @@ pub trait Service: DynClone + Send {
     fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self
     where
         Self: Sized;
-    /// Has it check its own invariants in every build.
+    /// Enables its internal assertions, in release builds too.
     fn enable_assertions(&mut self) {}
-    /// Something happened outside.
+    /// Handles an event.
     fn handle(&mut self, now: Now, event: Event);
-    /// Runs what is due.
+    /// Runs the timers that are due.
     fn advance(&mut self, now: Now);
-    /// When it next wants to run, by its own clock.
+    /// Returns when it has to run next, by its own clock.
     fn deadline(&self) -> Option<Timestamp>;
-    /// Moves everything that it wants done to `effects`, oldest first.
+    /// Moves its pending effects to `effects`, oldest first.
     fn drain(&mut self, effects: &mut Vec<Effect>);
-    /// Its state as plain data.
+    /// Returns its state as plain data.
     fn snapshot(&self) -> NodeSnapshot;
-    /// Where the quorum of its view stands, for services that have one: it may change silently.
+    /// Returns the quorum state of its view, if it has one. That may change without a notice.
     fn quorum(&self) -> Option<QuorumState> {
         None
     }
-    /// A frame as bytes for one receiver.
+    /// Encodes a frame as bytes for one receiver.
     fn seal(&mut self, _to: NodeId, _frame: &Frame) -> Option<Vec<u8>> {
         None
     }
-    /// Takes in a heartbeat if nothing but a reply follows from it.
+    /// Handles a heartbeat on the fast path; `None` if it needs more than a reply.
     fn routine(&mut self, _: Timestamp, _: NetworkId, _: NodeId, _: Heartbeat) -> Option<Routine> {
         None
     }
-    /// The node whose drivers go on while its service hangs.
+    /// Returns the node whose drivers keep running while its service hangs.
     fn drivers(&mut self) -> Option<&mut Node> {
         None
     }
-    /// What bytes from a network are.
+    /// Decodes the bytes of a datagram into an event.
     fn unseal(&mut self, _network: NetworkId, _bytes: &[u8]) -> Option<Event> {
         None
     }

@@ -1,28 +1,28 @@
-//! Labs made by program: what `swarm` and `bench` run when nobody gives them a file.
+//! Generated labs, which `swarm` and `bench` run when they are given no lab file.
 
 use std::time::Duration;
 
 use base::{Generation, QuorumModel};
 use file::model::Lab;
 
-/// The outline of a lab.
+/// The parameters of a generated lab.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shape {
-    /// How many nodes, 1 to 64.
+    /// The number of nodes, 1 to 64.
     pub nodes: u8,
-    /// How many networks, 1 to 8.
+    /// The number of networks, 1 to 8.
     pub networks: u8,
-    /// What votes beside the nodes.
+    /// The quorum model.
     pub model: QuorumModel,
-    /// How many groups with an address, a name, a disk and a file server.
+    /// The number of groups with an address, a name, a disk and a file server.
     pub fenced_groups: u8,
-    /// How many groups with an address, a name and a program.
+    /// The number of groups with an address, a name and a program.
     pub unfenced_groups: u8,
-    /// How many groups with nothing but a cluster shared volume (2008 R2 and later).
+    /// The number of groups with only a cluster shared volume (2008 R2 and later).
     pub shared_volumes: u8,
     /// The release of Windows Server.
     pub generation: Generation,
-    /// How soon a cluster service starts again.
+    /// The delay before a failed cluster service is started again.
     pub service_restart: Option<Duration>,
 }
 
@@ -44,13 +44,13 @@ impl Default for Shape {
 /// Entries that a lab file has beyond its [`Shape`], each as `name: value` on one line.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Additions {
-    /// At the top level.
+    /// Top-level entries.
     pub(crate) top: Vec<String>,
-    /// Below `cluster`.
+    /// Entries below `cluster`.
     pub(crate) cluster: Vec<String>,
     pub(crate) nodes: Vec<String>,
     pub(crate) endpoints: Vec<String>,
-    /// Of the array `san`.
+    /// Further LUNs of the array `san`.
     pub(crate) luns: Vec<String>,
     pub(crate) arrays: Vec<String>,
     pub(crate) roles: Vec<String>,
@@ -142,7 +142,8 @@ impl Shape {
             Some(format!("members: [{members}]")),
             Some(format!("witness: {witness}")),
             is_disk_only.then(|| "quorum: { model: disk-only }".to_owned()),
-            // More faults outlast the shorter detection.
+            // Shorten detection from these releases' default, so that more faults last long enough
+            // to be detected.
             (self.generation >= Generation::V2019).then(|| "SameSubnetThreshold: 10".to_owned()),
             restart.map(|it| format!("service-restart: {it}")),
         ]

@@ -1,4 +1,4 @@
-//! The trace: what two runs of one seed must have in common, and the short lines that people read.
+//! The trace of a run: a hash that two runs of one seed must share, and a readable line per state.
 
 use std::fmt::{self, Write};
 use std::hash::Hash;
@@ -6,7 +6,7 @@ use std::hash::Hash;
 use base::{NodeId, Notice, QuorumState, ResourceState, Timestamp};
 use node::NodeSnapshot;
 
-/// FNV-1a over everything that happened: quick, stable, and good enough to tell runs apart.
+/// An FNV-1a hash of all events: fast, stable, and good enough to distinguish runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Hasher(u64);
 
@@ -20,7 +20,7 @@ impl Hasher {
     }
 }
 
-/// Alike on every platform that is little-endian, whatever the width of its pointers.
+/// Hashes alike on every little-endian platform, whatever its pointer width.
 impl std::hash::Hasher for Hasher {
     fn finish(&self) -> u64 {
         self.0
@@ -47,7 +47,8 @@ impl Write for Hasher {
 pub struct Line(pub String);
 
 impl Line {
-    /// Fixed width up to the groups: time, node, state, view, members, quorum, lock, tag.
+    /// Formats a snapshot. The columns before the groups have a fixed width: time, node, state,
+    /// view, members, quorum, lock, tag.
     #[must_use]
     pub fn of(at: Timestamp, snapshot: &NodeSnapshot) -> Self {
         let (view, members) = match snapshot.view {
@@ -104,7 +105,7 @@ pub struct Trace {
 }
 
 impl Trace {
-    /// An empty trace; `keep` remembers the lines, not only their hash.
+    /// Creates an empty trace; with `keep` it stores the lines, not only their hash.
     #[must_use]
     pub fn new(keep: bool) -> Self {
         Self {
@@ -114,20 +115,20 @@ impl Trace {
         }
     }
 
-    /// A node said something.
+    /// Adds a node's notice.
     pub fn notice(&mut self, at: Timestamp, node: NodeId, notice: &Notice) {
         self.hash.bytes(&at.0.to_le_bytes());
         self.hash.bytes(&[node.number()]);
         let _never_fails = write!(self.hash, "{notice:?}");
     }
 
-    /// The world did something.
+    /// Adds an event of the lab.
     pub fn world(&mut self, at: Timestamp, what: &str) {
         self.hash.bytes(&at.0.to_le_bytes());
         self.hash.bytes(what.as_bytes());
     }
 
-    /// A node's state changed.
+    /// Adds a change of a node's state.
     pub fn state(&mut self, at: Timestamp, before: Option<&NodeSnapshot>, snapshot: &NodeSnapshot) {
         let NodeSnapshot {
             node,
@@ -152,13 +153,13 @@ impl Trace {
         self.lines.extend(self.keep.then(|| Line::of(at, snapshot)));
     }
 
-    /// The hash so far, as 16 hexadecimal digits.
+    /// Returns the hash so far, as 16 hexadecimal digits.
     #[must_use]
     pub fn hash(&self) -> String {
         format!("{:016x}", self.hash.0)
     }
 
-    /// The lines so far, if they are kept.
+    /// Returns the lines so far, if they are kept.
     #[must_use]
     pub fn lines(&self) -> &[Line] {
         &self.lines

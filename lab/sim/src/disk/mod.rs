@@ -1,9 +1,9 @@
-//! A node's own disk: files with a page cache, and what a power loss makes of it.
+//! A node's local disk: files with a page cache, and the effects of a power loss on them.
 //!
-//! Operations on one file are carried out in order; those on different files may overtake each
-//! other. An operation counts when it completes; at a power loss the seed decides what became of
-//! the ones under way and of everything that no sync has covered: kept, lost, torn at a sector, or
-//! with holes. `Replace` is atomic: old or new. When only the process dies the cache survives.
+//! Operations on one file run in order; those on different files may overtake each other. An
+//! operation takes effect when it completes. At a power loss the seed decides the fate of running
+//! operations and of unsynced data: kept, lost, torn at a sector, or with holes. `Replace` is
+//! atomic. When only the process dies, the cache survives.
 
 #[cfg(test)]
 mod tests;
@@ -14,7 +14,7 @@ use std::time::Duration;
 use base::{IoId, Rng, Timestamp};
 use bottom::txlog::{DiskOutcome, DiskRequest, FileName};
 
-/// What a disk writes as one: the unit of tearing.
+/// The size of an atomic write, and so the unit of tearing.
 const SECTOR: usize = 512;
 
 /// One file.
@@ -27,7 +27,7 @@ struct File {
     busy_until: Timestamp,
 }
 
-/// A node's own disk.
+/// A node's local disk.
 #[derive(Clone, Debug)]
 pub(crate) struct NodeDisk {
     files: BTreeMap<FileName, File>,
@@ -36,7 +36,7 @@ pub(crate) struct NodeDisk {
 }
 
 impl NodeDisk {
-    /// A blank disk.
+    /// Creates a blank disk.
     #[must_use]
     pub(crate) fn new(rng: Rng) -> Self {
         Self {
@@ -62,18 +62,18 @@ impl NodeDisk {
         self.files.clear();
     }
 
-    /// From now on every write fails, or no longer.
+    /// Makes every write fail, or work again.
     pub(crate) fn set_failing(&mut self, failing: bool) {
         self.failing = failing;
     }
 
-    /// What a reader would see of a file, for tests and checkers.
+    /// Returns a file's content including its cached part, for tests and checkers.
     #[must_use]
     pub(crate) fn content(&self, name: FileName) -> Vec<u8> {
         self.files.get(&name).map(File::content).unwrap_or_default()
     }
 
-    /// Takes an operation on; it completes at the time returned, by [`Self::complete`].
+    /// Queues an operation, and returns the time at which to call [`Self::complete`] for it.
     pub(crate) fn submit(&mut self, now: Timestamp, io: IoId, request: DiskRequest) -> Timestamp {
         let duration = self.duration(&request);
         let file = self.files.entry(request.file()).or_default();
@@ -83,7 +83,7 @@ impl NodeDisk {
         file.busy_until
     }
 
-    /// Carries out the oldest operation of a file. `None` when a power loss took it.
+    /// Executes a queued operation of a file. Returns `None` if a power loss has dropped it.
     pub(crate) fn complete(&mut self, name: FileName, io: IoId) -> Option<DiskOutcome> {
         let failing = self.failing;
         let file = self.files.get_mut(&name)?;
@@ -97,7 +97,7 @@ impl NodeDisk {
         Some(file.perform(request))
     }
 
-    /// The power goes.
+    /// Simulates a power loss: a random part of the running operations and cached data survives.
     pub(crate) fn lose_power(&mut self) {
         for file in self.files.values_mut() {
             for (_, request) in std::mem::take(&mut file.under_way) {
@@ -112,7 +112,7 @@ impl NodeDisk {
         }
     }
 
-    /// Only the process dies: what is under way is finished by the system, nobody hears of it.
+    /// Simulates the death of the process: running operations complete, but are not reported.
     pub(crate) fn lose_process(&mut self) {
         for file in self.files.values_mut() {
             for (_, request) in std::mem::take(&mut file.under_way) {
@@ -150,7 +150,7 @@ impl File {
         DiskOutcome::Done
     }
 
-    /// The disk refuses: any part of an append may still be there.
+    /// Fails an operation. With `half`, the first half of an append is stored all the same.
     fn fail(&mut self, request: DiskRequest, half: bool) {
         if let DiskRequest::Append { bytes, .. } = request
             && half
@@ -160,7 +160,7 @@ impl File {
     }
 }
 
-/// What a power loss leaves of bytes that were only in the cache.
+/// Returns the cached bytes that survive a power loss: none, all, a prefix, or some sectors.
 fn survivors(mut cached: Vec<u8>, rng: &mut Rng) -> Vec<u8> {
     let sectors = cached.len().div_ceil(SECTOR);
     if sectors == 0 {

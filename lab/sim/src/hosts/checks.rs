@@ -1,4 +1,4 @@
-//! Health checks carried out: each looks at what its resource's type names
+//! Simulated health checks. Each tests the objects that its resource type lists
 //! (`top::restype::Checks`), on the node where the resource runs.
 
 use base::{EntryName, HostId, ResourceId, code};
@@ -8,14 +8,14 @@ use top::restype::Check;
 use super::{EntryResult, Hosts, Steps, Surroundings, failure};
 
 impl Hosts {
-    /// What a health check looks at is gone where the resource runs, until it is started again.
+    /// Removes the object that one health check tests where the resource runs, until it restarts.
     pub(crate) fn lose_once(&mut self, resource: ResourceId, check: Check) {
         for instance in self.instances_of(resource) {
             instance.lost.insert(check);
         }
     }
 
-    /// A health check, and what is said beside its answer.
+    /// Runs a health check; returns its result with any additional reports.
     pub(super) fn look(
         &mut self,
         id: HostId,
@@ -70,7 +70,8 @@ impl Hosts {
     }
 }
 
-/// Only shares on clustered disks have files here.
+/// Returns whether a share's first file can be opened. Only shares on clustered disks have files in
+/// the simulator, so others pass.
 fn first_file_opens(parameters: &ResourceParameters, around: &Surroundings<'_>) -> bool {
     let ResourceParameters::FileShare { path, place, .. } = parameters else {
         return true;
@@ -80,7 +81,7 @@ fn first_file_opens(parameters: &ResourceParameters, around: &Surroundings<'_>) 
         .is_none_or(|disk| (around.first_file_opens)(disk, path))
 }
 
-/// What a check that does not hold says.
+/// Returns the error code of a failed check.
 fn code(check: Check) -> u32 {
     match check {
         Check::ServerService => code::SERVER_NOT_STARTED,

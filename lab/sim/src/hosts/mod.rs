@@ -1,7 +1,8 @@
-//! The resource hosts of a node: processes that run resources and answer entry-point calls.
+//! The simulated resource hosts of a node: processes that run resources and answer entry-point
+//! calls.
 //!
 //! Each answer takes a time that suits its resource type; these times are the model's own. Faults
-//! come as scripts: what a resource does instead of behaving.
+//! are scripts that override the behaviour of entry points.
 
 mod checks;
 mod naming;
@@ -27,13 +28,13 @@ use top::restype::{Check, CheckpointKey};
 /// How long a control code takes.
 const CONTROL_TIME: Duration = Duration::from_millis(1);
 
-/// The pause before Online tries again what is still starting.
+/// The delay before Online retries a resource that is still starting.
 const START_RETRY: Duration = Duration::from_millis(200);
 
-/// What a host will do a while later.
+/// A delayed action of a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Later {
-    /// Tell the node.
+    /// Send a report to the node.
     Report(HostReport),
     /// Finish bringing a resource online; `call` is answered if it was not answered as pending.
     Finish {
@@ -45,16 +46,16 @@ pub(crate) enum Later {
     Register { resource: ResourceId, attempt: u64 },
 }
 
-/// What hosts see of the world around them.
+/// The parts of the world that hosts can access.
 pub(crate) struct Surroundings<'a> {
     pub(crate) outside: &'a mut Outside,
     pub(crate) networks: &'a Networks,
     pub(crate) scripts: &'a Scripts,
     /// The node's machine.
     pub(crate) machine: &'a Machine,
-    /// Machines that answer to others.
+    /// The machines that respond on the network.
     pub(crate) awake: NodeSet,
-    /// What the clocks of the node and of the domain show.
+    /// The current readings of the node's clock and of the domain's.
     pub(crate) clocks: Clocks,
     /// Whether the first file in a folder of a clustered disk can be read.
     pub(crate) first_file_opens: &'a dyn Fn(DiskId, &str) -> bool,
@@ -65,9 +66,9 @@ pub(crate) struct Surroundings<'a> {
 struct Instance {
     spec: ResourceSpec,
     runs: bool,
-    /// What it stands for has stopped working; a restart repairs it.
+    /// The service behind the resource has stopped working; a restart repairs it.
     broken: bool,
-    /// What health checks look at and do not find; a restart repairs it.
+    /// The checks whose tested object is missing; a restart repairs that.
     lost: BTreeSet<Check>,
     /// Its entry points do not return; the end of its host repairs it.
     hung: bool,
@@ -80,7 +81,7 @@ struct Instance {
 #[derive(Clone, Debug, Default)]
 struct Host {
     instances: BTreeMap<ResourceId, Instance>,
-    /// What hangs.
+    /// The calls that hang because of a script.
     stalled: BTreeMap<ResourceId, HeldCalls<Stalled>>,
 }
 
@@ -91,14 +92,15 @@ pub(crate) struct Hosts {
     hosts: BTreeMap<HostId, Host>,
     /// The machine's registry and key containers; they outlive every process.
     registry: BTreeMap<CheckpointKey, Vec<u8>>,
-    /// Online calls so far. A host that is restarted must not take the end of one for its own.
+    /// The number of Online calls so far. It gives each a unique id, so that a restarted host
+    /// ignores the completion of an earlier one.
     attempts: u64,
 }
 
 type Steps = Vec<(Duration, Later)>;
 
 impl Hosts {
-    /// No process yet.
+    /// Creates the hosts of a node, with no process running.
     #[must_use]
     pub(crate) fn new(node: NodeId) -> Self {
         Self {
@@ -114,14 +116,14 @@ impl Hosts {
         hosts.filter_map(move |host| host.instances.get_mut(&resource))
     }
 
-    /// Breaks what a resource stands for where it runs, until it is started again.
+    /// Breaks a resource where it runs, until it is started again.
     pub(crate) fn break_once(&mut self, resource: ResourceId) {
         for instance in self.instances_of(resource) {
             instance.broken = true;
         }
     }
 
-    /// The entry points of a resource do not return any more where it runs, until its host ends.
+    /// Makes the entry points of a resource hang where it runs, until its host ends.
     pub(crate) fn hang_once(&mut self, resource: ResourceId) {
         for instance in self.instances_of(resource) {
             instance.hung = true;
@@ -133,7 +135,7 @@ impl Hosts {
         hosts.any(|it| it.instances.contains_key(&resource))
     }
 
-    /// Whether a resource that runs here is broken.
+    /// Returns whether a resource that runs here is broken.
     #[must_use]
     pub(crate) fn is_broken(&self, resource: ResourceId, scripts: &Scripts) -> bool {
         let broken = |it: &Instance| it.runs && it.broken;
@@ -141,19 +143,19 @@ impl Hosts {
         scripts.is_broken(resource, self.node) || self.hosts.values().any(broken)
     }
 
-    /// All processes end, with everything they run.
+    /// Ends all host processes with the resources that they run.
     pub(crate) fn end_all(&mut self, outside: &mut Outside) {
         for host in std::mem::take(&mut self.hosts).into_values() {
             self.end(host, outside);
         }
     }
 
-    /// The processes there are.
+    /// Iterates over the ids of the running hosts.
     pub(crate) fn ids(&self) -> impl Iterator<Item = HostId> + '_ {
         self.hosts.keys().copied()
     }
 
-    /// A process dies with everything it runs.
+    /// Kills one host process with the resources that it runs.
     pub(crate) fn die(&mut self, id: HostId, around: &mut Surroundings<'_>) -> Steps {
         self.exit(id, around.outside)
     }
@@ -173,7 +175,7 @@ impl Hosts {
             }
             HostCommand::Kill => self.exit(id, around.outside),
             HostCommand::VirtualServer(server) => self.virtual_server(id, &server),
-            // No DLL runs here, so none has asked.
+            // The simulator runs no DLLs, so no request awaits this reply.
             HostCommand::DllReply { .. } => Steps::default(),
             HostCommand::Restore {
                 resource,
@@ -187,7 +189,7 @@ impl Hosts {
         }
     }
 
-    /// A resource that was coming online is there, if nothing came in between.
+    /// Completes an Online call, unless it was cancelled meanwhile.
     pub(crate) fn finish(
         &mut self,
         id: HostId,
@@ -231,7 +233,7 @@ impl Hosts {
         }
         instance.runs = acquired.is_ok();
         if instance.runs {
-            // A program that finds no such share ends.
+            // A program exits if the share that it needs is missing.
             instance.broken = !around.outside.run_program(&instance.spec.parameters);
         }
         let result = match acquired {
@@ -338,7 +340,7 @@ impl Hosts {
         }
     }
 
-    /// Coming online takes a while; types that take long say so at once and report later.
+    /// Begins an Online call. A slow one returns Pending at once and reports its result later.
     fn online(
         &mut self,
         id: HostId,
@@ -377,7 +379,7 @@ impl Hosts {
         steps
     }
 
-    /// Offline, if `graceful`, or else Terminate.
+    /// Runs Offline if `graceful` is set, or else Terminate.
     fn take_down(
         &mut self,
         id: HostId,
@@ -441,7 +443,7 @@ fn returned(call: CallId, resource: ResourceId, after: Duration, result: EntryRe
     vec![(after, Later::Report(report))]
 }
 
-/// Online reports that it is pending, and tries again.
+/// Returns the steps that report an Online call as pending and retry it.
 fn still_starting(resource: ResourceId, attempt: u64, call: Option<CallId>) -> Steps {
     let pending = |call| returned(call, resource, Duration::ZERO, EntryResult::Pending);
     let mut steps = call.map(pending).unwrap_or_default();
@@ -454,7 +456,7 @@ fn still_starting(resource: ResourceId, attempt: u64, call: Option<CallId>) -> S
     steps
 }
 
-/// What a control code answers.
+/// Returns the step that reports the output of a control code.
 fn controlled(call: CallId, resource: ResourceId, output: Vec<u8>, slowness: Duration) -> Steps {
     let report = HostReport::Controlled {
         call,
@@ -464,8 +466,8 @@ fn controlled(call: CallId, resource: ResourceId, output: Vec<u8>, slowness: Dur
     vec![(CONTROL_TIME + slowness, Later::Report(report))]
 }
 
-/// From here on Online answers ERROR_IO_PENDING and reports later, as Windows Server advises for
-/// anything above 300 ms (reference section 1.4).
+/// The duration from which Online returns ERROR_IO_PENDING and reports later, as Windows Server
+/// advises for anything above 300 ms (reference section 1.4).
 const PENDING_FROM: Duration = Duration::from_millis(300);
 
 fn failure(code: u32) -> EntryResult {

@@ -1,4 +1,4 @@
-//! What a network name's host does in the directory while the name is online, and what it reports.
+//! The directory operations of an online network name, and its reports about them.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use top::rcm::{HostReport, ResourceParameters};
 use super::{Hosts, Instance, Later, Outside, Steps, Surroundings};
 
 impl Hosts {
-    /// The records of a name that is still online are sent once more.
+    /// Registers the records of a name again, if it is still online.
     pub(crate) fn register(
         &mut self,
         id: HostId,
@@ -29,7 +29,7 @@ impl Hosts {
         registered(resource, instance, outside)
     }
 
-    /// Carries out a control code; its answer, and what a network name says beside it.
+    /// Executes a control code; returns its output and any report of a network name.
     pub(super) fn control(
         &mut self,
         id: HostId,
@@ -48,8 +48,8 @@ impl Hosts {
         (answer, told(resource, instance, outside))
     }
 
-    /// What a network name says beside the answer of a check: that it has lost its registration, or
-    /// what the directory has of it.
+    /// Returns a network name's report after a health check: a lost registration if the check
+    /// failed, or the state of its directory entries after IsAlive.
     pub(super) fn health(
         &mut self,
         id: HostId,
@@ -81,7 +81,7 @@ impl Hosts {
     }
 }
 
-/// What a network name says of what it did in the directory, and when it does so again.
+/// Returns a network name's report of its registration, and schedules the next registration.
 pub(super) fn registered(
     resource: ResourceId,
     instance: &mut Instance,
@@ -99,8 +99,8 @@ pub(super) fn registered(
     steps
 }
 
-/// What a network name says of what it did in the directory. What the cluster database will keep of
-/// its computer object the instance knows from now on.
+/// Returns a network name's report of its directory operations. It also copies the computer account
+/// from the report into the instance, as the cluster database will store it.
 fn told(resource: ResourceId, instance: &mut Instance, outside: &mut Outside) -> Steps {
     let Some(outcome) = outside.take_report(resource) else {
         return Vec::new();
@@ -110,7 +110,7 @@ fn told(resource: ResourceId, instance: &mut Instance, outside: &mut Outside) ->
     {
         settings.account.clone_from(account);
     }
-    // A registration that is required (RequireDNS of 2003) fails the name that is online as well.
+    // With RequireDNS (2003), a refused registration also fails a name that is already online.
     let parameters = &instance.spec.parameters;
     let required = matches!(parameters, ResourceParameters::NetworkName { settings, .. }
         if settings.require_dns);

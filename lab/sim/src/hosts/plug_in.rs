@@ -1,7 +1,7 @@
-//! What simulated plug-ins do with the messages that are not calls.
+//! The handling of messages other than calls by simulated plug-ins.
 //!
-//! Their programs do not run here. One with the private property `RecordIn` appends each
-//! `virtual-server` line to that registry key (docs/protocol/resource-plug-in.md).
+//! Their programs do not run in the simulator. A plug-in with the private property `RecordIn`
+//! appends each `virtual-server` line to that registry key (docs/protocol/resource-plug-in.md).
 
 use base::HostId;
 use top::plugin::{self, ToPlugIn};
@@ -13,7 +13,7 @@ use super::{Hosts, Instance, Later, Steps, millis};
 const RECORD_IN: &str = "RecordIn";
 
 impl Hosts {
-    /// The plug-ins of a host are told about a virtual server.
+    /// Sends a `virtual-server` message to the plug-ins of a host.
     pub(super) fn virtual_server(&mut self, id: HostId, server: &VirtualServer) -> Steps {
         let line = plugin::render(&ToPlugIn::virtual_server(server)) + "\n";
         let instances = self.hosts.get(&id).map(|host| host.instances.values());

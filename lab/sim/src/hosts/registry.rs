@@ -9,13 +9,13 @@ use top::restype::{Checkpoint, CheckpointKey};
 use super::{Hosts, Later, Scripts, Steps, millis};
 
 impl Hosts {
-    /// What the machine's registry has.
+    /// Returns the machine's registry.
     #[must_use]
     pub(crate) fn registry(&self) -> &BTreeMap<CheckpointKey, Vec<u8>> {
         &self.registry
     }
 
-    /// A program writes into the registry; hosts that watch the key report it.
+    /// Writes a registry key as a program would; returns the reports of the hosts that watch it.
     pub(crate) fn write_registry(
         &mut self,
         key: CheckpointKey,
@@ -38,7 +38,7 @@ impl Hosts {
         reports
     }
 
-    /// Puts checkpoints in place and watches them from now on.
+    /// Restores checkpoints into the registry, and begins to watch their keys.
     pub(super) fn restore(
         &mut self,
         id: HostId,
@@ -65,7 +65,8 @@ impl Hosts {
         vec![(millis(5), Later::Report(report))]
     }
 
-    /// What has to be said of watched checkpoints before Offline returns.
+    /// Stops watching a resource's checkpoints; returns their final content, to be reported before
+    /// Offline returns.
     pub(super) fn last_saves(&mut self, id: HostId, resource: ResourceId) -> Steps {
         let watched = self
             .instance(id, resource)

@@ -1,7 +1,6 @@
-//! Calls that a script lets hang: they wait, and go on when the script is taken away.
+//! Calls that hang because of a fault script, and continue when the script is removed.
 //!
-//! A resource whose host is to be killed before it answers again is another matter
-//! ([`Hosts::hang_once`]).
+//! Calls that hang until their host is killed are handled by [`Hosts::hang_once`].
 
 use std::time::Duration;
 
@@ -10,7 +9,7 @@ use top::rcm::EntryPoint;
 
 use super::{Hosts, Scripts, Steps, Surroundings, failure, returned};
 
-/// What waits.
+/// An operation that hangs.
 #[derive(Clone, Debug)]
 pub(super) enum Stalled {
     /// A call.
@@ -20,7 +19,7 @@ pub(super) enum Stalled {
 }
 
 impl Hosts {
-    /// Whether this call does not return. A generic script that hangs is closed without waiting.
+    /// Returns whether this call hangs. A generic script that hangs is closed without waiting.
     pub(super) fn hangs(
         &self,
         id: HostId,
@@ -39,7 +38,7 @@ impl Hosts {
         instance.is_some_and(|it| it.hung) || scripts.of(resource, self.node, entry).hung
     }
 
-    /// Keeps what hangs by a script. What hangs until its host ends is gone with it.
+    /// Stores a call that a script has stalled. One that hangs until its host ends is dropped.
     pub(super) fn stall(&mut self, id: HostId, resource: ResourceId, what: Stalled) {
         let Some(host) = self.hosts.get_mut(&id) else {
             return;
@@ -54,7 +53,7 @@ impl Hosts {
         host.stalled.entry(resource).or_default().hold(entry, what);
     }
 
-    /// What does not hang any more goes on, process by process.
+    /// Resumes the calls that have stopped hanging; returns the resulting steps by host.
     pub(crate) fn go_on(&mut self, around: &mut Surroundings<'_>) -> Vec<(HostId, Steps)> {
         let mut gone_on = Vec::new();
         for (id, resource, held) in self.released(around.scripts) {

@@ -1,9 +1,9 @@
 //! Shared disks: the real reservation target behind a model of the paths to it.
 //!
-//! A command travels to the array, is carried out by the target, and its outcome travels back; a
-//! path that is gone or a unit that does not answer ends in `PathLost` after the initiator's own
-//! deadline, whether or not the command was carried out. Which deadline an initiator has is
-//! unsourced, so both are constants of this model and nothing asserts them.
+//! A command travels to the array, the target executes it, and its outcome travels back. A missing
+//! path or a LUN that does not answer ends in `PathLost` after the initiator's timeout, whether or
+//! not the command was executed. No source gives an initiator's timeouts, so both are constants of
+//! this model and no test asserts them.
 
 #[cfg(test)]
 mod tests;
@@ -18,9 +18,9 @@ use surroundings::net::Networks;
 use surroundings::storage::{ANSWER_DEADLINE, DiskPaths, Rule};
 use target::{Array, Intrusion, PortId};
 
-/// One way of a command or its outcome between node and array.
+/// The one-way latency between a node and an array.
 pub(crate) const PATH_DELAY: Duration = Duration::from_micros(150);
-/// How soon an initiator knows that it has no path.
+/// The time that an initiator takes to report that it has no path.
 pub(crate) const NO_PATH_AFTER: Duration = Duration::from_secs(1);
 
 /// Returns the sense data of a read or write that touches a bad block.
@@ -45,23 +45,23 @@ fn is_persistent_reserve(command: &Command) -> bool {
 
 const NODE_NAME: &str = "iqn.2026-01.example.looksalive:node-";
 
-/// An array as the world holds it.
+/// A simulated array with its sessions.
 #[derive(Clone, Debug)]
 struct Shelf {
     array: Array,
     sessions: BTreeMap<NodeId, NexusId>,
-    /// Knows no persistent reservations at all.
+    /// Whether it rejects all persistent reservation commands.
     refuses_reservations: bool,
-    /// What its cache has outlives a loss of power.
+    /// Whether its write cache survives a power loss.
     keeps_cache: bool,
 }
 
-/// What became of a command at the array.
+/// The result of a command at the array.
 #[derive(Debug)]
 pub(crate) struct Executed {
-    /// What the node hears.
+    /// The outcome that the node receives.
     pub(crate) outcome: Outcome,
-    /// How long after the command's arrival.
+    /// The time from the command's arrival to its completion.
     pub(crate) after: Duration,
     /// The holder of the disk's reservation, if the command may have changed it.
     pub(crate) holder: Option<Option<NodeId>>,
@@ -88,32 +88,32 @@ impl Storage {
         });
     }
 
-    /// From now on the array added last knows neither PERSISTENT RESERVE IN nor OUT.
+    /// Makes the array added last reject PERSISTENT RESERVE IN and OUT.
     pub fn refuse_reservations(&mut self) {
         if let Some(shelf) = self.shelves.last_mut() {
             shelf.refuses_reservations = true;
         }
     }
 
-    /// The cache of the array added last outlives a loss of power.
+    /// Makes the cache of the array added last survive a power loss.
     pub fn keep_cache(&mut self) {
         if let Some(shelf) = self.shelves.last_mut() {
             shelf.keeps_cache = true;
         }
     }
 
-    /// All disks.
+    /// Iterates over all disks.
     pub fn disks(&self) -> impl Iterator<Item = DiskId> + '_ {
         self.disks.keys().copied()
     }
 
-    /// How many arrays there are.
+    /// Returns the number of arrays.
     #[must_use]
     pub fn arrays(&self) -> usize {
         self.shelves.len()
     }
 
-    /// Ends the sessions of nodes that have no path any more.
+    /// Ends the sessions of nodes that have lost their path.
     pub fn drop_sessions(&mut self, paths: &DiskPaths, networks: &Networks) {
         for place in 0..self.shelves.len() {
             let nodes: Vec<NodeId> = self.shelves[place].sessions.keys().copied().collect();
@@ -125,12 +125,12 @@ impl Storage {
         }
     }
 
-    /// A node's power goes: its sessions end.
+    /// Ends the sessions of a node that has lost power.
     pub fn lose_node(&mut self, node: NodeId) {
         (0..self.shelves.len()).for_each(|place| self.logout(node, place));
     }
 
-    /// A command arrives at the array and is carried out; without one, a reset of the unit.
+    /// Executes a command that has arrived at the array; `None` is a logical unit reset.
     pub(crate) fn execute(
         &mut self,
         paths: &DiskPaths,
@@ -202,29 +202,29 @@ impl Storage {
         }
     }
 
-    /// Who holds the reservation of a disk, by the target itself.
+    /// Returns the holder of a disk's reservation, according to the target.
     #[must_use]
     pub fn holder(&self, disk: DiskId) -> Option<NodeId> {
         let (place, lun) = self.disks.get(&disk)?;
         node_of(self.shelves[*place].array.holder(*lun)?)
     }
 
-    /// The bytes of a disk at `offset`, read without any effect.
+    /// Reads the bytes of a disk at `offset`, without side effects.
     #[must_use]
     pub fn peek(&self, disk: DiskId, offset: u64, bytes: usize) -> Option<Vec<u8>> {
         let (place, lun) = self.disks.get(&disk)?;
         self.shelves[*place].array.peek(*lun, offset, bytes)
     }
 
-    /// Bytes of a disk change behind everybody's back.
+    /// Overwrites bytes of a disk directly, bypassing SCSI and reservations.
     pub fn write(&mut self, disk: DiskId, offset: u64, bytes: &[u8]) {
         if let Some((place, lun)) = self.disks.get(&disk).copied() {
             self.shelves[place].array.poke(lun, offset, bytes);
         }
     }
 
-    /// A node writes to a unit, which takes it only from the holder of its reservation; durably, or
-    /// into the array's cache.
+    /// Writes to a disk for a node, durably or into the array's cache. Returns false unless the
+    /// node holds the reservation.
     pub(crate) fn put(
         &mut self,
         node: NodeId,
@@ -246,7 +246,7 @@ impl Storage {
         }
     }
 
-    /// A node's administrator takes the reservation away, or clears what is there, with a tool.
+    /// Preempts or clears a disk's reservation, as an administrator's tool on the node `by` would.
     pub fn intrude(&mut self, by: NodeId, disk: DiskId, what: Intrusion) {
         let Some((place, lun)) = self.disks.get(&disk).copied() else {
             return;
@@ -258,8 +258,8 @@ impl Storage {
         }
     }
 
-    /// The power of an array goes and comes back at once: reservations that were not saved are
-    /// gone, cached writes as well unless the cache keeps them, and every node must log in again.
+    /// Power-cycles an array. Unsaved reservations are lost, and cached writes too unless the cache
+    /// is non-volatile. Every node must log in again.
     pub fn power_cycle(&mut self, place: usize) {
         if let Some(shelf) = self.shelves.get_mut(place) {
             let keeps = shelf.keeps_cache;
@@ -291,7 +291,7 @@ impl Storage {
     }
 }
 
-/// How long a disk takes to do something for a node; nothing while it does not.
+/// Returns the round-trip time of a node's I/O to a disk; `None` if the disk does not serve it.
 pub(crate) fn served_after(lab: &LabState, node: NodeId, disk: DiskId) -> Option<Duration> {
     let after = lab.disk_paths.latency(disk) + 2 * PATH_DELAY;
     (lab.serves(node, disk) && after < ANSWER_DEADLINE).then_some(after)

@@ -11,16 +11,16 @@ use play::random::Generator;
 pub struct Act {
     /// The keys of the step, such as `fault: { node: n1, do: crash }`.
     pub text: String,
-    /// What they mean.
+    /// The parsed step.
     pub kind: ActKind,
 }
 
-/// What an [`Act`] does.
+/// The parsed form of an [`Act`].
 #[derive(Clone, Debug, PartialEq)]
 pub enum ActKind {
     /// Injects a fault.
     Fault(Fault),
-    /// Does what an administrator would.
+    /// Performs an administrator's action.
     Action(Action),
 }
 
@@ -70,7 +70,7 @@ impl Act {
         }
     }
 
-    /// Returns how long its fault lasts; zero if it does not heal by itself, or is no fault.
+    /// Returns how long its fault lasts; zero if it does not heal by itself, or is not a fault.
     pub(super) fn lasts(&self) -> Duration {
         match &self.kind {
             ActKind::Fault(fault) => fault.heal_after.unwrap_or_default(),

@@ -1,5 +1,5 @@
-//! Rare conditions in which defects have been found. A swarm that reaches none of one kind has not
-//! tested it, so its summary names those.
+//! Rare cluster conditions in which defects have been found. The swarm's summary names those that
+//! no seed has reached, because they are untested.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::World;
 
-/// One such condition.
+/// A rare condition of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Condition {
@@ -66,12 +66,12 @@ const CONDITIONS: [(Condition, &str); 11] = [
 pub struct Reached(BTreeSet<Condition>);
 
 impl Reached {
-    /// Adds those of other seeds.
+    /// Adds the conditions that other seeds have reached.
     pub fn add(&mut self, other: &Self) {
         self.0.extend(&other.0);
     }
 
-    /// The conditions that were not reached, in words.
+    /// Returns the descriptions of the conditions that were not reached.
     #[must_use]
     pub fn missing(&self) -> Vec<&'static str> {
         let missing = CONDITIONS
@@ -80,7 +80,7 @@ impl Reached {
         missing.map(|(_, words)| *words).collect()
     }
 
-    /// Adds those that hold now.
+    /// Adds the conditions that hold now.
     pub(super) fn observe(&mut self, world: &World) {
         let servers = world.plan.servers().iter();
         let shown: Vec<_> = servers.filter_map(|node| world.snapshot(node)).collect();
@@ -95,7 +95,7 @@ impl Reached {
     }
 }
 
-/// A line that names the missing conditions; nothing if there are none.
+/// Writes a line that names the missing conditions; nothing if there are none.
 impl fmt::Display for Reached {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.missing().as_slice() {
@@ -106,7 +106,7 @@ impl fmt::Display for Reached {
 }
 
 impl Condition {
-    /// Whether it holds at the node that shows `own`.
+    /// Returns whether it holds at the node whose snapshot is `own`.
     #[inline]
     fn holds<'a>(
         self,

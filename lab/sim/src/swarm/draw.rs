@@ -1,4 +1,4 @@
-//! From a seed to a plan: the lab, which classes of steps are switched on, and when each comes.
+//! Expands a seed to a plan: the lab, the enabled classes of steps, and the time of each step.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::world::Options;
 
 /// Random stream of the steps.
 const STREAM: u64 = 0x470;
-/// Nothing breaks before the cluster has had time to form.
+/// The time without faults at the start, in which the cluster forms.
 pub(super) const QUIET: Duration = Duration::from_secs(30);
 /// The time between two steps that prepare a class.
 const PREPARATION_GAP: Duration = Duration::from_millis(500);
@@ -60,7 +60,7 @@ const CLASSES: [(Class, u32); 31] = [
 pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
     let lab = lab.cloned().unwrap_or_else(|| outline::lab(seed));
     let mut rng = Rng::new(seed, STREAM);
-    // The machines of a domain take their time from it, or nobody could log on.
+    // No drift with a domain: its machines must keep its time, or logons would fail.
     let has_domain = lab.directory.as_ref().is_some_and(|it| it.has_accounts);
     let options = Options {
         shuffle_ties: rng.chance(500_000),
@@ -68,7 +68,7 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
         by_bytes: rng.below(4) == 0,
         ..SwarmPlan::options(seed)
     };
-    // `run` says why a lab cannot be built.
+    // If the lab cannot be built, the plan stays empty and `run` reports the reason.
     let drawer = Drawer::new(&lab, rng);
     let acts = drawer.map(|it| it.acts(length)).unwrap_or_default();
     SwarmPlan {
@@ -99,7 +99,7 @@ impl<'a> Drawer<'a> {
         })
     }
 
-    /// Draws a step from a template; `aim` may fix some of its words.
+    /// Draws a step from a template; `aim` may fix some of its placeholders.
     pub(super) fn aimed(
         &mut self,
         template: &str,
@@ -155,7 +155,8 @@ impl<'a> Drawer<'a> {
         classes
     }
 
-    /// Where nobody looks for deadlocks, a call that hangs does so for good, as on Windows Server.
+    /// Returns whether the cluster can recover from a kind of step. Without deadlock detection, a
+    /// call that hangs does so for ever, as on Windows Server.
     fn is_fair(&self, kind: &Kind) -> bool {
         kind.name != "resource-hang-once" || self.plan.model.cluster.deadlock_detection
     }

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 #[serde(transparent)]
 pub struct Exemptions(BTreeMap<Reason, Total>);
 
-/// The overlaps of one reason. Whole microseconds, so that sums do not depend on their order.
+/// The totals for one reason, in whole microseconds so that sums do not depend on their order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Total {
     overlaps: u64,
@@ -22,7 +22,7 @@ struct Total {
 }
 
 impl Exemptions {
-    /// Those of a run so far.
+    /// Collects the exempted overlaps of a run so far.
     pub(super) fn of(world: &dyn Backend) -> Self {
         let overlaps = world.checkers.overlaps().cloned();
         overlaps
@@ -30,7 +30,7 @@ impl Exemptions {
             .collect()
     }
 
-    /// Adds those of other seeds.
+    /// Adds the totals of other seeds.
     pub fn add(&mut self, other: &Self) {
         for (reason, total) in &other.0 {
             self.0.entry(*reason).or_default().add(*total);
@@ -38,7 +38,7 @@ impl Exemptions {
     }
 }
 
-/// From overlaps, each with its length.
+/// Sums up overlaps, each given with its length.
 impl FromIterator<(Reason, Duration)> for Exemptions {
     fn from_iter<I: IntoIterator<Item = (Reason, Duration)>>(overlaps: I) -> Self {
         let mut all = Self::default();
@@ -62,7 +62,7 @@ impl Total {
     }
 }
 
-/// One line for each reason.
+/// Writes one line for each reason.
 impl fmt::Display for Exemptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let seconds = |micros| Duration::from_micros(micros).as_secs_f64();

@@ -1,5 +1,5 @@
-//! Many seeds with random faults: each expands to a printable plan, runs through a safety phase in
-//! which anything may fail and a liveness phase in which nothing does, and leaves a trace.
+//! Runs many seeds with random faults. Each seed expands to a printable plan, runs through a safety
+//! phase in which anything may fail and a liveness phase in which nothing does, and leaves a trace.
 
 mod act;
 mod conditions;
@@ -36,40 +36,40 @@ pub use phases::{run, run_kept, run_watched};
 pub use races::{Race, RaceOutcome};
 pub use shrink::{Reduced, Trial, reduce};
 
-/// What a swarm is about.
+/// The parameters of a swarm.
 #[derive(Clone, Debug)]
 pub struct Swarm {
-    /// The lab whose cluster is attacked; absent: a new outline per seed.
+    /// The lab to test; `None` generates one for each seed.
     pub lab: Option<Lab>,
     /// The first seed.
     pub first_seed: u64,
-    /// How many seeds.
+    /// The number of seeds.
     pub seeds: u64,
-    /// Every how-many-th seed is for this machine, counted from one.
+    /// This machine's share of the seeds, as (shard number from one, number of shards).
     pub shard: Option<(u64, u64)>,
     /// How long the safety phase lasts, in virtual time.
     pub length: Duration,
-    /// How many threads; absent: one per core.
+    /// The number of threads; `None` for one per core.
     pub threads: Option<NonZeroUsize>,
 }
 
-/// A plan: what a seed expands to.
+/// The lab and the timed steps that a seed expands to.
 #[derive(Clone, Debug)]
 pub struct SwarmPlan {
     /// The seed.
     pub seed: u64,
-    /// The lab that is attacked.
+    /// The lab under test.
     pub lab: Lab,
-    /// Clocks and ties.
+    /// The simulator's options, such as clock drift and the order of simultaneous events.
     pub options: Options,
     /// How long the safety phase lasts.
     pub length: Duration,
-    /// What happens in it, and when.
+    /// The steps of the safety phase, each with its time.
     pub acts: Vec<(Duration, Act)>,
 }
 
 impl SwarmPlan {
-    /// The same plan with only these acts, counted from one as the plan prints them.
+    /// Returns the same plan with only these acts, numbered from one as the plan prints them.
     #[must_use]
     pub fn only(&self, acts: &[usize]) -> Self {
         let numbered = (1..).zip(&self.acts);
@@ -92,15 +92,15 @@ impl SwarmPlan {
     }
 }
 
-/// Why a seed failed.
+/// The failure of a seed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Failure {
-    /// The kind of it.
+    /// The kind of failure.
     pub kind: FailureKind,
     /// The checker that found it, for safety.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub invariant: Option<String>,
-    /// The clause that it stands for.
+    /// The clauses that this checker covers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clause: Option<String>,
     /// The time of the lab at which it failed.
@@ -122,7 +122,7 @@ impl Failure {
     }
 }
 
-/// What became of a seed.
+/// The result of a seed.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Outcome {
     /// The seed.
@@ -137,13 +137,13 @@ pub struct Outcome {
     pub exempted: Exemptions,
     /// The rare conditions that it has reached.
     pub reached: Reached,
-    /// Why it failed, if it did.
+    /// Its failure, if it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
 }
 
 impl Swarm {
-    /// The seeds that this machine runs.
+    /// Iterates over the seeds that this machine runs.
     pub fn own_seeds(&self) -> impl Iterator<Item = u64> + '_ {
         let seeds = self.first_seed..self.first_seed.saturating_add(self.seeds);
         seeds.filter(|seed| match self.shard {
@@ -152,8 +152,8 @@ impl Swarm {
         })
     }
 
-    /// Runs all seeds on all cores; `heard` hears of each as it ends, in no order. The outcomes
-    /// come in the order of the seeds.
+    /// Runs all seeds on all cores, and calls `heard` with each outcome as its seed ends. Returns
+    /// the outcomes in the order of the seeds.
     pub fn run(&self, heard: impl Fn(&Outcome) + Sync) -> Vec<Outcome> {
         self.for_each_seed(|seed| {
             let outcome = run_caught(&plan(seed, self.lab.as_ref(), self.length));

@@ -1,5 +1,5 @@
-//! The invariant `operations-end`: every request, every task that follows from one and every stop
-//! of a cluster service comes to an end, with whatever outcome.
+//! The invariant `operations-end`: every request, every resulting task and every stop of a cluster
+//! service ends, with whatever outcome.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,7 +29,7 @@ impl OpenOperations {
         session.tried().is_empty() && self.stops.is_empty()
     }
 
-    /// Fails for an operation that has had [`END_MAX`] without any fault.
+    /// Returns a failure if an operation has been open for [`END_MAX`] without any fault.
     pub(super) fn check(&mut self, session: &Session) -> Option<Failure> {
         let world = session.world();
         let now = world.now();

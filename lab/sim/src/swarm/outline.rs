@@ -18,7 +18,7 @@ mod stream {
 const DOMAIN: &str = "directory: { ad: { domain: corp.example } }";
 const WAIT: &str = "regroup: { wait-for-lost-owner: true }";
 
-/// Generates the lab of a seed. That of an odd seed waits for lost owners.
+/// Generates the lab of a seed. With an odd seed, survivors wait for lost owners.
 pub(super) fn lab(seed: u64) -> Lab {
     let one_in = |count, stream| Rng::new(seed, stream).below(count) == 0;
     let mut shape = another_release(seed, draw_shape(&mut Rng::new(seed, stream::SHAPE)));
@@ -86,7 +86,7 @@ fn availability_group(shape: &Shape, rng: &mut Rng) -> String {
         format!("n{number}: {{ commit: {commit}synchronous, failover: {failover} }}")
     };
     let replicas = Vec::from_iter((1..=shape.nodes.min(4)).map(replica)).join(", ");
-    // Half of it has to be shorter than the time in which the cluster misses a node.
+    // Half of the lease has to be shorter than the cluster's time to detect a lost node.
     let lease = match shape.generation < Generation::V2016 {
         true => 8_000,
         false => 18_000,
@@ -120,7 +120,7 @@ fn add_machines(shape: &Shape, more: &mut Additions, rng: &mut Rng) {
     }
 }
 
-/// Most bugs need few nodes.
+/// Draws the shape of a lab. It favours small clusters, because most bugs need few nodes.
 fn draw_shape(rng: &mut Rng) -> Shape {
     let nodes = match rng.below(100) {
         0..30 => 2,
@@ -154,7 +154,7 @@ fn draw_shape(rng: &mut Rng) -> Shape {
     }
 }
 
-/// A quarter of the seeds attacks a release that is not among those of [`draw_shape`].
+/// Switches a quarter of the seeds to a release that [`draw_shape`] does not draw.
 fn another_release(seed: u64, shape: Shape) -> Shape {
     let mut rng = Rng::new(seed, stream::RELEASE);
     let generation = match rng.below(20) {

@@ -1,4 +1,4 @@
-//! One seed, from its plan to its outcome.
+//! Runs one seed's plan through its safety and liveness phases to its outcome.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -27,7 +27,7 @@ pub fn run(plan: &SwarmPlan) -> Outcome {
     }
 }
 
-/// As [`run`], and keeps the world as it was at the end, for replays.
+/// Runs a plan like [`run`], and also returns the final world, for replays.
 ///
 /// # Errors
 /// The lab cannot be built.
@@ -38,8 +38,8 @@ pub fn run_kept(plan: &SwarmPlan) -> Result<(Outcome, World), PlanError> {
     run_watched(plan, &mut |_| true)
 }
 
-/// As [`run_kept`]; `watch` looks at the world after every change and says whether to go on. What
-/// was stopped has not failed.
+/// Runs a plan like [`run_kept`], and calls `watch` after every change; it returns whether to
+/// continue. A run that it stops does not count as failed.
 ///
 /// # Errors
 /// The lab cannot be built.
@@ -55,7 +55,7 @@ pub fn run_watched(
     Ok((outcome, run.session.into_world()))
 }
 
-/// All that a run has done, the recovery included.
+/// The acts that a run has performed, including those of the recovery.
 pub(super) struct Record {
     pub(super) acts: Vec<(Duration, Act)>,
     /// When it ended.
@@ -79,14 +79,14 @@ pub(super) fn record(plan: &SwarmPlan) -> Result<Record, PlanError> {
 /// Acts that are still to come, by time.
 pub(super) type Agenda<'a> = VecDeque<&'a (Duration, Act)>;
 
-/// Acts of the same time keep their order.
+/// Sorts acts by time; those of the same time keep their order.
 pub(super) fn in_order<'a>(acts: impl IntoIterator<Item = &'a (Duration, Act)>) -> Agenda<'a> {
     let mut acts: Vec<_> = acts.into_iter().collect();
     acts.sort_by_key(|(at, _)| *at);
     acts.into()
 }
 
-/// The outcome of a plan that could not be played to its end.
+/// Returns the outcome of a plan that could not be played to its end.
 pub(super) fn unplayed(plan: &SwarmPlan, failure: Failure) -> Outcome {
     Outcome {
         seed: plan.seed,
@@ -131,7 +131,7 @@ impl<'w> Run<'w> {
         })
     }
 
-    /// A copy that goes on by itself.
+    /// Creates an independent copy of another run.
     pub(super) fn fork(other: &Run<'_>, watch: &'w mut dyn FnMut(&World) -> bool) -> Self {
         Self {
             session: other.session.clone(),
@@ -163,8 +163,8 @@ impl<'w> Run<'w> {
         }
     }
 
-    /// The safety phase up to `end`, without the acts of that instant: anything may fail, no rule
-    /// may break.
+    /// Runs the safety phase up to `end`, excluding the acts of that instant. Anything may fail,
+    /// but no invariant may be violated.
     pub(super) fn attack(&mut self, acts: &mut Agenda<'_>, end: Timestamp) -> Result<(), Failure> {
         loop {
             let next = acts.front().map(|(at, _)| Timestamp::ZERO + *at);
@@ -179,12 +179,12 @@ impl<'w> Run<'w> {
                 self.act(act);
                 acts.pop_front();
             }
-            // Whoever watches sees what the acts did at their time, not at the next change.
+            // Call the watcher now, so that it sees the acts' effects at their own time.
             self.look()?;
         }
     }
 
-    /// The liveness phase, the end of all operations, and the checks at the end of a run.
+    /// Runs the liveness phase, waits for all operations to end, and makes the final checks.
     pub(super) fn conclude(&mut self) -> Result<(), Failure> {
         if !self.stopped {
             self.recover()?;
@@ -216,7 +216,7 @@ impl<'w> Run<'w> {
         Ok(())
     }
 
-    /// Attempts a step; one that finds nothing to act on is no failure.
+    /// Attempts a step. It is not a failure if the step finds nothing to act on.
     pub(super) fn act(&mut self, act: &Act) -> Begun {
         let now = self.world().now();
         if let Some(done) = &mut self.done {

@@ -1,5 +1,5 @@
-//! Faults and operations at every step of an update, a regroup or an arbitration. These last
-//! milliseconds, so steps at random times rarely meet one.
+//! Injects faults and operations at every step of an update, a regroup or an arbitration. These
+//! protocols last milliseconds, so steps at random times rarely hit one.
 //!
 //! A race is a short plan whose last act, the trigger, starts such a protocol. It is played once to
 //! find the times of its steps. The world is then cloned at each of them, and each clone gets one
@@ -27,10 +27,10 @@ const STREAM: u64 = 0x461;
 /// A step counts if it is this close to a change of the cluster, which leaves out routine ones such
 /// as the renewal of reservations.
 const NEAR: Duration = Duration::from_millis(15);
-/// How long a run goes on after its last fault has healed, before the liveness phase.
+/// How long a run continues after its last fault has healed, before the liveness phase.
 const AFTERMATH: Duration = Duration::from_secs(5);
 
-/// At so many steps of an operation at most another one is begun.
+/// The most steps of an operation at which a rival operation is begun.
 const OPERATION_STEPS_MAX: usize = 6;
 
 /// A plan, and what is tried at each step after its last act.
@@ -41,7 +41,7 @@ pub struct Race {
     rivals: Rivals,
 }
 
-/// What races with the last act of a plan.
+/// The faults or operations that race with the last act of a plan.
 #[derive(Clone, Debug)]
 enum Rivals {
     Faults {
@@ -54,12 +54,12 @@ enum Rivals {
     Operations(Vec<Act>),
 }
 
-/// What a race has found.
+/// The result of a race.
 #[derive(Clone, Debug)]
 pub struct RaceOutcome {
     /// The seed.
     pub seed: u64,
-    /// At how many steps faults or operations were injected.
+    /// The number of steps at which faults or operations were injected.
     pub steps: usize,
     /// How many clones were played.
     pub runs: usize,
@@ -101,7 +101,7 @@ impl Race {
     ) -> Result<(Run<'w>, Agenda<'_>), PlanError> {
         let (mut run, mut acts) = (Run::new(&self.plan, watch)?, in_order(&self.plan.acts));
         let trigger = acts.back().map_or(Duration::ZERO, |(at, _)| *at);
-        // The plan has passed as a whole.
+        // The whole plan has already passed, so this part cannot fail.
         let _passed = run.attack(&mut acts, Timestamp::ZERO + trigger);
         Ok((run, acts))
     }

@@ -1,5 +1,5 @@
-//! The liveness phase of a seed: nothing fails any more, and an administrator brings back what does
-//! not come by itself.
+//! The liveness phase of a seed: all faults end, and a simulated administrator restores whatever
+//! does not recover by itself.
 
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ const REPAIR_TIME: Duration = Duration::from_secs(5);
 const ROUNDS_PER_NODE: u32 = 3;
 
 impl Run<'_> {
-    /// The liveness phase: all faults end, and everything must come back in time.
+    /// Runs the liveness phase: all faults end, and the cluster must recover in time.
     pub(super) fn recover(&mut self) -> Result<(), Failure> {
         self.act(&Act::heal());
         let undo = self.undo.clone();
@@ -39,7 +39,7 @@ impl Run<'_> {
             missing(&seen, &world.plan.names, undo.has_another_quorum())
         };
         let mut limit = self.world().now() + LIVENESS_MAX;
-        // Whoever was evicted comes back in a round of its own, after others that prepare it.
+        // Each evicted node is added in a round of its own, after rounds that prepare it.
         let mut rounds_more = ROUNDS_PER_NODE * self.world().plan.all().len();
         loop {
             self.repair_names()?;
@@ -89,7 +89,8 @@ impl Run<'_> {
     }
 }
 
-/// Starts the services that are stopped or in quarantine, and again those that only join.
+/// Returns the operations that start stopped or quarantined services, and that restart those which
+/// were started to only join.
 fn starts(world: &World, seen: &Observation, told_to_join: &[String]) -> Vec<Operation> {
     let start = |(node, it): (&NodeId, &NodeSeen)| {
         let name = world.plan.names.of_node(*node);
@@ -125,8 +126,8 @@ fn lacks(world: &World, node: NodeId, other: NodeId) -> bool {
     snapshot.is_some_and(|it| !it.hive.keys().contains_key(&*NodeSettings::key(other)))
 }
 
-/// Adds one evicted node once all others are there. One that was down when it was evicted still
-/// believes to be a member, so its service is stopped first.
+/// Returns the operations that add one evicted node, once all others are members. A node that was
+/// down when it was evicted still has its old configuration, so its service is stopped first.
 fn addition(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operation> {
     let is_due = seen.quorate().union(unknown) == world.plan.all();
     let Some(node) = unknown.first().filter(|_| is_due) else {
@@ -147,8 +148,9 @@ fn addition(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operatio
     vec![stop, Operation::AddNodes { nodes }]
 }
 
-/// Ends all pauses and asks for all groups. A node that does not know itself is evicted, so that
-/// it can be added: the member that was to add it ended before it was set up.
+/// Returns the operations that end all pauses and bring all groups online. They also evict a node
+/// that is missing from its own database, so that it can be added again: the member that was adding
+/// it ended before the node was set up.
 fn repairs(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operation> {
     let names = &world.plan.names;
     let known = seen.nodes.keys().filter(|it| !unknown.contains(**it));
@@ -172,7 +174,8 @@ fn repairs(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operation
     evict.chain(resume).chain(online).chain(failovers).collect()
 }
 
-/// A repair that was interrupted leaves a password that only the domain has.
+/// Returns the repairs of failed network names. An interrupted repair leaves a password that only
+/// the domain has.
 fn name_repairs(seen: &Observation, plan: &Plan) -> Vec<Operation> {
     let has_domain = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
     let has_failed =
@@ -188,7 +191,8 @@ fn name_repairs(seen: &Observation, plan: &Plan) -> Vec<Operation> {
         .collect()
 }
 
-/// An availability group without a primary may have no replica that could take over by itself.
+/// Returns forced failovers for availability groups that are not online, since those may have no
+/// replica that can take over automatically.
 fn forced_failovers(seen: &Observation, plan: &Plan, unknown: NodeSet) -> Vec<Operation> {
     let is_online =
         |id| seen.resources.get(id).and_then(ResourceSeen::state) == Some(ResourceState::Online);
@@ -203,7 +207,7 @@ fn forced_failovers(seen: &Observation, plan: &Plan, unknown: NodeSet) -> Vec<Op
     .collect()
 }
 
-/// What keeps the cluster from being whole; nothing when it is.
+/// Describes the first way in which the cluster has not recovered; `None` if it has.
 fn missing(seen: &Observation, names: &Names, another_quorum: bool) -> Option<String> {
     let all = seen.nodes.len();
     let mut tags: Vec<PaxosTag> = Vec::new();
@@ -224,7 +228,7 @@ fn missing(seen: &Observation, names: &Names, another_quorum: bool) -> Option<St
         return Some(format!("the replicas differ: {}", tags.join(", ")));
     }
     for (group, it) in &seen.groups {
-        // The witness may be another resource by now, which the lab does not know.
+        // After a quorum change the witness may be a resource that the lab does not know.
         let without_witness = another_quorum && *group == CORE_GROUP;
         let partial = without_witness && it.state == Some(GroupState::PartialOnline);
         // A group without resources has nothing to bring online.

@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 
 use super::Failure;
 
-/// Of the acts that a report blames, so many are tried alone.
+/// The most acts blamed by a report that are tried alone.
 const SUSPECTS_MAX: usize = 2;
-/// Most sets of acts that one reduction tries.
+/// The most sets of acts that one reduction tries.
 const SETS_MAX: usize = 4_000;
 
-/// What one run has shown.
+/// The result of one run.
 #[derive(Debug, Default)]
 pub struct Trial {
     /// Its failures.
@@ -21,7 +21,7 @@ pub struct Trial {
     pub suspects: Vec<usize>,
 }
 
-/// What is left of a failing plan.
+/// The reduced form of a failing plan.
 #[derive(Debug)]
 pub struct Reduced {
     /// The numbers of the acts that are needed.
@@ -32,11 +32,11 @@ pub struct Reduced {
     pub reproduced: (usize, usize),
 }
 
-/// Reduces the acts with the numbers `all` to those of which none can be left out alone; `None`
-/// if they do not fail. `run` plays some of them, up to `repeat` times.
+/// Reduces the acts with the numbers `all` to a set from which no single act can be removed; `None`
+/// if they do not fail. `run` plays a subset, and is called up to `repeat` times for each.
 ///
 /// # Errors
-/// The first one of `run`.
+/// The first error that `run` returns.
 pub fn reduce<E>(
     all: &[usize],
     repeat: usize,
@@ -52,7 +52,7 @@ pub fn reduce<E>(
     if !search.fails(all)? {
         return Ok(None);
     }
-    // Runs take long, so the report's own suspects go first: alone, then with what came before.
+    // Runs are slow, so try the report's suspects first: alone, then with all earlier acts.
     let alone = search
         .suspects
         .iter()
@@ -79,7 +79,7 @@ pub fn reduce<E>(
     }))
 }
 
-/// Minimising delta debugging: ever smaller parts of a failing list are left out, and stay out if
+/// Minimises a failing list by delta debugging: ever smaller parts are removed, and stay removed if
 /// the rest still `fails`.
 fn minimize<E>(
     mut acts: Vec<usize>,
@@ -113,7 +113,7 @@ struct Search<R> {
     tried: BTreeMap<Vec<usize>, (usize, usize)>,
     /// The failure that is looked for, as it was last seen.
     failure: Option<Failure>,
-    /// Those of the run that showed it.
+    /// The suspects of the run that last showed that failure.
     suspects: Vec<usize>,
 }
 

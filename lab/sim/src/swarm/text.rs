@@ -1,4 +1,4 @@
-//! A plan as text: numbered for people, or as a lab file.
+//! Formats a plan as a numbered list, or as a lab file.
 
 use std::fmt::{self, Write};
 use std::time::Duration;
@@ -120,7 +120,7 @@ impl SwarmPlan {
         without_scenario(&document.text())
     }
 
-    /// Returns the expectations that stand for a cluster that has recovered.
+    /// Returns the expectations that check that the cluster has recovered.
     fn recovery_steps(&self) -> String {
         let roles = self.lab.cluster.groups.iter();
         let roles = roles.filter(|it| !it.resources.is_empty());

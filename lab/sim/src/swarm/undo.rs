@@ -1,4 +1,5 @@
-//! What an administrator has to take back after a plan, so that the cluster can recover.
+//! Collects the operations that undo a plan's configuration changes, so that the cluster can
+//! recover.
 
 use file::model::{Lab, Operation, PropertyValue, StartOption};
 
@@ -15,9 +16,9 @@ const PROPERTIES: [(&str, &str); 4] = [
 /// The operations that undo those of a run so far.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Undo {
-    /// For the cluster.
+    /// The operations to send to the cluster.
     pub(super) operations: Vec<Operation>,
-    /// The nodes that may have been started to join only, which would wait for ever if all were.
+    /// The nodes that may have been started to only join. If all were, none would form a cluster.
     pub(super) told_to_join: Vec<String>,
 }
 

@@ -1,4 +1,4 @@
-//! A world from a plan.
+//! Builds a world from a plan.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -39,11 +39,11 @@ const INFO: BackendInfo = BackendInfo {
 };
 /// How long a datagram takes on a network without faults.
 const NETWORK_DELAY: Duration = Duration::from_micros(200);
-/// Within so long of each other the machines of a lab start.
+/// The time over which the starts of a lab's machines are spread.
 const START_STAGGER: Duration = Duration::from_millis(500);
 
-/// Clocks that drift also start apart: up to so many nanoseconds for each part in a million, which
-/// makes an hour at 50 ppm.
+/// The largest initial offset of a drifting clock, in nanoseconds per ppm of drift. That makes an
+/// hour at 50 ppm.
 const OFFSET_PER_PPM: u64 = 72_000_000_000;
 
 /// Random streams: one per concern, so that a new draw in one place leaves the others alone.
@@ -57,30 +57,31 @@ mod stream {
     pub(super) const DISK: u64 = 0x200;
 }
 
-/// What a world may differ in.
+/// The options of a simulated run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// Decides every draw.
+    /// The seed of all random choices.
     pub seed: u64,
-    /// Entries of equal time come in a drawn order instead of that of their making.
+    /// Order simultaneous events randomly instead of by insertion.
     pub shuffle_ties: bool,
-    /// Clocks run up to so many parts in a million too fast or too slow, and start apart.
+    /// The largest clock drift in either direction, in ppm. Drifting clocks also start with
+    /// offsets.
     pub drift_ppm_max: u32,
-    /// Remember every notice, for reports; otherwise only what checking needs.
+    /// Keep every notice, for reports; otherwise only the recent ones.
     pub keep: bool,
-    /// Remember a line for each state of each node, which names all of its groups.
+    /// Keep a trace line for each state of each node, which names all of its groups.
     pub keep_states: bool,
-    /// Nodes note every health check.
+    /// Nodes log every health check.
     pub trace_polls: bool,
     /// Managers check their own invariants in release builds too.
     pub assertions: bool,
     /// Datagrams travel as bytes, signed or encrypted, where the cluster has at most eight nodes.
     pub by_bytes: bool,
-    /// Remember every frame that is not a heartbeat, for cases about how nodes speak.
+    /// Record every frame that is not a heartbeat, for conformance cases about the protocol.
     pub record_frames: bool,
 }
 
-/// Up to so many nodes datagrams may travel as bytes.
+/// The most nodes for which datagrams may travel as bytes.
 const BY_BYTES_MAX: usize = 8;
 
 impl Options {
@@ -97,7 +98,7 @@ impl Options {
         }
     }
 
-    /// What `run` uses: clocks without drift, order of making, everything kept.
+    /// Returns the options that `run` uses: no clock drift, ties in insertion order, a full log.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         Self {
@@ -124,7 +125,7 @@ impl World {
         Self::with_service::<Node>(plan, options)
     }
 
-    /// As [`Self::new`], with something else in place of the cluster service.
+    /// Builds a world like [`Self::new`], with `S` in place of the real cluster service.
     #[must_use]
     pub fn with_service<S: Service + 'static>(plan: Plan, options: Options) -> Self {
         let boot: Boot = |config, incarnation, entropy, now| {
@@ -242,7 +243,7 @@ fn lay_out(array: &mut Array, plan: &Plan, disk: &plan::Disk) {
     }
 }
 
-/// Where the shared file of a disk is, if it has one.
+/// Returns the location of a disk's shared file, if it has one.
 fn shared_file(storage: &Storage, disk: &plan::Disk) -> Option<SharedFile> {
     let block = u64::from(disk.block_bytes);
     let (mut reader, mut step) = RootReader::new(disk.block_bytes);
@@ -256,7 +257,7 @@ fn shared_file(storage: &Storage, disk: &plan::Disk) -> Option<SharedFile> {
     }
 }
 
-/// The shared files of all disks, with the length of a block.
+/// Returns the shared file of each disk, with the disk's block size.
 fn shared_files(plan: &Plan, storage: &Storage) -> BTreeMap<DiskId, (SharedFile, u32)> {
     let file = |disk: &plan::Disk| {
         let file = shared_file(storage, disk)?;
@@ -265,7 +266,7 @@ fn shared_files(plan: &Plan, storage: &Storage) -> BTreeMap<DiskId, (SharedFile,
     plan.disks.iter().filter_map(file).collect()
 }
 
-/// Where clients of shares write, by disk.
+/// Returns the file on each disk that clients of shares write to.
 fn written_files(plan: &Plan, storage: &Storage) -> BTreeMap<DiskId, SharedFile> {
     let disks = plan.disks.iter().filter(|disk| is_written(plan, disk.id));
     let file = |disk: &plan::Disk| Some((disk.id, shared_file(storage, disk)?));

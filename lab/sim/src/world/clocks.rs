@@ -1,14 +1,14 @@
-//! Members set their wall clocks by a domain controller, where the lab file names one.
+//! Members set their wall clocks by a domain controller, if the lab file names one.
 //!
-//! The controller's clock is right but for the faults of its domain. Clocks are set at once,
-//! however far they are off.
+//! The controller's clock is correct unless a fault skews it. Clocks are stepped at once, however
+//! far off they are.
 
 use surroundings::net::Station;
 
 use super::{Happening, World};
 
 impl World {
-    /// The next time that clocks are set, if ever.
+    /// Schedules the next clock synchronisation, if the lab has a time source.
     pub(super) fn arm_clocks(&mut self) {
         if let Some((_, every)) = self.state.plan.clock_source {
             self.queue.push(self.now + every, Happening::SetClocks);

@@ -1,4 +1,5 @@
-//! What the simulator does to networks, disks and resources; [`play::faults`] has the rules.
+//! Applies fault commands to the simulated networks, disks and resources; [`play::faults`] has the
+//! rules.
 
 use std::time::Duration;
 
@@ -41,7 +42,8 @@ impl World {
             }
             FaultCommand::WriteDisk(disk, offset, bytes) => self.storage.write(disk, offset, bytes),
             FaultCommand::Preempt(by, disk) => {
-                // A cluster of 2003 registers nothing: there the outsider has to do as it does.
+                // A 2003 cluster uses RESERVE and RELEASE, not registrations, so the intruder must
+                // too.
                 let takes = match self.state.plan.settings.generation.defaults().disk_fence {
                     DiskFence::PersistentReservation => Intrusion::Preempt,
                     DiskFence::ReserveRelease => Intrusion::Reserve,
@@ -76,7 +78,7 @@ impl World {
         }
     }
 
-    /// Tells the cluster services what they do not know of the faults of entry points.
+    /// Sends the entry-point fault scripts to each cluster service whose scripts have changed.
     pub(super) fn tell_faults(&mut self) {
         for node in self.state.plan.servers().iter() {
             let faults = faults::scripts_of_service(&self.state, node);
@@ -92,7 +94,8 @@ impl World {
         self.holder_seen(disk, self.storage.holder(disk));
     }
 
-    /// The adapters of members that have a link, and whether outside hosts are silent there.
+    /// Returns the members' adapters that have a link, each with whether no outside host answers
+    /// there.
     fn links(&self) -> Vec<(NodeId, NetworkId, bool)> {
         let mut links = Vec::new();
         for (server, machine) in self.servers.iter().zip(&self.state.machines) {
@@ -110,7 +113,7 @@ impl World {
         links
     }
 
-    /// Nodes see the links of their own adapters come and go.
+    /// Notifies nodes of the links of their own adapters that have changed since `before`.
     fn tell_links(&mut self, before: &[(NodeId, NetworkId, bool)]) {
         let after = self.links();
         let gone = before.iter().filter(|link| !after.contains(link));
@@ -121,8 +124,8 @@ impl World {
         }
     }
 
-    /// The NetBIOS names of a virtual server go as they do in practice: somebody contests them. A
-    /// name without any is told so by its host.
+    /// Removes the object that a health check tests. NetBIOS names are lost as in practice, through
+    /// a name conflict; for a resource without any, its host simulates the loss.
     fn lose(&mut self, resource: ResourceId, check: Check) {
         let clocks = self.clocks();
         let contested = check == Check::NetbtName

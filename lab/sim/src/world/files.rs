@@ -1,4 +1,4 @@
-//! File servers of the world: from a client's request to the page on the disk.
+//! The simulated file servers: they serve a client's request from their cache or from the disk.
 
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ use crate::files::{Memory, NUMBER, Page, WRITTEN_BACK_AFTER};
 use crate::storage::served_after;
 
 impl World {
-    /// A client's request reaches the file server of a node; nothing comes back where it does not
-    /// serve the share or the disk does not do what it should.
+    /// Serves a client's request on a node's file server. Returns `None` if the node does not serve
+    /// the share or the disk fails.
     pub(super) fn serve_file(
         &mut self,
         share: ResourceId,
@@ -60,7 +60,7 @@ impl World {
         shares.find(|it| it.share == share).cloned()
     }
 
-    /// What the disk and all servers that run have for a place.
+    /// Returns the newest value of a slot, on the disk or in the cache of any responsive server.
     fn newest(&self, share: ResourceId, disk: DiskId, slot: usize) -> u64 {
         let awake = self.awake();
         let kept = self.files.memory.iter();
@@ -85,7 +85,8 @@ impl World {
         Some((memory, after))
     }
 
-    /// Only who holds the reservation of a disk writes to it.
+    /// Writes a page to a disk and returns the latency; `None` if it fails, for example because the
+    /// node does not hold the reservation.
     fn write_page(
         &mut self,
         node: NodeId,
@@ -99,8 +100,7 @@ impl World {
         (has_room && self.storage.put(node, disk, offset, &page.0, through_cache)).then_some(after)
     }
 
-    /// The server of a node writes to the disk what it has had in memory long enough; what the disk
-    /// refuses is lost.
+    /// Writes a node's cached page back to the disk. If the disk refuses it, the data is lost.
     pub(super) fn write_back(&mut self, node: NodeId, share: ResourceId) {
         let frozen = self.machine(node).is_some_and(|it| !it.is_awake());
         if frozen && self.files.memory.contains_key(&(node, share)) {
@@ -126,8 +126,8 @@ impl World {
         }
     }
 
-    /// A share that goes offline on a machine that runs leaves nothing in memory; one that comes
-    /// online begins with what is on the disk.
+    /// Updates a share's cache for an entry-point call: Offline and Terminate flush and drop it,
+    /// and Online drops it so that the page is read from the disk.
     pub(super) fn share_called(&mut self, node: NodeId, command: &HostCommand) {
         let HostCommand::Call {
             resource, entry, ..

@@ -1,4 +1,4 @@
-//! Resource hosts in the world: commands reach them, their answers reach the node.
+//! Delivers commands to the simulated resource hosts, and their reports to the node.
 
 use std::time::Duration;
 
@@ -63,7 +63,7 @@ impl World {
         }
     }
 
-    /// The processes of all resource hosts of a node die, and the node hears of it.
+    /// Kills all resource host processes of a node, and notifies the node.
     pub(super) fn kill_monitors(&mut self, node: NodeId) {
         let hosts: Vec<HostId> = self.servers[node.index()].hosts.ids().collect();
         for host in hosts {
@@ -72,7 +72,7 @@ impl World {
         }
     }
 
-    /// A script is gone: what hung by it goes on.
+    /// Resumes the calls that hung because of a script that has been removed.
     pub(super) fn hosts_go_on(&mut self) {
         for node in self.state.plan.servers().iter() {
             let gone_on = self.with_hosts(node, |server, around| server.hosts.go_on(around));
@@ -82,7 +82,7 @@ impl World {
         }
     }
 
-    /// A program on a node's machine writes into its registry.
+    /// Writes to the registry of a node's machine, as a program on it would.
     pub(super) fn write_registry(&mut self, node: NodeId, key: CheckpointKey, data: Vec<u8>) {
         let reports = self.servers[node.index()].hosts.write_registry(key, data);
         for (host, report) in reports {

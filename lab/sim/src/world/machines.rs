@@ -1,4 +1,4 @@
-//! What the simulator does to machines; [`play::machines`] has the rules.
+//! Applies machine commands in the simulator; [`play::machines`] has the rules.
 
 use std::time::Duration;
 
@@ -38,8 +38,8 @@ impl World {
             }
             MachineCommand::Resume { .. } => {
                 server.frames_held = 0;
-                // What came in meanwhile arrives a nanosecond apart, so that no shuffle changes the
-                // order of one node's own events.
+                // The held events arrive a nanosecond apart, so that shuffled ties cannot reorder
+                // them.
                 for (place, what) in (0_u64..).zip(std::mem::take(&mut server.held)) {
                     self.queue.push(now + Duration::from_nanos(place), what);
                 }
@@ -114,7 +114,7 @@ impl World {
         }
     }
 
-    /// What belonged to an incarnation of the service is gone.
+    /// Drops all state that belonged to the current incarnation of the service.
     fn end_incarnation(&mut self, node: NodeId) {
         let server = &mut self.servers[node.index()];
         server.service = None;
@@ -127,7 +127,7 @@ impl World {
         self.touched.remove(node);
     }
 
-    /// Tells a node what it does not know of one of its adapters.
+    /// Notifies a node of changes in the state of one of its adapters.
     pub(super) fn tell_link(&mut self, node: NodeId, network: NetworkId) {
         let up = self.state.networks.is_linked(node.into(), network);
         if set_listed(&mut self.servers[node.index()].unlinked, network, !up) {
@@ -143,7 +143,7 @@ impl World {
     }
 }
 
-/// Adds a network to a list or removes it; whether that changed the list.
+/// Adds a network to a list or removes it; returns whether that changed the list.
 fn set_listed(list: &mut Vec<NetworkId>, network: NetworkId, listed: bool) -> bool {
     let changes = list.contains(&network) != listed;
     list.retain(|it| *it != network);

@@ -1,8 +1,8 @@
-//! The world: everything around the nodes, driven by one queue.
+//! The world: everything around the nodes, driven by one event queue.
 //!
-//! The loop takes the earliest entry, gives it to whom it is for, takes the effects out and puts
-//! their consequences into the queue. Time jumps from entry to entry. A step that changes what a
-//! checker or a person could see is followed by the observers; datagrams of heartbeats are not.
+//! The loop takes the earliest entry, delivers it, drains the receiver's effects and queues their
+//! consequences. Time jumps from entry to entry. The observers run after each step that makes an
+//! observable change, but not after heartbeats.
 
 mod backend;
 mod build;
@@ -40,7 +40,7 @@ pub use build::Options;
 
 use server::Server;
 
-/// Something that will happen.
+/// An event in the queue.
 #[derive(Clone, Debug)]
 pub(crate) enum Happening {
     /// A datagram arrives.
@@ -58,13 +58,13 @@ pub(crate) enum Happening {
     },
     /// The wake-up of a node.
     Wake { node: NodeId, generation: u32 },
-    /// Something for one incarnation of a node.
+    /// An event for one incarnation of a node.
     Node {
         node: NodeId,
         incarnation: u32,
         what: Box<ForNode>,
     },
-    /// A SCSI command arrives at its array; without one, a reset of the unit.
+    /// A SCSI command arrives at its array; `None` is a logical unit reset.
     Scsi {
         node: NodeId,
         incarnation: u32,
@@ -79,9 +79,9 @@ pub(crate) enum Happening {
         io: IoId,
         request: ShareRequest,
     },
-    /// Something that a machine does a while later.
+    /// A delayed action of a machine.
     Due { node: NodeId, what: Due },
-    /// A file server writes to the disk what it has in memory.
+    /// A file server writes its cached page to the disk.
     WriteBack {
         node: NodeId,
         share: base::ResourceId,
@@ -91,7 +91,7 @@ pub(crate) enum Happening {
 }
 
 impl Happening {
-    /// Whether it can be a step of an update, a regroup or an arbitration.
+    /// Returns whether it can be a step of an update, a regroup or an arbitration.
     fn is_of_protocol(&self) -> bool {
         match self {
             Self::Frames { frame, .. } => !matches!(frame, Frame::Heartbeat(_)),
@@ -105,24 +105,24 @@ impl Happening {
     }
 }
 
-/// Something for one incarnation of a node.
+/// An event for one incarnation of a node.
 #[derive(Clone, Debug)]
 pub(crate) enum ForNode {
-    /// An event as it is.
+    /// An event that is passed to the node unchanged.
     Event(Event),
-    /// The link of an adapter may have changed; what counts is how it is when the node hears it.
+    /// The link of an adapter may have changed; its state is read at delivery.
     Link { network: NetworkId },
-    /// The faults of entry points have changed; they too count as they are when it hears it.
+    /// The faults of entry points have changed; they are read at delivery.
     Faults,
     /// An operation on the node's own disk completes.
     Disk { io: IoId, file: FileName },
     /// A command reaches a resource host.
     Host { host: HostId, command: HostCommand },
-    /// A resource host goes on with something.
+    /// A delayed action of a resource host is due.
     Later { host: HostId, later: Later },
 }
 
-/// The world.
+/// The simulator's state: the clock, the event queue, and all machines, networks and disks.
 #[derive(Clone, Debug)]
 pub struct World {
     state: LabState,
@@ -131,14 +131,14 @@ pub struct World {
     servers: Vec<Server>,
     boot: Boot,
     storage: Storage,
-    /// The file on each cluster shared volume that nodes write in place, and the length of a block
-    /// of its disk; all else on the disk is its file system.
+    /// For each cluster shared volume, the file that all nodes write in place, and the disk's block
+    /// size. The rest of the disk counts as file system metadata.
     shared_files: BTreeMap<base::DiskId, (volume::SharedFile, u32)>,
     /// The reads and writes that are stuck in a driver.
     stuck_io: Vec<Happening>,
     files: Files,
     hosts_rng: Rng,
-    /// Who holds each disk and the witness share, as last seen.
+    /// The holder of each disk, as last observed; `share_holder` is that of the witness share.
     holders: BTreeMap<base::DiskId, Option<NodeId>>,
     share_holder: Option<NodeId>,
     /// Nodes whose snapshot has to be taken.
@@ -149,11 +149,11 @@ pub struct World {
     /// Whether datagrams travel as bytes.
     by_bytes: bool,
     setup: Option<node::SetupDatabase>,
-    /// When the checkers look even if nothing has changed.
+    /// The time of the next review, at which the checkers run even if nothing has changed.
     review_at: Timestamp,
-    /// Running stops at each review, as if something had changed.
+    /// Whether `run` returns at each review, as if something had changed.
     stops_at_reviews: bool,
-    /// When the steps of protocols happened, if that is recorded.
+    /// The times of protocol steps, if they are recorded.
     event_times: Option<Vec<Timestamp>>,
     trace: Trace,
     effects: Vec<Effect>,
@@ -161,13 +161,13 @@ pub struct World {
 }
 
 impl World {
-    /// The shared disks.
+    /// Returns the shared disks.
     #[must_use]
     pub fn storage(&self) -> &Storage {
         &self.storage
     }
 
-    /// The content of a file on a node's own disk.
+    /// Returns the content of a file on a node's local disk.
     #[must_use]
     pub fn file(&self, node: NodeId, name: FileName) -> Vec<u8> {
         self.servers
@@ -176,19 +176,19 @@ impl World {
             .unwrap_or_default()
     }
 
-    /// The trace so far.
+    /// Returns the trace so far.
     #[must_use]
     pub fn trace(&self) -> &Trace {
         &self.trace
     }
 
-    /// Frames as they were sent; empty unless they are recorded.
+    /// Returns the frames as they were sent; empty unless they are recorded.
     #[must_use]
     pub fn frames(&self) -> &[surroundings::tap::FrameSeen] {
         self.state.tap.as_ref().map_or(&[], |tap| tap.frames())
     }
 
-    /// How many datagrams have arrived.
+    /// Returns the number of datagrams that have arrived.
     #[must_use]
     pub fn deliveries(&self) -> u64 {
         self.deliveries

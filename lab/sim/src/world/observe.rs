@@ -1,4 +1,5 @@
-//! What the observers see: notices, states, truths; each change goes to trace, log and checkers.
+//! Passes each observable change, such as a notice, a snapshot or a new disk holder, to the trace,
+//! the log and the checkers.
 
 use base::{DiskId, NodeId, Notice, RequestId, ResourceState};
 use play::checkers::Change;
@@ -8,7 +9,7 @@ use top::api::{AdminCommand, AdminReply};
 use super::World;
 
 impl World {
-    /// Looks at everything that was touched since the last look.
+    /// Observes the resources and nodes that may have changed since the last call.
     pub(super) fn observe(&mut self) {
         for run in self.state.outside.take_changes() {
             self.state.changes += 1;
@@ -30,8 +31,8 @@ impl World {
         }
         self.trace.state(self.now, shown.as_ref(), &snapshot);
         self.state.follow(&snapshot);
-        // The snapshot is lent to the checkers and then shown, so that they can still see the one
-        // before in the scene.
+        // Store the snapshot only after the checkers have run, so that their scene has the previous
+        // one.
         self.check(&Change::NodeSnapshot(&snapshot));
         self.state.snapshots[node.index()] = Some(snapshot);
     }
@@ -43,7 +44,8 @@ impl World {
                 | Notice::IsAliveAsked { .. }
                 | Notice::Diagnostic { .. }
         );
-        // Polls and diagnostics change nothing, so the run is the same with them.
+        // Keep polls and diagnostics out of the trace, so that enabling them does not change the
+        // run.
         if !routine {
             self.trace.notice(self.now, node, &notice);
             self.touched.insert(node);
@@ -92,7 +94,7 @@ impl World {
         }
     }
 
-    /// The target was asked to change a reservation.
+    /// Records the holder of a disk's reservation after a command that may have changed it.
     pub(super) fn holder_seen(&mut self, disk: DiskId, holder: Option<NodeId>) {
         if self.holders.insert(disk, holder) != Some(holder) {
             self.state.changes += 1;
@@ -101,7 +103,7 @@ impl World {
         }
     }
 
-    /// The witness share may have another holder.
+    /// Records the holder of the witness share, if it has changed.
     pub(super) fn share_seen(&mut self) {
         let holder = self.share().and_then(surroundings::share::Share::holder);
         if self.share_holder != holder {

@@ -1,4 +1,4 @@
-//! What becomes of a node's effects.
+//! Performs a node's effects: datagrams, disk and SCSI I/O, host commands, replies and notices.
 
 use base::{DiskId, IoId, NodeId, NodeSet};
 use bottom::share::{ShareOutcome, ShareRequest};
@@ -77,7 +77,7 @@ impl World {
         self.state
             .networks
             .route(network, (from, to), load, &mut arrivals);
-        // What arrives damaged fails its receiver's check.
+        // Drop damaged frames, as the receiver's integrity check would.
         arrivals.retain(|arrival| arrival.way.damage.is_none());
         for arrival in arrivals.drain(..) {
             let frames = Happening::Frames {
@@ -93,7 +93,8 @@ impl World {
     }
 
     fn send_scsi(&mut self, node: NodeId, io: IoId, disk: DiskId, command: Option<Command>) {
-        // A node that gives a disk back has let go of it now, and says so when a slow one answers.
+        // Take a snapshot now: the node has given up the disk, but logs that only when the disk
+        // answers.
         if let Some(Command::PersistentReserveOut(_) | Command::Release6) = command {
             self.touched.insert(node);
         }
@@ -121,8 +122,7 @@ impl World {
         }
     }
 
-    /// Sends the reads and writes that are not stuck any more, and drops those of services that
-    /// have ended.
+    /// Sends the reads and writes that have stopped being stuck, and drops those of ended services.
     pub(super) fn release_stuck_io(&mut self) {
         for held in std::mem::take(&mut self.stuck_io) {
             match held {
@@ -143,8 +143,8 @@ impl World {
         self.send_to_node(node, NO_PATH_AFTER, ForNode::Event(event));
     }
 
-    /// A command that is at the array is carried out even when its sender's process has ended;
-    /// without power at the sender its session is gone and so is the command.
+    /// Executes a command that has reached the array, even if its sender's process has ended. If
+    /// the sender has lost power, its session is gone and the command is dropped.
     pub(super) fn scsi_arrives(
         &mut self,
         node: NodeId,
@@ -185,7 +185,7 @@ impl World {
         self.send_to_node(node, executed.after + PATH_DELAY, ForNode::Event(event));
     }
 
-    /// Tells the checkers of a write to a cluster shared volume outside of its shared file.
+    /// Notifies the checkers of a write to a cluster shared volume outside of its shared file.
     fn file_system_written(&mut self, node: NodeId, disk: DiskId, command: Option<&Command>) {
         let (Some((file, block_bytes)), Some(Command::Write { lba, .. })) =
             (self.shared_files.get(&disk), command)

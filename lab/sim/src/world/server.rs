@@ -8,30 +8,30 @@ use crate::hosts::Hosts;
 use crate::service::Service;
 use crate::world::Happening;
 
-/// Datagrams that a frozen machine's adapters keep.
+/// The most datagrams that are queued for a frozen machine.
 pub(super) const FRAMES_HELD_MAX: usize = 1_024;
 
 /// One member's machine.
 #[derive(Clone, Debug)]
 pub(super) struct Server {
     pub(super) networks: Vec<NetworkId>,
-    /// Adapters that the node believes to be without a link.
+    /// The adapters that were reported to the node as having no link.
     pub(super) unlinked: Vec<NetworkId>,
-    /// Networks on which the service knows that no outside host answers.
+    /// The networks that were reported to the node as having no outside host that answers.
     pub(super) silent: Vec<NetworkId>,
-    /// The faults of entry points that the service was told of.
+    /// The faults of entry points that were sent to the service.
     pub(super) faults: EntryScripts,
-    /// The incarnation that runs; there is one when the machine says so.
+    /// The running service; `Some` exactly when `MachineState::runs` is set.
     pub(super) service: Option<Box<dyn Service>>,
     pub(super) incarnation: Incarnation,
     pub(super) clock: Clock,
     pub(super) disk: NodeDisk,
     pub(super) hosts: Hosts,
     pub(super) entropy: Rng,
-    /// When the one live wake-up comes; `NEVER` without.
+    /// The time of the one valid wake-up; `NEVER` without one.
     pub(super) wake_at: Timestamp,
     pub(super) wake_generation: u32,
-    /// What has come in while the machine is frozen.
+    /// The events that have arrived while the machine is frozen.
     pub(super) held: Vec<Happening>,
     pub(super) frames_held: usize,
 }

@@ -1,4 +1,4 @@
-//! The loop, and the short way of a datagram through it.
+//! The simulator's event loop, with its fast path for datagrams.
 
 use std::time::Duration;
 
@@ -12,11 +12,11 @@ use play::{Backend, Stop, machines};
 use super::server::FRAMES_HELD_MAX;
 use super::{ForNode, Happening, World};
 
-/// How often the checkers look although nothing has changed.
+/// The interval at which the checkers run even if nothing has changed.
 const REVIEW_EVERY: Duration = Duration::from_secs(10);
 
 impl World {
-    /// Runs until something changes that could be seen, at most to `limit`.
+    /// Runs until an observable change, at most to `limit`.
     pub(super) fn run(&mut self, limit: Timestamp) -> Stop {
         let before = self.state.changes;
         play::update_products(self);
@@ -46,19 +46,19 @@ impl World {
         Stop::Time
     }
 
-    /// From now on [`Backend::run_to_change`] also returns every ten seconds in which nothing
-    /// changes, so that an idle run can be ended from outside.
+    /// Makes [`Backend::run_to_change`] also return every ten seconds in which nothing changes, so
+    /// that an idle run can be ended from outside.
     pub fn stop_while_idle(&mut self) {
         self.stops_at_reviews = true;
     }
 
-    /// From now on the time of every message other than a heartbeat and of every operation on a
-    /// disk or share is recorded. Frames that travel as bytes are left out.
+    /// Begins to record the time of every message other than a heartbeat and of every operation on
+    /// a disk or share. Frames that travel as bytes are left out.
     pub(crate) fn record_event_times(&mut self) {
         self.event_times = Some(Vec::new());
     }
 
-    /// What [`Self::record_event_times`] has recorded, in order.
+    /// Returns the times that [`Self::record_event_times`] has recorded, in order.
     pub(crate) fn event_times(&self) -> &[Timestamp] {
         self.event_times.as_deref().unwrap_or_default()
     }
@@ -68,7 +68,8 @@ impl World {
         while self.run_to_change(limit) == Stop::Changed {}
     }
 
-    /// Runs until `done` holds, looking after every change; whether it did before `limit`.
+    /// Runs until `done` holds, testing it after every change; returns whether it did before
+    /// `limit`.
     pub fn run_until(&mut self, limit: Timestamp, mut done: impl FnMut(&Self) -> bool) -> bool {
         loop {
             if done(self) {
@@ -114,7 +115,8 @@ impl World {
         }
     }
 
-    /// A frame waits for a frozen machine or a hung service, whose network driver still answers.
+    /// Queues a frame for a frozen machine or a hung service, unless the latter's network driver
+    /// answers it.
     pub(super) fn hold_frame(
         &mut self,
         network: NetworkId,
@@ -140,7 +142,7 @@ impl World {
         }
     }
 
-    /// The drivers of a node whose service hangs, with its time.
+    /// Returns the drivers of a node whose service hangs, with the node's current time.
     fn drivers_of_hung(&mut self, node: NodeId) -> Option<(&mut Node, Now)> {
         self.state.machines.get(node.index()).filter(|it| it.hung)?;
         let server = &mut self.servers[node.index()];
@@ -214,7 +216,7 @@ impl World {
         }
     }
 
-    /// Something for one incarnation of a node; a frozen machine keeps it for later.
+    /// Delivers an event to one incarnation of a node; for a frozen machine it is held until later.
     fn happen_at(&mut self, node: NodeId, incarnation: u32, what: Box<ForNode>) {
         let Some(server) = self.servers.get_mut(node.index()) else {
             return;
@@ -225,7 +227,8 @@ impl World {
         if self.state.machines[node.index()].frozen {
             return self.hold(node, incarnation, *what);
         }
-        // Health checks and disk arbitration go on all the time and say when they find something.
+        // Health checks and disk arbitration are frequent and log any change, so they need no
+        // snapshot.
         let routine = matches!(
             *what,
             ForNode::Event(Event::Scsi { .. }) | ForNode::Host { .. } | ForNode::Later { .. }
@@ -253,7 +256,7 @@ impl World {
         }
     }
 
-    /// Keeps something for a frozen machine or a hung service, unless a driver takes it.
+    /// Holds an event for a frozen machine or a hung service, unless a driver handles it.
     fn hold(&mut self, node: NodeId, incarnation: u32, what: ForNode) {
         let waiting = match (what, self.drivers_of_hung(node)) {
             (ForNode::Event(event), Some((drivers, now))) => {
@@ -271,7 +274,7 @@ impl World {
         }
     }
 
-    /// Gives an event to a node and carries out what it wants.
+    /// Delivers an event to a node and performs its effects.
     pub(super) fn give(&mut self, node: NodeId, event: Event) {
         let now = self.now;
         let Some(server) = self.servers.get_mut(node.index()) else {
@@ -284,7 +287,7 @@ impl World {
         self.settle(node);
     }
 
-    /// Takes the effects of a node out, carries them out, and arms its wake-up.
+    /// Drains and performs the effects of a node, and schedules its wake-up.
     pub(super) fn settle(&mut self, node: NodeId) {
         let server = &mut self.servers[node.index()];
         let Some(service) = &mut server.service else {
@@ -308,9 +311,9 @@ impl World {
         self.arm(node);
     }
 
-    /// Makes sure that the one live wake-up comes no later than the node's deadline. A wake-up
-    /// that comes early finds nothing due and arms itself again, which is cheaper than replacing
-    /// it whenever the deadline moves away.
+    /// Schedules the node's one valid wake-up no later than its deadline. An early wake-up finds
+    /// nothing due and reschedules itself, which is cheaper than replacing it whenever the deadline
+    /// moves later.
     pub(super) fn arm(&mut self, node: NodeId) {
         let while_hung = self
             .drivers_of_hung(node)
@@ -328,7 +331,7 @@ impl World {
         }
     }
 
-    /// Puts something for the current incarnation of a node into the queue.
+    /// Queues an event for the current incarnation of a node.
     pub(super) fn send_to_node(&mut self, node: NodeId, after: Duration, what: ForNode) {
         let Some(incarnation) = self.machine(node).map(|machine| machine.incarnation) else {
             return;

@@ -1,4 +1,4 @@
-//! Datagrams as bytes: the same way as frames, but through each node's codec and security.
+//! Sends datagrams as bytes: routed like frames, but through each node's codec and security.
 
 use base::{NetworkId, NodeId, NodeSet};
 use node::{Event, Frame};
@@ -8,7 +8,7 @@ use super::server::FRAMES_HELD_MAX;
 use super::{Happening, World};
 
 impl World {
-    /// Sends a frame where frames travel as bytes or are recorded.
+    /// Sends a frame when frames travel as bytes or are recorded.
     pub(super) fn send_watched(
         &mut self,
         network: NetworkId,

@@ -1,8 +1,9 @@
-//! The invariant `serializable`: two operations that overlap end as one of their serial orders.
+//! The invariant `serializable`: two overlapping operations end as one of their serial orders.
 //!
-//! An ending is the answer to each, the cluster database and the state of every group. The second
-//! of a serial order begins when the first was answered, or when it has ended. An operation that
-//! got no answer, or was turned away because the cluster was busy, may also have had no effect.
+//! An ending consists of the answer to each, the cluster database and the state of every group. In
+//! a serial order the second operation begins when the first was answered, or when it has ended. An
+//! operation that got no answer, or was rejected because the cluster was busy, may also have had no
+//! effect.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,7 +19,7 @@ use top::api::AdminReply;
 use crate::swarm::phases::{Begun, Run};
 use crate::swarm::{Act, Failure};
 
-/// Longer than the loss of a node takes to be noticed and made up for.
+/// A time longer than the cluster takes to detect a lost node and recover from that.
 const SETTLING: Duration = Duration::from_secs(45);
 /// How long an answer, or the end of an operation, is waited for.
 const WAIT_MAX: Duration = Duration::from_secs(120);
@@ -29,7 +30,7 @@ const TIME_STAMPS: [&str; 2] = ["LastDNSUpdateTime", "ResourceData"];
 /// The values of a group that record where it has gone, and from where.
 const PLACEMENT: [&str; 2] = ["/DefaultOwner", "/DrainedFrom"];
 
-/// How the cluster has answered an operation.
+/// The cluster's answer to an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Answer {
     Accepted,
@@ -40,14 +41,14 @@ enum Answer {
     Omitted,
 }
 
-/// When the second operation of a serial order begins.
+/// The event at which the second operation of a serial order begins.
 #[derive(Clone, Copy, Debug)]
 enum After {
     Answer,
     End,
 }
 
-/// What two operations have left.
+/// The answers to two operations, and the resulting state of the cluster.
 #[derive(Clone, Debug)]
 pub(super) struct Ending {
     answers: [Answer; 2],
@@ -64,7 +65,7 @@ impl Ending {
         })
     }
 
-    /// Leaves out where roles have gone.
+    /// Removes the values that record where roles were placed.
     fn forget_placement(&mut self) {
         let is_placement = |key: &str| PLACEMENT.iter().any(|it| key.contains(it));
         self.state.retain(|key, _| !is_placement(key));
@@ -101,7 +102,7 @@ pub(super) struct SerialOrders<'a, 'w> {
 }
 
 impl<'a, 'w> SerialOrders<'a, 'w> {
-    /// The place of the first operation, and when the other one follows, if it does.
+    /// The serial orders: the index of the first operation, and when the other follows, if it does.
     const ORDERS: [(usize, Option<After>); 6] = [
         (0, Some(After::Answer)),
         (1, Some(After::Answer)),
@@ -111,7 +112,7 @@ impl<'a, 'w> SerialOrders<'a, 'w> {
         (1, None),
     ];
 
-    /// Creates those that begin with the state of `start`.
+    /// Creates the serial orders of `acts` that begin with the state of `start`.
     pub(super) fn new(start: &'a Run<'w>, acts: [&'a Act; 2]) -> Self {
         Self {
             start,
@@ -125,9 +126,9 @@ impl<'a, 'w> SerialOrders<'a, 'w> {
         self.endings.len()
     }
 
-    /// Checks that one of the orders explains an ending.
+    /// Returns a failure if no serial order matches an ending.
     pub(super) fn check(&mut self, mut ending: Ending, run: &Run<'_>) -> Option<Failure> {
-        // A stop commits nothing as a whole: it moves its roles one by one, like so many commands.
+        // A stop is not atomic: it moves its roles one by one, as separate commands would.
         let stops = |it: &&Act| {
             use Operation::{StopNodes, UpgradeNodes};
             matches!(
@@ -166,7 +167,7 @@ impl<'a, 'w> SerialOrders<'a, 'w> {
         })
     }
 
-    /// Plays one order. One that breaks an invariant explains nothing.
+    /// Plays one order. If it violates an invariant, its ending matches nothing.
     fn play(&self, (first, second): (usize, Option<After>)) -> Ending {
         let mut go_on = |_: &_| true;
         let mut run = Run::fork(self.start, &mut go_on);

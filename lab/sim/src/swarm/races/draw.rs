@@ -1,6 +1,6 @@
-//! From a seed to a race. An odd seed races faults with an update, a regroup or an arbitration in a
-//! small cluster. An even seed races every kind of operation with one kind, and the next even seed
-//! with the next kind.
+//! Expands a seed to a race. An odd seed races faults with an update, a regroup or an arbitration
+//! in a small cluster. An even seed races every kind of operation with one kind, and the next even
+//! seed with the next kind.
 
 use std::time::Duration;
 
@@ -15,11 +15,11 @@ use crate::swarm::{Act, SwarmPlan, outline};
 
 /// Random stream of the trigger and its rivals.
 const STREAM: u64 = 0x460;
-/// When the trigger comes; a cluster of any release has formed by then.
+/// The time of the trigger; a cluster of any release has formed by then.
 pub(super) const TRIGGER_AT: Duration = Duration::from_secs(60);
 /// Long enough for the detection of a lost node, a regroup and an arbitration.
 const WINDOW: Duration = Duration::from_secs(45);
-/// Shorter than most detection times, about as long, and much longer.
+/// The durations of faults: shorter than most detection times, about as long, and much longer.
 const DURATIONS: [Duration; 3] = [
     Duration::from_secs(8),
     Duration::from_secs(25),
@@ -146,7 +146,7 @@ impl Drawer<'_> {
         (acts, Rivals::Operations(rivals))
     }
 
-    /// Draws an operation that is sent to the member at this place, or to the last.
+    /// Draws an operation that is sent to the member with this index, or else to the last.
     pub(super) fn operation(&mut self, template: &str, place: usize) -> Option<Act> {
         let node: NodeId = self.plan.all().iter().take(place + 1).last()?;
         let name = self.plan.names.of_node(node);
