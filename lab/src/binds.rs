@@ -1,4 +1,4 @@
-//! The files and directories of this computer that a machine sees, on every backend.
+//! The bind mounts through which a machine sees files and directories of this computer.
 
 use std::path::{Path, PathBuf};
 
@@ -9,8 +9,8 @@ pub(crate) use rhs::launch::mounts::Bind;
 use crate::live::resolver;
 use crate::{LabFolder, mounts};
 
-/// The binds of a machine, a member or not, in the order in which they are mounted. Their sources
-/// have to exist before the machines are made. The lab file's binds override the lab's own.
+/// Returns the binds of a machine, a member or not, in mount order. Their sources have to exist
+/// before the machines are created. The lab file's binds override the lab's own.
 pub(crate) fn of(plan: &Plan, machine: &Machine, lab: &LabFolder) -> Vec<Bind> {
     let mut binds = mounts::binds(plan, lab, &machine.name);
     binds.extend(of_lab_file(plan, machine));
@@ -20,7 +20,7 @@ pub(crate) fn of(plan: &Plan, machine: &Machine, lab: &LabFolder) -> Vec<Bind> {
     binds
 }
 
-/// Those under the machine's `binds`, with absolute sources.
+/// Iterates over the machine's `binds` in the lab file, with absolute sources.
 pub(crate) fn of_lab_file(plan: &Plan, machine: &Machine) -> impl Iterator<Item = Bind> {
     machine.software.binds.iter().map(|it| Bind {
         source: absolute(&it.source, plan.programs.file_directory.as_deref()),

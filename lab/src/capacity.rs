@@ -1,4 +1,4 @@
-//! What this computer lacks for a lab: room on a disk, or processor time.
+//! Detects when this computer lacks the disk space or the CPU time for a lab.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -6,21 +6,21 @@ use std::thread;
 
 use rustix::fs::statvfs;
 
-/// Less room than this is none: a node could not write its cluster database.
+/// The least free space with which a node can still write its cluster database.
 const ROOM_BYTES_MIN: u64 = 256 * 1024;
-/// From this share of their time on processors are the limit, in percent.
+/// The CPU load, in percent, from which the CPU counts as the bottleneck.
 const BUSY_MIN: u64 = 95;
-/// Ticks after which a share means something, with a hundred of them in a second.
+/// The fewest clock ticks (100 a second) over which a CPU load is meaningful.
 const TICKS_MIN: u64 = 200;
 
-/// What there is for a lab, from some moment on.
+/// A monitor of the free disk space and the CPU load since its creation.
 #[derive(Clone, Debug)]
 pub struct Capacity {
     folder: PathBuf,
     began: Option<Ticks>,
 }
 
-/// Processor time of this computer since its start.
+/// The CPU time of this computer since it booted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Ticks {
     idle: u64,
@@ -28,7 +28,7 @@ struct Ticks {
 }
 
 impl Capacity {
-    /// Looks from now on; the lab is in this folder.
+    /// Begins to monitor; the lab is in this folder.
     #[must_use]
     pub fn watch(folder: &Path) -> Self {
         Self {
@@ -37,17 +37,17 @@ impl Capacity {
         }
     }
 
-    /// What is used up and what to do about it, if anything is.
+    /// Returns a message with advice if the disk is full or the CPU is saturated.
     #[must_use]
     pub fn lacks(&self) -> Option<String> {
         self.room().or_else(|| self.processors())
     }
 
-    /// What to do about a disk without room.
+    /// Returns a message with advice if the disk is full.
     #[must_use]
     pub fn room(&self) -> Option<String> {
         let system = statvfs(&self.folder).ok()?;
-        // What is kept for the administrator is room for it.
+        // Root can also use the reserved blocks.
         let blocks = if rustix::process::getuid().is_root() {
             system.f_bfree
         } else {
@@ -73,7 +73,7 @@ impl Capacity {
     }
 }
 
-/// How much of the time between two moments was not idle, in percent.
+/// Returns the share of non-idle CPU time between two samples, in percent.
 fn busy(from: Ticks, to: Ticks) -> Option<u64> {
     let all = to.all.checked_sub(from.all).filter(|it| *it >= TICKS_MIN)?;
     let idle = to.idle.saturating_sub(from.idle).min(all);
@@ -84,8 +84,8 @@ fn ticks() -> Option<Ticks> {
     parse(&fs::read_to_string("/proc/stat").ok()?)
 }
 
-/// The first line of `/proc/stat` (proc(5)): user, nice, system, idle, iowait, irq, softirq, steal,
-/// and the time of guests, which the first two contain.
+/// Parses the first line of `/proc/stat` (proc(5)): user, nice, system, idle, iowait, irq, softirq,
+/// steal. The guest times that follow are included in the first two.
 fn parse(text: &str) -> Option<Ticks> {
     let words = text.lines().next()?.strip_prefix("cpu ")?;
     let numbers = words.split_whitespace().map_while(|it| it.parse().ok());

@@ -11,7 +11,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use base::NetworkId;
 use parking_lot::Mutex;
 
-/// Bytes that are kept of the beginning of a run, and of its end.
+/// The most bytes that are kept of the beginning of a run, and of its end.
 const HEAD_BYTES_MAX: usize = 16 << 20;
 const TAIL_BYTES_MAX: usize = 48 << 20;
 
@@ -25,7 +25,7 @@ const INTERFACE_NAME: u16 = 2;
 const BYTE_ORDER: u32 = 0x1a2b_3c4d;
 const ETHERNET: u32 = 1;
 
-/// A capture of a lab's frames. Clones are the same capture, and it outlives the lab.
+/// A capture of a lab's frames. Clones share the same capture, and it outlives the lab.
 #[derive(Clone, Debug, Default)]
 pub struct Capture(Arc<Mutex<Recorded>>);
 
@@ -40,7 +40,7 @@ struct Recorded {
 }
 
 impl Capture {
-    /// The file; nothing if the lab had no virtual NICs.
+    /// Returns the pcapng file; `None` if the lab had no virtual NICs.
     #[must_use]
     pub fn file(&self) -> Option<Vec<u8>> {
         let recorded = self.0.lock();
@@ -54,7 +54,7 @@ impl Capture {
         Some(file)
     }
 
-    /// How many frames from the middle of the run were dropped to keep the file small.
+    /// Returns how many frames from the middle of the run were dropped to keep the file small.
     #[must_use]
     pub fn dropped(&self) -> u64 {
         self.0.lock().dropped
@@ -110,7 +110,7 @@ fn packet(interface: usize, at: SystemTime, frame: &[u8]) -> Vec<u8> {
     block(PACKET, &[word(interface), high, low, length, length], frame)
 }
 
-/// One option, and the end of all.
+/// Encodes one option, followed by the end-of-options marker.
 fn option(code: u16, text: &str) -> Vec<u8> {
     let head = u32::from(code) | word(text.len()) << 16;
     let mut bytes = [&head.to_le_bytes(), text.as_bytes()].concat();

@@ -1,7 +1,7 @@
-//! The cgroups (version 2) of a lab on `local`, where this user may create some.
+//! The cgroups (version 2) of a lab on backend `local`, if this user may create any.
 //!
-//! Supervisors keep track of a machine's processes everywhere. A cgroup also does when the
-//! supervisors themselves were killed, as by `pkill -9`, so that `gc` still finds every daemon.
+//! Supervisors track a machine's processes in any case. A cgroup still tracks them after the
+//! supervisors were killed, as by `pkill -9`, so that `gc` finds every daemon.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,18 +18,18 @@ const SWITCH: &str = "LOOKSALIVE_CGROUPS";
 /// How long killed processes may take to leave their cgroup.
 const KILL_MAX: Duration = Duration::from_secs(2);
 
-/// Where the cgroup of a lab would be: below that of this process.
+/// Returns the path for the cgroup of a lab, below that of this process.
 ///
 /// # Errors
-/// Why it cannot have one.
+/// The reason why the lab cannot have a cgroup.
 pub(crate) fn of_lab(lab: &Uid) -> Result<PathBuf, String> {
     Ok(own()?.join(name(lab)))
 }
 
-/// The cgroup of this process, if it may create others below it.
+/// Returns the cgroup of this process, if it may create others below it.
 ///
 /// # Errors
-/// Why not.
+/// Cgroups are switched off, not mounted, or not writable.
 pub(crate) fn own() -> Result<PathBuf, String> {
     if std::env::var_os(SWITCH).is_some_and(|it| it == "off") {
         return Err(format!("{SWITCH} is off"));
@@ -41,7 +41,7 @@ pub(crate) fn own() -> Result<PathBuf, String> {
     Ok(own)
 }
 
-/// The other processes in a cgroup and in those below it.
+/// Returns the processes in a cgroup and its descendants, except this one.
 pub(crate) fn processes(cgroup: &Path) -> Vec<Pid> {
     let listed = fs::read_to_string(cgroup.join("cgroup.procs")).unwrap_or_default();
     let own = listed
@@ -51,7 +51,7 @@ pub(crate) fn processes(cgroup: &Path) -> Vec<Pid> {
     own.chain(below).filter(|it| *it != getpid()).collect()
 }
 
-/// Kills these processes and waits for their end.
+/// Kills the processes in a cgroup and waits for them to end.
 pub(crate) fn kill(cgroup: &Path) {
     let until = Instant::now() + KILL_MAX;
     loop {
@@ -64,7 +64,7 @@ pub(crate) fn kill(cgroup: &Path) {
     }
 }
 
-/// Kills what is in the cgroup of a lab, and removes it.
+/// Kills the processes in the cgroup of a lab, and removes it.
 pub(crate) fn remove(lab: &Uid, cgroup: &Path) {
     if cgroup.ends_with(name(lab)) {
         kill(cgroup);

@@ -1,5 +1,5 @@
-//! The CHAP secret of a lab: drawn when the lab is built, and kept in one file that only its owner
-//! can read.
+//! The CHAP secret of a lab: generated when the lab is built, and stored in one file that only its
+//! owner can read.
 //!
 //! The file is a settings file of `looksalive target`, so that the secret is on no command line.
 
@@ -23,7 +23,7 @@ const PREFIX: &str = "chap: ";
 /// The folder of external arrays, in a lab's folder.
 pub(crate) const EXTERNAL_FOLDER: &str = "external";
 
-/// Draws a secret and writes it to a new file, if an array requires CHAP.
+/// Generates a secret and writes it to a new file, if an array requires CHAP.
 pub(crate) fn create(plan: &Plan, path: &Path) -> Result<(), LabError> {
     if !plan.arrays.iter().any(|array| array.chap) {
         return Ok(());
@@ -43,7 +43,7 @@ fn external_file(lab: &Path, array: &str) -> PathBuf {
     lab.join(EXTERNAL_FOLDER).join(format!("{array}.chap"))
 }
 
-/// Stores the account at an external array in the folder of a lab.
+/// Stores the CHAP account for an external array in the folder of a lab.
 pub(crate) fn store_external(
     lab: &Path,
     array: &str,
@@ -56,7 +56,7 @@ pub(crate) fn store_external(
     write(&path, &text.to_string()).map_err(LabError::path("write to", &path))
 }
 
-/// The account at an external array, from the folder of a lab; none if the array needs none.
+/// Reads the CHAP account for an external array from a lab's folder; `None` if it needs none.
 ///
 /// # Errors
 /// When its file cannot be read.
@@ -72,7 +72,7 @@ pub fn read_external(lab: &Path, array: &str) -> Result<Option<Credentials>, Lab
     }
 }
 
-/// The user and the secret in a file with the line `chap: USER:SECRET`.
+/// Reads the user and the secret from a file with the line `chap: USER:SECRET`.
 ///
 /// # Errors
 /// When the file cannot be read, or holds something else.

@@ -1,4 +1,4 @@
-//! What commands need to find a running lab and to ask it.
+//! Finds a running lab and sends requests to it, for the commands of the CLI.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
@@ -9,20 +9,20 @@ use admin::{Request, Response};
 
 use crate::{LabError, LabFolder};
 
-/// A lab as it is found.
+/// A lab that was found in the state folder.
 #[derive(Clone, Debug)]
 pub struct Found {
-    /// Where it is.
+    /// Its folder.
     pub folder: LabFolder,
     /// Its name, if its file can be read.
     pub name: String,
-    /// Whether its daemon lives.
+    /// Whether its daemon is running.
     pub is_running: bool,
     /// Whether it answers commands; labs of a `run` do not.
     pub answers: bool,
 }
 
-/// Every lab below a root, oldest first.
+/// Returns every lab below a root, oldest first.
 #[must_use]
 pub fn labs(root: &Path) -> Vec<Found> {
     LabFolder::all(root).into_iter().map(look).collect()
@@ -38,7 +38,8 @@ fn look(folder: LabFolder) -> Found {
     }
 }
 
-/// Whether a process keeps the lab. A lab that is being made counts as kept for a moment.
+/// Returns whether a process holds the lab's lock. A lab that has no lock file yet counts as held
+/// for a moment after its creation.
 #[must_use]
 pub fn is_kept(folder: &LabFolder) -> bool {
     match File::open(folder.lock()) {
@@ -51,29 +52,29 @@ pub fn is_kept(folder: &LabFolder) -> bool {
     }
 }
 
-/// Between the making of a lab's folder and that of its lock.
+/// The time allowed between the creation of a lab's folder and that of its lock file.
 const BEING_MADE: std::time::Duration = std::time::Duration::from_secs(2);
 
-/// Why there is no lab to talk to.
+/// The reason why no single running lab was found.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotFound {
-    /// None runs.
+    /// No lab is running.
     #[error("no lab is up; bring one up with `looksalive up FILE`")]
     None,
-    /// More than one, and none was named.
+    /// Several labs match.
     #[error("several labs are up, name one: {0}")]
     Several(String),
-    /// None of this name.
+    /// No running lab has this name.
     #[error("no lab `{name}` is up; {there}")]
     Unknown {
-        /// What was asked for.
+        /// The requested name.
         name: String,
-        /// What there is.
+        /// A list of the labs that are up.
         there: String,
     },
 }
 
-/// The lab of a name, a unique id or the beginning of one; absent: the only one that is up.
+/// Finds the lab with this name or id prefix; without one, the only lab that is up.
 ///
 /// # Errors
 /// When there is none or more than one.

@@ -10,8 +10,8 @@ use crate::LabFolder;
 /// This program is cluster.exe when it is started under one of these names.
 pub const NAMES: [&str; 2] = ["cluster.exe", "cluster"];
 
-/// The variable with the id of the lab that cluster.exe asks. It is not LOOKSALIVE_LAB, because
-/// processes that have that one are killed with the lab.
+/// The environment variable with the id of the lab that cluster.exe connects to. It is not
+/// LOOKSALIVE_LAB, because processes that have that one are killed with the lab.
 pub const LAB_VARIABLE: &str = "LOOKSALIVE_SHELL_LAB";
 
 /// Links `program` under [`NAMES`] below a folder, and returns the directory for the PATH.
@@ -32,7 +32,7 @@ pub fn install(program: &Path, below: &Path) -> io::Result<PathBuf> {
     Ok(directory)
 }
 
-/// Returns the variables that tell cluster.exe its lab and its node.
+/// Returns the environment variables that give cluster.exe its lab and its node.
 #[must_use]
 pub fn environment(lab: &LabFolder, node: &str) -> [(String, String); 3] {
     let root = lab.path().parent().unwrap_or(lab.path());

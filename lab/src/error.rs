@@ -1,35 +1,35 @@
-//! Why a lab could not be built or kept.
+//! The errors of building or running a lab.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
 use plan::PlanError;
 
-/// Why a lab could not be built or kept.
+/// An error in building or running a lab.
 #[derive(Debug, thiserror::Error)]
 pub enum LabError {
-    /// The lab file may say it, and this version cannot build it.
+    /// The lab file is valid, but describes something that this version cannot build.
     #[error(transparent)]
     Plan(#[from] PlanError),
-    /// A file, folder or socket of the lab.
+    /// An operation on a file, folder or socket of the lab failed.
     #[error("cannot {what} {}: {error}", path.display())]
     Path {
-        /// What was tried.
+        /// The operation that failed.
         what: &'static str,
         /// The path that the operation failed on.
         path: PathBuf,
-        /// Why not.
+        /// The system's error.
         error: io::Error,
     },
-    /// A process of the lab.
+    /// A process of the lab cannot be started.
     #[error("{what} cannot be started: {why}")]
     Process {
         /// The process's name.
         what: String,
-        /// Why not.
+        /// The reason.
         why: String,
     },
-    /// Machines cannot have adapters of their own here.
+    /// Machines cannot have virtual NICs on this computer.
     #[error("`expose: tun` is not available here: {0}")]
     NoAdapters(String),
     /// An external array cannot or must not be used, or was not cleaned up.
@@ -37,10 +37,10 @@ pub enum LabError {
     External {
         /// Its name in the lab.
         array: String,
-        /// What is wrong.
+        /// The description of the problem.
         why: String,
     },
-    /// This computer lacks something that the lab needs; the text says what to do.
+    /// This computer lacks something that the lab needs; the text includes advice.
     #[error("{0}")]
     Missing(String),
     /// No container engine answers.
@@ -49,36 +49,36 @@ pub enum LabError {
          `looksalive doctor` says how to start one"
     )]
     NoEngine(String),
-    /// The container engine did not do something.
+    /// A call to the container engine failed.
     #[error("the container engine at {} cannot {what}: {why}", socket.display())]
     Engine {
-        /// Where it listens.
+        /// The engine's socket.
         socket: PathBuf,
-        /// What it was asked for.
+        /// The operation that failed.
         what: String,
-        /// Why not.
+        /// The reason.
         why: String,
     },
-    /// Anything else that the system refused.
+    /// Any other system call failed.
     #[error("{what}: {error}")]
     System {
-        /// What was tried.
+        /// The operation that failed.
         what: &'static str,
-        /// Why not.
+        /// The system's error.
         error: io::Error,
     },
-    /// The lab has something that the backend cannot give it.
+    /// The lab uses a feature that the backend does not support.
     #[error("backend `{backend}` cannot have {what}; backend `sim` can")]
     NotHere {
         /// The backend's name.
         backend: &'static str,
-        /// What is in the way.
+        /// The unsupported feature.
         what: &'static str,
     },
     /// The lab did not come up.
     #[error("the lab did not become quorate within {seconds} s; `looksalive logs` tells why")]
     NotQuorate {
-        /// How long it was given.
+        /// The timeout in seconds.
         seconds: u64,
     },
 }

@@ -1,4 +1,4 @@
-//! Where labs keep what they need: one folder for each, below one root for each user.
+//! The state folders of labs: one for each lab, below one root for each user.
 
 use std::env;
 use std::fs;
@@ -9,12 +9,12 @@ use rhs::launch::Launch;
 
 use crate::{LabError, Uid};
 
-/// Longest path of a socket that the system takes, the end included.
+/// The longest path of a Unix socket that the system accepts.
 const SOCKET_PATH_MAX: usize = 107;
 
-/// The folder below which this user's labs are: `LOOKSALIVE_STATE`, or one of the user's own below
-/// the system's temporary folder. Labs do not outlive the machine's run, and paths of sockets must
-/// be short. Processes of a lab are known by their paths, which therefore begin at the root.
+/// Returns the root folder of this user's labs: `LOOKSALIVE_STATE`, or a per-user folder in the
+/// system's temporary folder, since labs do not survive a reboot and socket paths must be short. It
+/// is absolute, because a lab's processes are recognised by their paths.
 #[must_use]
 pub fn root() -> PathBuf {
     match env::var_os("LOOKSALIVE_STATE") {
@@ -34,7 +34,7 @@ pub struct LabFolder {
 }
 
 impl LabFolder {
-    /// Where a new lab will be; nothing is made yet.
+    /// Chooses the folder of a new lab, without creating it.
     ///
     /// # Errors
     /// When the system gives no random bytes for its unique id.
@@ -43,14 +43,14 @@ impl LabFolder {
         Ok(Self::of(root, uid))
     }
 
-    /// The folder of a lab that there is, or will be.
+    /// Returns the folder of the lab with this id, which need not exist.
     #[must_use]
     pub fn of(root: &Path, uid: Uid) -> Self {
         let path = root.join(uid.as_str());
         Self { uid, path }
     }
 
-    /// Folders of all labs below a root, oldest first.
+    /// Returns the folders of all labs below a root, oldest first.
     #[must_use]
     pub fn all(root: &Path) -> Vec<Self> {
         let entries = fs::read_dir(root).into_iter().flatten();
@@ -60,56 +60,58 @@ impl LabFolder {
         uids.into_iter().map(|uid| Self::of(root, uid)).collect()
     }
 
-    /// The lab's unique id.
+    /// Returns the lab's unique id.
     #[must_use]
     pub fn uid(&self) -> &Uid {
         &self.uid
     }
 
-    /// The folder.
+    /// Returns the folder's path.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// The lab file as it was when the lab was built.
+    /// Returns the path of the copy of the lab file that the lab was built from.
     #[must_use]
     pub fn lab_file(&self) -> PathBuf {
         self.path.join("lab.yaml")
     }
 
-    /// The lab's CHAP secret; there is none unless an array requires it.
+    /// Returns the path of the lab's CHAP secret, which exists only if an array requires it.
     #[must_use]
     pub fn chap_file(&self) -> PathBuf {
         self.path.join("chap.yaml")
     }
 
-    /// The CHAP accounts of external arrays, and the records of the LUNs that the lab uses there.
+    /// Returns the folder with the CHAP accounts of external arrays and the records of claimed
+    /// LUNs.
     #[must_use]
     pub fn external(&self) -> PathBuf {
         self.path.join(crate::chap::EXTERNAL_FOLDER)
     }
 
-    /// The file that the lab's daemon has locked while it lives.
+    /// Returns the file that the lab's daemon keeps locked while it runs.
     #[must_use]
     pub fn lock(&self) -> PathBuf {
         self.path.join("lock")
     }
 
-    /// What the lab has made and would have to take away.
+    /// Returns the path of the ledger, which lists all that must be removed with the lab.
     #[must_use]
     pub fn ledger(&self) -> PathBuf {
         self.path.join("ledger.ndjson")
     }
 
-    /// The folder of a node's database.
+    /// Returns the folder of a node's database.
     #[must_use]
     pub fn node(&self, name: &str) -> PathBuf {
         self.path.join("nodes").join(name)
     }
 
-    /// A command as a process of a machine, a member or not: in its network and its directory, with
-    /// its binds, environment and user. [`Launch::command`] starts it, on every backend.
+    /// Prepares a command to run as a process of a machine, a member or not: in its network and its
+    /// directory, with its binds, environment and user. [`Launch::command`] starts it, on every
+    /// backend.
     ///
     /// # Errors
     /// When the lab has not made such a machine.
@@ -119,52 +121,54 @@ impl LabFolder {
         Ok(Launch { argv, ..launch })
     }
 
-    /// The file that says how commands start on a machine.
+    /// Returns the file with the settings for starting commands on a machine.
     pub(crate) fn launch_file(&self, machine: &str) -> PathBuf {
         self.path.join("machines").join(format!("{machine}.json"))
     }
 
-    /// The directory with our program for the images of users.
+    /// Returns the directory with our program for the images of users.
     pub(crate) fn injected(&self) -> PathBuf {
         self.path.join("injected")
     }
 
-    /// The value of [`rhs::family::NODE`] for the processes of a machine.
+    /// Returns the value of [`rhs::family::NODE`] for the processes of a machine.
     pub(crate) fn mark(&self, machine: &str) -> String {
         format!("{}/{machine}", self.uid)
     }
 
-    /// Where the network namespace of a machine is found, if it has one of its own.
+    /// Returns the path of a machine's network namespace, which exists only if it has its own.
     #[must_use]
     pub fn namespace(&self, machine: &str) -> PathBuf {
         self.path.join("networks").join(machine)
     }
 
-    /// The folder of an array's disks.
+    /// Returns the folder of an array's disks.
     #[must_use]
     pub fn array(&self, name: &str) -> PathBuf {
         self.path.join("arrays").join(name)
     }
 
-    /// The state of the lab's directory, and the files that make a client of it.
+    /// Returns the folder with the state of the lab's directory service and its client
+    /// configuration.
     #[must_use]
     pub fn directory(&self) -> PathBuf {
         self.path.join("directory")
     }
 
-    /// What a part says: a node's notices and everything that its programs print.
+    /// Returns the log file of a part of the lab. A node's has its notices and its programs'
+    /// output.
     #[must_use]
     pub fn log(&self, part: &str) -> PathBuf {
         self.path.join("logs").join(format!("{part}.log"))
     }
 
-    /// The folder of the sockets over which parts of the lab talk.
+    /// Returns the folder of the sockets between the parts of the lab.
     #[must_use]
     pub fn sockets(&self) -> PathBuf {
         self.path.join("sockets")
     }
 
-    /// A socket over which parts of the lab talk.
+    /// Returns the path of a socket between parts of the lab.
     ///
     /// # Errors
     /// When the root is so deep that no socket fits below it.
@@ -172,7 +176,7 @@ impl LabFolder {
         self.socket(&format!("sockets/{part}"))
     }
 
-    /// Where the server service of a node's machine listens.
+    /// Returns the socket of the server service of a node's machine.
     ///
     /// # Errors
     /// As [`Self::part_socket`].
@@ -180,7 +184,7 @@ impl LabFolder {
         self.part_socket(&format!("server-{node}"))
     }
 
-    /// A socket; its path has to be short.
+    /// Returns the path of a socket in the lab's folder.
     ///
     /// # Errors
     /// When the root is so deep that no socket fits below it.

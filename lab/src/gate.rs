@@ -1,4 +1,4 @@
-//! What lets labs be taken down in the middle of anything, by a handler of signals.
+//! Lets a signal handler take labs down at any moment, without racing with their construction.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,16 +7,16 @@ use parking_lot::{Mutex, MutexGuard};
 
 use crate::{LabError, LabFolder, Uid, remove};
 
-/// Labs that this process keeps or makes; none any more once it has taken all down.
+/// The labs that this process runs or is building; `None` once it has taken all down.
 static LABS: Mutex<Option<BTreeMap<Uid, (Gate, LabFolder)>>> = Mutex::new(Some(BTreeMap::new()));
 
-/// Open while a lab may make things. Whoever closes it waits for the ledger entry under way, and no
-/// other begins after it.
+/// A lock that a lab holds while it creates something. The teardown takes it and never releases it,
+/// so it waits for the current ledger entry and no other begins.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Gate(Arc<Mutex<()>>);
 
 impl Gate {
-    /// The gate of a lab that is about to be made.
+    /// Registers a lab that is about to be built, and returns its gate.
     pub(crate) fn of(folder: &LabFolder) -> Self {
         let gate = Self::default();
         let lab = (gate.clone(), folder.clone());
@@ -24,27 +24,27 @@ impl Gate {
             labs.insert(folder.uid().clone(), lab);
             return gate;
         }
-        // The process ends, and whoever wants another lab of it goes no further.
+        // The process is exiting, so block a thread that would build another lab.
         loop {
             std::thread::park();
         }
     }
 
-    /// Holds the gate open for one ledger entry.
+    /// Takes the lock for one ledger entry.
     pub(crate) fn enter(&self) -> MutexGuard<'_, ()> {
         self.0.lock()
     }
 }
 
-/// The lab has been taken down.
+/// Unregisters a lab that has been taken down.
 pub(crate) fn forget(folder: &LabFolder) {
     if let Some(labs) = LABS.lock().as_mut() {
         labs.remove(folder.uid());
     }
 }
 
-/// Takes down every lab that this process keeps or makes. The process has to end after this: no
-/// ledger entry of theirs ever begins again.
+/// Takes down every lab that this process runs or is building. The process must exit afterwards,
+/// because their gates stay locked.
 pub fn take_all_down() {
     let labs = LABS.lock().take().unwrap_or_default();
     for (gate, folder) in labs.into_values() {
@@ -53,7 +53,7 @@ pub fn take_all_down() {
     }
 }
 
-/// A lab that cannot be taken away now is taken away by `gc`.
+/// Prints the error of a failed removal, with the hint that `gc` removes the rest.
 pub(crate) fn say_if_left(removed: Result<(), LabError>) {
     if let Err(error) = removed {
         eprintln!("{error}; `looksalive gc` removes what is left");

@@ -1,8 +1,8 @@
-//! Names that follow from content.
+//! Content hashes for use in names.
 
 use sha2::{Digest, Sha256};
 
-/// The SHA-256 of something, in hexadecimal digits.
+/// Returns the SHA-256 of `bytes` in hexadecimal.
 pub(crate) fn hash(bytes: &[u8]) -> String {
     hex::encode(Sha256::digest(bytes))
 }

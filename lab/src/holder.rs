@@ -10,15 +10,15 @@ use rhs::launch::mounts::View;
 
 use crate::Uid;
 
-/// It ends when this is dropped, or with this process.
+/// The holder process. It ends when this is dropped, or with this process.
 #[derive(Debug)]
 pub(crate) struct Holder(Child);
 
 impl Holder {
-    /// Returns when the machine's mounts exist.
+    /// Starts the holder, and returns once the machine's mounts exist.
     ///
     /// # Errors
-    /// What the system refused.
+    /// The system's error, or the holder's error output.
     pub(crate) fn start(program: &Path, lab: Option<&Uid>, view: &View) -> Result<Self, String> {
         let mut command = Command::new(program);
         command.args(["supervise", "--hold"]).process_group(0);

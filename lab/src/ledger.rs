@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::gate::Gate;
 
-/// Something that a lab makes.
+/// Something that a lab creates and must remove.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "deed", rename_all = "kebab-case")]
 pub(crate) enum LedgerEntry {
     /// Everything below the lab's folder.
     Folder,
-    /// A process, with a mark in its environment by which it is found.
+    /// A process, which is found by a marker in its environment.
     Process {
         /// The process's name, for messages.
         what: String,
@@ -33,29 +33,29 @@ pub(crate) enum LedgerEntry {
         /// Their names.
         names: Vec<String>,
     },
-    /// Whatever is mounted for one disk on one node.
+    /// The mounts of one disk on one node.
     Mount {
-        /// Where its file system is mounted.
+        /// The mount point of its file system.
         directory: PathBuf,
-        /// Where its FUSE file is mounted, on which the loop device rests.
+        /// The mount point of the FUSE file that backs its loop device.
         loop_file: PathBuf,
     },
 }
 
-/// What the lab of a ledger may have made, oldest first.
+/// Reads the entries of a ledger, oldest first. Their objects may or may not have been created.
 pub(crate) fn entries(path: &Path) -> Vec<LedgerEntry> {
     let text = std::fs::read_to_string(path).unwrap_or_default();
     let entries = text.lines().filter_map(|it| serde_json::from_str(it).ok());
     entries.collect()
 }
 
-/// Whether the lab of a ledger may have made containers.
+/// Returns whether the lab of a ledger may have created containers.
 pub(crate) fn has_containers(path: &Path) -> bool {
     let is_containers = |it: &LedgerEntry| matches!(it, LedgerEntry::Containers { .. });
     entries(path).iter().any(is_containers)
 }
 
-/// The cgroup that the lab of a ledger may have created.
+/// Returns the cgroup that the lab of a ledger may have created.
 pub(crate) fn cgroup(path: &Path) -> Option<PathBuf> {
     entries(path).into_iter().find_map(|entry| match entry {
         LedgerEntry::Cgroup { path } => Some(path),

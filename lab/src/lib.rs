@@ -1,10 +1,10 @@
-//! The orchestrator: labs that run for real on this computer, as processes or as containers.
+//! The orchestrator: labs that run in real time on this computer, as processes or as containers.
 //!
-//! A lab file becomes a folder, a fabric, targets and nodes, each on a machine of its own; the same
-//! scenarios play on them as in the simulator, with the same checks. Whatever a lab makes outside
-//! its folder is written to its ledger before it is made, so that what a killed lab leaves behind
-//! can be taken away. Deliberately not done here: deciding anything that a node decides, and
-//! checking expectations.
+//! A lab file becomes a folder, a fabric (the software switch), targets and nodes, each on a
+//! machine of its own. The same scenarios run on them as in the simulator, with the same checks.
+//! Whatever a lab creates outside its folder is first written to its ledger, so that the leftovers
+//! of a killed lab can be removed. This crate makes no cluster decisions and checks no
+//! expectations. Start with [`Live`], the running lab, and [`serve`], its daemon.
 
 mod binds;
 mod capacity;

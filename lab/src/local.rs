@@ -1,6 +1,6 @@
 //! Backend `local`: machines are processes of this computer, without privileges.
 //!
-//! A process of a lab is killed when the thread that keeps the lab ends, so no lab outlives its
+//! A process of a lab is killed when the thread that runs the lab ends, so no lab outlives its
 //! daemon, not even a frozen one.
 
 use std::fs::{self, File};
@@ -33,7 +33,7 @@ pub(crate) struct Local {
     pub(crate) has_adapters: bool,
     /// Machines have directories of their own (`lab: 2`).
     pub(crate) has_own_directories: bool,
-    /// The lab is about an application's data, so what machines write elsewhere is their own too.
+    /// The lab tests an application's data, so each machine's other writes are private to it too.
     pub(crate) has_data: bool,
 }
 
@@ -92,7 +92,8 @@ impl Local {
             .collect())
     }
 
-    /// A machine without binds or NICs has no namespaces, so that it needs no privileges.
+    /// Starts the process that holds a machine's namespaces. A machine without binds or NICs has
+    /// none, so that it needs no privileges.
     fn holder(&self, lab: &LabFolder, wanted: &Wanted) -> Result<Option<Holder>, LabError> {
         if wanted.station().is_none() || (wanted.binds.is_empty() && !self.has_adapters) {
             return Ok(None);
@@ -154,13 +155,13 @@ impl Machines for Local {
     }
 }
 
-/// Returns whether a lab is about an application's data.
+/// Returns whether a lab tests an application's data.
 pub(crate) fn has_data(plan: &plan::Plan) -> bool {
     plan.programs.have_workload || mounts::disks(plan).next().is_some()
 }
 
-/// A command of our own program that is killed when the calling thread ends. It leads a process
-/// group of its own, so that nothing typed at a terminal reaches it.
+/// Returns a command for our own program that is killed when the calling thread ends. It leads its
+/// own process group, so that signals from the terminal do not reach it.
 pub(crate) fn bound_to_this(program: &Path) -> Command {
     let mut command = Command::new(program);
     command
@@ -170,7 +171,7 @@ pub(crate) fn bound_to_this(program: &Path) -> Command {
     command
 }
 
-/// The command that runs a part, bound to the calling thread.
+/// Returns the command that runs a node or target, bound to the calling thread.
 pub(crate) fn command(program: &Path, part: &Part) -> Result<Command, LabError> {
     let errors = File::options().create(true).append(true).open(&part.log);
     let errors = errors.map_err(LabError::path("write to", &part.log))?;
@@ -183,7 +184,7 @@ pub(crate) fn command(program: &Path, part: &Part) -> Result<Command, LabError> 
     Ok(command)
 }
 
-/// A machine that is whatever runs on it.
+/// A machine that consists only of its processes.
 #[derive(Debug)]
 struct Processes {
     name: String,

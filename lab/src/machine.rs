@@ -1,9 +1,9 @@
-//! What the machines of a lab are made of: the seam between the orchestrator and a backend.
+//! The interface between the orchestrator and a backend's machines.
 //!
-//! A machine has power or has none, and runs one part of the lab: the cluster service of a node, or
-//! the target of an array. Everything else about a lab is the same on every backend. A node's
-//! database, the disks of an array and all logs are files below the lab's folder, at the same paths
-//! on every machine; parts talk over Unix sockets there.
+//! A machine is on or off, and runs one *part* of the lab: the cluster service of a node, or the
+//! target of an array. Everything else about a lab is the same on every backend. A node's database,
+//! the disks of an array and all logs are files below the lab's folder, at the same paths on every
+//! machine; parts communicate over Unix sockets there.
 
 use std::ffi::OsString;
 use std::fmt::Debug;
@@ -18,18 +18,18 @@ use crate::ledger::Ledger;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder};
 
-/// Which machine.
+/// The identity of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum MachineId {
     /// A member of the cluster.
     Node(NodeId),
-    /// An array, by its place in the plan.
+    /// An array, by its index in the plan.
     Array(usize),
-    /// One that is no member, by its station.
+    /// A machine that is not a member, by its station number.
     Other(usize),
 }
 
-/// Who hears of machines that lose or get power without the lab's doing.
+/// The callback for machines that lose or regain power without the lab causing it.
 #[derive(Clone)]
 pub(crate) struct Power(Arc<dyn Fn(MachineId, bool) + Send + Sync>);
 
@@ -49,32 +49,32 @@ impl Debug for Power {
     }
 }
 
-/// What a machine runs.
+/// The process that a machine runs: a cluster service or a target.
 #[derive(Clone, Debug)]
 pub(crate) struct Part {
     /// Arguments of our own program.
     pub(crate) arguments: Vec<OsString>,
-    /// Marks of the part and of all that it starts.
+    /// Environment variables, including those that mark the part and its descendants.
     pub(crate) environment: Vec<(&'static str, String)>,
-    /// Where its standard error goes.
+    /// The file for its standard error.
     pub(crate) log: PathBuf,
 }
 
-/// Where the target of an array is.
+/// The addresses of an array's target.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reach {
-    /// For the nodes.
+    /// The address for the nodes.
     pub(crate) from_nodes: SocketAddr,
-    /// For everybody else on this computer.
+    /// The address for other processes of this computer.
     pub(crate) from_here: SocketAddr,
 }
 
-/// What the processes of a machine do.
+/// The state of a machine's processes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Activity {
     /// There are none.
     None,
-    /// All of them stand still.
+    /// All of them are stopped.
     Paused,
     /// At least one runs.
     Running,
@@ -82,17 +82,16 @@ pub(crate) enum Activity {
 
 /// One machine. It has power from the beginning.
 pub(crate) trait Machine: Debug + Send {
-    /// Gives it power. Returns at once; whatever is started on it waits until it is there.
+    /// Powers it on. Returns at once; a part that is started on it waits until it is up.
     fn power_on(&mut self);
 
-    /// Takes its power: nothing runs on it any more when this returns.
+    /// Powers it off; nothing runs on it when this returns.
     fn power_off(&mut self);
 
-    /// Starts its part, which says something on the standard output that is returned, and nothing
-    /// any more once it has ended.
+    /// Starts its part, and returns that process's standard output, which closes when it ends.
     ///
     /// # Errors
-    /// When it cannot be started; where that turns out later, the output ends at once.
+    /// It cannot be started. If that turns out only later, the output closes at once.
     fn start(&mut self, part: &Part) -> Result<Box<dyn Read + Send>, LabError>;
 
     /// Asks its part to stop.
@@ -101,38 +100,38 @@ pub(crate) trait Machine: Debug + Send {
     /// Kills its part and everything that this has started.
     fn kill(&mut self);
 
-    /// Nothing on it runs any more, or everything goes on.
+    /// Freezes or resumes all of its processes.
     ///
     /// # Errors
-    /// When the backend does not do it.
+    /// The backend fails to do it.
     fn set_frozen(&mut self, frozen: bool) -> Result<(), LabError>;
 
-    /// What its processes do, as the kernel or the container engine has it.
+    /// Returns the state of its processes, according to the kernel or the container engine.
     fn activity(&self) -> Activity;
 
-    /// The process of its part, as this computer numbers it.
+    /// Returns the process id of its part, in this computer's PID namespace.
     fn process(&self) -> Option<u32>;
 
-    /// The container that it is.
+    /// Returns the name of its container.
     fn container(&self) -> Option<&str> {
         None
     }
 
-    /// Where this computer finds its network, if it has one of its own; waits until it has power.
+    /// Returns the path of its network namespace, if it has its own; waits until it has power.
     fn network(&self) -> Option<PathBuf> {
         None
     }
 }
 
-/// What makes machines.
+/// A backend's factory of machines.
 pub(crate) trait Machines: Debug + Send {
-    /// The backend's name.
+    /// Returns the backend's name.
     fn backend(&self) -> &'static str;
 
-    /// Makes the machines of a lab, in the order in which they are wanted, and gives them power.
+    /// Creates the machines of a lab in the order of `wanted`, and powers them on.
     ///
     /// # Errors
-    /// When one cannot be made; then what has been made is in the ledger.
+    /// One cannot be created; those that were are in the ledger.
     fn make(
         &mut self,
         folder: &LabFolder,
@@ -140,16 +139,17 @@ pub(crate) trait Machines: Debug + Send {
         ledger: &mut Ledger,
     ) -> Result<Vec<Box<dyn Machine>>, LabError>;
 
-    /// Where the target of an array is to listen, on its machine.
+    /// Returns the address at which the target of an array is to listen on its machine.
     fn listen(&self, array: usize) -> SocketAddr;
 
-    /// How the target of an array is reached that listens at an address of its machine.
+    /// Makes a target that listens at `listens` on its machine reachable, and returns its
+    /// addresses.
     ///
     /// # Errors
     /// When the system gives no port for it.
     fn reach(&mut self, array: usize, listens: SocketAddr) -> Result<Reach, LabError>;
 
-    /// How an external target is reached that this computer finds at `portal`.
+    /// Makes an external target at `portal` reachable, and returns its addresses.
     ///
     /// # Errors
     /// When the system gives no socket for it.

@@ -1,4 +1,4 @@
-//! From a lab file to what the agent behind one machine's adapters is started with.
+//! Derives from a lab file the options of the agent that provides one machine's virtual NICs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -12,41 +12,41 @@ use nic::router::{Routers, Segment};
 use nic::{Adapter, Options, PORTAL_PORT, STORAGE_ADAPTER, STORAGE_NETWORK, adapter_name};
 use plan::{Machine, Plan};
 
-/// What an agent is started with, beside the lab file.
+/// The agent's settings that do not come from the lab file.
 #[derive(Clone, Debug)]
 pub struct NicStart {
     /// The machine, a member of the cluster or not; with a target, `array-NAME`.
     pub machine: String,
-    /// For an array: where its target listens.
+    /// For an array: the address at which its target listens.
     pub target: Option<SocketAddr>,
-    /// Make a network namespace, or take that of the process.
+    /// Whether to create a network namespace, or else use that of the process.
     pub own_namespace: bool,
     /// The fabric's socket.
     pub fabric: PathBuf,
-    /// Where it listens for the machine's cluster service.
+    /// The socket at which it listens for the machine's cluster service.
     pub node: Option<PathBuf>,
-    /// Where it listens for the machine's resource hosts.
+    /// The socket at which it listens for the machine's resource hosts.
     pub addresses: Option<PathBuf>,
     /// Time between two probes for an address.
     pub probe_every: Duration,
 }
 
-/// A name that is no machine of the lab.
+/// The error for a name that is not a machine of the lab.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the lab has no machine `{name}`; its machines are {machines}")]
 pub struct UnknownMachine {
-    /// What was asked for.
+    /// The requested name.
     pub name: String,
-    /// What there is.
+    /// A list of the lab's machines.
     pub machines: String,
 }
 
-/// Every machine of a lab in the order of its stations: members of the cluster, then all others.
+/// Iterates over the machines of a lab in station order: members of the cluster, then all others.
 pub fn every_machine(plan: &Plan) -> impl Iterator<Item = &Machine> {
     plan.machines()
 }
 
-/// Everything that has adapters, in the order of its stations: machines, then arrays. Members and
+/// Returns everything that has adapters, in station order: machines, then arrays. Members and
 /// arrays have an adapter on the storage network if an array has no `portals`.
 pub(crate) fn stations(plan: &Plan) -> Vec<Machine> {
     let array = |array: &plan::Array| Machine {
@@ -68,17 +68,17 @@ pub(crate) fn stations(plan: &Plan) -> Vec<Machine> {
     stations
 }
 
-/// Where nodes with virtual NICs first look for an array.
+/// Returns the portal that nodes with virtual NICs try first for an array.
 pub(crate) fn portal(plan: &Plan, place: usize) -> Option<SocketAddr> {
     let stations = stations(plan);
     let (_, address) = stations.get(plan.array_station(place))?.adapters.first()?;
     Some((*address, PORTAL_PORT).into())
 }
 
-/// Bits of the storage network's subnet.
+/// The prefix length of the storage network's subnet.
 const STORAGE_PREFIX: u8 = 24;
 
-/// The first subnet of those for benchmarks (RFC 2544) that no network of the lab overlaps.
+/// Returns the first benchmarking subnet (RFC 2544) that no network of the lab overlaps.
 fn storage_subnet(plan: &Plan) -> Ipv4Addr {
     let candidate = |third| Ipv4Addr::new(198, 18, third, 0);
     let overlaps = |ours: Ipv4Addr, (base, prefix): (Ipv4Addr, u8)| {
@@ -96,7 +96,7 @@ fn storage_subnet(plan: &Plan) -> Ipv4Addr {
 }
 
 impl NicStart {
-    /// The options of the agent.
+    /// Returns the options of the agent.
     ///
     /// # Errors
     /// When the lab has no such machine.
@@ -131,14 +131,15 @@ impl NicStart {
     }
 }
 
-/// Answers show only the type, not the address of the name server.
+/// Returns the NetBIOS node type. The name server's address is left unspecified, because replies
+/// contain only the type.
 fn node_type(plan: &Plan) -> Option<NodeType> {
     let mode = plan.directory.as_ref().map(|it| it.netbios);
     let at = surroundings::names::node_type(mode.unwrap_or(NetbiosMode::Broadcast))?;
     Some(at(Ipv4Addr::UNSPECIFIED))
 }
 
-/// The name of the adapters on each network.
+/// Returns the name of the adapters on each network.
 pub(crate) fn adapter_names(plan: &Plan) -> BTreeMap<NetworkId, String> {
     let networks = stations(plan).into_iter().flat_map(|it| it.adapters);
     let name = |(network, address)| (network, adapter(plan, network, address).name);
@@ -177,7 +178,7 @@ fn subnet(plan: &Plan, network: NetworkId) -> Option<(Ipv4Addr, u8)> {
     ))
 }
 
-/// The networks that routers join with one, in ascending order.
+/// Returns the networks that routers join with `network`, in ascending order.
 fn beyond(plan: &Plan, network: NetworkId) -> Vec<NetworkId> {
     let joins = plan.routers.iter().map(|router| &router.joins);
     let joined = joins.filter(|it| it.contains(&network)).flatten();
@@ -185,7 +186,8 @@ fn beyond(plan: &Plan, network: NetworkId) -> Vec<NetworkId> {
     beyond.into_iter().collect()
 }
 
-/// Subnets that a machine reaches over routers alone, by the network that leads there.
+/// Returns the subnets that a machine reaches only through routers, by the network that leads
+/// there.
 fn routes(plan: &Plan, machine: &Machine) -> BTreeMap<NetworkId, Vec<(Ipv4Addr, u8)>> {
     let mut known: BTreeSet<NetworkId> = machine.adapters.iter().map(|(on, _)| *on).collect();
     let mut routes: BTreeMap<NetworkId, Vec<(Ipv4Addr, u8)>> = BTreeMap::new();
@@ -199,7 +201,7 @@ fn routes(plan: &Plan, machine: &Machine) -> BTreeMap<NetworkId, Vec<(Ipv4Addr, 
     routes
 }
 
-/// The lab's routers, for frames.
+/// Returns the lab's routers for Ethernet frames.
 pub(crate) fn routers(plan: &Plan) -> Routers {
     let segment = |network: &NetworkId| {
         let (base, prefix) = subnet(plan, *network)?;
@@ -229,7 +231,7 @@ fn members(plan: &Plan, stations: &[Machine]) -> BTreeMap<NetworkId, BTreeMap<No
             on_network.insert(member.id, *address);
             for near in beyond(plan, *network) {
                 let beyond = members.entry(near).or_default();
-                // One that is on this network as well is reached there.
+                // A member that is also on the nearer network is reached at its address there.
                 if !machine.adapters.iter().any(|(on, _)| *on == near) {
                     beyond.entry(member.id).or_insert(*address);
                 }

@@ -1,10 +1,10 @@
-//! The main events of a run in an order that does not rest on speed, and how two runs differ.
+//! Extracts the main events of a run in an order that does not depend on timing, and compares runs.
 //!
-//! A run is cut at everything that is done to the lab: faults, their ends, an administrator's
-//! commands. In each piece every node and every group has a chain of main events: routes down,
-//! regroup, quorum and witness for a node; move, arbitration, resources and state for a group.
-//! Nodes are not told apart, because chance decides who owns what: a chain counts how many nodes
-//! went through it. Deliberately not compared: times, and what happens between chains.
+//! A run is cut into pieces at each fault, heal and administrator's command. In each piece every
+//! node and every group has a chain of main events: routes down, regroup, quorum and witness for a
+//! node; move, arbitration, resources and state for a group. Nodes are anonymous, because ownership
+//! is random: a chain only counts how many nodes went through it. Times and the order between
+//! chains are deliberately not compared.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,10 +15,10 @@ use play::words;
 use surroundings::Fault;
 use top::rcm::ResourceParameters;
 
-/// One piece of a run: from something that is done to the lab to the next.
+/// One piece of a run: from one fault, heal or command to the next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Piece {
-    /// What is done.
+    /// The fault, heal or command that begins it.
     pub title: String,
     /// The chains, each in one line, sorted.
     pub chains: Vec<String>,
@@ -27,7 +27,7 @@ pub struct Piece {
 /// A piece in which two runs differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// What was done.
+    /// The fault, heal or command that begins the piece.
     pub title: String,
     /// Chains that only the first run has.
     pub first: Vec<String>,
@@ -35,14 +35,14 @@ pub struct Difference {
     pub second: Vec<String>,
 }
 
-/// The pieces of a run.
+/// Returns the pieces of a run.
 #[must_use]
 pub fn outline(entries: &[Entry], plan: &Plan) -> Vec<Piece> {
     let mut cuts: Vec<usize> = Vec::new();
     let mut at_once = false;
     for (place, entry) in entries.iter().enumerate() {
         match &entry.what {
-            // Faults that are made at once belong together.
+            // Faults that are injected together belong to one piece.
             What::World(WorldEvent::Fault(..)) if at_once => {}
             What::World(WorldEvent::Fault(..)) => {
                 cuts.push(place);
@@ -63,7 +63,7 @@ pub fn outline(entries: &[Entry], plan: &Plan) -> Vec<Piece> {
         .collect()
 }
 
-/// Where two runs differ; a run that ends early lacks the pieces of the other.
+/// Returns the pieces in which two runs differ; a run that ends early lacks those of the other.
 #[must_use]
 pub fn differences(first: &[Piece], second: &[Piece]) -> Vec<Difference> {
     let count = first.len().max(second.len());
@@ -122,7 +122,7 @@ fn piece(entries: &[Entry], plan: &Plan) -> Piece {
     }
 }
 
-/// Nodes to which it is done; they may say something before they are gone, or nothing.
+/// Returns the nodes that machine faults hit. Their chains depend on timing, so they are omitted.
 fn hit(entries: &[Entry]) -> NodeSet {
     let node = |entry: &Entry| match &entry.what {
         What::World(WorldEvent::Fault(_, Fault::Machine(node, _))) => Some(*node),
@@ -131,7 +131,7 @@ fn hit(entries: &[Entry]) -> NodeSet {
     entries.iter().filter_map(node).collect()
 }
 
-/// What is done, without the names that chance has chosen.
+/// Describes the start of a piece, without names that are chosen randomly.
 fn title(entries: &[Entry], plan: &Plan) -> String {
     let Some(entry) = entries.first() else {
         return String::new();
@@ -148,8 +148,8 @@ fn title(entries: &[Entry], plan: &Plan) -> String {
     }
 }
 
-/// What a node goes through. Chance decides whether it opens the regroup or is drawn into it, so a
-/// regroup counts when it has led to a view.
+/// Returns a node's chain. It is random whether the node opens a regroup or joins it, so a regroup
+/// counts only when it has led to a view.
 fn node_chain(entries: &[Entry], plan: &Plan, node: NodeId) -> Vec<String> {
     let mut chain = Chain::default();
     let mut lost = BTreeSet::new();
@@ -184,7 +184,7 @@ fn node_chain(entries: &[Entry], plan: &Plan, node: NodeId) -> Vec<String> {
     chain.links
 }
 
-/// What every group goes through.
+/// Returns the chain of every group that has one.
 fn groups(entries: &[Entry], plan: &Plan) -> Vec<String> {
     let ids = plan.model.groups.keys();
     let chain = |id: &GroupId| {
@@ -206,7 +206,7 @@ fn group_chain(entries: &[Entry], plan: &Plan, id: GroupId) -> Vec<String> {
             continue;
         };
         match notice {
-            // Every node tells of every move.
+            // Every node logs every move, so count each only once.
             Notice::GroupMoved {
                 group, to, cause, ..
             } if *group == id && owner != Some(*to) => {
@@ -261,8 +261,8 @@ impl Chain {
         self.links.push(link);
     }
 
-    /// Goes on with the last link where that is of the same kind: how many steps it took is a
-    /// matter of speed.
+    /// Appends a link, replacing the last one if that is of the same kind, since the number of such
+    /// steps depends on timing.
     fn replace(&mut self, kind: &str, link: String) {
         if self.links.last().is_some_and(|it| it.starts_with(kind)) {
             self.links.pop();

@@ -1,7 +1,7 @@
-//! What the parts of a lab say, with a bound.
+//! Limits the size of the log files of a lab's nodes, targets and agents.
 //!
-//! Nodes, and programs below them, write to their logs themselves, so nobody can stop them. What a
-//! log has beyond its bound is moved: the end of it into a second file, in place of what was there.
+//! These processes and their children write to their logs directly, so they cannot be throttled.
+//! When a log exceeds the limit, its tail replaces a second file, and the log is truncated.
 
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom, Write};
@@ -10,24 +10,24 @@ use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::Duration;
 
-/// From this size on a log is cut.
+/// The size above which a log is rotated.
 const LOG_BYTES_MAX: u64 = 16 * 1024 * 1024;
-/// How often logs are looked at.
+/// The interval at which the sizes of logs are checked.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
-/// Cuts the logs in a folder until it is dropped.
+/// Rotates the logs in a folder until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Cutter {
     _until_dropped: Sender<()>,
 }
 
 impl Cutter {
-    /// Begins, in a thread of its own.
+    /// Starts the rotation in a thread of its own.
     pub(crate) fn start(folder: PathBuf) -> Self {
         let (sender, dropped) = mpsc::channel();
         thread::spawn(move || {
             while dropped.recv_timeout(LOOK_EVERY) == Err(RecvTimeoutError::Timeout) {
-                // A disk without room has none for what is cut off either.
+                // Ignore errors, such as a full disk; the next round tries again.
                 let _not_now = cut_all(&folder, LOG_BYTES_MAX);
             }
         });
@@ -37,7 +37,7 @@ impl Cutter {
     }
 }
 
-/// Where the older part of a log is.
+/// Returns the path of a log's rotated part.
 fn older(log: &Path) -> PathBuf {
     log.with_extension("log.1")
 }
@@ -53,8 +53,8 @@ fn cut_all(folder: &Path, most: u64) -> io::Result<()> {
     Ok(())
 }
 
-/// Moves the end of a log away. Its writers append, so they go on at its beginning; what they write
-/// in the very moment of the cut is lost.
+/// Copies the tail of a log to its second file, and truncates it. Its writers append, so they
+/// continue at its beginning; what they write between the two steps is lost.
 fn cut(log: &Path, most: u64) -> io::Result<()> {
     let mut file = File::options().read(true).write(true).open(log)?;
     let length = file.metadata()?.len();
@@ -65,7 +65,7 @@ fn cut(log: &Path, most: u64) -> io::Result<()> {
     moved.map(drop)
 }
 
-/// Writes a log as it is, what was cut off first; nothing of it is held in memory.
+/// Streams a log to `to`, its rotated part first.
 ///
 /// # Errors
 /// When there is no such log, or it cannot be read or written.
@@ -78,7 +78,7 @@ pub fn copy_log(log: &Path, to: &mut impl Write) -> io::Result<()> {
     to.flush()
 }
 
-/// The last line of a log that says something, from its last few kilobytes.
+/// Returns the last non-blank line of a log, from its last few kilobytes.
 pub(crate) fn last_line(log: &Path) -> Option<String> {
     const TAIL: u64 = 16 * 1024;
     let mut file = File::open(log).ok()?;

@@ -18,14 +18,14 @@ use crate::docker::relay;
 pub(crate) struct Published(Arc<TcpListener>);
 
 impl Published {
-    /// Leads to the socket at which a container offers the port.
+    /// Publishes a port by relaying it to the socket at which a container offers it.
     pub(crate) fn of_container(port: Port, socket: PathBuf) -> Result<Self, LabError> {
         Self::new(port, move |near| {
             relay::join(near, &UnixStream::connect(&socket)?)
         })
     }
 
-    /// Leads to the port in a network namespace, or in that of this computer.
+    /// Publishes a port by relaying it into a network namespace, or else within this computer's.
     pub(crate) fn of_network(port: Port, network: Option<PathBuf>) -> Result<Self, LabError> {
         Self::new(port, move |near| {
             relay::join(near, &connect(port, network.as_deref())?)
@@ -43,7 +43,7 @@ impl Published {
                 .incoming()
                 .take_while(|_| Arc::strong_count(&shared) > 1);
             for near in accepted.filter_map(control::accepted) {
-                // Nobody listens on the machine: the connection ends at once.
+                // If nothing listens on the machine, the connection is closed at once.
                 let _refused = carry(&near);
             }
         });
@@ -68,12 +68,13 @@ pub(crate) fn listen(port: Port) -> Result<TcpListener, String> {
     TcpListener::bind(host).map_err(because)
 }
 
-/// Where the port is on its machine.
+/// Returns the address of the port on its machine.
 pub(crate) fn inside(port: Port) -> SocketAddr {
     SocketAddr::from((Ipv4Addr::LOCALHOST, port.machine))
 }
 
-/// The machine has another namespace after every power-on, so the thread enters it each time.
+/// Connects to the port on its machine. That has a new namespace after every power-on, so the
+/// thread enters it each time.
 fn connect(port: Port, network: Option<&Path>) -> io::Result<TcpStream> {
     network.map_or(Ok(()), rhs::enter)?;
     TcpStream::connect(inside(port))

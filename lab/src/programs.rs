@@ -34,7 +34,7 @@ impl Programs {
         family::signal(&self.part_pid(), signal);
     }
 
-    /// Kills everything, without a chance to write anything.
+    /// Kills all processes with SIGKILL, so that none can write anything more.
     pub(crate) fn kill(&mut self) {
         // Most of them end with their parent, and become children of this process.
         let all = Processes::read();
@@ -54,7 +54,7 @@ impl Programs {
         family::bury(&programs);
     }
 
-    /// Stops everything where it is. Supervisors go on, so that they notice the end of the lab.
+    /// Suspends all processes except supervisors, which must still notice the end of the lab.
     pub(crate) fn pause(&self) {
         let until = Instant::now() + STOP_MAX;
         loop {
@@ -69,7 +69,7 @@ impl Programs {
         self.signal_part(Signal::STOP);
     }
 
-    /// Children continue before their parents: `su` stops itself when it sees its child stopped.
+    /// Resumes all processes, children first: `su` stops itself when it sees its child stopped.
     pub(crate) fn resume(&self) {
         let all = Processes::read();
         let programs = self.others(&all);
@@ -79,7 +79,8 @@ impl Programs {
         family::signal(&all.members(family::NODE, &self.mark), Signal::CONT);
     }
 
-    /// What they do. One that waits for a disk does nothing, and stops when it wakes.
+    /// Returns the state of the processes. One that waits for a disk counts as paused, since it
+    /// stops when it wakes.
     pub(crate) fn activity(&self) -> Activity {
         let mut all = self.others(&Processes::read());
         all.extend(self.part_pid());
@@ -96,7 +97,7 @@ impl Programs {
         self.part.as_ref().map(Pid::from_child)
     }
 
-    /// All but the part and supervisors, parents before their children.
+    /// Returns all processes but the part and supervisors, parents before their children.
     fn others(&self, all: &Processes) -> Vec<Pid> {
         let mut others = all.programs(family::NODE, &self.mark);
         let mut unmarked = self
@@ -111,12 +112,12 @@ impl Programs {
     }
 }
 
-/// Whether every thread of a process is in one of these states of proc(5).
+/// Returns whether every thread of a process is in one of these states of proc(5).
 fn has_states(process: Pid, states: &[char]) -> bool {
     family::thread_states(process).all(|it| states.contains(&it))
 }
 
-/// Whether no thread of a process runs or waits for anything but SIGCONT.
+/// Returns whether every thread of a process is stopped or dead.
 fn is_stopped(process: Pid) -> bool {
     has_states(process, &['T', 't', 'Z', 'X'])
 }

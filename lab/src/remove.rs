@@ -1,4 +1,4 @@
-//! Taking away what a lab has made: by its own hand, or by `gc` when it died before it could.
+//! Removes what a lab has created: at its own end, or by `gc` if it was killed.
 
 use std::fs;
 use std::io;
@@ -10,8 +10,7 @@ use rhs::family;
 use crate::client::is_kept;
 use crate::{LabError, LabFolder, Uid, cgroup, docker, ledger};
 
-/// Removes every container of a lab, ends its processes and removes its folder. Doing it twice is
-/// doing it once.
+/// Removes every container of a lab, ends its processes and removes its folder. It is idempotent.
 ///
 /// # Errors
 /// When it has containers and their engine is not there, or a disk cannot be unmounted; its folder
@@ -39,47 +38,47 @@ pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
 
 fn remove_folder(folder: &LabFolder) {
     for _again in 0..REMOVALS_MAX {
-        // The daemon may still write down what it sees of the end.
+        // The daemon may still be writing logs, so repeat until the folder is gone.
         match fs::remove_dir_all(folder.path()) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => break,
             Ok(()) | Err(_) => std::thread::sleep(Duration::from_millis(2)),
         }
     }
     if let Some(root) = folder.path().parent() {
-        // Only when no other lab is in it.
+        // This succeeds only if no other lab is in the root.
         let _in_use = fs::remove_dir(root);
     }
 }
 
-/// How often a folder that is still written to is removed again.
+/// The most attempts to remove a folder that is still written to.
 const REMOVALS_MAX: usize = 100;
 
-/// What was taken away.
+/// A lab that `gc` has removed, or tried to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Removed {
-    /// The lab.
+    /// The lab's id.
     pub uid: Uid,
     /// How many processes of it still ran.
     pub processes: usize,
     /// Whether its folder was still there.
     pub folder: bool,
-    /// Why it could not be taken away.
+    /// The reason why it could not be removed.
     pub kept: Option<String>,
 }
 
-/// What was found and taken away.
+/// The result of a garbage collection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Collected {
-    /// Labs.
+    /// The abandoned labs.
     pub labs: Vec<Removed>,
-    /// How many images no lab used any more.
+    /// The number of unused images that were removed.
     pub images: usize,
-    /// What the container engine has refused, so that something may be left.
+    /// The errors of the container engine, after which something may be left.
     pub errors: Vec<String>,
 }
 
-/// Takes away what is left of labs that nobody keeps any more: their containers and processes,
-/// wherever they came from, and their folders; and images of other builds that no container uses.
+/// Removes the containers, processes and folders of labs whose daemon is gone, and the images of
+/// other builds that no container uses.
 #[must_use]
 pub fn collect(root: &Path) -> Collected {
     let found = docker::collect(root);
@@ -95,7 +94,7 @@ pub fn collect(root: &Path) -> Collected {
     let folders = uids.into_iter().map(|uid| LabFolder::of(root, uid));
     let mut removed = Vec::new();
     for folder in folders {
-        // Processes of a lab below another root are that root's affair.
+        // Skip labs that are running, or that belong to another root.
         let has_folder = folder.path().exists();
         if is_still_kept(&folder) || (!has_folder && stays_elsewhere(&folder)) {
             continue;
@@ -103,7 +102,7 @@ pub fn collect(root: &Path) -> Collected {
         let processes = family::members(family::LAB, folder.uid().as_str()).len();
         let has_containers = found.labs.contains(folder.uid());
         if !has_folder && !has_containers && processes == 0 {
-            // It was being taken down, and now it is.
+            // It has finished taking itself down meanwhile.
             continue;
         }
         let containers = has_containers.then(|| docker::remove(folder.uid()));
@@ -122,15 +121,15 @@ pub fn collect(root: &Path) -> Collected {
     }
 }
 
-/// Whether somebody keeps the lab. A daemon that was killed holds its lock until the system has
-/// taken away all that it had, which takes a while on a busy machine.
+/// Returns whether a live process holds the lab. A killed daemon keeps its lock until the kernel
+/// has torn it down, which takes a while on a busy machine.
 fn is_still_kept(folder: &LabFolder) -> bool {
     let until = Instant::now() + ENDING_MAX;
     while is_kept(folder) {
         let daemon = fs::read_to_string(folder.lock()).unwrap_or_default();
         let is_running = match daemon.parse() {
             Ok(daemon) => !family::is_ending(daemon),
-            // Earlier versions do not say who keeps a lab.
+            // Earlier versions do not write a process id into the lock file.
             Err(_) => !family::members(family::LAB, folder.uid().as_str()).is_empty(),
         };
         if is_running || Instant::now() >= until {
@@ -144,9 +143,9 @@ fn is_still_kept(folder: &LabFolder) -> bool {
 /// How long a daemon that was killed may take to end.
 const ENDING_MAX: Duration = Duration::from_secs(30);
 
-/// Whether a lab is below another root. A process that is just becoming another program has neither
-/// arguments nor environment for a moment, and one whose lab is taken down outlives its folder, so
-/// one look is not enough to say no.
+/// Returns whether a lab is below another root. It checks several times, because a process has no
+/// arguments or environment for a moment during `exec`, and one whose lab is being taken down
+/// outlives its folder.
 fn stays_elsewhere(folder: &LabFolder) -> bool {
     (0..LOOKS_MAX).any(|look| {
         std::thread::sleep(LOOK_PAUSE * look);
@@ -154,11 +153,11 @@ fn stays_elsewhere(folder: &LabFolder) -> bool {
     })
 }
 
-/// How often processes without a folder are looked at, and by how much the pause grows.
+/// The number of those checks, and the amount by which the pause between them grows.
 const LOOKS_MAX: u32 = 7;
 const LOOK_PAUSE: Duration = Duration::from_millis(25);
 
-/// Whether a process of the lab works in a folder below another root.
+/// Returns whether a process of the lab works in a folder below another root.
 fn is_elsewhere(folder: &LabFolder) -> bool {
     let members = family::members(family::LAB, folder.uid().as_str());
     members.into_iter().any(|pid| {

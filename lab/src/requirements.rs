@@ -1,4 +1,4 @@
-//! What the user's own software in a lab needs of this computer, checked before anything starts.
+//! Checks, before anything starts, that this computer has what a lab and its programs need.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -13,7 +13,7 @@ use rustix::fs::{Access, access};
 use crate::holder::Holder;
 use crate::{Backend, binds, cgroup, docker, every_machine, external, mounts, ports};
 
-/// What this computer lacks for a lab, each with what to do about it. `ours` is `looksalive`.
+/// Lists what this computer lacks for a lab, each with advice. `ours` is the `looksalive` program.
 #[must_use]
 pub fn missing(plan: &Plan, backend: Backend, ours: &Path) -> Vec<String> {
     let mut missing = BTreeSet::new();
@@ -40,8 +40,8 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path) -> Vec<String> {
     missing.into_iter().collect()
 }
 
-/// Where a program is installed: on the PATH, or in the `sbin` directories, which an ordinary
-/// user's PATH often lacks.
+/// Finds a program on the PATH, or in the `sbin` directories, which an ordinary user's PATH often
+/// lacks.
 #[must_use]
 pub fn find_program(program: &str) -> Option<std::path::PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
@@ -49,7 +49,7 @@ pub fn find_program(program: &str) -> Option<std::path::PathBuf> {
     folders.map(|it| it.join(program)).find(|it| it.is_file())
 }
 
-/// Why there can be no virtual NICs for what needs them.
+/// Returns why virtual NICs are not available for the feature `needed_by`, if they are not.
 fn of_nics(needed_by: &str, backend: Backend) -> Option<String> {
     let possible = match backend {
         Backend::Local => nic::is_possible(),
@@ -64,10 +64,10 @@ fn of_nics(needed_by: &str, backend: Backend) -> Option<String> {
     possible.err().map(lacks)
 }
 
-/// Whether machines can mount clustered disks. `ours` is `looksalive`.
+/// Checks that machines can mount clustered disks. `ours` is the `looksalive` program.
 ///
 /// # Errors
-/// Why not, and what to do.
+/// The reason why they cannot, with advice.
 pub fn mounted_disks(backend: Backend, ours: &Path) -> Result<(), String> {
     mounts::missing(backend)?;
     match backend {
@@ -102,26 +102,26 @@ fn of_disks(plan: &Plan, backend: Backend, ours: &Path) -> Result<(), String> {
     }
 }
 
-/// Whether machines on `local` can have mounts of their own. `ours` is `looksalive`.
+/// Checks that machines on `local` can have mount namespaces. `ours` is the `looksalive` program.
 ///
 /// # Errors
-/// Why not.
+/// The reason why they cannot.
 pub fn mount_namespaces(ours: &Path) -> Result<(), String> {
     Holder::start(ours, None, &View::default()).map(drop)
 }
 
-/// Whether labs on `local` get cgroups.
+/// Checks that labs on `local` can have cgroups.
 ///
 /// # Errors
-/// Why not.
+/// The reason why they cannot.
 pub fn cgroups() -> Result<(), String> {
     cgroup::own().map(drop)
 }
 
-/// Whether programs can run as other users.
+/// Checks that programs can run as other users.
 ///
 /// # Errors
-/// Why not.
+/// The reason why they cannot.
 pub fn other_users(backend: Backend) -> Result<(), String> {
     let is_root = rustix::process::geteuid().is_root();
     match backend {
@@ -151,8 +151,8 @@ fn of_binds(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator<I
     })
 }
 
-/// Returns the clients of a machine's workloads that it lacks. An image, a bind or a `PATH` of its
-/// own may have anything.
+/// Returns a message for each client program of a machine's workloads that is missing. Programs on
+/// the PATH are not checked if the machine has its own image, binds or `PATH`.
 fn of_clients(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator<Item = String> {
     let (software, name) = (&machine.software, &machine.name);
     let has_image = backend == Backend::Docker && software.image.is_some();
@@ -169,7 +169,7 @@ fn of_clients(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator
                 path.display()
             ));
         }
-        // The shell knows its keywords and built-in commands too.
+        // Ask the shell, which also finds its keywords and built-in commands.
         let mut shell = Command::new("sh");
         shell.args(["-c", "command -v \"$0\"", program]);
         let lacks = is_known && shell.output().is_ok_and(|it| !it.status.success());

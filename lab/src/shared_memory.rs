@@ -1,6 +1,7 @@
 //! The `/dev/shm` of a machine on `local`: a folder of the lab, which a power loss empties.
 //!
-//! With this computer's own, data that a server keeps there would survive every failover.
+//! If machines shared this computer's `/dev/shm`, data that a server keeps there would survive
+//! every failover.
 
 use std::fs::{self, Permissions};
 use std::io;

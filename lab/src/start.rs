@@ -1,4 +1,4 @@
-//! From a lab file to what one of its nodes is started with.
+//! Derives from a lab file the options that one of its nodes is started with.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -13,45 +13,45 @@ use scsi::iscsi::chap::Credentials;
 
 use crate::live::iqn;
 
-/// Where a machine's registry is, in the folder of its database.
+/// The name of the folder with a machine's registry, in the folder of its database.
 pub(crate) const REGISTRY_FOLDER: &str = "registry";
 
-/// What a node is started with, beside the lab file.
+/// The node's settings that do not come from the lab file.
 #[derive(Clone, Debug)]
 pub struct NodeStart {
-    /// The member.
+    /// The member's name.
     pub name: String,
     /// Folder of its database.
     pub folder: PathBuf,
     /// The fabric's socket.
     pub fabric: PathBuf,
-    /// Where it listens for administrators.
+    /// The control socket at which it listens for administrators.
     pub control: PathBuf,
     /// Addresses of the targets, by array.
     pub portals: BTreeMap<String, SocketAddr>,
-    /// What it logs in with, by array, at those that require CHAP.
+    /// The credentials for each array that requires CHAP.
     pub chap: BTreeMap<String, Credentials>,
-    /// The lab's socket for what resources serve.
+    /// The lab's socket to which resource hosts report what resources serve.
     pub outside: Option<PathBuf>,
     /// The agent's socket for addresses, where the machine has adapters of its own.
     pub adapters: Option<PathBuf>,
     /// The machine's network namespace, if it is not that of the node's process.
     pub namespace: Option<PathBuf>,
-    /// Where the machine's server service listens; absent: it has none.
+    /// The socket of the machine's server service; absent if it has none.
     pub server_service: Option<PathBuf>,
-    /// Where the lab's mount service listens; absent: no disk is mounted.
+    /// The socket of the lab's mount service; absent if no disk is mounted.
     pub mount_service: Option<PathBuf>,
     /// Our own program.
     pub program: PathBuf,
-    /// Mark of the node's processes.
+    /// The value of the environment variable that marks the node's processes.
     pub mark: String,
-    /// Epoch of its clock; absent: its start.
+    /// The epoch of its clock; absent for the time of its start.
     pub epoch_nanos: Option<u64>,
-    /// How many times faster than the world around its clock runs.
+    /// The speed of its clock, as a multiple of real time.
     pub speed: u32,
-    /// Whether every health check is noted.
+    /// Whether every health check is logged.
     pub trace_polls: bool,
-    /// Whether everything that it sends is told.
+    /// Whether every frame that it sends is reported to the lab.
     pub trace_frames: bool,
     /// The option that an administrator starts its service with.
     pub start: base::StartMode,
@@ -59,18 +59,18 @@ pub struct NodeStart {
     pub release: Option<base::Generation>,
 }
 
-/// A name that is no member of the lab.
+/// The error for a name that is not a member of the lab.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("`{name}` is not a member of the cluster; its members are {members}")]
 pub struct UnknownNode {
-    /// What was asked for.
+    /// The requested name.
     pub name: String,
-    /// Who there is.
+    /// A list of the members.
     pub members: String,
 }
 
 impl NodeStart {
-    /// The options of the node's process.
+    /// Returns the options of the node's process.
     ///
     /// # Errors
     /// When the lab has no such member.
@@ -139,7 +139,7 @@ impl NodeStart {
     }
 }
 
-/// The user of the programs that work on a mounted disk, if the lab file names one.
+/// Returns the user of the programs that work on a mounted disk, if the lab file names one.
 fn mount_user(disk: &plan::Disk, machine: &plan::Machine) -> Option<(base::DiskId, String)> {
     let user = disk.mount.as_ref()?.user.as_ref();
     Some((disk.id, user.or(machine.software.user.as_ref())?.clone()))

@@ -1,4 +1,4 @@
-//! The unique id of a lab: 26 letters and digits that sort by the time of their making.
+//! The unique id of a lab: 26 letters and digits that sort by creation time.
 
 use std::fmt;
 use std::str::FromStr;
@@ -13,7 +13,7 @@ const LEN: usize = 26;
 pub struct Uid(String);
 
 impl Uid {
-    /// A new one.
+    /// Generates a new id.
     ///
     /// # Errors
     /// When the system gives no random bytes.
@@ -35,7 +35,7 @@ impl Uid {
         Self((0..LEN).map(digit).collect())
     }
 
-    /// The text.
+    /// Returns the id as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -48,7 +48,7 @@ impl fmt::Display for Uid {
     }
 }
 
-/// A text that is no unique id.
+/// The error for a text that is not a valid unique id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("this is not the unique id of a lab")]
 pub struct NoUid;

@@ -1,4 +1,4 @@
-//! The machines that a lab needs, as every backend gets them described.
+//! The backend-independent description of the machines that a lab needs.
 
 use std::collections::BTreeMap;
 use std::fs::{self, Permissions};
@@ -14,29 +14,29 @@ use crate::binds::{self, Bind};
 use crate::machine::MachineId;
 use crate::{Backend, LabError, LabFolder, LiveOptions};
 
-/// A machine that a lab wants to have.
+/// The description of a machine to create.
 #[derive(Clone, Debug)]
 pub(crate) struct Wanted {
     pub(crate) id: MachineId,
     /// Its name; an array's begins with `array-`.
     pub(crate) name: String,
-    /// The folder of its own that it keeps things in.
+    /// Its own working folder.
     pub(crate) folder: PathBuf,
     /// How many processors it may use; absent: all. Processes of this computer have no such limit.
     pub(crate) processors: Option<u32>,
-    /// What the lab file says of its programs.
+    /// Its software settings from the lab file.
     pub(crate) software: Software,
-    /// What it sees of this computer.
+    /// The files and directories of this computer that are mounted into it.
     pub(crate) binds: Vec<Bind>,
     /// The lab file names a user for it, or for a resource that it may run.
     pub(crate) has_users: bool,
-    /// How commands start on it, before its backend has added its own settings. Arrays run none.
+    /// The settings for starting commands on it, before the backend adds its own. Arrays run none.
     pub(crate) launch: Launch,
 }
 
 impl Wanted {
-    /// The members in the order of their numbers, then the arrays, then all other machines. These
-    /// become containers only if there is a use for that.
+    /// Describes the members in the order of their numbers, then the arrays, then all other
+    /// machines. With containers, the others are included only if they have NICs or software.
     pub(crate) fn all(plan: &Plan, folder: &LabFolder, options: &LiveOptions) -> Vec<Self> {
         let of = |id, machine| Self::of(id, machine, plan, folder, options);
         let members = plan.members.iter();
@@ -55,7 +55,7 @@ impl Wanted {
         members.chain(arrays).chain(others).collect()
     }
 
-    /// Its place among the machines that are not arrays.
+    /// Returns its index among the machines that are not arrays.
     pub(crate) fn station(&self) -> Option<usize> {
         match self.id {
             MachineId::Node(node) => Some(node.index()),
@@ -64,7 +64,7 @@ impl Wanted {
         }
     }
 
-    /// Creates its folder and stores how commands start on it.
+    /// Creates its folder and stores the settings for starting commands on it.
     pub(crate) fn install(&self, lab: &LabFolder, launch: &Launch) -> Result<(), LabError> {
         let folder = &self.folder;
         fs::create_dir_all(folder).map_err(LabError::path("create", folder))?;

@@ -107,7 +107,7 @@ fn system_event(
     }
 }
 
-/// The cluster log of each node, as Windows Server writes it; with `minutes` only the last ones.
+/// Returns each node's cluster log in the format of Windows Server, or its last `minutes`.
 pub(super) fn cluster(
     world: &dyn Backend,
     wanted: Option<&str>,
@@ -137,7 +137,7 @@ pub(super) fn cluster(
 
 /// A client of the timeline.
 pub(super) struct Follower {
-    /// How many entries of the log it has.
+    /// The number of log entries that it has been sent.
     sent: usize,
     follows: bool,
     client: Sender<Response>,
@@ -152,7 +152,7 @@ impl Follower {
         }
     }
 
-    /// Sends the new entries; false when the client wants no more.
+    /// Sends the new entries; returns false if the client is gone or does not follow the log.
     pub(super) fn catch_up(&mut self, world: &dyn Backend) -> bool {
         let entries = world.log.entries();
         let new = entries.get(self.sent..).unwrap_or_default();

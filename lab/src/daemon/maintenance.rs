@@ -1,11 +1,11 @@
 //! Storage maintenance mode: a request to the model of Storage Spaces Direct, not to the cluster.
 //!
-//! Facts: Microsoft's page on Enable-StorageMaintenanceMode.
+//! Source: Microsoft's page on Enable-StorageMaintenanceMode.
 
 use admin::VirtualDiskState;
 use play::Backend;
 
-/// Begins or ends it for all of these drives, or says why for none.
+/// Turns maintenance mode on or off for all of these drives, or for none with an error.
 pub(super) fn set(
     world: &mut dyn Backend,
     name: &str,

@@ -1,7 +1,7 @@
 //! The lab daemon: the process that keeps a lab running and serves the administration API.
 //!
-//! Requests are handled between two moments of the lab, so none sees it half changed. What an
-//! operation does is decided by the cluster, not here.
+//! Requests are handled between the lab's events, so none sees a half-applied change. The cluster,
+//! not the daemon, decides what an operation does.
 
 mod logs;
 mod maintenance;
@@ -37,10 +37,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Records a running lab for the live page.
 pub trait Recorder {
-    /// Called whenever the lab may have changed.
+    /// Records the lab's state; called whenever it may have changed.
     fn observe(&mut self, session: &Session<Live>);
 
-    /// The frames after `since`, in milliseconds since the lab started.
+    /// Returns the frames after `since`, which is in milliseconds since the lab started.
     fn recording(&mut self, session: &Session<Live>, since: f64) -> serde_json::Value;
 }
 
@@ -76,7 +76,7 @@ struct Daemon {
     pending: Vec<Pending>,
     /// The recovery that follows `heal`.
     recovery: Option<Recovery>,
-    /// Present once a client has asked for it.
+    /// The measurement of role outages; present once a client has asked for it.
     downtime: Option<Downtime>,
     watches: Vec<Watch>,
     expecting: Vec<(Expecting, Sender<Response>)>,
@@ -133,7 +133,7 @@ impl Daemon {
         }
     }
 
-    /// Serves clients until something holds; false if it does not in time, or the disk is full.
+    /// Serves clients until `holds` is true; returns false on a timeout or if the disk is full.
     fn wait(
         &mut self,
         until: Timestamp,
@@ -150,7 +150,8 @@ impl Daemon {
         true
     }
 
-    /// Runs until something changes and answers all clients; true once the lab is to go down.
+    /// Runs until something changes and answers all clients; returns true once the lab must go
+    /// down.
     fn turn(&mut self, limit: Timestamp) -> bool {
         let until = self.due(limit);
         self.session.run_to_change(until);
@@ -207,7 +208,7 @@ impl Daemon {
         }
     }
 
-    /// The response, unless it is sent later.
+    /// Handles a request; returns its response, or `None` if that is sent later.
     fn handle(
         &mut self,
         request: &Request,

@@ -16,11 +16,11 @@ use super::watch::Watch;
 /// How long the cluster may take to answer.
 const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// Why a request did not reach the cluster.
+/// The reason why a request did not reach the cluster.
 #[derive(Debug)]
 pub(super) struct Failure {
     reason: String,
-    /// It lacked a member or an owner that the next view may have.
+    /// Whether it lacked a member or an owner that the next view may have.
     pub(super) is_transient: bool,
 }
 
@@ -52,9 +52,10 @@ impl From<Failure> for Response {
 #[derive(Debug)]
 pub(super) struct Pending {
     underway: Underway,
-    /// Services were asked to stop, and even a client that does not wait is answered at their end.
+    /// Whether it stops services, in which case even a client that does not wait is answered only
+    /// when they have stopped.
     awaits_stop: bool,
-    /// The replies are dropped once they are read.
+    /// Whether it only reads, in which case its replies are dropped after use.
     is_read: bool,
     /// How long the client waits for the end once the operation is accepted.
     wait: Option<Duration>,
@@ -95,8 +96,9 @@ impl Pending {
         next.map_or(self.until, |it| it.min(self.until))
     }
 
-    /// Responds, or has one of `watches` respond with a snapshot; whether it did. `stopping` says
-    /// that a cluster service is stopping.
+    /// Responds if the operation has progressed far enough, directly or by adding a snapshot
+    /// request to `watches`; returns whether it did. `stopping` means that a cluster service is
+    /// stopping.
     pub(super) fn serve(
         &mut self,
         session: &mut Session,
@@ -125,7 +127,7 @@ impl Pending {
         true
     }
 
-    /// The first refusal, or the first reply once all have come.
+    /// Returns the first refusal, the first reply once all have come, or a timeout.
     fn answer(&self, session: &mut Session, stopping: bool) -> Option<Response> {
         let answer = self.replied(session, stopping).or_else(|| {
             let seconds = TIMEOUT.as_secs();

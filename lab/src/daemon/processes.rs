@@ -1,4 +1,5 @@
-//! The processes of a lab's nodes. A client in a user namespace cannot read their marks itself.
+//! Lists the processes of a lab's nodes. The daemon does this because a client in a user namespace
+//! cannot read the environment variables that mark them.
 
 use std::fs;
 
@@ -8,7 +9,7 @@ use rustix::process::Pid;
 
 use crate::LabFolder;
 
-/// Those that have the mark of a node.
+/// Returns the lab's processes that are marked as belonging to a node.
 pub(super) fn of(lab: &LabFolder) -> Vec<ProcessInfo> {
     let members = family::members(LAB, lab.uid().as_str());
     members.into_iter().filter_map(describe).collect()

@@ -1,4 +1,4 @@
-//! The lab's socket: one request a connection, as a line of JSON, and a line for each response.
+//! The lab's socket: one request per connection, as a line of JSON, and a line for each response.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::net::{UnixListener, UnixStream};
@@ -12,7 +12,7 @@ use tracing::Span;
 
 /// Longest request in bytes; the live page posts at most half of it.
 const REQUEST_BYTES_MAX: u64 = 4 << 20;
-/// How often a silent connection is checked for its client.
+/// The interval at which an idle connection is checked for a disconnected client.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A request with its client.
@@ -41,7 +41,7 @@ pub(crate) fn listen(
                 accept.clone(),
                 tracing::info_span!(parent: &lab, "request", id),
             );
-            // Without a thread for it the connection closes.
+            // If no thread can be started, the connection is closed.
             let _started = thread::Builder::new().spawn(move || {
                 if let Err(error) = span.in_scope(|| talk(&stream, &accept)) {
                     tracing::debug!(parent: &span, %error, "the client is gone");

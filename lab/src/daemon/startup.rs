@@ -1,4 +1,4 @@
-//! What `up --wait` waits for.
+//! The readiness checks of `up --wait`, and their failure messages.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,22 +17,22 @@ const STEADY: Duration = Duration::from_secs(1);
 /// Lines of a node's log that a failure shows.
 const LOG_LINES: usize = 10;
 
-/// How long a starting lab is waited for.
+/// The timeouts and options of a lab's start.
 #[derive(Clone, Copy, Debug)]
 pub struct Startup {
-    /// Until it has quorum, by the lab's clock.
+    /// The time allowed for reaching quorum, by the lab's clock.
     pub quorum: Duration,
-    /// Until all members are up and the roles are online, in real time since the lab started;
-    /// `None`: those are not waited for.
+    /// The time allowed until all members are up and the roles are online, in real time since the
+    /// lab started; `None` does not wait for that.
     pub roles: Option<Duration>,
     /// Whether the lab's scenario is played before the lab is ready.
     pub plays_scenario: bool,
 }
 
-/// Why a lab was taken down at its start.
+/// The reason why a lab was taken down at its start.
 #[derive(Clone, Debug)]
 pub enum NotStarted {
-    /// It had no quorum; with what this computer lacks, if that is known.
+    /// It did not reach quorum; with advice if this computer lacks disk space or CPU time.
     NoQuorum(Option<String>),
     /// These steps of its scenario did not pass.
     Scenario(Vec<String>),
@@ -40,7 +40,8 @@ pub enum NotStarted {
     NotReady(Vec<String>),
 }
 
-/// Whether all members are up, and the groups that start with the cluster are online.
+/// Returns a predicate for whether all members are up, and the groups that start with the cluster
+/// are online.
 ///
 /// A program counts as online from its start until a health check fails, even if it exits at once.
 /// So the lab must stay ready for a moment, and until that check if a program has no process.
@@ -62,7 +63,7 @@ pub(super) fn readiness() -> impl FnMut(&Session<Live>) -> bool {
     }
 }
 
-/// What is not ready, and what the nodes have logged about it.
+/// Describes the nodes and roles that are not ready, with their log messages.
 pub(super) fn not_ready(session: &Session<Live>) -> Vec<String> {
     let (lab, seen) = (session.world(), session.observe());
     let nodes = late_nodes(session, &seen).into_iter();
@@ -77,7 +78,7 @@ pub(super) fn not_ready(session: &Session<Live>) -> Vec<String> {
     nodes.chain(exited).chain(groups).collect()
 }
 
-/// The programs that count as online, but of which this computer shows no process.
+/// Returns the program resources that are online but have no process on this computer.
 fn without_process<'l>(lab: &'l Live, seen: &Observation) -> Vec<&'l ResourceSettings> {
     let running = lab.running_programs();
     let gone = lab.plan.model.resources.iter().filter(|(id, it)| {
@@ -125,7 +126,7 @@ fn describe(lab: &Live, seen: &Observation, group: GroupId) -> Vec<String> {
     lines
 }
 
-/// `None` for one that is online.
+/// Describes a resource that is not online; `None` for one that is.
 fn resource(lab: &Live, seen: &Observation, id: ResourceId, name: &str) -> Option<String> {
     let state = seen.resources.get(&id)?.state()?;
     let status = play::status_messages(lab.log.entries(), &lab.plan, id);
@@ -133,7 +134,8 @@ fn resource(lab: &Live, seen: &Observation, id: ResourceId, name: &str) -> Optio
     (state != ResourceState::Online).then(|| format!("  {name} is {}{status}", state.label()))
 }
 
-/// The log has the output of the node's programs, and is deleted with the lab.
+/// Returns the last lines that a node's programs have printed, since the log is deleted with the
+/// lab.
 fn log_tail(lab: &Live, node: &str) -> Vec<String> {
     let mut log = Vec::new();
     let _absent = crate::copy_log(&lab.folder().log(node), &mut log);

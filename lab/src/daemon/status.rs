@@ -1,4 +1,4 @@
-//! The [`Status`] of a running lab: what `ps` and `inspect` show.
+//! The [`Status`] of a running lab, which `ps` and `inspect` show.
 
 use admin::status::{
     self, AdapterStatus, DiskStatus, GroupStatus, NodeStatus, ResourceStatus, Voters, Votes,
@@ -14,7 +14,7 @@ use play::{Backend, Session};
 use crate::Live;
 use crate::regroup::is_regrouping;
 
-/// Everything that can be seen of a lab now.
+/// Returns the current status of a lab.
 #[must_use]
 pub(super) fn of(session: &Session<Live>) -> Status {
     let seen = session.observe();
@@ -56,7 +56,7 @@ fn votes(seen: &Observation, quorate: NodeSet) -> Option<Votes> {
     })
 }
 
-/// The names of the nodes that have a vote now, and whether the witness has one.
+/// Returns the names of the nodes that have a vote now, and whether the witness has one.
 fn voters(live: &Live, quorate: NodeSet) -> Option<Voters> {
     let snapshot = live.snapshot(quorate.first()?)?;
     let settings = Settings::read(&snapshot.hive);
@@ -68,7 +68,7 @@ fn voters(live: &Live, quorate: NodeSet) -> Option<Voters> {
     })
 }
 
-/// The witness resource, and the node that holds it; nothing where the cluster has none.
+/// Returns the witness resource and the node that holds it; `None` if the cluster has none.
 fn witness(live: &Live, seen: &Observation) -> Option<WitnessStatus> {
     let plan = &live.plan;
     let id = plan.witness_resource?;
@@ -109,7 +109,7 @@ fn node(live: &Live, seen: &Observation, member: &plan::Member) -> NodeStatus {
     }
 }
 
-/// The state of a node, or what the cluster thinks of one that is no member.
+/// Returns the state of a node, or its standing if it is isolated or quarantined.
 fn state(seen: &NodeSeen) -> &'static str {
     if seen.standing == NodeStanding::Normal || seen.quorate {
         seen.state.label()

@@ -1,4 +1,5 @@
-//! Answers `cluster.exe` in the `exec` steps of a scenario. A lab that plays one has no daemon.
+//! Answers `cluster.exe` in the `exec` steps of a scenario, since a lab that plays a scenario has
+//! no daemon.
 
 use std::any::Any;
 use std::time::Duration;
@@ -23,7 +24,7 @@ pub(crate) struct Requests {
     watches: Vec<Watch>,
 }
 
-/// Answers what can be answered now; see [`play::backend::RequestServer`].
+/// Answers the requests that are ready; see [`play::backend::RequestServer`].
 pub(crate) fn serve(session: &mut Session) -> Option<Timestamp> {
     let mut requests = live(session)?.step_requests().take()?;
     while let Some(call) = live(session).and_then(Live::next_call) {

@@ -11,31 +11,31 @@ use play::{Backend, Session};
 use super::respond;
 use crate::regroup::{REGROUP_MAX, is_regrouping};
 
-/// How long those that were asked beside the first are waited for: one may have died just now.
+/// The timeout for the replies of members other than the first, since one may have just died.
 const OTHERS_MAX: Duration = Duration::from_millis(500);
-/// How long the first has to answer until another is asked.
+/// The timeout for the first member's reply, after which the request is sent again.
 const FIRST_MAX: Duration = Duration::from_secs(2);
-/// Between two tries.
+/// The delay between two attempts.
 const LOOK_EVERY: Duration = Duration::from_millis(25);
-/// How long nobody may be there to ask, as while a cluster forms.
+/// The time for which no member may be available to ask, as while a cluster forms.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 
-/// Somebody who waits for a document.
+/// A client's pending request for a snapshot of the cluster.
 #[derive(Debug)]
 pub(super) struct Watch {
     /// Whether its operation has ended in time, and why it has failed.
     outcome: Option<(bool, Option<Refusal>)>,
     answers: Sender<Response>,
-    /// What was asked, and when.
+    /// The open describe requests, and when they were sent.
     asked: Option<(Inquiry, Timestamp)>,
     since: Timestamp,
-    /// Nobody is asked before.
+    /// The earliest time of the next attempt.
     from: Timestamp,
     until: Timestamp,
 }
 
 impl Watch {
-    /// Somebody who wants the document now.
+    /// Creates a request for the current snapshot.
     pub(super) fn now(at: Timestamp, answers: Sender<Response>) -> Self {
         Self {
             outcome: None,
@@ -47,7 +47,7 @@ impl Watch {
         }
     }
 
-    /// Somebody whose wait for an operation is over.
+    /// Creates the request of a client whose wait for an operation is over.
     pub(super) fn after(
         settled: bool,
         failure: Option<Refusal>,
@@ -60,7 +60,7 @@ impl Watch {
         }
     }
 
-    /// When it has to be looked after though nothing changes.
+    /// Returns when it has to be polled even if nothing changes.
     pub(super) fn due(&self, now: Timestamp) -> Timestamp {
         let next = match &self.asked {
             Some((_, at)) if now < *at + OTHERS_MAX => *at + OTHERS_MAX,
@@ -70,7 +70,7 @@ impl Watch {
         next.min(self.until)
     }
 
-    /// Asks, takes answers in, and answers; whether it is over.
+    /// Asks the members, collects their replies and responds to the client; returns whether it has.
     pub(super) fn serve(&mut self, session: &mut Session) -> bool {
         let now = session.world().now();
         if let Some((inquiry, at)) = self.asked.take() {
@@ -96,7 +96,7 @@ impl Watch {
         if self.asked.is_none() && now >= self.from {
             match session.inquire() {
                 Ok(inquiry) => self.asked = Some((inquiry, now)),
-                // Between two views nobody can be asked; without quorum nobody will answer.
+                // Retry during a regroup, but give up if the cluster has no quorum.
                 Err(why) if self.is_silence(now, session.world()) => {
                     return self.respond(Err(why.to_string()));
                 }
@@ -106,12 +106,12 @@ impl Watch {
         false
     }
 
-    /// Whether nobody can be asked for good: no service runs, or for too long none is a member.
+    /// Returns whether waiting is futile: no service runs, or none has been a member for too long.
     fn is_silence(&self, now: Timestamp, world: &dyn Backend) -> bool {
         world.live().is_empty() || (now >= self.since + SILENCE_MAX && !is_regrouping(world))
     }
 
-    /// An outcome is reported even where no member is left to describe the cluster.
+    /// Responds to the client. An operation's outcome is reported even without a snapshot.
     fn respond(&mut self, document: Result<Snapshot, String>) -> bool {
         let response = match (document, self.outcome.take()) {
             (Err(why), None) => Response::refused(why),

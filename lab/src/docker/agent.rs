@@ -1,7 +1,8 @@
-//! What runs first in a machine's container: it starts and ends the part as the lab says.
+//! The agent: the first process in a machine's container. It starts and stops the machine's part
+//! (its node or its target) on the lab's commands.
 //!
-//! A machine loses its power when this process ends, and it ends when the lab does. So nothing of a
-//! lab runs longer than its daemon, and what a killed one leaves are containers that have ended.
+//! The machine loses power when the agent ends, and the agent ends when the lab does. So no process
+//! of a lab outlives its daemon, and a killed daemon leaves only stopped containers.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
@@ -21,28 +22,28 @@ use super::relay;
 use crate::local;
 use crate::programs::Programs;
 
-/// What a machine is started with.
+/// The options of a machine's agent.
 #[derive(Clone, Debug)]
 pub struct MachineOptions {
     /// Its name in the lab.
     pub name: String,
     /// The lab's socket for machines.
     pub lab: PathBuf,
-    /// Ports of this machine that others reach through sockets.
+    /// Ports of this machine that are offered to others as Unix sockets.
     pub offers: Vec<(PathBuf, SocketAddr)>,
-    /// Sockets of others that are ports of this machine.
+    /// Unix sockets of other machines that are offered here as ports.
     pub reaches: Vec<(SocketAddr, PathBuf)>,
     /// The socket at which it accepts commands.
     pub commands: Option<PathBuf>,
-    /// Arguments of our own program for what runs beside the part from the beginning and says a
-    /// line when it is ready; the machine ends with it. Empty: nothing does.
+    /// The arguments for a helper process of our own program, which runs beside the part from the
+    /// start and prints a line when it is ready. The machine ends with it. Empty for no helper.
     pub beside: Vec<String>,
 }
 
-/// Is a machine until the lab is gone or ends it.
+/// Runs the agent until the lab is gone or ends it.
 ///
 /// # Errors
-/// When the lab is not there.
+/// The lab cannot be reached, or a socket or the helper process cannot be set up.
 pub fn run_machine(options: MachineOptions) -> io::Result<()> {
     family::adopt();
     for (socket, port) in &options.offers {
@@ -97,7 +98,7 @@ fn accept_commands(socket: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Starts what runs beside the part, and waits until it is ready.
+/// Starts the helper process that runs beside the part, and waits until it is ready.
 fn run_beside(arguments: &[String]) -> io::Result<Option<Pid>> {
     if arguments.is_empty() {
         return Ok(None);
@@ -108,7 +109,7 @@ fn run_beside(arguments: &[String]) -> io::Result<Option<Pid>> {
         .args(arguments)
         .stdin(Stdio::null())
         .stdout(Stdio::piped());
-    // Without the mark of the node's processes, because it outlives the service.
+    // Clear the marker of the node's processes, because the helper outlives the service.
     let mut child = command.env(family::NODE, "").spawn()?;
     let part_output = child.stdout.take();
     let mut part_output =
@@ -119,7 +120,7 @@ fn run_beside(arguments: &[String]) -> io::Result<Option<Pid>> {
     }
     thread::spawn(move || {
         let _ended = io::copy(&mut part_output, &mut io::sink());
-        // Nothing is left on a machine whose first process ends.
+        // Ending the container's first process ends all others.
         std::process::exit(1);
     });
     Ok(Some(Pid::from_child(&child)))
@@ -127,7 +128,7 @@ fn run_beside(arguments: &[String]) -> io::Result<Option<Pid>> {
 
 struct Agent {
     options: MachineOptions,
-    /// The process that runs beside the part.
+    /// The helper process that runs beside the part.
     beside: Option<Pid>,
     programs: Programs,
 }
@@ -155,7 +156,7 @@ impl Agent {
                 self.programs.resume();
             }
             AgentCommand::Kill => self.kill(),
-            // Whoever takes commands has seen to it.
+            // The command loop handles this one.
             AgentCommand::Die => {}
         }
     }
@@ -188,7 +189,7 @@ impl Agent {
 
     fn kill(&mut self) {
         self.programs.kill();
-        // What had lost its parent has become a child of this process.
+        // Reap the orphans that this process has adopted.
         while let Ok(Some(_)) = wait(WaitOptions::NOHANG) {}
     }
 

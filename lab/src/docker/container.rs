@@ -14,13 +14,13 @@ use super::protocol::AgentCommand;
 use crate::LabError;
 use crate::machine::{Activity, Machine, Part};
 
-/// How long a machine may take from power to the start of its part.
+/// The time allowed from a machine's power-on to the start of its part (node or target).
 pub(super) const START_MAX: Duration = Duration::from_secs(60);
-/// How soon an engine is asked again that did not start a machine.
+/// The delay before a failed start of a container is retried.
 const START_AGAIN: Duration = Duration::from_secs(1);
-/// How long its own end may take; then the engine's answer counts.
+/// The time allowed for the agent to exit by itself, before the engine's kill is waited for.
 const DIE_MAX: Duration = Duration::from_secs(1);
-/// How long killing a part may take.
+/// The timeout for killing the machine's part.
 const KILL_MAX: Duration = Duration::from_secs(10);
 /// How long the engine may take to kill a container.
 const ENGINE_KILL_MAX: Duration = Duration::from_secs(30);
@@ -32,13 +32,13 @@ pub(crate) struct Container {
     engine: Engine,
     line: Arc<Line>,
     jobs: Sender<Job>,
-    /// The engine has frozen it.
+    /// Whether the engine has frozen it.
     frozen: bool,
-    /// The engine or its agent has confirmed that everything in it stands still.
+    /// Whether the engine or its agent has confirmed that all of its processes are stopped.
     is_paused: bool,
 }
 
-/// What the engine is asked for in turn, by a thread of its own.
+/// A request to the engine. A worker thread executes them in order.
 #[derive(Debug)]
 enum Job {
     Start,
@@ -46,7 +46,7 @@ enum Job {
 }
 
 impl Container {
-    /// The machine in a container that runs.
+    /// Creates the machine for a container that is already running.
     pub(crate) fn new(name: String, engine: Engine, line: Arc<Line>) -> Self {
         let (jobs, due) = mpsc::channel();
         let (worker, container) = (engine.clone(), name.clone());
@@ -74,7 +74,7 @@ fn work(engine: &Engine, container: &str, due: &Receiver<Job>) {
             Job::Start => start(engine, container, due),
             Job::Kill(killed) => {
                 if let Err(error) = engine.kill(container) {
-                    // The lab hears of it by the machine that does not go.
+                    // The lab detects the failure because the machine stays up.
                     tracing::error!("{error}");
                 }
                 let _ignored = killed.send(());
@@ -84,13 +84,13 @@ fn work(engine: &Engine, container: &str, due: &Receiver<Job>) {
     }
 }
 
-/// Starts a container; an engine that is itself being restarted is asked again, until something
-/// else is wanted. Returns what is due next.
+/// Starts a container, retrying until another job arrives, since the engine itself may be
+/// restarting. Returns the next job.
 fn start(engine: &Engine, container: &str, due: &Receiver<Job>) -> Option<Job> {
     let until = Instant::now() + START_MAX;
     while let Err(error) = engine.start(container) {
         if Instant::now() >= until {
-            // The lab hears of it by the machine that does not come.
+            // The lab detects the failure because the machine never connects.
             tracing::error!("{error}");
             break;
         }
@@ -107,8 +107,8 @@ impl Machine for Container {
         self.ask(Job::Start);
     }
 
-    /// The machine ends itself, which takes a moment, and the engine makes sure of it, which takes
-    /// longer.
+    /// Makes the agent exit, which is fast, and has the engine kill the container, which is
+    /// certain.
     fn power_off(&mut self) {
         self.line.next_incarnation();
         self.line.expect_end();
@@ -124,7 +124,7 @@ impl Machine for Container {
     }
 
     fn start(&mut self, part: &Part) -> Result<Box<dyn Read + Send>, LabError> {
-        // An array's machine that somebody has killed gets its power back like this.
+        // This also restarts the container of an array that was killed from outside.
         self.ask(Job::Start);
         let text = |it: &std::ffi::OsString| it.to_string_lossy().into_owned();
         let marks = part.environment.iter();
@@ -154,9 +154,10 @@ impl Machine for Container {
 
     fn set_frozen(&mut self, frozen: bool) -> Result<(), LabError> {
         if frozen {
-            // The freezer would wait for ever for a program that waits for the frozen part.
+            // Stop the programs first: the freezer would hang on one that waits for the frozen
+            // part.
             let is_stopped = self.frozen || self.line.executed(&AgentCommand::Pause, KILL_MAX);
-            // Even so one may still wait for its disk. It stops when it wakes, by the signal.
+            // A program may still be blocked on its disk; the signal stops it when it wakes.
             match self.engine.pause(&self.name) {
                 Err(why) if is_stopped => tracing::warn!("{why}"),
                 paused => self.frozen = paused.map(|()| true)?,
@@ -172,7 +173,7 @@ impl Machine for Container {
         Ok(())
     }
 
-    /// The kernel closes the line when the container's first process ends, and all others with it.
+    /// Derives the activity from the agent's connection, which closes when the container ends.
     fn activity(&self) -> Activity {
         match self.line.ended(Duration::ZERO) {
             true => Activity::None,
@@ -197,7 +198,7 @@ impl Machine for Container {
     }
 }
 
-/// What an incarnation of a part says. Whoever listens first waits until it has begun.
+/// The output of one incarnation of a part. The first read starts that incarnation.
 #[derive(Debug)]
 struct PartOutput {
     line: Arc<Line>,

@@ -1,4 +1,4 @@
-//! Where the container engine listens, chosen as the `docker` command does.
+//! Finds the socket of the container engine, as the `docker` command does.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::hash::hash;
 
-/// Where engines listen that nobody named.
+/// The default sockets of Docker and Podman.
 const SOCKETS: [&str; 3] = [
     "/var/run/docker.sock",
     "/run/podman/podman.sock",
@@ -16,8 +16,8 @@ const SOCKETS: [&str; 3] = [
 /// The context that stands for `DOCKER_HOST` or the usual socket.
 const DEFAULT_CONTEXT: &str = "default";
 
-/// Where an engine may listen, most wanted first: the one that `DOCKER_HOST` names, or that of the
-/// current Docker context, or the usual ones of the system and of this user.
+/// Returns the candidate sockets in order of preference: the one that `DOCKER_HOST` names, or that
+/// of the current Docker context, or the default ones of the system and of this user.
 ///
 /// # Errors
 /// When one is named that is not at a Unix socket, or the context does not exist.

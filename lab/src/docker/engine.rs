@@ -1,7 +1,7 @@
-//! The container engine, asked one thing after another, each within a time of its own.
+//! A blocking client of the container engine, with a timeout for each call.
 //!
-//! Docker and Podman speak the same protocol on a Unix socket. An engine on another computer is of
-//! no use here: machines and the lab talk over sockets in the lab's folder.
+//! Docker and Podman use the same protocol on a Unix socket. A remote engine cannot be used,
+//! because machines and the lab communicate over sockets in the lab's folder.
 
 use std::collections::HashMap;
 use std::fs;
@@ -26,11 +26,11 @@ use super::context::sockets;
 use super::listing::{self, Listed};
 use crate::LabError;
 
-/// How long the engine may take to say who it is.
+/// The timeout for negotiating the API version.
 const GREETING_MAX: Duration = Duration::from_secs(5);
-/// How long it may take for one thing; starting many containers at once takes a while.
+/// The timeout for one call; starting many containers at once takes a while.
 const CALL_MAX: Duration = Duration::from_secs(60);
-/// How long it may take to take in an image.
+/// The timeout for importing an image.
 const IMPORT_MAX: Duration = Duration::from_secs(300);
 
 /// A running engine.
@@ -41,24 +41,24 @@ pub(crate) struct Engine {
     socket: PathBuf,
 }
 
-/// What an engine does with containers.
+/// The properties of an engine that affect how containers are created.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Nature {
-    /// Their administrator is the user that runs it.
+    /// Whether root in a container is the user that runs the engine.
     pub(crate) is_rootless: bool,
-    /// Their users are others outside, unless a container is made without that.
+    /// Whether user ids in containers are remapped, unless a container opts out.
     pub(crate) is_remapped: bool,
-    /// How many processors there are for them.
+    /// The number of CPUs available to containers.
     pub(crate) processors: Option<u32>,
-    /// It can limit the processors of a container.
+    /// Whether it can limit the CPUs of a container.
     pub(crate) limits_processors: bool,
 }
 
 impl Engine {
-    /// The first engine that answers.
+    /// Connects to the first engine that answers.
     ///
     /// # Errors
-    /// When none does; the message says where it was looked for.
+    /// None answers; the message lists the sockets that were tried.
     pub(crate) fn connect() -> Result<Self, LabError> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -82,7 +82,7 @@ impl Engine {
         Err(LabError::NoEngine(reasons.join("; ")))
     }
 
-    /// What kind of engine it is.
+    /// Queries the engine's properties.
     pub(crate) fn nature(&self) -> Result<Nature, LabError> {
         let info = self.run("describe itself", CALL_MAX, self.docker.info())?;
         let options = info.security_options.as_deref().unwrap_or_default();
@@ -95,18 +95,18 @@ impl Engine {
         })
     }
 
-    /// The settings of an image, if the engine has it.
+    /// Returns the settings of an image, if the engine has it.
     pub(crate) fn image(&self, name: &str) -> Result<Option<ImageConfig>, LabError> {
         let found = gone_is_none(self.docker.inspect_image(name));
         let found = self.run(&format!("look for image {name}"), CALL_MAX, found)?;
         Ok(found.map(|it| it.config.unwrap_or_default()))
     }
 
-    /// Makes an image of an archive.
+    /// Imports an archive as an image.
     pub(crate) fn import(&self, name: &str, label: &str, archive: Vec<u8>) -> Result<(), LabError> {
         let options = CreateImageOptionsBuilder::default()
             .from_src("-")
-            // With its tag: Podman does not hear of one that is given apart.
+            // The name includes the tag, because Podman ignores a separate one.
             .repo(name)
             .changes(vec![format!("LABEL {label}")])
             .build();
@@ -127,7 +127,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Starts a container; one that runs goes on.
+    /// Starts a container; does nothing if it is running.
     pub(crate) fn start(&self, name: &str) -> Result<(), LabError> {
         let started = self
             .docker
@@ -136,7 +136,7 @@ impl Engine {
         self.run(&format!("start {name}"), CALL_MAX, started)
     }
 
-    /// Kills a container and waits for its end; one that has ended stays so.
+    /// Kills a container and waits for it to end; does nothing if it has ended.
     pub(crate) fn kill(&self, name: &str) -> Result<(), LabError> {
         let options = KillContainerOptionsBuilder::default()
             .signal("KILL")
@@ -147,52 +147,52 @@ impl Engine {
             .docker
             .wait_container(name, None::<WaitContainerOptions>);
         let ended = async {
-            // How it ended is no news: it was killed.
+            // The exit code is irrelevant, because it was killed.
             let _code = ended.try_collect::<Vec<_>>().await;
             Ok(())
         };
         self.run(&format!("see the end of {name}"), CALL_MAX, ended)
     }
 
-    /// The first process of a container, as this computer numbers it.
+    /// Returns the id of a container's first process, in this computer's PID namespace.
     pub(crate) fn process(&self, name: &str) -> Result<Option<i64>, LabError> {
         let path = format!("containers/{}/json", listing::encoded(name));
         let shown: Value = self.get(&format!("look at {name}"), &path)?;
         Ok(shown["State"]["Pid"].as_i64().filter(|it| *it > 0))
     }
 
-    /// Stops everything in a container where it is.
+    /// Freezes all processes of a container.
     pub(crate) fn pause(&self, name: &str) -> Result<(), LabError> {
         let what = format!("pause {name}");
         self.run(&what, CALL_MAX, self.docker.pause_container(name))
     }
 
-    /// Everything in a container goes on.
+    /// Resumes all processes of a container.
     pub(crate) fn unpause(&self, name: &str) -> Result<(), LabError> {
         let what = format!("unpause {name}");
         self.run(&what, CALL_MAX, self.docker.unpause_container(name))
     }
 
-    /// All containers with a label, those that have ended included.
+    /// Lists all containers with a label, including stopped ones.
     pub(super) fn containers(&self, label: &str) -> Result<Vec<Listed>, LabError> {
         let filters = listing::encoded(&json!(labelled(label)).to_string());
         let path = format!("containers/json?all=true&filters={filters}");
         self.get("list containers", &path)
     }
 
-    /// Removes a container, whatever it does; one that is gone stays so.
+    /// Removes a container by force; does nothing if it is gone.
     pub(crate) fn remove(&self, id: &str) -> Result<(), LabError> {
         let options = RemoveContainerOptionsBuilder::default()
             .force(true)
             .v(true)
             .build();
         let removed = self.docker.remove_container(id, Some(options));
-        // 409: somebody else is at it.
+        // 409: its removal is already in progress.
         let removed = unless(409, unless(404, removed));
         self.run("remove a container", CALL_MAX, removed)
     }
 
-    /// The names of all images with a label.
+    /// Returns the names of all images with a label.
     pub(crate) fn images(&self, label: &str) -> Result<Vec<String>, LabError> {
         let options = ListImagesOptionsBuilder::default()
             .filters(&labelled(label))
@@ -203,13 +203,13 @@ impl Engine {
     }
 
     /// Removes the name of an image, and the image if it has no other name and nothing is built on
-    /// it; false if a container uses it.
+    /// it. Returns false if a container uses it or it is gone.
     pub(crate) fn remove_image(&self, name: &str) -> Result<bool, LabError> {
         let options = RemoveImageOptionsBuilder::default().force(false).build();
         let gone = async {
             match self.docker.remove_image(name, Some(options), None).await {
                 Ok(_) => Ok(true),
-                // 409: a container uses it; 404: somebody else was quicker.
+                // 409: a container uses it; 404: it was already removed.
                 Err(Error::DockerResponseServerError {
                     status_code: 404 | 409,
                     ..
@@ -225,7 +225,7 @@ impl Engine {
         listing::get(&self.socket, &path, CALL_MAX).map_err(|why| self.error(what, why))
     }
 
-    /// The client itself, for calls that stream.
+    /// Returns the underlying client and its runtime, for streaming calls.
     pub(crate) fn client(&self) -> (&Docker, &tokio::runtime::Runtime) {
         (&self.docker, &self.runtime)
     }
@@ -245,7 +245,7 @@ impl Engine {
         Err(self.error(what, why))
     }
 
-    /// What the engine did not do, and why.
+    /// Creates the error for a failed call.
     pub(crate) fn error(&self, what: &str, why: impl ToString) -> LabError {
         LabError::Engine {
             socket: self.socket.clone(),
@@ -255,8 +255,8 @@ impl Engine {
     }
 }
 
-/// A rootless engine refuses a container with a CPU limit unless its user has been given the `cpu`
-/// controller of cgroup v2, which systemd does not always do.
+/// Returns whether the engine can limit CPUs. A rootless one refuses a container with a CPU limit
+/// unless its user has the `cpu` controller of cgroup v2, which systemd does not always delegate.
 fn limits_processors(info: &SystemInfo, is_rootless: bool) -> bool {
     if !is_rootless {
         return info.cpu_cfs_quota != Some(false);
@@ -288,7 +288,7 @@ fn labelled(label: &str) -> HashMap<String, Vec<String>> {
     HashMap::from([("label".to_owned(), vec![label.to_owned()])])
 }
 
-/// An error without the client's own words around it.
+/// Returns the innermost message of an error, without the client library's wrapping.
 pub(super) fn reason(error: Error) -> String {
     match error {
         Error::DockerResponseServerError { message, .. } => message.trim().to_owned(),
@@ -305,7 +305,7 @@ pub(super) fn reason(error: Error) -> String {
     }
 }
 
-/// The outcome of a call, where one answer of the engine means that nothing was left to do.
+/// Awaits a call, and treats the HTTP status `code` as success because nothing was left to do.
 async fn unless(code: u16, call: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
     match call.await {
         Err(Error::DockerResponseServerError { status_code, .. }) if status_code == code => Ok(()),
@@ -313,7 +313,7 @@ async fn unless(code: u16, call: impl Future<Output = Result<(), Error>>) -> Res
     }
 }
 
-/// What was found, if it was.
+/// Awaits a call, and turns the HTTP status 404 into `None`.
 async fn gone_is_none<T>(call: impl Future<Output = Result<T, Error>>) -> Result<Option<T>, Error> {
     match call.await {
         Ok(found) => Ok(Some(found)),

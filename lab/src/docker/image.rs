@@ -1,7 +1,7 @@
-//! The image of machines without one of their own: the running program with its libraries.
+//! The default image of machines: the running program with its libraries.
 //!
-//! Nothing is pulled from anywhere. The image is named after a hash of what is in it, so that it is
-//! made once for every build of the program.
+//! Nothing is pulled. The image is named after a hash of its content, so that it is built once for
+//! each build of the program.
 
 use std::fs::{self, File};
 use std::io;
@@ -10,21 +10,21 @@ use std::process::{Command, Stdio};
 
 use sha2::{Digest, Sha256};
 
-/// Where the program is in the image.
+/// The path of the program in the image.
 pub const PROGRAM: &str = "/looksalive";
-/// The images' name, but for the tag.
+/// The image's name without the tag.
 const REPOSITORY: &str = "looksalive";
 
-/// What an image is made of.
+/// The files and the tag of an image.
 #[derive(Clone, Debug)]
 pub(crate) struct Image {
-    /// Paths there, with the files here.
+    /// Each path in the image, with its source file on this computer.
     files: Vec<(PathBuf, PathBuf)>,
     tag: String,
 }
 
 impl Image {
-    /// The image of a program.
+    /// Collects the files of a program's image and computes its tag.
     ///
     /// # Errors
     /// When a file cannot be read.
@@ -40,17 +40,17 @@ impl Image {
         Ok(Self { files, tag })
     }
 
-    /// Its tag: the beginning of the hash.
+    /// Returns its tag: the beginning of the hash.
     pub(crate) fn tag(&self) -> &str {
         &self.tag
     }
 
-    /// Its name with the tag.
+    /// Returns its name with the tag.
     pub(crate) fn name(&self) -> String {
         format!("{REPOSITORY}:{}", self.tag)
     }
 
-    /// All of it as an archive of files.
+    /// Returns its files as a tar archive.
     ///
     /// # Errors
     /// When a file cannot be read.
@@ -72,13 +72,13 @@ impl Image {
     }
 }
 
-/// The libraries that a program is linked with, its loader included; none for a static one. The
-/// loader tells them as it does for `ldd`; what a static program says has no paths in it.
+/// Returns the libraries that a program is linked with, including its loader, which lists them as
+/// it does for `ldd`. A static program just runs, and its output has no such lines.
 pub(super) fn libraries(program: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(trace(program)?.lines().filter_map(library).collect())
 }
 
-/// The loader as the program names it: the only library that is not searched for.
+/// Returns the path of a program's loader: the only library that is listed by an absolute path.
 pub(super) fn loader(program: &Path) -> io::Result<Option<PathBuf>> {
     let trace = trace(program)?;
     let first = trace.lines().filter_map(|it| it.split_whitespace().next());
@@ -95,7 +95,8 @@ fn trace(program: &Path) -> io::Result<String> {
     Ok(String::from_utf8_lossy(&told.stdout).into_owned())
 }
 
-/// The path in a line like `libc.so.6 => /lib/libc.so.6 (0x00007f)` or `/lib/ld.so (0x00007f)`.
+/// Returns the path in a line like `libc.so.6 => /lib/libc.so.6 (0x00007f)` or `/lib/ld.so
+/// (0x00007f)`.
 fn library(line: &str) -> Option<PathBuf> {
     let line = line.trim();
     let named = line.split_once(" => ").map_or(line, |(_, path)| path);

@@ -1,7 +1,8 @@
-//! The images that labs of this user have made, which are all that `gc` may remove.
+//! A record of the images that this user's labs have built, which are all that `gc` may remove.
 //!
-//! An image outlives its lab and that lab's ledger. Its label proves nothing: every image that is
-//! built `FROM` it inherits that. So each has an empty file, named after it, in a state folder.
+//! An image outlives its lab and that lab's ledger. Its label proves nothing, because every image
+//! that is built `FROM` it inherits that. So each has an empty file, named after it, in a state
+//! folder.
 
 use std::path::PathBuf;
 use std::{env, fs};
@@ -13,7 +14,7 @@ pub(super) fn record(name: &str) {
     }
 }
 
-/// The names of the recorded images.
+/// Returns the names of the recorded images.
 pub(super) fn names() -> Vec<String> {
     let entries = folder().and_then(|it| fs::read_dir(it).ok());
     let entries = entries.into_iter().flatten().flatten();
@@ -22,7 +23,7 @@ pub(super) fn names() -> Vec<String> {
         .collect()
 }
 
-/// The image was removed.
+/// Deletes the record of an image that was removed.
 pub(super) fn forget(name: &str) {
     let _not_recorded = folder().map(|it| fs::remove_file(it.join(name)));
 }

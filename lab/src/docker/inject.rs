@@ -1,4 +1,4 @@
-//! Our program for the images of users, whatever C library they have and even without one.
+//! Injects our program into users' images, whatever C library they have and even without one.
 //!
 //! A directory with the program, its loader and its libraries is mounted into the container. The
 //! copy of the program names that loader, and every build searches that directory for libraries
@@ -12,14 +12,14 @@ use std::{fs, io};
 
 use super::image::{libraries, loader};
 
-/// Where the directory is in a container.
+/// The path of the injected directory in a container.
 pub(super) const DIRECTORY: &str = "/.looksalive";
-/// The program there.
+/// The path of the program in a container.
 pub(super) const PROGRAM: &str = "/.looksalive/looksalive";
-/// The loader there. It has to fit where the program names its own.
+/// The path of the loader in a container. It must not be longer than the one that it replaces.
 const LOADER: &str = "/.looksalive/ld.so";
 
-/// Fills a new directory.
+/// Creates the directory to inject, with the program, its loader and its libraries.
 pub(super) fn prepare(program: &Path, directory: &Path) -> io::Result<()> {
     let here = |inside: &Path| directory.join(inside.file_name().unwrap_or_default());
     let open = |path: &Path| fs::set_permissions(path, fs::Permissions::from_mode(0o755));
@@ -37,7 +37,7 @@ pub(super) fn prepare(program: &Path, directory: &Path) -> io::Result<()> {
     open(directory)
 }
 
-/// The loader's path is the first text in an ELF program, right after its headers.
+/// Replaces the loader's path in an ELF program. It is the first string, right after the headers.
 fn rename_loader(program: &mut [u8], old: &[u8]) -> io::Result<()> {
     let start = program.windows(old.len()).position(|it| it == old);
     let place = start.and_then(|it| program.get_mut(it..it + old.len()));

@@ -1,5 +1,5 @@
-//! The lab's lines to its machines: over one it gives commands, over others it hears incarnations
-//! of parts.
+//! The lab's connections to the agents in its containers: one for commands, and one for the output
+//! of each incarnation of the machine's part (its node or target).
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader};
@@ -14,7 +14,7 @@ use parking_lot::{Condvar, Mutex, MutexGuard};
 use super::protocol::{self, AgentCommand};
 use crate::machine::{MachineId, Power};
 
-/// The lab's line to one machine.
+/// The lab's connections to one machine.
 #[derive(Debug, Default)]
 pub(crate) struct Line {
     state: Mutex<State>,
@@ -23,22 +23,22 @@ pub(crate) struct Line {
 
 #[derive(Debug, Default)]
 struct State {
-    /// Takes commands; absent while the machine has no power.
+    /// The command connection; `None` while the machine has no power.
     commands: Option<UnixStream>,
-    /// Commands that were carried out on this connection.
+    /// The number of commands that were executed on this connection.
     done: u64,
-    /// Commands that were given on this connection.
+    /// The number of commands that were sent on this connection.
     given: u64,
-    /// Incarnations that have begun to speak.
+    /// The output connections of incarnations that have connected.
     voices: BTreeMap<u64, UnixStream>,
-    /// The incarnation that is wanted; a command to start another one comes too late.
+    /// The current incarnation; a command to start any other is obsolete.
     incarnation: u64,
-    /// The machine's end is the lab's own doing.
+    /// Whether the lab itself is ending the machine.
     is_ending: bool,
 }
 
 impl Line {
-    /// An incarnation is wanted; those before it are not any more.
+    /// Returns the number of a new incarnation, which makes all earlier ones obsolete.
     pub(crate) fn next_incarnation(&self) -> u64 {
         let mut state = self.state.lock();
         state.incarnation += 1;
@@ -46,12 +46,13 @@ impl Line {
         state.incarnation
     }
 
-    /// From now on the end of the machine is no news.
+    /// Marks the machine's end as expected, so that it is not reported as a power loss.
     pub(crate) fn expect_end(&self) {
         self.state.lock().is_ending = true;
     }
 
-    /// Gives a command, and waits so long until it is carried out; whether it was.
+    /// Sends a command and waits up to `timeout` for its execution; returns whether it was
+    /// executed.
     pub(crate) fn executed(&self, agent_command: &AgentCommand, timeout: Duration) -> bool {
         let mut state = self.state.lock();
         let Ok(number) = state.give(agent_command) else {
@@ -62,12 +63,12 @@ impl Line {
         state.done >= number
     }
 
-    /// Gives a command; the machine may have no power.
+    /// Sends a command without waiting; it is dropped if the machine has no power.
     pub(crate) fn give(&self, agent_command: &AgentCommand) {
         let _no_power = self.state.lock().give(agent_command);
     }
 
-    /// Waits until the machine has power; whether it has.
+    /// Waits until the machine has power; returns whether it has.
     pub(crate) fn begun(&self, timeout: Duration) -> bool {
         let state = self.state.lock();
         self.wait(state, timeout, |it| it.commands.is_some())
@@ -75,7 +76,7 @@ impl Line {
             .is_some()
     }
 
-    /// Waits until the machine has ended; whether it has.
+    /// Waits until the machine has ended; returns whether it has.
     pub(crate) fn ended(&self, timeout: Duration) -> bool {
         let state = self.state.lock();
         self.wait(state, timeout, |it| it.commands.is_none())
@@ -83,7 +84,7 @@ impl Line {
             .is_none()
     }
 
-    /// Has an incarnation started once the machine has power; returns what it says.
+    /// Starts an incarnation once the machine has power; returns the connection with its output.
     pub(crate) fn begin(
         &self,
         agent_command: &AgentCommand,
@@ -123,7 +124,7 @@ impl Line {
         state
     }
 
-    /// Serves a connection that takes commands, until the machine ends.
+    /// Serves a command connection until the machine ends.
     fn serve(&self, stream: UnixStream, power: impl Fn(bool)) -> io::Result<()> {
         let answers = BufReader::new(stream.try_clone()?);
         self.change(|state| {
@@ -144,7 +145,7 @@ impl Line {
 }
 
 impl State {
-    /// Gives a command; its number on this connection.
+    /// Sends a command; returns its number on this connection.
     fn give(&mut self, agent_command: &AgentCommand) -> io::Result<u64> {
         let stream = self.commands.as_ref();
         let stream = stream.ok_or_else(|| io::Error::other("the machine has no power"))?;
@@ -154,10 +155,10 @@ impl State {
     }
 }
 
-/// All lines of a lab, by the names of machines.
+/// The connections of a lab, by machine name.
 pub(crate) type Lines = BTreeMap<String, (MachineId, Arc<Line>)>;
 
-/// Listens for machines.
+/// Listens for the connections of machines.
 pub(crate) fn listen(path: &Path, lines: Lines, power: Power) -> io::Result<()> {
     let listener = UnixListener::bind(path)?;
     let lines = Arc::new(lines);
@@ -167,7 +168,7 @@ pub(crate) fn listen(path: &Path, lines: Lines, power: Power) -> io::Result<()> 
             for stream in listener.incoming().filter_map(control::accepted) {
                 let (lines, power) = (Arc::clone(&lines), power.clone());
                 thread::spawn(move || {
-                    // Whoever says nonsense is not served.
+                    // A connection with an invalid first line is dropped.
                     let _nonsense = serve(stream, &lines, &power);
                 });
             }

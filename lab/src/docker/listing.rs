@@ -36,7 +36,7 @@ impl Listed {
     }
 }
 
-/// A text as a part of a URL.
+/// Percent-encodes a text for a URL.
 pub(super) fn encoded(text: &str) -> String {
     text.bytes().fold(String::new(), |mut url, byte| {
         let _infallible = match byte.is_ascii_alphanumeric() || b"-._".contains(&byte) {
@@ -47,7 +47,7 @@ pub(super) fn encoded(text: &str) -> String {
     })
 }
 
-/// The JSON document at a path of the engine's API. HTTP/1.0 keeps the answer in one piece.
+/// Gets the JSON document at a path of the engine's API. HTTP/1.0 avoids chunked encoding.
 pub(super) fn get<T: DeserializeOwned>(
     socket: &Path,
     path: &str,

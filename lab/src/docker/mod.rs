@@ -1,10 +1,10 @@
 //! Backend `docker`: machines are containers of Docker or Podman.
 //!
-//! A machine's image is the user's, into which our program is injected, or else the running program
-//! with its libraries; then the programs that resources run are this computer's own, read-only.
-//! Containers have no network of the engine's; they reach the lab over sockets in its folder, which
-//! is below the same path inside. Every container is labelled with the lab's unique id, so that
-//! what a killed lab leaves behind is found.
+//! A machine's image is either the user's, into which our program is injected, or the running
+//! program with its libraries. In the second case resources run this computer's own programs,
+//! mounted read-only. Containers have no network of the engine's; they reach the lab over sockets
+//! in its folder, which is mounted at the same path. Every container is labelled with the lab's
+//! unique id, so that the leftovers of a killed lab can be found.
 
 mod agent;
 mod container;
@@ -50,22 +50,22 @@ pub(crate) use sweep::{collect, remove};
 
 /// Label with the lab's unique id.
 const LAB_LABEL: &str = "looksalive.lab";
-/// Label with the folder below which the lab is.
+/// Label with the root folder that contains the lab's folder.
 const ROOT_LABEL: &str = "looksalive.root";
 /// Label with the machine's name.
 const MACHINE_LABEL: &str = "looksalive.machine";
-/// Label of images: the hash of what is in them.
+/// Label of images: the hash of their content.
 const IMAGE_LABEL: &str = "looksalive.image";
 
-/// What virtual adapters are made of.
+/// The device that virtual adapters need.
 const TUN: &str = "/dev/net/tun";
 /// The port of the first array's target, on its machine and on those of all nodes.
 const PORTAL: u16 = 3_260;
 
-/// What is missing for containers on this computer, if anything is.
+/// Checks that a container engine answers on this computer.
 ///
 /// # Errors
-/// Where engines were looked for, and what was found there.
+/// The sockets that were tried, each with its error.
 pub fn missing_engine() -> Result<(), String> {
     match Engine::connect() {
         Ok(_) => Ok(()),
@@ -74,8 +74,7 @@ pub fn missing_engine() -> Result<(), String> {
     }
 }
 
-/// How many processors a container may use here: those of the engine, or without one those of this
-/// process.
+/// Returns how many CPUs a container may use: the engine's, or without one this process's.
 #[must_use]
 pub fn processors() -> u32 {
     let told = Engine::connect().and_then(|engine| engine.nature());
@@ -85,7 +84,7 @@ pub fn processors() -> u32 {
     })
 }
 
-/// The images of a lab that the engine lacks and would pull; none without an engine.
+/// Returns the images of a lab that the engine would have to pull; none without an engine.
 #[must_use]
 pub fn missing_images(plan: &Plan) -> BTreeSet<&str> {
     let names = every_machine(plan).filter_map(|it| it.software.image.as_deref());
@@ -95,33 +94,33 @@ pub fn missing_images(plan: &Plan) -> BTreeSet<&str> {
     names
 }
 
-/// Whether an engine answers whose containers have this user as their root.
+/// Returns whether a rootless engine answers.
 pub(crate) fn is_rootless() -> bool {
     let nature = Engine::connect().and_then(|engine| engine.nature());
     nature.is_ok_and(|it| it.is_rootless)
 }
 
-/// Whether containers without an image of the user's have this path from this computer.
+/// Returns whether this path of this computer is mounted into containers of the default image.
 pub(crate) fn is_shared(path: &Path) -> bool {
     spec::PROGRAMS.iter().any(|it| path.starts_with(it))
 }
 
-/// What a lab wants of its containers.
+/// The options for a lab's containers.
 #[derive(Debug)]
 pub(crate) struct DockerOptions {
     /// Our own program.
     pub(crate) program: PathBuf,
-    /// How many arrays there are.
+    /// The number of arrays.
     pub(crate) arrays: usize,
     /// The users that resources run their programs as.
     pub(crate) users: BTreeSet<String>,
-    /// For each of them, whether its target is outside the lab.
+    /// For each array, whether its target is outside the lab.
     pub(crate) external: Vec<bool>,
-    /// Nodes have an adapter for each of their networks, and a virtual one.
+    /// Whether nodes have an adapter for each of their networks, and a virtual one.
     pub(crate) adapters: bool,
-    /// The directory of the lab file, where machines have to see it.
+    /// The directory of the lab file, if machines have to see it.
     pub(crate) lab_directory: Option<PathBuf>,
-    /// Hears what takes long.
+    /// Receives progress messages about slow steps.
     pub(crate) progress: fn(&str),
 }
 
@@ -138,10 +137,10 @@ pub(crate) struct Docker {
 }
 
 impl Docker {
-    /// Containers of the first engine that answers.
+    /// Connects to the first engine that answers.
     ///
     /// # Errors
-    /// When none does.
+    /// None answers.
     pub(crate) fn new(docker_options: DockerOptions, power: Power) -> Result<Self, LabError> {
         Ok(Self {
             engine: Engine::connect()?,
@@ -153,7 +152,7 @@ impl Docker {
         })
     }
 
-    /// Makes the image unless it is there; its name.
+    /// Builds the default image unless it exists; returns its name.
     fn image(&self, ledger: &mut Ledger) -> Result<String, LabError> {
         let because = LabError::path("read", &self.docker_options.program);
         let image = Image::of(&self.docker_options.program).map_err(&because)?;
@@ -179,7 +178,7 @@ impl Docker {
         Ok(name)
     }
 
-    /// Makes and starts all containers at once.
+    /// Creates and starts all containers in parallel.
     fn start_all(
         &self,
         containers: Vec<(String, ContainerCreateBody)>,
@@ -209,7 +208,7 @@ impl Docker {
         Ok(())
     }
 
-    /// The settings of the users' images by name; what is missing is pulled.
+    /// Returns the settings of the users' images by name, pulling those that are missing.
     fn user_images<'a>(
         &self,
         lab: &LabFolder,
@@ -230,7 +229,8 @@ impl Docker {
         names.into_iter().map(find).collect()
     }
 
-    /// Creates what the containers mount and publishes their ports; what they are created with.
+    /// Creates the files that the containers mount and publishes their ports; returns each
+    /// container's name and configuration.
     fn prepare(
         &mut self,
         lab: &LabFolder,
@@ -264,8 +264,8 @@ impl Docker {
         Ok(bodies)
     }
 
-    /// Only its container can say which users an image has. That of a resource has to exist on one
-    /// member at least: the others may not be its possible owners.
+    /// Checks inside the running containers that the configured users exist. A resource's user has
+    /// to exist on at least one member, since the others may not be its possible owners.
     fn check_users(
         &self,
         lab: &LabFolder,
@@ -302,7 +302,7 @@ impl Docker {
         })
     }
 
-    /// Whether containers can have adapters.
+    /// Checks that containers can have virtual adapters, if the lab needs them.
     fn check_adapters(&self, user: &str) -> Result<(), LabError> {
         if !self.docker_options.adapters {
             return Ok(());
@@ -320,7 +320,7 @@ impl Docker {
     }
 }
 
-/// As whom containers run: so that what they write belongs to whoever runs the lab.
+/// Returns the user that containers run as, so that their files belong to the lab's user.
 fn user(nature: &Nature) -> String {
     if nature.is_rootless {
         return ROOT.to_owned();
@@ -329,7 +329,7 @@ fn user(nature: &Nature) -> String {
     format!("{}:{}", user.as_raw(), group.as_raw())
 }
 
-/// The user and group that have capabilities.
+/// The root user and group, which alone get capabilities.
 const ROOT: &str = "0:0";
 /// The socket at which machines find the lab.
 const MACHINES: &str = "machines";
@@ -396,7 +396,8 @@ impl Machines for Docker {
     }
 }
 
-/// Where the target of an array listens on its machine, and where nodes find it on theirs.
+/// Returns the address at which an array's target listens on its machine, and at which nodes reach
+/// it on theirs.
 fn portal(array: usize) -> SocketAddr {
     let port = u16::try_from(array).map_or(PORTAL, |it| PORTAL.saturating_add(it));
     SocketAddr::from(([127, 0, 0, 1], port))

@@ -1,4 +1,4 @@
-//! What the lab and the machines say to each other: one JSON object in a line.
+//! The messages between the lab and the agents in its containers: one JSON object per line.
 
 use std::io::{self, Read, Write};
 use std::os::unix::net::UnixStream;
@@ -12,22 +12,22 @@ const HELLO_MAX: usize = 1_024;
 /// The first line of a connection of a machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Hello {
-    /// Whose it is.
+    /// The machine's name.
     pub(crate) machine: String,
-    /// Absent: this connection takes commands. Otherwise it is what that incarnation of the part
-    /// says.
+    /// The incarnation of the part (node or target) whose output follows; absent for the connection
+    /// that takes commands.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) incarnation: Option<u64>,
 }
 
-/// What a machine is told; it answers each with an empty line once it is done.
+/// A command for a machine's agent, which answers with an empty line once it is done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case")]
 pub(crate) enum AgentCommand {
     /// Start an incarnation of the part.
     Start {
         incarnation: u64,
-        /// Of our own program.
+        /// The arguments for our own program.
         arguments: Vec<String>,
         environment: Vec<(String, String)>,
         log: PathBuf,
@@ -36,15 +36,15 @@ pub(crate) enum AgentCommand {
     Stop,
     /// Kill the part, and everything that it has started.
     Kill,
-    /// Stop the part and all programs where they are.
+    /// Suspend the part and all programs.
     Pause,
-    /// Let them continue.
+    /// Resume the part and all programs.
     Resume,
-    /// End at once with everything on the machine.
+    /// Exit at once, ending all processes of the machine.
     Die,
 }
 
-/// Reads the first line, and not a byte more: what follows it is somebody else's.
+/// Reads the first line byte by byte, so that the rest stays in the stream for its next reader.
 pub(crate) fn hello(stream: &mut UnixStream) -> io::Result<Hello> {
     let mut line = Vec::new();
     let mut byte = [0];
@@ -60,7 +60,7 @@ pub(crate) fn hello(stream: &mut UnixStream) -> io::Result<Hello> {
     }
 }
 
-/// Says something in a line.
+/// Writes a message as one line of JSON.
 pub(crate) fn say(mut stream: &UnixStream, message: &impl Serialize) -> io::Result<()> {
     let mut line = serde_json::to_vec(message)?;
     line.push(b'\n');

@@ -15,7 +15,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(300);
 /// How often progress is printed.
 const PRINT_EVERY: Duration = Duration::from_secs(2);
 
-/// The settings of an image, which is pulled first if the engine lacks it.
+/// Returns the settings of an image, pulling it first if the engine lacks it.
 pub(super) fn find(engine: &Engine, name: &str, print: fn(&str)) -> Result<ImageConfig, LabError> {
     if let Some(found) = engine.image(name)? {
         return Ok(found);
@@ -53,7 +53,7 @@ fn pull(engine: &Engine, name: &str, print: fn(&str)) -> Result<(), String> {
     })
 }
 
-/// Without a tag an engine pulls every tag of the repository.
+/// Appends `:latest` to a name without a tag, for which an engine would pull every tag.
 fn with_tag(name: &str) -> String {
     let last = name.rsplit('/').next().unwrap_or(name);
     let tag = if last.contains([':', '@']) {
@@ -64,12 +64,12 @@ fn with_tag(name: &str) -> String {
     format!("{name}{tag}")
 }
 
-/// Bytes that have been downloaded, and bytes in all, of the layers that have begun.
+/// The downloaded and the total bytes of each layer whose download has begun.
 #[derive(Default)]
 struct Layers(BTreeMap<String, (i64, i64)>);
 
 impl Layers {
-    /// Whether the report was about the bytes of a layer.
+    /// Records a progress report; returns whether it was about the bytes of a layer.
     fn update(&mut self, report: CreateImageInfo) -> bool {
         let bytes = report
             .progress_detail

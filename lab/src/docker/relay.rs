@@ -1,4 +1,4 @@
-//! Carries connections between a TCP port and a Unix socket.
+//! Relays connections between a TCP port and a Unix socket.
 //!
 //! Machines without any network but loopback reach the targets of arrays like this: the target's
 //! machine offers its port as a socket in the lab's folder, and each node's machine offers the
@@ -10,23 +10,23 @@ use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
 use std::thread;
 
-/// Offers what listens at `port` as a socket, from now on.
+/// Relays connections from a new Unix socket to `port`, in the background.
 ///
 /// # Errors
-/// When the socket cannot be made.
+/// The socket cannot be created.
 pub(crate) fn offer(socket: &Path, port: SocketAddr) -> io::Result<()> {
     let listener = listen(socket)?;
     let accept = move || listener.accept().map(|(stream, _)| stream);
     carry("offer", accept, move || TcpStream::connect(port))
 }
 
-/// Listens at a socket, in place of one that the machine had before it lost its power.
+/// Listens at a socket, replacing one that the machine had before it lost power.
 pub(super) fn listen(socket: &Path) -> io::Result<UnixListener> {
     let _absent = std::fs::remove_file(socket);
     UnixListener::bind(socket)
 }
 
-/// Offers what listens at `socket` as a port, from now on; returns the port's address.
+/// Relays connections from `port` to `socket`, in the background; returns the port's address.
 ///
 /// # Errors
 /// When the port is not free.
@@ -38,11 +38,11 @@ pub(crate) fn reach(port: SocketAddr, socket: PathBuf) -> io::Result<SocketAddr>
     Ok(address)
 }
 
-/// Both kinds of connections.
+/// A TCP or Unix stream.
 pub(crate) trait Stream: Read + Write + Send + Sized + 'static {
     fn another(&self) -> io::Result<Self>;
     fn end(&self, how: Shutdown) -> io::Result<()>;
-    /// What is written leaves at once.
+    /// Disables Nagle's algorithm, if the stream has it.
     fn hurry(&self) -> io::Result<()>;
 }
 
@@ -81,7 +81,7 @@ fn carry<A: Stream, B: Stream>(
 ) -> io::Result<()> {
     let serve = move || {
         for near in std::iter::repeat_with(accept).filter_map(control::accepted) {
-            // Nobody there: the connection ends at once, and whoever made it tries again.
+            // If the far side is not listening, close the connection; the client will retry.
             if let Ok(far) = connect() {
                 let _ended = join(&near, &far);
             }
@@ -91,7 +91,7 @@ fn carry<A: Stream, B: Stream>(
     Ok(())
 }
 
-/// Carries both ways; each ends by itself.
+/// Relays both directions, each in a thread that ends on its own.
 pub(crate) fn join<A: Stream, B: Stream>(near: &A, far: &B) -> io::Result<()> {
     near.hurry()?;
     far.hurry()?;
@@ -103,7 +103,7 @@ pub(crate) fn join<A: Stream, B: Stream>(near: &A, far: &B) -> io::Result<()> {
 fn one_way<A: Stream, B: Stream>(mut from: A, mut to: B) {
     thread::spawn(move || {
         let carried = io::copy(&mut from, &mut to);
-        // A connection that broke on one side is broken on the other, at once and both ways.
+        // An error on one side shuts down both directions of both sides.
         let how = if carried.is_ok() {
             Shutdown::Write
         } else {

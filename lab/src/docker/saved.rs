@@ -14,11 +14,11 @@ use crate::hash::hash;
 pub struct SavedImage {
     /// Its name with the tag.
     pub name: String,
-    /// The file's content: the same for the same program.
+    /// The file's content, which is reproducible for a given program.
     pub archive: Vec<u8>,
 }
 
-/// The image of a program, with the libraries that it is linked with.
+/// Builds the image of a program, with the libraries that it is linked with.
 ///
 /// # Errors
 /// When one of these files cannot be read.
@@ -49,7 +49,7 @@ pub fn saved_image(program: &Path) -> io::Result<SavedImage> {
     })
 }
 
-/// The name of the image of a program.
+/// Returns the name of the image of a program.
 ///
 /// # Errors
 /// When the program or one of its libraries cannot be read.
@@ -69,7 +69,7 @@ fn config(image: &Image, layer: &str) -> Value {
     })
 }
 
-/// This machine's architecture as images name it: by the words of Go.
+/// Returns this machine's architecture by its Go name, which images use.
 fn architecture() -> &'static str {
     match std::env::consts::ARCH {
         "x86_64" => "amd64",

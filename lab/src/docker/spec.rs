@@ -1,4 +1,4 @@
-//! What the container of one machine is created with.
+//! Builds the configuration with which the container of one machine is created.
 
 use std::collections::HashMap;
 use std::fs;
@@ -23,8 +23,8 @@ use crate::machine::MachineId;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, ports};
 
-/// Where programs and their libraries are on this computer. Containers without an image of the
-/// user's see them, read-only.
+/// The directories with this computer's programs and libraries. They are mounted read-only into
+/// containers of the default image.
 pub(super) const PROGRAMS: [&str; 7] = [
     "/usr",
     "/bin",
@@ -34,17 +34,17 @@ pub(super) const PROGRAMS: [&str; 7] = [
     "/lib64",
     "/etc/alternatives",
 ];
-/// The users of this computer, for such containers if their programs run as one of them.
+/// This computer's user files, mounted into such containers if programs run as another user.
 const USERS: [&str; 2] = ["/etc/passwd", "/etc/group"];
-/// Where the directory of the lab file is for the user's own software. At its own path it might
-/// hide files of the image, or put a closed directory above that of the node.
+/// The mount point of the lab file's directory for the user's own software. At its original path it
+/// might hide files of the image, or put an inaccessible directory above the node's.
 const LAB_DIRECTORY: &str = "/.looksalive-lab";
 /// Variables of an image that would load its libraries into our program. Its programs get them.
 const PRELOADS: [&str; 2] = ["LD_PRELOAD", "LD_AUDIT"];
 /// The engine counts processors in billionths.
 const NANO: i64 = 1_000_000_000;
 
-/// One container.
+/// The inputs for the configuration of one container.
 pub(super) struct Spec<'a> {
     pub(super) lab: &'a LabFolder,
     pub(super) wanted: &'a Wanted,
@@ -79,7 +79,7 @@ impl Spec<'_> {
         })
     }
 
-    /// How commands start in it.
+    /// Returns the settings with which commands are started in the container.
     pub(super) fn launch(&self) -> Result<Launch, LabError> {
         let mut launch = self.wanted.launch.clone();
         launch.container = self.socket("exec")?;
@@ -106,7 +106,7 @@ impl Spec<'_> {
         Ok(launch)
     }
 
-    /// The socket at which it offers the so many'th of its published ports.
+    /// Returns the socket at which it offers the published port with this index.
     pub(super) fn port_socket(&self, place: usize) -> Result<PathBuf, LabError> {
         Ok(self.socket(&format!("port{place}"))?.unwrap_or_default())
     }
@@ -133,7 +133,7 @@ impl Spec<'_> {
         environment
     }
 
-    /// The arguments of its first process.
+    /// Returns the arguments of its first process.
     fn command(&self) -> Result<Vec<String>, LabError> {
         let (lab, wanted) = (self.lab, self.wanted);
         let path = |path: PathBuf| path.display().to_string();
@@ -183,7 +183,7 @@ impl Spec<'_> {
     }
 
     fn host_config(&self) -> HostConfig {
-        // The user's software gets what it has in any other container: it changes users and owners.
+        // The user's software keeps the default capabilities, since it may switch users and owners.
         let is_confined = self.is_plain();
         let mut options = vec!["label=disable".to_owned()];
         options.extend(is_confined.then(|| "no-new-privileges".to_owned()));
@@ -198,14 +198,16 @@ impl Spec<'_> {
             security_opt: Some(options),
             ulimits: Some(limits()),
             nano_cpus: self.processors().map(|it| i64::from(it) * NANO),
-            // What a remapped container writes would belong to nobody here.
+            // Opt out of user remapping, or the container's files would not belong to the lab's
+            // user.
             userns_mode: self.nature.is_remapped.then(|| "host".to_owned()),
             sysctls: self.docker_options.adapters.then(sysctls),
             ..HostConfig::default()
         }
     }
 
-    /// An engine refuses two mounts on one target; the machine's binds override ours.
+    /// Returns the mounts. The machine's binds override ours, as an engine refuses two on one
+    /// target.
     fn mounts(&self) -> Vec<Mount> {
         let (lab, wanted) = (self.lab, self.wanted);
         let written = [lab.sockets(), wanted.folder.clone(), lab.log(&wanted.name)];
@@ -231,7 +233,7 @@ impl Spec<'_> {
         own.iter().map(|it| mount(it, false)).chain(binds).collect()
     }
 
-    /// The programs that its image lacks, and the files beside the lab file.
+    /// Returns the binds for the programs that its image lacks, and for the lab file's directory.
     fn programs(&self) -> Vec<Bind> {
         let mut binds = vec![bind(&self.lab.injected(), inject::DIRECTORY, true)];
         if self.config.is_none() {
@@ -252,12 +254,12 @@ impl Spec<'_> {
         binds
     }
 
-    /// Whether it has neither an image of the user's nor other users.
+    /// Returns whether it has neither an image of the user's nor other users.
     fn is_plain(&self) -> bool {
         self.config.is_none() && !self.wanted.has_users
     }
 
-    /// How many processors it gets; Docker refuses more than there are.
+    /// Returns its CPU limit, capped because Docker refuses more CPUs than there are.
     fn processors(&self) -> Option<u32> {
         let (wants, name) = (self.wanted.processors?, &self.wanted.name);
         match self.nature.processors {
@@ -284,8 +286,8 @@ fn tun() -> DeviceMapping {
     }
 }
 
-/// Windows answers ARP for an address on its own adapter only; and every machine has an echo
-/// service, which is at a port that is root's otherwise.
+/// Returns the sysctls that make a machine answer ARP only on the adapter that has the address, as
+/// Windows does, and that let its echo service use a privileged port.
 fn sysctls() -> HashMap<String, String> {
     let sysctls = [
         ("net.ipv4.conf.all.arp_ignore", "1"),
@@ -294,8 +296,8 @@ fn sysctls() -> HashMap<String, String> {
     HashMap::from(sysctls.map(|(name, value)| (name.to_owned(), value.to_owned())))
 }
 
-/// The limits of this process: an engine may have more in mind than it can give. Nor can Podman
-/// give more processes than the system has numbers for.
+/// Returns this process's limits as ulimits, since an engine's defaults may exceed what it can
+/// grant. The process limit is capped at `pid_max` for Podman.
 fn limits() -> Vec<ResourcesUlimits> {
     let numbers = fs::read_to_string("/proc/sys/kernel/pid_max");
     let numbers = numbers.ok().and_then(|it| it.trim().parse().ok());
@@ -336,8 +338,8 @@ fn mount(bind: &Bind, is_slave: bool) -> Mount {
     }
 }
 
-/// Whether a path is on a shared or slave mount. Engines refuse `rslave` for any other, from which
-/// nothing could propagate anyway.
+/// Returns whether a path is on a shared or slave mount. Engines refuse `rslave` for any other,
+/// from which nothing could propagate anyway.
 fn propagates(table: &[mount_table::Mount], path: &Path) -> bool {
     mount_table::containing(table, path).is_some_and(|it| it.is_shared || it.is_slave)
 }

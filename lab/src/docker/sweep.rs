@@ -1,4 +1,4 @@
-//! Taking containers and images away.
+//! Removes the containers and images of labs.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use super::{IMAGE_LABEL, LAB_LABEL, ROOT_LABEL, container_name, image_ledger};
 use crate::ledger::{self, LedgerEntry};
 use crate::{LabError, LabFolder, Uid};
 
-/// How often containers are looked for that came while others were removed.
+/// The most rounds of listing and removing containers, since new ones may appear meanwhile.
 const ROUNDS_MAX: usize = 50;
 
 /// Removes all containers of a lab.
@@ -47,14 +47,14 @@ fn remove_all(engine: &Engine, left: &[Listed]) -> Result<(), LabError> {
     })
 }
 
-/// What is found of labs in an engine.
+/// The result of searching an engine for the leftovers of labs.
 #[derive(Debug, Default)]
 pub(crate) struct Found {
     /// Labs with containers, below this root or below one that is gone.
     pub(crate) labs: BTreeSet<Uid>,
-    /// Images that were removed, because no container used them.
+    /// The number of images that were removed because no container used them.
     pub(crate) images: usize,
-    /// What the engine has refused.
+    /// The errors of the engine.
     pub(crate) errors: Vec<LabError>,
 }
 
@@ -78,7 +78,7 @@ pub(crate) fn collect(root: &Path) -> Found {
     found
 }
 
-/// Removes the images that a ledger records, but for that of this program; how many there were.
+/// Removes the images that a ledger records, except that of this program; returns their number.
 fn remove_images(engine: &Engine, root: &Path) -> Result<usize, LabError> {
     let labs = LabFolder::all(root).into_iter();
     let entries = labs.flat_map(|it| ledger::entries(&it.ledger()));
@@ -107,8 +107,8 @@ fn remove_images(engine: &Engine, root: &Path) -> Result<usize, LabError> {
     Ok(removed)
 }
 
-/// The lab that has made a container. The label alone does not tell: a container of the user's has
-/// it too if its image was committed from one of ours.
+/// Returns the lab that has created a container. The label alone is not enough: a user's container
+/// has it too if its image was committed from one of ours.
 fn lab_of(listed: &Listed) -> Option<Uid> {
     let uid: Uid = listed.label(LAB_LABEL)?.parse().ok()?;
     let prefix = container_name(&uid, "");
@@ -118,7 +118,7 @@ fn lab_of(listed: &Listed) -> Option<Uid> {
         .then_some(uid)
 }
 
-/// The lab of a container, unless it is the affair of another root.
+/// Returns the lab of a container, unless that lab still exists below another root.
 fn lab_below(listed: &Listed, root: &Path) -> Option<Uid> {
     let uid = lab_of(listed)?;
     let of = listed.label(ROOT_LABEL).map(PathBuf::from);

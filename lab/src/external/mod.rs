@@ -1,5 +1,5 @@
-//! External iSCSI arrays: checked before anything starts, formatted, watched, and left without the
-//! lab's reservation keys.
+//! External iSCSI arrays. The lab checks them before anything starts, formats them, polls their
+//! reservations, and removes its reservation keys at the end.
 //!
 //! Each LUN that a lab has claimed has a record in its folder, so that `gc` removes the keys of a
 //! lab that was killed.
@@ -66,7 +66,7 @@ pub(crate) fn check(
     plan.arrays.iter().enumerate().map(checked).collect()
 }
 
-/// Why CHAP secrets of external arrays cannot be read.
+/// Returns an error message for each external array whose CHAP secret cannot be read.
 pub(crate) fn missing_secrets(plan: &Plan) -> impl Iterator<Item = String> {
     plan.arrays.iter().filter_map(|array| {
         let (_, place) = array.external.as_ref()?.chap.as_ref()?;
@@ -104,13 +104,12 @@ impl Array {
         Ok(array)
     }
 
-    /// Where its target listens.
+    /// Returns the address of its target.
     pub(crate) fn portal(&self) -> SocketAddr {
         self.login.portal
     }
 
-    /// Claims its LUNs and writes to each the image at `image_of` its number, which is then
-    /// removed.
+    /// Claims its LUNs, writes the image file `image_of(lun)` to each, and removes that file.
     pub(crate) fn format(
         &self,
         folder: &LabFolder,
@@ -127,7 +126,7 @@ impl Array {
         written.map_err(failed(&self.name))
     }
 
-    /// A function that asks the target which node holds each disk; nothing when it does not answer.
+    /// Returns a function that queries which node holds each disk; `None` if the target fails.
     pub(crate) fn holders(&self) -> impl FnMut() -> Option<Vec<(DiskId, Option<NodeId>)>> + use<> {
         let (array, mut kept) = (self.clone(), None);
         move || {
@@ -168,7 +167,7 @@ impl Array {
     fn claim(&self, folder: &LabFolder, lun: u16) -> Result<(), LabError> {
         let Login { portal, target, .. } = self.login.clone();
         let name = format!("{}.json", hash(format!("{target}/{lun}").as_bytes()));
-        // The clean-up of an earlier lab must not take this one's keys for its own.
+        // Delete earlier labs' claims of this LUN, or their clean-up would remove this lab's keys.
         for other in LabFolder::all(folder.path().parent().unwrap_or(Path::new("."))) {
             let _absent = fs::remove_file(other.external().join(&name));
         }

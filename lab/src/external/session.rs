@@ -17,10 +17,10 @@ const INITIATOR: &str = "iqn.2026-01.example.looksalive:lab";
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// How many unit attentions may come before the outcome of a command.
 const ATTENTIONS_MAX: usize = 16;
-/// What the lab registers in order to remove other keys.
+/// The key that the lab registers in order to remove other keys.
 const OWN_KEY: Option<ReservationKey> = ReservationKey::new(0x4c41_4c41_4221);
 
-/// What a session logs in to.
+/// The target and the credentials of a login.
 #[derive(Clone, Debug)]
 pub(crate) struct Login {
     pub(crate) portal: SocketAddr,
@@ -60,7 +60,7 @@ impl Session {
         Ok(Self { link, runtime })
     }
 
-    /// Carries out a command; the data that it returns. `what` completes "cannot".
+    /// Executes a command and returns its data. `what` completes "cannot" in an error message.
     pub(super) fn execute(
         &mut self,
         lun: Lun,
@@ -79,14 +79,14 @@ impl Session {
         Err(failed(&"it keeps reporting unit attentions"))
     }
 
-    /// The keys that are registered with a LUN.
+    /// Returns the keys that are registered with a LUN.
     pub(super) fn keys(&mut self, lun: Lun) -> Result<Vec<ReservationKey>, String> {
         let command = Command::PersistentReserveIn(InAction::ReadKeys);
         let data = self.execute(lun, "read the reservation keys of", &command)?;
         Ok(Keys::parse(&data).map_err(|why| why.to_string())?.keys)
     }
 
-    /// The key that holds the reservation of a LUN.
+    /// Returns the key that holds the reservation of a LUN.
     pub(super) fn holder(&mut self, lun: Lun) -> Result<Option<ReservationKey>, String> {
         let command = Command::PersistentReserveIn(InAction::ReadReservation);
         let data = self.execute(lun, "read the reservation of", &command)?;
@@ -135,7 +135,7 @@ impl Session {
 
     /// Logs out.
     pub(super) fn close(self) {
-        // The target ends a session without a connection by itself.
+        // A failed logout is harmless: the target ends a session that has no connection.
         let _closed = in_time(&self.runtime, self.link.log_out());
     }
 }

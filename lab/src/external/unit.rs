@@ -1,4 +1,4 @@
-//! The contents of an external LUN: whether the lab may use it, and writing the lab's image to it.
+//! Checks that the lab may use an external LUN, and writes the lab's image to it.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
@@ -8,7 +8,7 @@ use scsi::{Capacity, Command, Lun};
 
 use super::session::Session;
 
-/// What is read or written at once, in bytes; few targets have a lower limit.
+/// The size of one read or write in bytes; few targets have a lower limit.
 const CHUNK_BYTES: u32 = 256 << 10;
 
 /// A disk of the lab at its external target. Errors are sentences for the user.
@@ -19,8 +19,8 @@ pub(super) struct Unit<'a> {
 }
 
 impl Unit<'_> {
-    /// Refuses a LUN that is not the one described, or holds what the lab may not destroy. Only
-    /// reads.
+    /// Checks, by reads only, that a LUN has the described size, and no keys or data that the lab
+    /// may not destroy.
     pub(super) fn check(&mut self) -> Result<(), String> {
         let lun = self.disk.lun;
         self.check_size()?;
@@ -56,7 +56,8 @@ impl Unit<'_> {
             let mut data = self.zeros(blocks);
             let read = image.read_exact_at(&mut data, self.offset(lba));
             read.map_err(|why| format!("cannot read the image of LUN {}: {why}", lun.0))?;
-            // Otherwise it was found empty. What is equal is not written, so a thin LUN stays thin.
+            // Without `overwrite: data` it was checked to be empty. Equal chunks are not written,
+            // so a thin LUN stays thin.
             let present = match self.overwrite.contains(&Overwrite::Data) {
                 true => self.read(lba, blocks)?,
                 false => self.zeros(blocks),
@@ -104,7 +105,7 @@ impl Unit<'_> {
         ))
     }
 
-    /// The offset of the first byte that is not zero.
+    /// Returns the offset of the first byte that is not zero.
     fn first_data(&mut self) -> Result<Option<u64>, String> {
         for (lba, blocks) in self.chunks() {
             let data = self.read(lba, blocks)?;
@@ -126,7 +127,7 @@ impl Unit<'_> {
         self.session.execute(Lun(self.disk.lun), "read", &read)
     }
 
-    /// The whole LUN in pieces: first block and number of blocks.
+    /// Iterates over the chunks of the LUN, each as its first block and number of blocks.
     fn chunks(&self) -> impl Iterator<Item = (u64, u32)> + use<> {
         let (all, most) = (self.disk.blocks, CHUNK_BYTES / self.disk.block_bytes);
         let piece = move |lba| {

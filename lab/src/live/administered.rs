@@ -1,5 +1,5 @@
-//! What follows what an administrator asks the cluster for: answers that wait until they are shown,
-//! and the set-up of a node that was added.
+//! The follow-up of administrators' requests: holding a reply until its effect is visible, and
+//! setting up a node that was added.
 
 use std::fs;
 use std::time::Duration;
@@ -17,13 +17,13 @@ use super::Live;
 use super::time::Later;
 use crate::LabError;
 
-/// How often a member is looked at for what it has agreed to, and how long in the world around.
+/// The interval and the timeout, in real time, of polling for an update to become visible.
 const SHOWN_EVERY: Duration = Duration::from_millis(10);
 pub(super) const SHOWN_MAX: Duration = Duration::from_secs(10);
 
 impl Live {
-    /// The cluster has answered. The answer counts once the members that are asked next have
-    /// applied `applied` updates, so that a client reads what it has written.
+    /// Records the cluster's reply once the members that are asked next have applied `applied`
+    /// updates, so that a client reads its own writes.
     pub(super) fn replied(
         &mut self,
         request: RequestId,
@@ -52,15 +52,15 @@ impl Live {
         self.answered(node, &command, &reply);
     }
 
-    /// The number of the last update that any member has applied.
+    /// Returns the number of the last update that any member has applied.
     pub(super) fn last_update(&self) -> u64 {
         let members = self.members();
         let snapshots = members.iter().filter_map(|it| self.snapshot(it));
         snapshots.map(|it| it.applied).max().unwrap_or_default()
     }
 
-    /// Whether the node that was asked, or the one that is asked next, is behind. A node that was
-    /// evicted must be seen to have left, or it might be that next one.
+    /// Returns whether the node that was asked, or the one that is asked next, is behind. An
+    /// evicted node must be seen to have left, or it might be asked next.
     fn lags(&self, asked: NodeId, command: &AdminCommand, applied: u64) -> bool {
         let members = self.members();
         let next = [Some(asked), members.first()].into_iter().flatten();
@@ -73,8 +73,8 @@ impl Live {
         }
     }
 
-    /// The cluster has answered: a node that it took in is set up from the database of the member
-    /// that was asked, and its service starts.
+    /// Begins to set up a node that the cluster has added, from the database of the member that was
+    /// asked.
     fn answered(&mut self, asked: NodeId, command: &AdminCommand, reply: &AdminReply) {
         if let (AdminCommand::AddNode { node, .. }, AdminReply::Done) = (command, reply) {
             let until = self.now() + SHOWN_MAX * self.clock.speed();
@@ -82,8 +82,8 @@ impl Live {
         }
     }
 
-    /// An answer may come before the snapshot of what it is about, and before the incarnation that
-    /// the eviction has ended is over.
+    /// Sets up an added node once the asked member's snapshot has it and the node's evicted
+    /// incarnation has ended. The reply may arrive before either.
     pub(super) fn set_up_once_shown(&mut self, asked: NodeId, node: NodeId, until: Timestamp) {
         let shown = self.snapshot(asked).filter(|it| has_node(&it.hive, node));
         let over = self.machine(node).is_some_and(|machine| !machine.runs);
@@ -100,7 +100,7 @@ impl Live {
         machines::set_up(self, node, &image);
     }
 
-    /// Something happens to the files of a node's cluster database.
+    /// Damages the files of a node's cluster database.
     pub(super) fn damage_database(
         &self,
         node: NodeId,
@@ -111,7 +111,7 @@ impl Live {
         };
         for file in [FileName::Hive, FileName::Log] {
             let path = self.folder.node(&server.name).join(file.label());
-            // One that is not there yet reads as empty.
+            // A file that does not exist yet reads as empty.
             let content = fs::read(&path).unwrap_or_default();
             let content = damaged(damage, file, content, &self.state.plan, node);
             fs::write(&path, content).map_err(LabError::path("write to", &path))?;

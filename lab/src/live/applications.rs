@@ -1,4 +1,4 @@
-//! What the lab knows about the user's programs: their failures, their output and their files.
+//! The failures, output and files of the user's programs in a live lab.
 
 use std::time::SystemTime;
 
@@ -11,7 +11,7 @@ use super::Live;
 use super::input::ConnectionId;
 use crate::{copy_log, every_machine};
 
-/// Different failures that are kept; a lab that runs for days forgets the oldest.
+/// The most distinct failures that are kept; beyond that the oldest is dropped.
 const FAILURES_MAX: usize = 200;
 
 /// A failure that a resource host has reported.
@@ -49,7 +49,7 @@ impl Live {
         });
     }
 
-    /// Health checks fail while a server starts. That matters only if nothing else comes of it.
+    /// Drops the failed health checks of a server that was starting, once it has another result.
     pub(super) fn forget_start(&mut self, of: (NodeId, ResourceId)) {
         self.failures
             .retain(|it| it.of != of || !it.failure.is_starting);

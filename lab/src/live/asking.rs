@@ -1,7 +1,7 @@
-//! An administrator's request on its way to a member, and to the next one when a regroup or the end
-//! of a node comes between.
+//! Sends an administrator's request to a member, and retries it at another after a regroup or the
+//! end of a node.
 //!
-//! Only labs that are kept ask again: a scenario sees what the cluster says, as in the simulator.
+//! Only labs with a daemon retry: a scenario sees the cluster's first reply, as in the simulator.
 
 use std::io::ErrorKind;
 use std::thread;
@@ -23,15 +23,15 @@ use crate::regroup::{REGROUP_MAX, holds_up};
 
 /// How long an administrator waits for a node's answer before the outcome counts as unknown.
 const ANSWER_MAX: Duration = Duration::from_secs(600);
-/// How long for one that another node can give as well.
+/// The timeout of a read, which another node can answer as well.
 const READ_MAX: Duration = Duration::from_secs(5);
-/// How long for the end of a task; no client waits longer.
+/// The timeout for the end of a task; no client waits longer.
 pub(crate) const WAIT_MAX: Duration = Duration::from_secs(86_400);
-/// How soon a question is asked again.
+/// The delay before a request is retried.
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 
 impl Live {
-    /// Asks a node; its answer, or that there is none, comes in as an input.
+    /// Sends a request to a node in a thread; the reply, or its absence, arrives as an input.
     pub(super) fn put_to(&mut self, node: NodeId, request: RequestId, command: AdminCommand) {
         let Some(path) = self.server(node).map(|server| server.control().to_owned()) else {
             return;
@@ -61,14 +61,15 @@ impl Live {
         });
     }
 
-    /// The output of each node that runs and is not frozen.
+    /// Returns the output counter of each node that runs and is not frozen.
     pub(super) fn reports(&self) -> Vec<Heard> {
         let live = self.live().iter();
         live.filter_map(|it| self.server(it)?.heard.clone())
             .collect()
     }
 
-    /// A node has ended before it answered, or before it heard the request.
+    /// Handles a request whose node ended before it replied or, if `unheard`, before it received
+    /// it.
     pub(super) fn unanswered(&mut self, request: RequestId, unheard: bool) {
         let Some(asked) = self.state.asked.get(&request).filter(|_| self.is_kept) else {
             return;
@@ -82,7 +83,7 @@ impl Live {
         self.heard_reply(request, reply);
     }
 
-    /// Takes an answer as final, unless it is one that passes with a regroup.
+    /// Accepts a reply as final, or retries the request if the refusal may be due to a regroup.
     pub(super) fn heard_reply(&mut self, request: RequestId, reply: AdminReply) {
         let Some(asked) = self.state.asked.get(&request) else {
             return;
@@ -99,7 +100,7 @@ impl Live {
         }
     }
 
-    /// Asks a member once more, as soon as there is one.
+    /// Retries a request at a member, as soon as there is one.
     pub(super) fn ask_again(&mut self, request: RequestId) {
         let members = self.members();
         let Some(asked) = self.state.asked.get_mut(&request) else {
@@ -121,14 +122,14 @@ impl Live {
         }
     }
 
-    /// The active members.
+    /// Returns the active members.
     pub(super) fn members(&self) -> NodeSet {
         let active = |it: &NodeId| self.snapshot(*it).is_some_and(is_active);
         self.live().iter().filter(active).collect()
     }
 
-    /// The cluster recognises a second try of what it has committed, unless all of it has restarted
-    /// in between.
+    /// Finishes a request. If an earlier attempt had an unknown outcome, a refusal is not definite:
+    /// the cluster recognises a retry of a committed request only unless all nodes have restarted.
     fn conclude(&mut self, request: RequestId, reply: AdminReply) {
         let may_be_done = self.may_be_done.remove(&request);
         let reply = match reply {
@@ -144,7 +145,7 @@ impl Live {
     }
 }
 
-/// The lowest member; one that is evicted would end before it could answer.
+/// Returns the lowest member, avoiding one that is being evicted and could not reply.
 fn whom_to_ask(members: NodeSet, command: &AdminCommand) -> Option<NodeId> {
     match command {
         AdminCommand::EvictNode { node } => members.without(*node).first().or(members.first()),
@@ -152,13 +153,14 @@ fn whom_to_ask(members: NodeSet, command: &AdminCommand) -> Option<NodeId> {
     }
 }
 
-/// Whether a change of the membership was in the way, and asking once more does no harm.
+/// Returns whether a refusal may be due to a membership change, and a retry is harmless.
 fn may_ask_again(reply: &AdminReply, command: &AdminCommand) -> bool {
     let AdminReply::Refused { code, definite, .. } = reply else {
         return false;
     };
     match definite {
-        // The node that is asked speaks for its own replica, or its own groups.
+        // These commands are about the asked node's own replica or groups, so no other can take
+        // them.
         _ if matches!(
             command,
             AdminCommand::ReportReplicas { .. } | AdminCommand::AwaitTask { .. }
@@ -171,7 +173,7 @@ fn may_ask_again(reply: &AdminReply, command: &AdminCommand) -> bool {
     }
 }
 
-/// Whether a command does something anew when it comes twice; the others say how things shall be.
+/// Returns whether a command is not idempotent.
 fn acts_each_time(command: &AdminCommand) -> bool {
     matches!(
         command,

@@ -46,7 +46,7 @@ impl Backend for Live {
         self.clock.mono()
     }
 
-    /// All nodes share the clock of this computer.
+    /// Returns this computer's clock, which all nodes share.
     fn clocks(&self) -> Clocks {
         let now = self.clock.now();
         Clocks {
@@ -98,8 +98,7 @@ impl Backend for Live {
         self.check_for_leaks();
     }
 
-    /// Of what was said, without the times: runs on the wall clock are never the same twice, but
-    /// those that go the same way say the same.
+    /// Hashes the timeline's text without its times, which differ in every run on the wall clock.
     fn trace_hash(&self) -> String {
         let entries = self
             .state
@@ -128,7 +127,7 @@ impl Backend for Live {
         self.holders.get(&disk).copied().flatten()
     }
 
-    /// What the target has written is in the system's cache of its file.
+    /// Reads the target's backing file, whose page cache has all that the target has written.
     fn read_disk(&self, disk: DiskId, offset: u64, count: usize) -> Option<Vec<u8>> {
         let mut bytes = vec![0; count];
         let file = File::open(self.disk_path(disk)?).ok()?;

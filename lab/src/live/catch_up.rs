@@ -1,4 +1,4 @@
-//! Waiting until the lab has heard all that its nodes have reported so far.
+//! Waits until the lab has received all that its nodes have reported so far.
 //!
 //! A reply comes over a node's control socket, and states over the output of each node. A reply
 //! that overtook them would let the next expectation pass on the state from before the action.
@@ -15,7 +15,7 @@ use runtime::control::{self, Answer, Request};
 const WAIT_MAX: Duration = Duration::from_secs(2);
 const POLL_EVERY: Duration = Duration::from_micros(200);
 
-/// How much of one node process's output is in the lab's inbox.
+/// The number of reports of one node process that have reached the lab's inbox.
 #[derive(Clone, Debug)]
 pub(super) struct Heard {
     control: PathBuf,
@@ -23,18 +23,18 @@ pub(super) struct Heard {
 }
 
 impl Heard {
-    /// Nothing yet, of the process that listens at this socket.
+    /// Creates the counter for the process that listens at this control socket.
     pub(super) fn new(control: PathBuf) -> Self {
         let count = Arc::default();
         Self { control, count }
     }
 
-    /// One more report is in the inbox.
+    /// Counts a report that was put into the inbox.
     pub(super) fn one_more(&self) {
         self.count.fetch_add(1, Ordering::SeqCst);
     }
 
-    /// Returns when all that the node has reported until now is in the inbox.
+    /// Blocks until all that the node has reported so far is in the inbox.
     pub(super) fn catch_up(&self) {
         let until = Instant::now() + WAIT_MAX;
         let answer = control::ask(&self.control, &Request::CountReports, WAIT_MAX);

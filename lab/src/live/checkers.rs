@@ -1,4 +1,4 @@
-//! The invariants that a lab on the wall clock checks, and when it does.
+//! The invariants that a lab on the wall clock checks, and the timing of those checks.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use super::catch_up::Heard;
 use super::history::History;
 use super::processes::Strays;
 
-/// Invariants that hold in whatever order the nodes are heard.
+/// Invariants that hold regardless of the order in which the nodes' reports arrive.
 const IN_ANY_ORDER: [&str; 9] = [
     "db-references",
     "epochs",
@@ -35,7 +35,7 @@ const IN_ORDER: [&str; 5] = [
 ];
 /// How long an event may take to reach the lab, in real time.
 const TRANSIT_MAX: Duration = Duration::from_secs(1);
-/// How often programs that no host serves are looked for while there are any, in real time.
+/// The real-time interval of scans for programs without a resource host, while there are any.
 const SCAN_EVERY: Duration = Duration::from_millis(100);
 
 /// Turns off the checkers that need the simulator, and defers those that need events in order.
@@ -54,7 +54,7 @@ pub(super) struct Checks {
 }
 
 impl Checks {
-    /// For a lab of so many nodes that has started nothing yet.
+    /// Creates the state for a lab of `nodes` nodes that has started nothing yet.
     pub(super) fn new(nodes: usize) -> Self {
         Self {
             history: History::new(nodes),
@@ -63,7 +63,7 @@ impl Checks {
         }
     }
 
-    /// After how much real time [`Live::check_history`] is due again.
+    /// Returns the real time after which [`Live::check_history`] is due again.
     pub(super) fn interval(&self) -> Duration {
         match self.strays.found.is_empty() {
             true => TRANSIT_MAX,
@@ -73,8 +73,8 @@ impl Checks {
 }
 
 impl Live {
-    /// Checks the events that none can overtake any more. Every input that had arrived by
-    /// `heard_until` has been taken in.
+    /// Checks the events that are too old for an earlier one to still arrive. Every input that had
+    /// arrived by `heard_until` must have been processed.
     pub(super) fn check_history(&mut self, heard_until: Timestamp) {
         let strays = &self.checks.strays;
         let is_due = self.clock.real(heard_until.since(strays.at)) >= SCAN_EVERY;

@@ -26,16 +26,16 @@ use crate::daemon::steps;
 /// The commands of a lab.
 #[derive(Debug, Default)]
 pub(super) struct Commands {
-    /// How many were started.
+    /// The number of commands started so far.
     started: u64,
-    /// A message to one of these kills its command.
+    /// For each running command, the channel through which it is killed.
     running: BTreeMap<CommandId, Sender<Stop>>,
     results: BTreeMap<CommandId, (Timestamp, Finished)>,
-    /// Those of cluster.exe; present from the first command of a lab without a daemon.
+    /// The requests of cluster.exe; present from the first command of a lab without a daemon.
     pub(super) requests: Option<steps::Requests>,
 }
 
-/// Why the wait for a command ends before its timeout.
+/// The reason why the wait for a command ends before its timeout.
 enum Stop {
     Exited,
     Cancelled,
@@ -183,7 +183,7 @@ fn wait(
 ) -> End {
     let pid = WaitId::Pid(Pid::from_child(&child));
     thread::spawn(move || {
-        // Without reaping, so that the number stays the child's own until it is killed.
+        // Do not reap it, so that its process id cannot be reused before it is killed.
         let _status = waitid(pid, WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
         let _killed = stop.send(Stop::Exited);
     });

@@ -1,7 +1,7 @@
 //! The directory of a live lab: the services of the lab's domain on sockets of this computer, and
-//! what network names do there.
+//! the operations of network names on them.
 //!
-//! Without virtual NICs names call the handlers behind the sockets (decision 0039). With them they
+//! Without virtual NICs, names call the services' handlers directly (decision 0039). With them they
 //! send packets, as clients do; see `registration`.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -29,13 +29,13 @@ use super::time::Later;
 use super::{Live, resolver};
 use crate::{LabError, LabFolder, every_machine};
 
-/// Where the services listen.
+/// The default address of the services.
 const LISTEN: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
-/// What is added to port numbers where the lab file says nothing: the first of these with which no
-/// port is taken.
+/// The offsets for port numbers that are tried if the lab file gives none. The first with which all
+/// ports are free is used.
 const PORT_BASES: std::ops::RangeInclusive<u16> = 20_000..=59_000;
 const PORT_BASE_STEP: usize = 1_000;
-/// The account that may do everything, and how long its password is.
+/// The name of the domain's administrator account, and the random bytes in its password.
 const ADMINISTRATOR: &str = "Administrator";
 const PASSWORD_BYTES: usize = 16;
 
@@ -47,7 +47,7 @@ pub(super) struct Running {
 }
 
 impl Running {
-    /// Where each service listens.
+    /// Returns the address of each service.
     pub(super) fn addresses(&self) -> Vec<(&'static str, SocketAddr)> {
         self.server.addresses().to_vec()
     }
@@ -83,7 +83,7 @@ impl Services for Running {
     }
 }
 
-/// A machine of the lab that has adapters of its own.
+/// The network location of a machine with virtual NICs.
 #[derive(Clone, Debug)]
 struct Place {
     station: Station,
@@ -136,7 +136,8 @@ fn add_machines(inside: &Inside, plan: &Plan, directory: &Directory) -> Result<(
     Ok(())
 }
 
-/// Sockets stay in the network that their thread was in when it made them.
+/// Starts the services from a thread in the controller's network namespace. Their sockets stay in
+/// that namespace.
 fn listen_there(
     directory: &Directory,
     folder: &LabFolder,
@@ -186,7 +187,7 @@ fn listen(directory: &Directory, folder: &LabFolder) -> Result<(Server, u16), La
     Err(failed(last.unwrap_or_else(nothing)))
 }
 
-/// Trouble of the directory is in its clients' answers; nobody reads more of it here.
+/// Returns a listener that ignores the directory's events; clients see its errors in their replies.
 fn listener() -> directoryd::Listener {
     Arc::new(|_| {})
 }
@@ -215,7 +216,7 @@ fn options(directory: &Directory, folder: &LabFolder) -> Result<Options, LabErro
     })
 }
 
-/// A password of the kinds of characters that a domain asks for.
+/// Generates a password that meets a domain's complexity rules.
 pub(super) fn password() -> Result<String, LabError> {
     let mut bytes = [0_u8; PASSWORD_BYTES];
     let other = |error: getrandom::Error| std::io::Error::other(error.to_string());
@@ -226,7 +227,7 @@ pub(super) fn password() -> Result<String, LabError> {
 }
 
 impl Live {
-    /// The domain controller's machine, if it has adapters.
+    /// Returns the location of the domain controller's machine, if it has adapters.
     fn place(&self) -> Option<Place> {
         let name = self.state.plan.directory.as_ref()?.controllers.first()?;
         let mut machines = every_machine(&self.state.plan).zip(0..);
@@ -248,7 +249,7 @@ impl Live {
             let what = Unsupported::SEVERAL_CONTROLLERS;
             return Err(LabError::NotHere { backend, what });
         }
-        // Resolvers know no other port than 53.
+        // Resolvers can only use port 53, so not a DNS server with shifted ports.
         let port_base = self
             .state
             .plan
@@ -275,8 +276,8 @@ impl Live {
         self.configure_resolvers()
     }
 
-    /// A network name has done something in the directory: its host reports that, and does it
-    /// again a day later.
+    /// Sends the result of a network name's directory operation to its host, and schedules its next
+    /// registration.
     pub(super) fn name_told(
         &mut self,
         connection: ConnectionId,

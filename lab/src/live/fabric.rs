@@ -1,9 +1,9 @@
-//! The lab's networks: a switch for datagrams and frames that breaks them as the lab file says.
+//! The lab's networks: a software switch for datagrams and frames that applies the lab's faults.
 //!
-//! One thread carries what nodes send over their Unix sockets: datagrams between nodes, or the
-//! Ethernet frames of whole machines. What is wrong with a network is the simulator's own model;
-//! what it delays waits on the wall clock. A machine that does not take what comes in loses it, as
-//! a frozen machine's network card would.
+//! One thread forwards what nodes send over their Unix sockets: datagrams between nodes, or the
+//! Ethernet frames of whole machines. Faults use the simulator's network model, with delays on the
+//! wall clock. A machine that does not read its input loses it, as a frozen machine's network card
+//! would.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -29,11 +29,11 @@ use tokio::sync::{Semaphore, mpsc};
 use super::input::Input;
 use crate::{Capture, nic_start};
 
-/// Messages that wait for one node; more are lost.
+/// The most messages that are queued for one node; more are lost.
 const QUEUE_MAX: usize = 1_024;
-/// Datagrams that a network holds back at a time; more are lost.
+/// The most delayed datagrams at a time; more are lost.
 const DELAYED_MAX: usize = 1 << 16;
-/// What is read from a machine at once, in bytes.
+/// The size of the read buffer for each machine, in bytes.
 const READ_BYTES: usize = 128 << 10;
 
 /// The running switch.
@@ -47,11 +47,11 @@ pub(crate) struct Fabric {
 struct Switch {
     networks: Networks,
     ports: BTreeMap<Station, Port>,
-    /// Where Ethernet addresses were last seen.
+    /// The station at which each Ethernet address was last seen.
     stations: BTreeMap<(NetworkId, [u8; 6]), Station>,
     routers: Routers,
     connections: u64,
-    /// Who is on the storage network.
+    /// The stations on the storage network.
     storage: Stations,
     capture: Option<Capture>,
 }
@@ -63,7 +63,7 @@ struct Port {
 }
 
 impl Fabric {
-    /// Starts to carry datagrams.
+    /// Starts the switch in a thread of its own.
     pub(crate) fn start(
         path: &Path,
         plan: &Plan,
@@ -93,13 +93,13 @@ impl Fabric {
         thread::Builder::new()
             .name("fabric".to_owned())
             .spawn(move || {
-                // It ends with the process, and so do the networks.
+                // The thread runs until the process ends.
                 let _ended: io::Result<()> = runtime.block_on(served.serve(listener, inbox));
             })?;
         Ok(fabric)
     }
 
-    /// From now on the networks are like this; nodes hear of links that came or went.
+    /// Replaces the state of the networks, and notifies nodes of links that went up or down.
     pub(crate) fn set(&self, networks: Networks) {
         let mut switch = self.switch.lock();
         let before = std::mem::replace(&mut switch.networks, networks);
@@ -118,12 +118,12 @@ impl Fabric {
         }
     }
 
-    /// Tells a node or an array something.
+    /// Sends a message to a node or an array.
     pub(crate) fn tell(&self, station: impl Into<Station>, message: &FromFabric) {
         self.switch.lock().tell(station.into(), message);
     }
 
-    /// From now on every frame is recorded.
+    /// Begins to record every frame.
     pub(crate) fn record(&self, capture: Capture) {
         self.switch.lock().capture = Some(capture);
     }
@@ -147,7 +147,7 @@ impl Fabric {
     }
 }
 
-/// Who has an adapter on a network.
+/// Returns the stations that have an adapter on a network.
 fn attached(plan: &Plan, network: NetworkId) -> Stations {
     let stations = (0..STATIONS_MAX).zip(nic_start::stations(plan));
     let attached = stations.filter(|(_, it)| it.adapters.iter().any(|(on, _)| *on == network));
@@ -175,7 +175,8 @@ impl Switch {
         arrival.to.iter().for_each(|it| self.put(it, bytes));
     }
 
-    /// Where a frame goes: to the machine with its destination's address, or to everybody.
+    /// Learns a frame's source address, and returns its receivers: the station with the destination
+    /// address if that is known, or else all.
     fn receivers(&mut self, from: Station, network: NetworkId, frame: &[u8]) -> Stations {
         let all = match network {
             STORAGE_NETWORK => self.storage,
@@ -197,18 +198,18 @@ impl Switch {
     }
 }
 
-/// Something on its way to machines, all of which it reaches after the same time.
+/// The receivers that a message reaches after the same delay.
 struct Arrived {
     to: Stations,
     after: Duration,
 }
 
-/// The bit of an Ethernet address that more than one machine may listen to.
+/// The multicast bit in the first byte of an Ethernet address.
 const GROUP: u8 = 1;
-/// Ethernet addresses that the switch remembers; frames to others go to everybody.
+/// The most Ethernet addresses that the switch learns; frames to others are flooded.
 const ADDRESSES_MAX: usize = 1 << 12;
 
-/// Carries what one node sends.
+/// Forwards the messages of one machine.
 struct Carrier {
     fabric: Fabric,
     inbox: Sender<Input>,
@@ -238,8 +239,8 @@ impl Carrier {
                 (ToFabric::Ethernet { network, frame }, _) => {
                     self.switch(station, network, frame);
                 }
-                // What goes to the virtual adapter has none to go to without an agent; a machine
-                // that is no member has no cluster service.
+                // Ignore messages for the virtual adapter, which exists only with an agent, and
+                // cluster messages from a machine that is not a member.
                 (
                     ToFabric::Adapter(_)
                     | ToFabric::HangTimeout(_)
@@ -251,7 +252,7 @@ impl Carrier {
             }
         }
         let mut switch = self.fabric.switch.lock();
-        // A later incarnation of the machine may have its own by now.
+        // A later incarnation of the machine may have connected by now; keep its port.
         let ports = &mut switch.ports;
         if ports
             .get(&station)
@@ -291,7 +292,7 @@ impl Carrier {
         let ends = (from, to);
         switch.networks.route(network, ends, load, &mut arrivals);
         for Arrival { network, to, way } in arrivals {
-            // A router brings it to another network than the sender's.
+            // A routed datagram arrives on another network than the sender's.
             let mut bytes = bytes.clone();
             way.wear(&mut bytes);
             let message = frames::encode(&FromFabric::Datagram { network, bytes }).into();
@@ -300,7 +301,7 @@ impl Carrier {
         }
     }
 
-    /// What the time on a line of limited rate depends on.
+    /// Returns the time and size of a packet, which determine its delay on a rate-limited link.
     fn load(&self, bytes: &[u8]) -> Load {
         Load {
             at: self.fabric.clock.mono(),
@@ -341,7 +342,7 @@ impl Carrier {
         self.put_frame(&switch, network, frame, arrivals);
     }
 
-    /// A router answers at once, on a segment that it reaches.
+    /// Delivers a router's reply at once, if the receiver has a link.
     fn answer(&self, switch: &Switch, to: Station, network: NetworkId, frame: Vec<u8>) {
         if switch.networks.is_linked(to, network) {
             switch.record(network, &frame);
@@ -394,15 +395,15 @@ impl Carrier {
     }
 }
 
-/// Machines that a lab may have; with virtual NICs its arrays count too.
+/// The most machines that a lab may have; with virtual NICs its arrays count too.
 pub(super) const STATIONS_MAX: u8 = 128;
 
-/// The member of the cluster that a machine is.
+/// Returns the node id that corresponds to a station.
 fn node_of(station: Station) -> Option<NodeId> {
     NodeId::new(station.0 + 1)
 }
 
-/// The next message; none when the node is gone or says nonsense.
+/// Reads the next message; `None` if the peer has disconnected or sent invalid data.
 async fn read(reader: &mut BufReader<OwnedReadHalf>) -> Option<ToFabric> {
     stream::read(reader).await.ok()?
 }

@@ -1,4 +1,5 @@
-//! What a live lab does to networks, disks and resources; [`play::faults`] has the rules.
+//! Applies fault commands to a live lab's networks, disks and resources; [`play::faults`] has the
+//! rules.
 
 use std::fs::OpenOptions;
 use std::ops::RangeInclusive;
@@ -18,7 +19,7 @@ use super::Live;
 use super::targets::{Target, disk_file};
 use super::time::Later;
 
-/// When targets are told again what ails their units.
+/// The delay before LUN faults are sent again to a target that did not answer.
 const TELL_AGAIN: Duration = Duration::from_secs(2);
 
 impl Live {
@@ -62,7 +63,7 @@ impl Live {
         Ok(())
     }
 
-    /// The target reads what its file holds.
+    /// Writes directly to a disk's backing file, from which the target reads.
     fn write_disk(&self, disk: DiskId, offset: u64, bytes: &[u8]) -> Result<(), Unable> {
         let path = self.disk_path(disk);
         let file = path.and_then(|path| OpenOptions::new().write(true).open(path).ok());
@@ -71,7 +72,7 @@ impl Live {
         written.map_err(|why| self.unable(&format!("write to a disk: {why}")))
     }
 
-    /// Calls of resources that a fault has made hang return.
+    /// Makes the resource calls that a fault has hung return.
     pub(crate) fn end_hangs(&mut self) {
         let resources: Vec<ResourceId> = self.state.plan.model.resources.keys().copied().collect();
         for resource in resources {
@@ -92,7 +93,7 @@ impl Live {
         done
     }
 
-    /// The file in which a target keeps the blocks of a disk.
+    /// Returns the file in which a target keeps the blocks of a disk.
     pub(super) fn disk_path(&self, disk: DiskId) -> Option<PathBuf> {
         let disk = self.state.plan.disks.iter().find(|it| it.id == disk)?;
         let array = &self.state.plan.arrays.get(disk.array)?.name;
@@ -142,7 +143,7 @@ impl Live {
         }
     }
 
-    /// What is wrong with a disk as a node sees it.
+    /// Returns the fault condition of a disk as a node sees it, if any.
     pub(super) fn condition(&self, node: NodeId, disk: DiskId) -> Option<DiskCondition> {
         let paths = &self.state.disk_paths;
         if !paths.reaches(node, disk, &self.state.networks) {
@@ -156,7 +157,7 @@ impl Live {
         }
     }
 
-    /// Tells the targets which units are slow, and which have no room left.
+    /// Sends each LUN's faults to its target, if they have changed.
     pub(super) fn tell_units(&mut self) {
         let mut is_left = false;
         for disk in self
@@ -184,7 +185,7 @@ impl Live {
                 Err(_) => is_left = true,
             }
         }
-        // A target that does not answer now is told when it does.
+        // Retry later for a target that does not answer now.
         let known = self.later.iter().any(|(_, it)| *it == Later::TellUnits);
         if is_left && !known {
             self.do_later(TELL_AGAIN, Later::TellUnits);
@@ -201,12 +202,12 @@ impl Live {
     }
 }
 
-/// What ails a unit that its target has to know of.
+/// The faults of a LUN that its target has to apply.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct LunFaults {
-    /// Every command takes so much longer.
+    /// The delay added to every command.
     latency: Duration,
-    /// It has no room for what was never written.
+    /// Whether writes to unallocated blocks fail for lack of space.
     full: bool,
     bad_blocks: Vec<RangeInclusive<u64>>,
     /// A power loss drops or tears the writes that were not flushed.
@@ -214,7 +215,7 @@ pub(super) struct LunFaults {
 }
 
 impl LunFaults {
-    /// Tells a target that a unit is like this, whatever it was before.
+    /// Replaces the faults of a LUN at its target by these.
     fn tell(&self, target: &Target, lun: Lun) -> std::io::Result<()> {
         let say = |what: &str, more: Option<(&'static str, String)>| {
             let mut words = vec![("lun", lun.0.to_string()), ("do", what.to_owned())];

@@ -1,9 +1,9 @@
 //! Checks the invariants that compare several machines at one instant.
 //!
-//! The lab hears from nodes, resource hosts and targets through separate pipes, so events do not
-//! arrive in the order in which they happened. All processes of a lab share the host's monotonic
-//! clock, containers included. Events are therefore stamped where they happen, held back for a
-//! while, and shown to the checkers in the order of their stamps.
+//! The lab receives events from nodes, resource hosts and targets through separate pipes, so they
+//! do not arrive in the order in which they happened. All processes of a lab share the host's
+//! monotonic clock, containers included. Events are therefore stamped where they happen, held back
+//! for a while, and passed to the checkers in the order of their stamps.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,12 +17,12 @@ use top::rcm::ResourceParameters;
 /// A resource on a node.
 pub(super) type Instance = (NodeId, ResourceId);
 
-/// Something that happened at a known time.
+/// An event that the deferred checkers need in chronological order.
 #[derive(Debug)]
 pub(super) enum Event {
     /// A cluster service reports its state.
     State(Box<NodeSnapshot>),
-    /// A cluster service records by when lost nodes have stopped.
+    /// A cluster service logs the stop deadlines of lost nodes.
     Recorded(NodeId, Box<Notice>),
     /// A cluster service has halted; its process is about to end.
     Halted(NodeId),
@@ -30,13 +30,13 @@ pub(super) enum Event {
     Ended(NodeId),
     /// A machine is frozen; with `hung`, only its cluster service.
     Paused { node: NodeId, hung: bool },
-    /// It resumes.
+    /// A frozen machine or hung service resumes.
     Resumed(NodeId),
     /// A resource host starts to serve a resource.
     Started(Instance, Box<ResourceParameters>),
-    /// It stops, or its process has ended.
+    /// A resource host stops serving a resource, or its process has ended.
     Stopped(Instance),
-    /// A resource that no host serves on a node has processes there, or has none any more.
+    /// A resource that no host serves on a node has processes there (`true`), or has ceased to.
     Processes(Instance, bool),
     /// A target has logged another reservation holder.
     Reserved {
@@ -48,10 +48,10 @@ pub(super) enum Event {
 /// The events of a lab in the order in which they happened.
 #[derive(Debug)]
 pub(super) struct History {
-    /// By their time, and by their arrival where that is equal.
+    /// The events not yet checked, ordered by time and then by arrival.
     pending: BTreeMap<(Timestamp, u64), Event>,
     recorded: u64,
-    /// Everything below is as it was at this time.
+    /// The time that the state in the following fields belongs to.
     now: Timestamp,
     snapshots: Vec<Option<NodeSnapshot>>,
     running: NodeSet,
@@ -78,13 +78,13 @@ impl History {
         }
     }
 
-    /// An event whose time has been checked already counts as happening now.
+    /// Queues an event. One whose time has already been checked counts as happening now.
     pub(super) fn record(&mut self, at: Timestamp, event: Event) {
         self.recorded += 1;
         self.pending.insert((at, self.recorded), event);
     }
 
-    /// Checks what has happened until this time.
+    /// Replays and checks the events up to this time.
     pub(super) fn check_until(&mut self, until: Timestamp, lab: &mut LabState) {
         while let Some(first) = self.pending.first_entry().filter(|it| it.key().0 <= until) {
             self.now = self.now.max(first.key().0);
@@ -161,7 +161,7 @@ impl History {
         self.set_paused(node, false, false);
         if self.running.contains(node) {
             self.running.remove(node);
-            // None of the checkers here asks why.
+            // None of the deferred checkers uses the reason.
             let why = Ended::Killed;
             self.check(&Change::Ended { node, why }, lab);
         }

@@ -1,7 +1,7 @@
-//! Who holds the disks of an array, as its target knows it.
+//! Polls the target of an array for the holders of its disks.
 //!
-//! The lab's own target is asked at its control socket. An initiator could not find out who holds a
-//! disk by RESERVE, as clusters of 2003 do.
+//! The lab's own target is queried at its control socket, because an initiator cannot find out who
+//! holds a disk by RESERVE, which clusters of 2003 use.
 
 use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;
@@ -49,7 +49,7 @@ pub(super) fn poll(
     });
 }
 
-/// The node that holds each disk; nothing when the target does not answer.
+/// Queries a target's control socket for the holder of each disk; `None` if it does not answer.
 pub(super) fn at_control(
     control: &Path,
     disks: &[(DiskId, Lun)],
@@ -64,7 +64,7 @@ pub(super) fn at_control(
     disks.iter().map(holder).collect()
 }
 
-/// The node that an iSCSI name belongs to.
+/// Returns the node that an iSCSI name belongs to.
 pub(super) fn node_of(initiator: &str) -> Option<NodeId> {
     NodeId::new(initiator.strip_prefix(INITIATOR_NAME)?.parse().ok()?)
 }

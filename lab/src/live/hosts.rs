@@ -1,4 +1,5 @@
-//! Resource hosts as the lab knows them: what each holds, and what they are told to break.
+//! The lab's side of the resource hosts' connections: it tracks what each resource serves, and
+//! sends the hosts their faults.
 
 use std::io::Write;
 use std::os::unix::net::UnixStream;
@@ -26,31 +27,31 @@ pub(super) struct Connection {
     who: Option<Who>,
     /// A fault has broken its resource, which has not been released or started since.
     is_broken: bool,
-    /// Jobs that work for it stop when this is gone.
+    /// A token whose drop cancels the directory jobs of this connection.
     exists: Arc<()>,
 }
 
-/// Whose connection it is.
+/// The party behind a connection.
 #[derive(Debug)]
 enum Who {
-    /// A host's, which hears of faults.
+    /// A resource host, which receives faults over it.
     Host(NodeId),
-    /// A resource's, with what it serves.
+    /// A single resource.
     Resource {
         node: NodeId,
         resource: ResourceId,
-        /// What it was told to serve last.
+        /// The parameters with which it is serving, if it is.
         parameters: Option<ResourceParameters>,
     },
 }
 
 impl Connection {
     fn say(&mut self, message: &FromLab) {
-        // A host that is gone says so by itself.
+        // A failed write is ignored, because the reading thread reports the closed connection.
         let _gone = frames::write(&mut self.stream, message);
     }
 
-    /// Whether the kernel has closed the other end, as it does when a process ends.
+    /// Returns whether the other end is closed, as it is once its process has ended.
     fn is_closed(&self) -> bool {
         (&self.stream).write(&[]).is_err()
     }
@@ -102,21 +103,21 @@ impl Live {
                 ..
             }) = self.holder_of_connection(id)
         {
-            // It has stopped serving, however long the name server takes to hear of that.
+            // It has stopped serving now, however long its deregistration takes.
             self.stop_serving(at, (node, resource), &name);
         }
     }
 
-    /// The output of the node whose state must be known before a request is served. SQL Server
-    /// decides by its node's cluster database whether a replica comes online, and the host's
-    /// request can overtake the node's report of the change that caused it.
+    /// Returns the output counter of the node whose reports must arrive before a request is served.
+    /// SQL Server decides by its node's cluster database whether a replica comes online, and the
+    /// host's request can overtake the node's report of the change that caused it.
     fn reports_needed_for(&self, id: ConnectionId, request: &ToLab) -> Option<Heard> {
         let is_replica = matches!(request, ToLab::Acquire(it) if it.kind().is_replicated());
         let node = self.connections.get(&id)?.node().filter(|_| is_replica)?;
         self.server(node)?.heard.clone()
     }
 
-    /// The resource behind a connection.
+    /// Returns the resource behind a connection.
     pub(super) fn holder_of_connection(&self, id: ConnectionId) -> Option<Holder> {
         let connection = self.connections.get(&id)?;
         let Some(Who::Resource {
@@ -189,7 +190,7 @@ impl Live {
         self.count_runs();
     }
 
-    /// What a resource asks for; an error is the Windows number.
+    /// Serves a resource's request; an error is a Windows error code.
     fn serve(
         &mut self,
         node: NodeId,
@@ -249,7 +250,7 @@ impl Live {
         Ok(FromLab::Answer(0))
     }
 
-    /// The network name behind a connection does once more what it does every day.
+    /// Repeats the daily registration of the network name behind a connection.
     pub(super) fn register_again(&mut self, id: ConnectionId) {
         let Some(mut connection) = self.connections.remove(&id) else {
             return;
@@ -270,14 +271,15 @@ impl Live {
         self.connections.insert(id, connection);
     }
 
-    /// A connection has ended, and with it what was held through it.
+    /// Removes a closed connection, and releases what its resource served.
     pub(super) fn gone(&mut self, id: ConnectionId, at: Timestamp) {
         if let Some(connection) = self.connections.remove(&id) {
             self.release(connection, at);
         }
     }
 
-    /// Ends the holds on one resource, or on all, of hosts whose end has not been heard of yet.
+    /// Removes the closed connections of one resource, or of all, without waiting for their reading
+    /// threads to report them.
     pub(super) fn drop_closed_connections(&mut self, of: Option<ResourceId>, at: Timestamp) {
         self.drop_connections(at, |it| {
             (of.is_none() || it.resource() == of) && it.is_closed()
@@ -290,7 +292,7 @@ impl Live {
         gone.into_iter().for_each(|id| self.gone(id, at));
     }
 
-    /// Records what a host serves from this time on, and whether the processes agree.
+    /// Records what a host serves from this time on and, for a program, scans for its processes.
     fn record_hold(&mut self, at: Timestamp, of: Instance, serves: Option<&ResourceParameters>) {
         let event = match serves {
             Some(parameters) => Event::Started(of, Box::new(parameters.clone())),
@@ -302,7 +304,7 @@ impl Live {
         }
     }
 
-    /// The resource hosts of a node whose processes have not ended.
+    /// Iterates over the connection ids of a node's resource hosts that have not ended.
     pub(super) fn hosts_of_node(&self, node: NodeId) -> impl Iterator<Item = u64> {
         let is_host = move |it: &Connection| matches!(it.who, Some(Who::Host(of)) if of == node);
         let all = self.connections.iter();
@@ -310,18 +312,18 @@ impl Live {
         hosts.map(|(id, _)| id.0)
     }
 
-    /// Whether a host that has not ended has opened a resource.
+    /// Returns whether a host that has not ended has opened a resource.
     pub(super) fn has_connection_of(&self, resource: ResourceId) -> bool {
         let mut all = self.connections.values();
         all.any(|it| it.resource() == Some(resource) && !it.is_closed())
     }
 
-    /// All hosts of a node have ended.
+    /// Removes all connections of a node whose hosts have ended.
     pub(super) fn forget_hosts(&mut self, node: NodeId) {
         self.drop_connections(self.clock.mono(), |it| it.node() == Some(node));
     }
 
-    /// The guests of a machine outlive its hosts, and end with its power.
+    /// Stops the guests of a machine that has lost power; they survive the end of its hosts.
     pub(super) fn stop_guests(&mut self, node: NodeId) {
         let here = self
             .state
@@ -363,7 +365,7 @@ impl Live {
         self.state.changes += u64::from(!self.state.outside.take_changes().is_empty());
     }
 
-    /// The message that tells a host on this node what the calls of a resource do.
+    /// Returns the message with a resource's fault script for a host on this node.
     fn script_of(&self, resource: ResourceId, node: NodeId) -> FromLab {
         let of_entry = |entry| {
             let mut script = self.state.scripts.of(resource, node, entry);
@@ -374,7 +376,7 @@ impl Live {
         FromLab::Script { resource, script }
     }
 
-    /// Tells every host and cluster service how a resource behaves from now on.
+    /// Sends a resource's current fault script to every host and cluster service.
     pub(super) fn tell_script(&mut self, resource: ResourceId) {
         for node in self.state.plan.all().iter() {
             self.tell_hosts_of(node, &self.script_of(resource, node));
@@ -382,14 +384,14 @@ impl Live {
         }
     }
 
-    /// Tells a node's cluster service the faults of entry points that it has to know of.
+    /// Sends a node's cluster service the faults of entry points that it applies itself.
     pub(super) fn tell_faults(&self, node: NodeId) {
         if let Some(server) = self.server(node) {
             server.tell_faults(play::faults::scripts_of_service(&self.state, node));
         }
     }
 
-    /// Tells the hosts of one node something.
+    /// Sends a message to the hosts of one node.
     pub(super) fn tell_hosts_of(&mut self, node: NodeId, message: &FromLab) {
         for connection in self.connections.values_mut() {
             if matches!(connection.who, Some(Who::Host(of)) if of == node) {
@@ -416,7 +418,7 @@ impl Live {
         self.tell_hosts(&FromLab::Break(resource));
     }
 
-    /// Whether a fault keeps a resource from working on a node, which may not have noticed yet.
+    /// Returns whether a fault keeps a resource from working on a node, detected or not.
     pub(super) fn is_faulted(&self, node: NodeId, resource: ResourceId) -> bool {
         let mut broken = self.connections.values().filter(|it| it.is_broken);
         self.state.scripts.is_broken(resource, node)
@@ -424,5 +426,5 @@ impl Live {
     }
 }
 
-/// Slower than this is hung.
+/// The longest delay that a script may have; it is as good as a hang.
 const SLOW_MAX: Duration = Duration::from_secs(3_600);

@@ -1,4 +1,4 @@
-//! What reaches a running lab from its threads.
+//! The messages that a running lab receives from its threads.
 
 use std::os::unix::net::UnixStream;
 
@@ -13,14 +13,14 @@ use top::api::AdminReply;
 use super::reservations::Reserved;
 use crate::machine::MachineId;
 
-/// A connection of a resource host.
+/// The id of a connection of a resource host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ConnectionId(pub(crate) u64);
 
-/// Something that happened.
+/// A message in the lab's inbox.
 #[derive(Debug)]
 pub(crate) enum Input {
-    /// An incarnation of a node said something.
+    /// An incarnation of a node has sent a report.
     Record {
         node: NodeId,
         incarnation: u32,
@@ -32,7 +32,7 @@ pub(crate) enum Input {
         incarnation: u32,
         at: Timestamp,
     },
-    /// A node asks the file server of the witness share for something.
+    /// A node sends a request to the file server of the witness share.
     Share {
         node: NodeId,
         io: IoId,
@@ -40,9 +40,9 @@ pub(crate) enum Input {
     },
     /// A resource host connects.
     Connected(ConnectionId, UnixStream),
-    /// A resource host says something.
+    /// A resource host has sent a message.
     Outside(ConnectionId, ToLab, Timestamp),
-    /// All that its node had reported before this request of a resource host is in the inbox.
+    /// A request of a resource host, now that all earlier reports of its node are in the inbox.
     CaughtUp(ConnectionId, ToLab),
     /// A network name has finished its exchange with the directory.
     Registered(Box<super::registration::Registered>),
@@ -50,21 +50,21 @@ pub(crate) enum Input {
     Gone(ConnectionId, Timestamp),
     /// An administrator's request was answered.
     Replied(RequestId, AdminReply),
-    /// The node that was asked has ended, or could not be asked.
+    /// The node that was asked has ended, or with `unheard` never received the request.
     Unanswered { request: RequestId, unheard: bool },
-    /// The target has another holder for a disk.
+    /// Polling the target has found another holder for a disk.
     Holder(DiskId, Option<NodeId>),
     /// The target of an array has logged another reservation holder.
     Reserved { place: usize, logged: Reserved },
-    /// Somebody has a command for the lab's daemon.
+    /// A client has sent a request to the lab's daemon.
     Call(crate::daemon::Call),
-    /// A machine has lost or got power without the lab's doing.
+    /// A machine has lost or regained power, and the lab did not cause that.
     Power(MachineId, bool),
     /// The agent behind a machine's adapters has ended.
     NicEnded { station: usize, incarnation: u32 },
-    /// A background client has looked.
+    /// A background client has made a probe.
     Looked { name: String, look: Look },
-    /// The mount service has something for the timeline.
+    /// The mount service has a line for the timeline.
     MountEvent(String),
     /// A shell command has ended, at this time.
     CommandEnded(CommandId, Timestamp, Box<Finished>),

@@ -20,7 +20,8 @@ impl Live {
         }
     }
 
-    /// A container stays up while its machine is off, so there only its links are observed.
+    /// Observes a machine that is not a member. A container stays up while its machine is off, so
+    /// for it only the network rules count.
     pub(super) fn inspect_other(&self, station: Station) -> MachineSeen {
         let place = usize::from(station.0) - self.servers.len();
         let machine = self.others.get(place).filter(|it| it.container().is_none());

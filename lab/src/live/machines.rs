@@ -1,4 +1,4 @@
-//! What a live lab does to its machines; [`play::machines`] has the rules.
+//! Applies machine commands in a live lab; [`play::machines`] has the rules.
 
 use std::time::Duration;
 
@@ -108,7 +108,7 @@ impl Live {
         self.servers.get(node.index())
     }
 
-    /// What the checkers of the history have to know of something that happened to a machine.
+    /// Converts an event of a machine to an event of the history, if the checkers need it.
     pub(super) fn in_history(&self, event: &WorldEvent) -> Option<Event> {
         Some(match *event {
             WorldEvent::PowerOff(node)
@@ -123,18 +123,19 @@ impl Live {
         })
     }
 
-    /// Whether a cluster service was asked to stop and has not ended yet.
+    /// Returns whether a cluster service was asked to stop and has not ended yet.
     pub(crate) fn is_stopping(&self) -> bool {
         self.state.machines.iter().any(|machine| machine.stopping)
     }
 
-    /// Whether a cluster service that does not run is about to be started.
+    /// Returns whether the start of a cluster service is scheduled.
     pub(crate) fn is_starting(&self) -> bool {
         let starts = |it: &Later| matches!(it, Later::Due(_, Due::Start { .. }));
         self.later.iter().any(|(_, it)| starts(it))
     }
 
-    /// Starts the machines that need no others; nobody waits longer for one than its health says.
+    /// Starts the machines that need no others, and schedules the health timeouts after which the
+    /// rest stop waiting.
     pub(super) fn start_all(&mut self) -> Result<(), LabError> {
         let members = self.state.plan.members.iter();
         let limits = members.filter_map(|it| Some((it.id, it.health_timeout?)));
@@ -179,7 +180,7 @@ impl Live {
         Ok(())
     }
 
-    /// The process of an incarnation is gone.
+    /// Handles the exit of an incarnation's process.
     pub(super) fn incarnation_ended(&mut self, node: NodeId, incarnation: u32, at: Timestamp) {
         if self
             .machine(node)

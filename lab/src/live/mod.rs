@@ -1,8 +1,8 @@
-//! A lab that lives on the wall clock, whatever its machines are made of.
+//! A lab that runs on the wall clock, with machines that are processes or containers.
 //!
-//! The counterpart of the simulator's world. It starts and ends machines and the parts on them,
-//! breaks what the lab file says, and reports what nodes show, what targets hold and what resources
-//! serve. As in a real machine room, whoever ends takes nothing with it but its own.
+//! It is the counterpart of the simulator's world. It starts and ends machines and their parts
+//! (nodes and targets), injects faults, and reports the nodes' states, the disks' holders and what
+//! resources serve. As with real machines, the end of one part ends no other.
 
 mod administered;
 mod applications;
@@ -75,7 +75,7 @@ pub(crate) use targets::{disk_file, iqn};
 use time::Later;
 use watchers::Watcher;
 
-/// What the machines of a lab are made of.
+/// The kind of machines that a lab runs on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Backend {
     /// Processes of this computer.
@@ -85,7 +85,7 @@ pub enum Backend {
 }
 
 impl Backend {
-    /// Its name.
+    /// Returns its name.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -95,24 +95,24 @@ impl Backend {
     }
 }
 
-/// What a lab is built with.
+/// The options of a live lab.
 #[derive(Clone, Debug)]
 pub struct LiveOptions {
-    /// What its machines are made of.
+    /// The kind of its machines.
     pub backend: Backend,
-    /// Hears what takes long while the lab is made.
+    /// Receives progress messages about slow steps while the lab is built.
     pub progress: fn(&str),
     /// Our own program, which every process of the lab runs.
     pub program: PathBuf,
-    /// Decides what networks lose and delay.
+    /// The seed for packet loss and delay.
     pub seed: u64,
-    /// How many times faster than the world around the lab's clock runs.
+    /// The speed of the lab's clock, as a multiple of real time.
     pub speed: u32,
-    /// Nodes note every health check.
+    /// Whether nodes log every health check.
     pub trace_polls: bool,
-    /// Nodes tell what they send, which [`LabState::tap`] then records.
+    /// Whether nodes report the frames that they send, for [`LabState::tap`] to record.
     pub record_frames: bool,
-    /// The folder below which labs are.
+    /// The root folder of labs.
     pub root: PathBuf,
     /// Machines of backend `local` have network namespaces with adapters of their own.
     pub expose_tun: bool,
@@ -123,7 +123,7 @@ pub struct LiveOptions {
 }
 
 impl LiveOptions {
-    /// Whether machines have adapters that they are made with.
+    /// Returns whether machines are created with their adapters, as containers are.
     fn has_own_networks(&self) -> bool {
         self.expose_tun && self.backend == Backend::Docker
     }
@@ -141,7 +141,7 @@ pub struct Live {
     ledger: Ledger,
     clock: Clock,
     inbox: Receiver<Input>,
-    /// Came in while something else was waited for.
+    /// Inputs that arrived while another was awaited.
     put_aside: VecDeque<Input>,
     sender: Sender<Input>,
     servers: Vec<Server>,
@@ -155,24 +155,24 @@ pub struct Live {
     resolver: resolver::Resolver,
     controller: Option<registration::Controller>,
     connections: BTreeMap<ConnectionId, Connection>,
-    /// What ails disks, as their targets were told.
+    /// The faults of each LUN as last sent to its target.
     applied_lun_faults: BTreeMap<DiskId, LunFaults>,
     holders: BTreeMap<DiskId, Option<NodeId>>,
-    /// Requests that an earlier try may have carried out.
+    /// Requests that an earlier attempt may have executed.
     may_be_done: BTreeSet<RequestId>,
     later: Vec<(Timestamp, Later)>,
     checks: Checks,
     calls: VecDeque<Call>,
-    /// Whoever waits for the end of the lab.
+    /// The client that waits for the end of the lab.
     until_gone: Option<Sender<admin::Response>>,
-    /// Locked as long as this process keeps the lab.
+    /// The lock file, held as long as this process runs the lab.
     _lock: fs::File,
     commands: commands::Commands,
-    /// Of the programs of resources, oldest first.
+    /// The failures of the resources' programs, oldest first.
     failures: Vec<applications::Reported>,
-    /// Absent without mounted disks.
+    /// The mount service; absent without mounted disks.
     mounts: Option<crate::mounts::Mounts>,
-    /// Somebody gives commands from outside.
+    /// Whether a daemon serves the lab's socket, as opposed to a scenario run.
     is_kept: bool,
     /// Entered while the lab exists, on the thread that drives it.
     _span: tracing::span::EnteredSpan,
@@ -180,10 +180,10 @@ pub struct Live {
 }
 
 impl Live {
-    /// Builds the lab of a text that was checked, and starts its machines.
+    /// Builds a lab from its plan and the text of its file, and starts its machines.
     ///
     /// # Errors
-    /// What the lab file may say and this version cannot build, or what the system refuses.
+    /// This version or backend cannot build the lab, or a system call fails.
     pub fn build(plan: Plan, text: &str, options: LiveOptions) -> Result<Self, LabError> {
         if let Some(what) = plan.only_simulated {
             let backend = options.backend.label();
@@ -265,7 +265,7 @@ impl Live {
             .map(|()| lab)
     }
 
-    /// Starts what runs in the lab, with these machines for its arrays.
+    /// Starts the NICs, the directory, the targets (on these machines) and the nodes.
     fn start_parts(&mut self, arrays: Vec<ArrayParts>) -> Result<(), LabError> {
         self.start_nics()?;
         self.start_directory()?;
@@ -278,24 +278,24 @@ impl Live {
             .iter()
             .any(|it| it.external.is_some())
         {
-            // It needs the target's log of reservations.
+            // That checker needs the target's log of reservations, which an external array lacks.
             self.state.checkers.keep(|name| name != "reservation");
         }
         self.start_all()
     }
 
-    /// How many times faster than the world around its clock runs.
+    /// Returns the speed of the lab's clock, as a multiple of real time.
     pub(crate) fn speed(&self) -> u32 {
         self.clock.speed()
     }
 
-    /// The lab's folder.
+    /// Returns the lab's folder.
     #[must_use]
     pub fn folder(&self) -> &LabFolder {
         &self.folder
     }
 
-    /// From now on the lab accepts requests, for [`crate::serve`].
+    /// Makes the lab accept requests, for [`crate::serve`].
     ///
     /// # Errors
     /// When its socket cannot be made.
@@ -311,39 +311,39 @@ impl Live {
         daemon::listen(&socket, accept).map_err(LabError::path("listen at", &socket))
     }
 
-    /// The oldest request that has not been handled.
+    /// Takes the oldest request that has not been handled.
     pub(crate) fn next_call(&mut self) -> Option<Call> {
         self.calls.pop_front()
     }
 
-    /// Whoever waits for the end of the lab hears of it by the end of `answers`.
+    /// Holds a client's channel open until the lab is removed, so that its closing signals the end.
     pub(crate) fn keep_until_gone(&mut self, answers: Sender<admin::Response>) {
         self.until_gone = Some(answers);
     }
 
-    /// The process of a node's cluster service.
+    /// Returns the process id of a node's cluster service.
     pub(crate) fn process_of(&self, node: NodeId) -> Option<u32> {
         self.machine(node).filter(|machine| machine.runs)?;
         self.server(node)?.pid()
     }
 
-    /// The container that a node's machine is.
+    /// Returns the name of a node's container.
     pub(crate) fn container_of(&self, node: NodeId) -> Option<&str> {
         self.server(node).and_then(Server::container)
     }
 
-    /// Where the target of a disk listens.
+    /// Returns the address at which this computer reaches the target of a disk.
     pub(crate) fn portal_of(&self, disk: &plan::Disk) -> Option<std::net::SocketAddr> {
         let target = self.targets.get(disk.array)?;
         Some(target.reach().from_here)
     }
 
-    /// The iSCSI name of a disk's target.
+    /// Returns the iSCSI name of a disk's target.
     pub(crate) fn target_name_of(&self, disk: &plan::Disk) -> Option<String> {
         self.state.plan.arrays.get(disk.array).map(iqn)
     }
 
-    /// Ends everything but the nodes, and removes what the lab has made.
+    /// Ends everything but the nodes, and removes what the lab has created.
     fn take_down(&mut self) -> Result<(), LabError> {
         self.targets.clear();
         self.watchers.clear();
@@ -380,7 +380,7 @@ impl Drop for Live {
     }
 }
 
-/// The shared state of a lab that has started nothing yet.
+/// Returns the shared state of a lab that has started nothing yet.
 fn state(plan: Plan, networks: Networks, options: &LiveOptions, clock: Clock) -> LabState {
     let info = BackendInfo {
         name: options.backend.label(),
@@ -397,7 +397,7 @@ fn state(plan: Plan, networks: Networks, options: &LiveOptions, clock: Clock) ->
     state
 }
 
-/// Makes what machines find when they start: the fabric, the socket for resource hosts, and the
+/// Creates what machines need when they start: the fabric, the socket for resource hosts, and the
 /// files of their resolvers.
 fn connect(
     plan: &Plan,
@@ -409,7 +409,7 @@ fn connect(
     if options.expose_tun {
         resolver::create(plan, folder, options.backend)?;
     }
-    // What sockets and scheduling take is all the delay there is.
+    // No delay is added to that of the sockets and the scheduler.
     let networks = Networks::planned(plan, Duration::ZERO, Rng::new(options.seed, 1));
     let socket = folder.part_socket("fabric")?;
     let fabric = Fabric::start(&socket, plan, networks.clone(), clock, inbox.clone());
@@ -419,7 +419,7 @@ fn connect(
     Ok((networks, fabric))
 }
 
-/// Puts what the mount service does into the timeline.
+/// Returns a callback that puts the mount service's messages into the timeline.
 fn mount_log(inbox: &Sender<Input>) -> impl Fn(String) + Send + Sync + 'static {
     let inbox = inbox.clone();
     move |text| drop(inbox.send(Input::MountEvent(text)))

@@ -1,9 +1,9 @@
-//! Machines with adapters of their own (`expose: tun`): an agent for each, in a network namespace
-//! that ends with it.
+//! Machines with virtual NICs (`expose: tun`): an agent for each, in a network namespace that ends
+//! with it.
 //!
-//! The namespace has no name in the system, so nothing of it can be left behind: it is gone with
-//! the last process in it, and every process is in the ledger. A link in the lab's folder leads to
-//! it while it is there.
+//! The namespace has no name in the system, so it cannot be left behind: it is gone with its last
+//! process, and every process is in the ledger. A link in the lab's folder points to it while it
+//! exists.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -27,9 +27,9 @@ use super::time::Later;
 use crate::ledger::LedgerEntry;
 use crate::{LabError, LabFolder, every_machine, part_logs};
 
-/// How long an agent may take to make its adapters.
+/// How long an agent may take to create its adapters.
 const START_MAX: Duration = Duration::from_secs(60);
-/// How long a machine that is no member takes to come back when its agent has died.
+/// The delay before the agent of a machine that is not a member is restarted after it has died.
 const RESTART: Duration = Duration::from_secs(1);
 
 /// The agent of one machine.
@@ -38,15 +38,15 @@ pub(super) struct Nic {
     name: String,
     station: usize,
     child: Option<Child>,
-    /// Which start of it this is; what an earlier one said late is dropped.
+    /// The number of this start of the agent; late messages of earlier ones are dropped.
     incarnation: u32,
     namespace: PathBuf,
     sockets: Sockets,
-    /// What its agent is started with.
+    /// The agent's arguments.
     arguments: Vec<OsString>,
 }
 
-/// What the agent of a machine is started with, in the network that it is to serve.
+/// Returns the arguments for the agent of a machine.
 pub(crate) fn agent_arguments(
     folder: &LabFolder,
     name: &str,
@@ -64,7 +64,7 @@ pub(crate) fn agent_arguments(
     serve(folder, name, &sockets)
 }
 
-/// The same for the machine of an array whose target listens at `target`.
+/// Returns the arguments for the agent of an array whose target listens at `target`.
 pub(crate) fn array_arguments(
     folder: &LabFolder,
     name: &str,
@@ -89,17 +89,17 @@ fn serve(folder: &LabFolder, name: &str, more: &[OsString]) -> Result<Vec<OsStri
     Ok([&common, more].concat())
 }
 
-/// Where an agent listens, and where its machine's network is found.
+/// An agent's sockets, and the path of its machine's network namespace.
 #[derive(Clone, Debug)]
 pub(super) struct Sockets {
     pub(super) node: PathBuf,
     pub(super) addresses: PathBuf,
-    /// Absent where the machine is in its network from the beginning.
+    /// Absent if the machine's processes already start in its namespace.
     pub(super) namespace: Option<PathBuf>,
 }
 
 impl Sockets {
-    /// Of the machine at a place in the lab.
+    /// Returns the sockets of the machine with this station number.
     fn of(folder: &LabFolder, station: usize) -> Result<Self, LabError> {
         Ok(Self {
             node: folder.part_socket(&format!("nic-{station}"))?,
@@ -108,7 +108,7 @@ impl Sockets {
         })
     }
 
-    /// What the machine's cluster service is started with.
+    /// Returns the arguments that connect the machine's cluster service to its agent.
     pub(super) fn arguments(&self) -> Vec<OsString> {
         let mut argv: Vec<OsString> = vec![
             "--fabric".into(),
@@ -123,7 +123,7 @@ impl Sockets {
     }
 }
 
-/// An agent's first line is still to come.
+/// The channel that signals that an agent has printed its first line, and so is ready.
 type Readiness = Receiver<()>;
 
 impl Nic {
@@ -221,7 +221,7 @@ fn signal(child: &Child, signal: Signal) {
     }
 }
 
-/// Makes a symbolic link, in the place of an earlier one.
+/// Creates a symbolic link, replacing an earlier one.
 fn link(to: &Path, at: &Path) -> Result<(), LabError> {
     let _absent = fs::remove_file(at);
     let folder = at.parent().unwrap_or(Path::new("."));
@@ -229,7 +229,7 @@ fn link(to: &Path, at: &Path) -> Result<(), LabError> {
     std::os::unix::fs::symlink(to, at).map_err(LabError::path("make", at))
 }
 
-/// Hears that an agent is ready, and that it has ended.
+/// Starts a thread that reports when an agent is ready, and when it has ended.
 fn watch(
     (station, incarnation): (usize, u32),
     stdout: ChildStdout,
@@ -263,7 +263,7 @@ impl Live {
             self.fabric.record(capture.clone());
         }
         if self.options.has_own_networks() {
-            // Containers have theirs from the beginning.
+            // Containers are created with their adapters.
             let others = self.servers.len()..every_machine(&self.state.plan).count();
             return others
                 .into_iter()
@@ -299,9 +299,10 @@ impl Live {
         Ok(())
     }
 
-    /// Finds the network of a container that is no member, for whoever looks or serves there;
-    /// whether it is another one than before. A rootless engine lets nobody in: then what clients
-    /// see is worked out from the lab's model, and the directory stays on loopback.
+    /// Links the network namespace of a container that is not a member, for the clients and
+    /// services that run in it; returns whether it has changed. A rootless engine's namespaces
+    /// cannot be entered: then the lab's model decides what clients see, and the directory stays on
+    /// loopback.
     fn find_network(&self, station: usize) -> Result<bool, LabError> {
         let place = station.checked_sub(self.servers.len());
         let machine = place.and_then(|it| self.others.get(it));
@@ -328,7 +329,7 @@ impl Live {
         machine.map(|it| it.name.as_str())
     }
 
-    /// Somebody has ended or started a container that is no member.
+    /// Handles a container that is not a member being stopped or started from outside.
     pub(super) fn other_has_power(&mut self, station: usize, on: bool) {
         let name = self.station_name(station).unwrap_or_default().to_owned();
         match on.then(|| self.find_network(station)) {
@@ -358,7 +359,7 @@ impl Live {
         started.map_err(LabError::system("cannot write the ledger"))?
     }
 
-    /// A machine has power: its adapters come back.
+    /// Restarts the agent of a machine that has power again.
     pub(super) fn power_nic_on(&mut self, station: usize) {
         if self.nics.get(station).is_none_or(|it| it.child.is_some()) {
             return;
@@ -374,7 +375,7 @@ impl Live {
         }
     }
 
-    /// A machine has lost power, and with it every adapter and address.
+    /// Stops the agent of a machine that has lost power, which removes its adapters and addresses.
     pub(super) fn power_nic_off(&mut self, station: usize) {
         if let Some(nic) = self.nics.get_mut(station) {
             nic.stop();
@@ -390,7 +391,8 @@ impl Live {
         }
     }
 
-    /// An agent has ended by itself or was killed: a machine does not go on without its network.
+    /// Handles the unexpected end of an agent. A member's machine crashes and boots again; for any
+    /// other, only the agent is restarted.
     pub(super) fn nic_ended(&mut self, station: usize, incarnation: u32) {
         let Some(nic) = self
             .nics
@@ -409,11 +411,12 @@ impl Live {
         }
     }
 
-    /// Where a machine's agent listens, if it has adapters of its own.
+    /// Returns the sockets of a machine's agent, if it has virtual NICs.
     pub(super) fn sockets_of(&self, station: usize) -> Option<Sockets> {
         if self.options.has_own_networks() {
             let sockets = Sockets::of(&self.folder, station).ok()?;
-            // Members run in their containers, others are looked and served through from here.
+            // Only non-members have a link: their clients and services enter the namespace from
+            // here.
             let network = self.folder.namespace(self.station_name(station)?);
             let namespace = Some(network).filter(|it| it.is_symlink());
             return Some(Sockets {

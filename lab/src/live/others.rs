@@ -1,12 +1,12 @@
-//! Machines that are no cluster nodes. The networks know whether one is off or paused, and its
-//! processes follow.
+//! Machines that are not cluster nodes. Network rules record whether one is off or paused, and its
+//! processes are killed or stopped to match.
 
 use surroundings::net::{Networks, Rule, Station};
 
 use super::Live;
 
 impl Live {
-    /// Changes the networks for the lab, its fabric and these machines.
+    /// Applies a change to the networks, to the fabric, and to the machines that are not members.
     pub(super) fn change_networks(&mut self, change: impl FnOnce(&mut Networks)) {
         let before = self.state.networks.clone();
         change(&mut self.state.networks);
@@ -23,7 +23,7 @@ impl Live {
             }
             // Its network namespace stays, because the directory's sockets may be in it.
             if changed(Rule::Off(station)) == Some(true) {
-                // A paused container would not carry out the command.
+                // A paused container would not execute the kill command.
                 if self.state.networks.has(Rule::Paused(station)) {
                     errors.extend(machine.set_frozen(false).err());
                 }

@@ -1,4 +1,4 @@
-//! The lab's ear for resource hosts: each connection is read by a thread of its own.
+//! The socket at which the lab listens for resource hosts. Each connection has a reading thread.
 
 use std::io;
 use std::os::unix::net::{UnixListener, UnixStream};
@@ -19,7 +19,7 @@ pub(crate) fn listen(path: &Path, clock: Clock, inbox: Sender<Input>) -> io::Res
         .spawn(move || {
             let connections = listener.incoming().filter_map(control::accepted);
             for (number, stream) in (0..).zip(connections) {
-                // Out of descriptors this connection closes, and the next one is served.
+                // If descriptors have run out, this connection closes and the next one is served.
                 let _closed = serve(ConnectionId(number), stream, clock, inbox.clone());
             }
         })?;

@@ -25,7 +25,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: usize = 64 << 10;
 /// How often a NetBIOS name server may ask a client to wait.
 const WAITS_MAX: usize = 3;
-/// The opcode of that request (RFC 1002 section 4.2.16).
+/// The opcode of that request to wait (RFC 1002 section 4.2.16).
 const WAIT: u8 = 7;
 
 /// The directory, seen from one node for one job.
@@ -35,7 +35,8 @@ pub(super) struct Packets {
     domain: String,
     remote: Remote,
     sockets: Sockets,
-    /// Otherwise a fault decides the answer, and the handler of the name server is called.
+    /// Whether NetBIOS requests go out as packets. If not, a fault decides the answer, and the name
+    /// server's handler is called directly.
     sends_netbios: bool,
 }
 
@@ -56,7 +57,8 @@ impl Clone for Packets {
 }
 
 impl Packets {
-    /// The directory of `domain` for a resource host that exists as long as `host` does.
+    /// Creates a client of the directory of `domain`, for a resource host that lives as long as
+    /// `host`.
     pub(super) fn new(running: Running, domain: &str, sends_netbios: bool, host: Weak<()>) -> Self {
         Self {
             domain: domain.to_owned(),
@@ -71,7 +73,7 @@ impl Packets {
         }
     }
 
-    /// The credentials of a caller; none if its account cannot log on.
+    /// Returns the credentials of a caller; `None` if its account cannot log on.
     fn account(&self, caller: Caller) -> Option<Account> {
         let Caller::Account(guid) = caller else {
             return None;
@@ -88,7 +90,7 @@ impl Packets {
     }
 
     fn ask_wins(&self, from: Ipv4Addr, packet: &[u8]) -> io::Result<Vec<u8>> {
-        // Port 137 is the agent's.
+        // Use an ephemeral port, because the agent has port 137.
         let socket = UdpSocket::bind((from, 0))?;
         socket.connect(self.wins())?;
         socket.send(packet)?;
@@ -129,10 +131,10 @@ impl Services for Packets {
 
     fn ask(&mut self, caller: Caller, ask: &Ask, clocks: Clocks) -> Answer {
         let Some(account) = self.account(caller) else {
-            // A disabled or deleted CNO still has to find out what is wrong with it.
+            // Call the handler directly: a disabled or deleted CNO still needs its specific error.
             return self.running.ask(caller, ask, clocks);
         };
-        // The KDC has this computer's clock, so a skew is shown by the node's time stamp.
+        // The KDC uses this computer's clock, so a skew is applied to the node's time stamp.
         let now = wall_time();
         let stamp = now
             .0
@@ -197,7 +199,8 @@ impl Wire for Sockets {
 }
 
 impl Sockets {
-    /// One request and its answer on a new connection, each after its length in `N` bytes.
+    /// Sends a request on a new connection and reads its answer; each has an `N`-byte length
+    /// prefix.
     fn exchange<const N: usize>(&mut self, service: &str, request: &[u8]) -> Option<Vec<u8>> {
         self.attempt(|it| {
             let mut stream = it.open(service)?;

@@ -11,7 +11,7 @@ use super::Live;
 use crate::nic_start;
 
 impl Live {
-    /// Where a node that starts looks for each array: `ARRAY=ADDRESS:PORT`.
+    /// Returns the initial portal of each array for a starting node, as `ARRAY=ADDRESS:PORT`.
     pub(super) fn first_portals(&self) -> Vec<String> {
         let portal = |(place, target): (usize, &super::Target)| {
             let on_adapters = nic_start::portal(&self.state.plan, place);
@@ -23,7 +23,8 @@ impl Live {
         self.targets.iter().enumerate().map(portal).collect()
     }
 
-    /// Which of several portals a node uses for a disk: the first that it has a path to.
+    /// Returns the portal that a node uses for a disk with several: the first that it has a path
+    /// to.
     pub(super) fn portal_in_use(&self, node: NodeId, disk: &plan::Disk) -> Option<DiskCondition> {
         let addresses = &self.state.plan.arrays.get(disk.array)?.addresses;
         if !self.options.expose_tun || addresses.len() < 2 {

@@ -1,4 +1,5 @@
-//! What the kernel says about the processes of a lab, whatever nodes and resource hosts report.
+//! Finds the processes of a lab through the kernel, independently of the reports of nodes and
+//! resource hosts.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,20 +14,20 @@ use super::history::{Event, Instance};
 
 /// How long a process that is starting has neither the environment of its parent nor its own.
 const STARTING_MAX: Duration = Duration::from_millis(200);
-/// Most generations of escaped processes that are killed one after the other.
+/// The most generations of escaped processes that are killed one after the other.
 const GENERATIONS_MAX: usize = 100;
 
 /// Resources that had processes on a node where no resource host served them.
 #[derive(Debug, Default)]
 pub(super) struct Strays {
     pub(super) found: BTreeSet<Instance>,
-    /// When the scan began that found them.
+    /// The start time of the scan that found them.
     pub(super) at: Timestamp,
 }
 
 impl Live {
-    /// Whether a resource has processes exactly while it is online. Scripts and plug-ins also run
-    /// on nodes where they are offline.
+    /// Returns whether a resource has processes exactly while it is online. Scripts and plug-ins
+    /// also run on nodes where they are offline.
     pub(super) fn is_program(&self, resource: ResourceId) -> bool {
         let settings = self.state.plan.model.resources.get(&resource);
         settings.map(|it| &it.parameters).is_some_and(|it| {
@@ -52,7 +53,7 @@ impl Live {
         self.checks.strays = Strays { found, at };
     }
 
-    /// The resources that have processes now, each with its node.
+    /// Returns the resources that have processes now, each with its node.
     pub(crate) fn running_programs(&self) -> Vec<(base::NodeId, ResourceId)> {
         let all = Processes::read();
         let processes = all.programs(family::LAB, self.folder.uid().as_str());
@@ -67,8 +68,8 @@ impl Live {
         family::is_running(process).then_some((server.id, resource))
     }
 
-    /// Kills the processes that have survived the lab, and names them. Those are the programs that
-    /// lost their marks and their supervisor: this process adopts them as orphans.
+    /// Kills the processes that have survived the lab, and names them. They are programs that lost
+    /// their marker variables and their supervisor, and that this process has adopted as orphans.
     pub(super) fn kill_survivors(&self) -> Vec<String> {
         let mut names = Vec::new();
         for _ in 0..GENERATIONS_MAX {
@@ -101,7 +102,7 @@ impl Live {
     }
 }
 
-/// Kills a child of this process and says which it was.
+/// Kills a child of this process; returns its id and name for a message.
 fn kill(child: Pid) -> String {
     let number = child.as_raw_nonzero();
     let name = std::fs::read_to_string(format!("/proc/{number}/comm")).unwrap_or_default();

@@ -19,7 +19,7 @@ use super::time::Later;
 use crate::machine::MachineId;
 
 impl Live {
-    /// Takes in what has happened.
+    /// Handles one input.
     pub(super) fn take(&mut self, input: Input) {
         match input {
             Input::Record {
@@ -51,7 +51,7 @@ impl Live {
             }
             Input::Power(MachineId::Node(node), true) => machines::power_on(self, node),
             Input::Power(MachineId::Node(node), false) => machines::power_off(self, node),
-            // Its target says so too.
+            // The end of its target process is reported separately.
             Input::Power(MachineId::Array(_), _) => {}
             Input::Power(MachineId::Other(station), on) => self.other_has_power(station, on),
             Input::NicEnded {
@@ -78,7 +78,7 @@ impl Live {
             RecordKind::NodeSnapshot(snapshot) => {
                 self.state.follow(&snapshot);
                 self.check(&Change::NodeSnapshot(&snapshot));
-                // A service that has halted is nothing any more, though its process still ends.
+                // A service that has halted has no state, although its process is still exiting.
                 if self.servers[node.index()].halted.is_none() {
                     let state = Event::State(snapshot.clone());
                     self.checks.history.record(record.at, state);
@@ -104,7 +104,7 @@ impl Live {
         }
     }
 
-    /// Nodes are heard one after the other; what is seen goes forward all the same.
+    /// Clamps a time to that of the last log entry, since nodes' reports arrive out of order.
     fn forward(&self, at: Timestamp) -> Timestamp {
         at.max(self.state.log.entries().last().map_or(at, |last| last.at))
     }
@@ -167,7 +167,7 @@ impl Live {
         self.write_last(node);
     }
 
-    /// What a node says about a disk is seen together with what its target says.
+    /// Polls the target for a disk's holder, so that it is seen together with the node's notice.
     pub(super) fn look_at(&mut self, disk: DiskId) {
         let target = self.targets.iter().find(|it| it.lun(disk).is_some());
         if let Some(target) = target {
@@ -179,7 +179,7 @@ impl Live {
                     self.state.changes += 1;
                     self.holders.insert(disk, holder);
                 }
-                // In the order in which they came, after what is being taken in now.
+                // Keep other inputs in order, to be handled after the current one.
                 other => self.put_aside.push_back(other),
             }
         }
@@ -200,7 +200,7 @@ impl Live {
         }
     }
 
-    /// Writes the last entry of the log to its node's own.
+    /// Appends the last entry of the lab's log to its node's log file.
     fn write_last(&self, node: NodeId) {
         let (Some(entry), Some(server)) = (self.state.log.entries().last(), self.server(node))
         else {
@@ -215,7 +215,7 @@ impl Live {
             .append(true)
             .create(true)
             .open(self.folder.log(&server.name));
-        // A log that cannot be written is no reason to stop a lab.
+        // A log that cannot be written must not stop the lab.
         let _unwritten = file.and_then(|mut file| file.write_all(line.as_bytes()));
     }
 }

@@ -1,8 +1,8 @@
 //! Network names of nodes with virtual NICs register from their own adapters.
 //!
 //! A request of a resource host becomes a job on a thread in the node's network namespace. The host
-//! waits for its answer and the lab goes on; when the job is done, the request is served as on any
-//! backend.
+//! waits for its answer while the lab continues; when the job is done, the request is served as on
+//! any backend.
 
 use std::path::{Path, PathBuf};
 use std::sync::Weak;
@@ -35,11 +35,11 @@ pub(super) struct Holder {
     pub(super) node: NodeId,
     pub(super) resource: ResourceId,
     pub(super) serves: Option<ResourceParameters>,
-    /// Exists as long as the connection does.
+    /// A token that exists as long as the connection does.
     pub(super) host: Weak<()>,
 }
 
-/// A job that is done, and the request that waits for it; none for the daily registration.
+/// A finished job, and the request that waits for it; the daily registration has no request.
 #[derive(Debug)]
 pub(crate) struct Registered {
     connection: ConnectionId,
@@ -96,8 +96,8 @@ impl Live {
         self.state.outside.names_mut().discard_result();
     }
 
-    /// A machine has lost its network namespace. If the directory's sockets were in it, names call
-    /// its handlers from now on.
+    /// Handles the loss of a machine's network namespace. If the directory's sockets were in it,
+    /// names call its handlers directly from then on.
     pub(super) fn network_lost(&mut self, station: usize) {
         self.controller
             .take_if(|it| usize::from(it.station.0) == station);
@@ -144,8 +144,8 @@ impl Live {
         Some((job, network))
     }
 
-    /// The controller, if packets of a node get to its address and back. Otherwise the model of the
-    /// networks decides at once, as in the simulator.
+    /// Returns the controller if a node's packets reach it and come back. Otherwise the network
+    /// model decides the result at once, as in the simulator.
     fn controller_for(&self, node: NodeId) -> Option<&Controller> {
         let (controller, me) = (self.controller.as_ref()?, Station::from(node));
         let networks = &self.state.networks;
@@ -156,7 +156,7 @@ impl Live {
         (there && back).then_some(controller)
     }
 
-    /// The network namespace of a member.
+    /// Returns the network namespace of a member.
     fn network_of(&self, node: NodeId) -> Option<PathBuf> {
         let own = self.sockets_of(node.index())?.namespace;
         own.or_else(|| self.server(node)?.network())
@@ -165,7 +165,7 @@ impl Live {
 
 /// Runs a job in a network namespace.
 fn run_in(network: &Path, job: Job) -> Option<Done> {
-    // Nothing may be sent from this computer's own network instead.
+    // If the namespace is gone, give up rather than send from this computer's own network.
     rhs::enter(network).ok()?;
     Some(job.run())
 }

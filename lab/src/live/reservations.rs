@@ -6,7 +6,7 @@ use super::Live;
 use super::history::Event;
 use super::holders::node_of;
 
-/// One entry of it.
+/// One entry of a target's reservation log.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Reserved {
     lun: u16,
@@ -16,7 +16,7 @@ pub(crate) struct Reserved {
 }
 
 impl Live {
-    /// Records an entry of the target of the array at this place of the plan.
+    /// Records an entry from the target of the array with this index in the plan.
     pub(super) fn reserved(&mut self, place: usize, logged: &Reserved) {
         let mut disks = self.state.plan.disks.iter();
         let Some(disk) = disks.find(|it| it.array == place && it.lun == logged.lun) else {

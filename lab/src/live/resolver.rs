@@ -1,4 +1,4 @@
-//! How machines with virtual NICs resolve names: their `hosts`, `resolv.conf`, `nsswitch.conf` and
+//! Name resolution on machines with virtual NICs: their `hosts`, `resolv.conf`, `nsswitch.conf` and
 //! `krb5.conf`.
 //!
 //! Where the directory answers on a machine of the lab, names come from its DNS and `hosts` has
@@ -26,12 +26,12 @@ const RESOLVER: &str = "resolv.conf";
 const SWITCH: &str = "nsswitch.conf";
 const KERBEROS: &str = "krb5.conf";
 
-/// What the files of the machines say.
+/// The state from which the machines' resolver files are written.
 #[derive(Debug, Default)]
 pub(super) struct Resolver {
     /// The lab's name server, if machines can send packets to it.
     pub(super) server: Option<IpAddr>,
-    /// Without one, the addresses that each network name has registered last.
+    /// Without a name server, the addresses that each network name has registered last.
     names: BTreeMap<String, Vec<String>>,
 }
 
@@ -39,18 +39,18 @@ fn etc(folder: &LabFolder, machine: &str) -> PathBuf {
     folder.path().join("etc").join(machine)
 }
 
-/// Makes the files of all machines, which are filled once the directory runs.
+/// Creates the empty files of all machines, which are filled once the directory runs.
 pub(super) fn create(plan: &Plan, folder: &LabFolder, backend: Backend) -> Result<(), LabError> {
     let has_realm = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
     let names = [HOSTS, RESOLVER].into_iter();
-    // An image has its own.
+    // A container's image has its own `nsswitch.conf`.
     let names = names.chain((backend == Backend::Local).then_some(SWITCH));
     let names = names.chain(has_realm.then_some(KERBEROS));
     for machine in every_machine(plan) {
         let etc = etc(folder, &machine.name);
         fs::create_dir_all(&etc).map_err(LabError::path("make", &etc))?;
         for path in names.clone().map(|it| etc.join(it)) {
-            // Programs of every user resolve names.
+            // Programs of any user must be able to read them.
             let made = File::create(&path).and_then(|it| it.set_permissions(readable()));
             made.map_err(LabError::path("write to", &path))?;
         }
@@ -58,7 +58,7 @@ pub(super) fn create(plan: &Plan, folder: &LabFolder, backend: Backend) -> Resul
     Ok(())
 }
 
-/// The files that a machine has, as binds into its `/etc`.
+/// Returns the binds that mount a machine's resolver files into its `/etc`.
 pub(crate) fn binds(folder: &LabFolder, machine: &str) -> impl Iterator<Item = Bind> {
     let etc = etc(folder, machine);
     let bind = move |name| Bind {
@@ -74,7 +74,7 @@ fn readable() -> Permissions {
     Permissions::from_mode(0o644)
 }
 
-/// The addresses under which a machine is known: those for clients, or else all that it has.
+/// Returns the addresses under which a machine is known: those for clients, or else all.
 pub(super) fn addresses_of(plan: &Plan, machine: &Machine) -> Vec<IpAddr> {
     let for_clients = |network| {
         let settings = plan.settings.networks.get(network);
@@ -117,8 +117,8 @@ impl Live {
         }
     }
 
-    /// The addresses of all machines and network names. Without a directory nothing is registered
-    /// for a name that is offline, so it has the addresses that it depends on.
+    /// Returns the addresses of all machines and network names. Without a directory nothing is
+    /// registered for a name that is offline, so it has the addresses that it depends on.
     pub(crate) fn hosts(&self) -> BTreeMap<String, Vec<String>> {
         let plan = &self.state.plan;
         let resources = plan.model.resources.values();
@@ -185,7 +185,7 @@ impl Live {
         }
     }
 
-    /// This computer's `nsswitch.conf`, without the services that would ask its own resolver.
+    /// Returns this computer's `nsswitch.conf`, with host lookups restricted to files and DNS.
     fn switch(&self) -> String {
         let own = fs::read_to_string("/etc/nsswitch.conf").unwrap_or_default();
         let others = own

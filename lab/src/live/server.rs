@@ -28,23 +28,23 @@ pub(super) struct Server {
     pub(super) name: String,
     pub(super) id: NodeId,
     machine: Box<dyn Machine>,
-    /// What was due while it was frozen.
+    /// The actions that became due while it was frozen.
     pub(super) kept: Vec<Due>,
-    /// What the incarnation said about its end.
+    /// The reason that the incarnation gave for halting.
     pub(super) halted: Option<HaltReason>,
-    /// Links that its service believes to be down are told by the fabric; disks are told by us.
+    /// The disk conditions last sent to its service. Link states come from the fabric instead.
     pub(super) conditions: Vec<(DiskId, DiskCondition)>,
-    /// Of the latest process of its service.
+    /// The output counter of the latest process of its service.
     pub(super) heard: Option<Heard>,
     control: PathBuf,
     /// The value of [`family::NODE`] in the environment of its processes.
     pub(super) mark: String,
     faults: Option<Told>,
-    /// The incarnations of its service, each with what exists until the kernel closes its output.
+    /// The incarnations of its service, each with a token that lives until its output is closed.
     outputs: Vec<(u32, Weak<()>)>,
 }
 
-/// What all nodes of a lab are started with.
+/// The settings that all nodes of a lab are started with.
 #[derive(Debug)]
 pub(super) struct Start<'a> {
     pub(super) folder: &'a LabFolder,
@@ -83,38 +83,38 @@ impl Server {
         })
     }
 
-    /// The latest process of its cluster service.
+    /// Returns the id of the latest process of its cluster service.
     pub(super) fn pid(&self) -> Option<u32> {
         self.machine.process()
     }
 
-    /// The incarnations of its service whose processes have not ended.
+    /// Iterates over the incarnations of its service whose processes have not ended.
     pub(super) fn services(&self) -> impl Iterator<Item = u64> {
         let open = self.outputs.iter().filter(|(_, it)| it.strong_count() > 0);
         open.map(|(incarnation, _)| u64::from(*incarnation))
     }
 
-    /// What the processes of the machine do.
+    /// Returns whether the processes of the machine run, are paused or are gone.
     pub(super) fn activity(&self) -> Activity {
         self.machine.activity()
     }
 
-    /// Whether its service was told of a fault and has not answered yet.
+    /// Returns whether its service was sent a fault and has not confirmed it yet.
     pub(super) fn has_unconfirmed_faults(&self) -> bool {
         self.faults.as_ref().is_some_and(|it| !it.is_confirmed())
     }
 
-    /// The container that the machine is.
+    /// Returns the name of the machine's container.
     pub(super) fn container(&self) -> Option<&str> {
         self.machine.container()
     }
 
-    /// The network namespace of its container.
+    /// Returns the network namespace of its container.
     pub(super) fn network(&self) -> Option<PathBuf> {
         self.machine.network()
     }
 
-    /// The socket for administrators.
+    /// Returns the control socket of its service.
     pub(super) fn control(&self) -> &Path {
         &self.control
     }
@@ -150,7 +150,7 @@ impl Server {
         self.outputs.push((state.incarnation, is_open));
         state.runs = true;
         state.needs = NodeSet::EMPTY;
-        // The option holds for one start.
+        // A start option applies to one start only.
         state.start = StartMode::Normal;
         self.halted = None;
         self.conditions.clear();
@@ -203,24 +203,24 @@ impl Server {
         Ok(arguments)
     }
 
-    /// The incarnation is over; what is left of it is ended too.
+    /// Kills the remaining processes of an incarnation that has ended.
     pub(super) fn bury(&mut self) {
         self.machine.kill();
         self.faults = None;
     }
 
-    /// The machine loses its power, and the incarnation with it.
+    /// Cuts the machine's power, which ends the incarnation.
     pub(super) fn power_off(&mut self) {
         self.machine.power_off();
         self.faults = None;
     }
 
-    /// The lab ends: nothing runs on the machine any more, and what it last showed stays.
+    /// Kills the machine at the end of the lab, keeping its last reported state.
     pub(super) fn kill(&mut self) {
         self.machine.power_off();
     }
 
-    /// The machine gets its power back.
+    /// Powers the machine on.
     pub(super) fn power_on(&mut self) {
         self.machine.power_on();
     }
@@ -230,17 +230,17 @@ impl Server {
         self.machine.stop();
     }
 
-    /// Nothing of the machine runs any more, or everything goes on.
+    /// Freezes or resumes all processes of the machine.
     pub(super) fn set_frozen(&mut self, frozen: bool) -> Result<(), LabError> {
         self.machine.set_frozen(frozen)
     }
 
-    /// The service does nothing but answer heartbeats, or goes on.
+    /// Makes the service hang, so that it only answers heartbeats, or resume.
     pub(super) fn set_hung(&self, hung: bool) {
         self.tell(Request::Hang(hung));
     }
 
-    /// From now on its service sees these disks like this.
+    /// Sends its service the current fault conditions of the disks.
     pub(super) fn tell_disks(&self, disks: Vec<(DiskId, DiskCondition)>) {
         self.tell(Request::Disks(disks));
     }
@@ -264,7 +264,7 @@ impl Server {
     }
 }
 
-/// The arguments that start a service with an option.
+/// Returns the arguments that start a service with an option.
 fn option(mode: StartMode, names: &[String]) -> Vec<OsString> {
     match mode {
         StartMode::Normal => Vec::new(),
@@ -282,7 +282,8 @@ fn option(mode: StartMode, names: &[String]) -> Vec<OsString> {
     }
 }
 
-/// Hears what an incarnation says until it ends. What is returned exists that long.
+/// Starts a thread that forwards an incarnation's reports to the inbox until it ends. Returns a
+/// token that lives as long as that output is open.
 fn hear(
     node: NodeId,
     incarnation: u32,

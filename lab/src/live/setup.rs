@@ -12,7 +12,7 @@ use crate::gate::Gate;
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::{LabError, LabFolder};
 
-/// Takes the folder for this process, and writes down what is in it before anything else is made.
+/// Locks the lab's folder, creates its ledger, and writes its first files.
 pub(super) fn begin(
     plan: &Plan,
     text: &str,
@@ -30,7 +30,7 @@ pub(super) fn begin(
     Ok((lock, ledger))
 }
 
-/// Makes the folder of a new lab, for nobody but this user.
+/// Creates the folder of a new lab, accessible only to this user.
 pub(super) fn make_folder(folder: &LabFolder, gate: &Gate) -> Result<(), LabError> {
     let _open = gate.enter();
     let root = folder.path().parent().unwrap_or(Path::new("."));
@@ -57,7 +57,7 @@ pub(super) fn make_folder(folder: &LabFolder, gate: &Gate) -> Result<(), LabErro
     Ok(())
 }
 
-/// Locks a file for as long as this process lives, and says in it which one that is.
+/// Locks a file for as long as this process lives, and writes the process id into it.
 fn lock(path: &Path) -> std::io::Result<fs::File> {
     let mut file = fs::File::create(path)?;
     file.try_lock()?;

@@ -1,4 +1,4 @@
-//! The lab's shared disks: one target process for each array, and who holds what on it.
+//! The lab's shared disks: one target process for each array, and the holders of its disks.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -29,8 +29,8 @@ use crate::ledger::LedgerEntry;
 use crate::machine::{Machine, Machines, Part, Reach};
 use crate::{LabError, LabFolder, external, part_logs};
 
-/// How long a target may take to answer, and how long one that did not is left alone: whatever asks
-/// it is not at hand for anybody else meanwhile.
+/// How long a target may take to answer, and how long one that did not is then left alone, because
+/// each request blocks the lab's thread.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 const LEFT_ALONE: Duration = Duration::from_secs(10);
 /// How long a target may take to start.
@@ -46,18 +46,18 @@ pub(crate) struct Target {
     control: PathBuf,
     reach: Reach,
     disks: Vec<(DiskId, Lun)>,
-    /// Its cache is lost with its power.
+    /// Whether its cache is lost with its power.
     loses_cache: bool,
-    /// How often its process has ended since it listened.
+    /// The number of times that its process has ended since it last listened.
     ends: u32,
-    /// Which incarnation of its process this is; what an earlier one said late is dropped.
+    /// The number of its process's incarnation; late messages of earlier ones are dropped.
     incarnation: u32,
     looks: Sender<Sender<()>>,
     /// When it last did not answer.
     silent_at: Cell<Option<Instant>>,
 }
 
-/// The iSCSI name of an array.
+/// Returns the iSCSI name of an array.
 pub(crate) fn iqn(array: &plan::Array) -> String {
     match &array.external {
         Some(external) => external.target.clone(),
@@ -65,7 +65,7 @@ pub(crate) fn iqn(array: &plan::Array) -> String {
     }
 }
 
-/// The lab that targets belong to.
+/// The parts of the lab that starting a target needs.
 #[derive(Debug)]
 pub(crate) struct Lab<'a> {
     pub(crate) plan: &'a Plan,
@@ -79,8 +79,8 @@ impl Lab<'_> {
         self.plan.arrays.get(place).map_or("", |it| &it.name)
     }
 
-    /// Starts the target of an array on its machine. Its readiness and its end come in as inputs,
-    /// and the address at which it listens to whoever waits for it.
+    /// Starts the target of an array on its machine. Its readiness and its end arrive as inputs;
+    /// the returned channel gets the address at which it listens.
     fn run(
         &self,
         (place, incarnation): (usize, u32),
@@ -186,7 +186,7 @@ impl Target {
         Ok(target)
     }
 
-    /// The target remembers what a loss of power would take from its disks.
+    /// Makes the target track unflushed writes, if the array loses its cache with its power.
     fn watch_cache(&self) -> std::io::Result<()> {
         let disks = self.disks.iter().filter(|_| self.loses_cache);
         for (_, lun) in disks {
@@ -195,7 +195,7 @@ impl Target {
         Ok(())
     }
 
-    /// Starts a target that has ended, where it was; waits for nothing.
+    /// Restarts a target that has ended, at the same address, without waiting for it.
     fn restart(&mut self, lab: &Lab<'_>, place: usize) -> Result<(), LabError> {
         let incarnation = (place, self.incarnation);
         let machine = self.machine.as_mut();
@@ -203,17 +203,17 @@ impl Target {
         Ok(())
     }
 
-    /// The array's name.
+    /// Returns the array's name.
     pub(crate) fn name(&self) -> &str {
         &self.name
     }
 
-    /// How it is reached.
+    /// Returns the addresses at which it is reached.
     pub(crate) fn reach(&self) -> Reach {
         self.reach
     }
 
-    /// The number of a disk there.
+    /// Returns the LUN of a disk, if this target has it.
     pub(crate) fn lun(&self, disk: DiskId) -> Option<Lun> {
         self.disks
             .iter()
@@ -221,7 +221,7 @@ impl Target {
             .map(|(_, lun)| *lun)
     }
 
-    /// Looks now who holds its disks. What has changed is in the inbox when this returns.
+    /// Polls the holders of its disks now. Any change is in the inbox when this returns.
     pub(crate) fn look_now(&self) {
         let (done, looked) = mpsc::channel();
         if !self.is_silent() && self.looks.send(done).is_ok() {
@@ -234,10 +234,10 @@ impl Target {
         silent_at.is_some_and(|it| it.elapsed() < LEFT_ALONE)
     }
 
-    /// Makes or heals a fault, in the words of its control socket.
+    /// Injects or heals a fault; `words` are the keys of a request to its control socket.
     pub(crate) fn fault(&self, words: &[(&str, String)]) -> std::io::Result<()> {
         self.ask(words)?;
-        // A unit that heals has forgotten what it was told to remember.
+        // Healing a LUN also turns off its tracking of unflushed writes, so turn that on again.
         self.watch_cache()
     }
 
@@ -257,7 +257,7 @@ impl Target {
         Err(std::io::Error::other(why.to_owned()))
     }
 
-    /// An incarnation of its process is over, and what is left of it is ended too.
+    /// Kills the remains of an incarnation of its process that has ended.
     fn reap(&mut self) {
         self.silent_at.set(None);
         self.machine.kill();
@@ -271,7 +271,7 @@ impl Live {
         target.filter(|it| it.incarnation == incarnation)
     }
 
-    /// A target process has died: its array has lost power, and gets it back.
+    /// Handles the death of a target process as a power loss of its array, and schedules a restart.
     pub(super) fn target_ended(&mut self, place: usize, incarnation: u32) {
         let Some(target) = self.target_of(place, incarnation) else {
             return;
@@ -292,7 +292,7 @@ impl Live {
         self.do_later(RESTART, Later::StartTarget(place));
     }
 
-    /// Starts a target that has ended. It says itself when it is ready, or ends once more.
+    /// Restarts a target that has ended. Its readiness, or its next end, arrives as an input.
     pub(super) fn restart_target(&mut self, place: usize) {
         let lab = Lab {
             plan: &self.state.plan,
@@ -313,7 +313,7 @@ impl Live {
         }
     }
 
-    /// A target that was started again listens.
+    /// Handles a restarted target beginning to listen.
     pub(super) fn target_ready(&mut self, place: usize, incarnation: u32) {
         let Some(target) = self
             .target_of(place, incarnation)
@@ -363,13 +363,12 @@ fn unit(disk: &plan::Disk, reservations: bool) -> String {
     format!("{lun}={bytes},block={block},physical={physical}{more}")
 }
 
-/// Where a target keeps the blocks of a unit, below its state folder.
+/// Returns the file, below a target's state folder, that has the blocks of a LUN.
 pub(crate) fn disk_file(folder: &Path, lun: u16) -> PathBuf {
     folder.join(format!("lun-{lun}.disk"))
 }
 
-/// Makes the files of an array's disks, each with an empty volume; those that are there stay as
-/// they are.
+/// Creates the files of an array's disks, each with an empty volume; existing ones are kept.
 fn lay_out(plan: &Plan, place: usize, folder: &Path) -> std::io::Result<()> {
     fs::create_dir_all(folder)?;
     for disk in plan.disks.iter().filter(|disk| disk.array == place) {
@@ -386,7 +385,8 @@ fn lay_out(plan: &Plan, place: usize, folder: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Passes its address on when it listens, and says that, what it logs, and when it ends.
+/// Starts a thread that reads a target's output, and reports its address once it listens, its
+/// reservation log, and its end.
 fn watch(
     (place, incarnation): (usize, u32),
     stdout: Box<dyn Read + Send>,
@@ -412,7 +412,7 @@ fn watch(
     });
 }
 
-/// What a part that did not start said last.
+/// Returns the last log line of a process that did not start.
 fn reason(log: &Path) -> String {
     part_logs::last_line(log).unwrap_or_else(|| "it said nothing".to_owned())
 }

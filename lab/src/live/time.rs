@@ -1,4 +1,4 @@
-//! Time of a running lab: what comes in is taken in, what is due is done.
+//! The event loop of a live lab: it handles inputs and runs the actions that are due.
 
 use std::sync::mpsc::RecvTimeoutError;
 use std::time::Duration;
@@ -14,39 +14,39 @@ use super::Live;
 use super::input::{ConnectionId, Input};
 use crate::LabError;
 
-/// What will be done a while later.
+/// A scheduled action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Later {
-    /// The file server of the witness share answers, or has not done so in time.
+    /// The file server of the witness share answers, or the request times out.
     ShareAnswer {
         node: NodeId,
         io: IoId,
         outcome: ShareOutcome,
     },
-    /// Something that a node's machine does.
+    /// A delayed action of a node's machine.
     Due(NodeId, Due),
-    /// A machine that is no member gets its adapters back.
+    /// A machine that is not a member gets its adapters back.
     StartNic(usize),
     /// A target that has ended is started again.
     StartTarget(usize),
-    /// Targets are told what ails their units.
+    /// LUN faults are sent again to the targets that did not answer.
     TellUnits,
-    /// A node that was added is set up once the member that was asked shows it.
+    /// A node that was added is set up once the snapshot of the member that was asked has it.
     SetUp {
         asked: NodeId,
         node: NodeId,
         until: Timestamp,
     },
-    /// An administrator is answered once the member that was asked has applied so many updates.
+    /// An administrator is answered once the member that was asked has applied `applied` updates.
     Replied {
         request: RequestId,
         reply: AdminReply,
         applied: u64,
         until: Timestamp,
     },
-    /// What a node did not answer is asked of another one.
+    /// A request is retried, possibly at another node.
     AskAgain(RequestId),
-    /// A network name's host reports what it did in the directory.
+    /// A network name's host gets the report of its directory operation.
     NameReport {
         node: NodeId,
         resource: ResourceId,
@@ -85,7 +85,7 @@ impl Live {
         }
     }
 
-    /// Takes in everything that has arrived.
+    /// Handles all inputs that have arrived.
     pub(super) fn take_inputs(&mut self) {
         while let Some(input) = self.next_input() {
             self.take(input);
@@ -143,7 +143,7 @@ impl Live {
         self.later.iter().map(|(at, _)| *at).min()
     }
 
-    /// Says in the lab's own log what went wrong with a part of it.
+    /// Writes an error of a part of the lab to the lab's log.
     pub(super) fn complain(&mut self, error: &LabError) {
         self.note_step(&error.to_string());
     }

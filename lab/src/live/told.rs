@@ -1,4 +1,4 @@
-//! Tells one process of a cluster service of the faults of its machine, and knows whether it has
+//! Sends the faults of a machine to one process of its cluster service, and tracks whether it has
 //! confirmed them.
 
 use std::path::PathBuf;
@@ -9,21 +9,21 @@ use std::time::Duration;
 
 use runtime::control::{self, Request};
 
-/// How soon a service is asked again that does not listen yet.
+/// The delay before a request is retried at a service that does not listen yet.
 const RETRY: Duration = Duration::from_millis(5);
-/// How long an answer is waited for; a paused service answers when it goes on.
+/// How long an answer is waited for; a paused service answers when it resumes.
 const ANSWER_MAX: Duration = Duration::from_secs(24 * 3_600);
 
-/// The requests to one process. They end when this is dropped.
+/// The queue of requests to one process. Retries end when this is dropped.
 #[derive(Debug)]
 pub(super) struct Told {
-    /// Each with a reference to `open`, which is dropped once the request is confirmed.
+    /// Each request carries a reference to `open`, which is dropped once it is confirmed.
     requests: Sender<(Request, Weak<()>)>,
     open: Arc<()>,
 }
 
 impl Told {
-    /// For the process that listens at this socket, or soon will.
+    /// Starts the queue for the process that listens at this socket, or soon will.
     pub(super) fn start(socket: PathBuf) -> Self {
         let (requests, queue) = mpsc::channel::<(Request, Weak<()>)>();
         thread::spawn(move || {
@@ -43,7 +43,7 @@ impl Told {
         let _ended = self.requests.send((request, Arc::downgrade(&self.open)));
     }
 
-    /// Whether the process has answered every request.
+    /// Returns whether the process has answered every request.
     pub(super) fn is_confirmed(&self) -> bool {
         Arc::weak_count(&self.open) == 0
     }

@@ -1,7 +1,7 @@
-//! Background clients: real ones, where machines have adapters of their own.
+//! Real background clients, for machines with virtual NICs.
 //!
-//! Each is a process in its machine's network that says what it sees, look by look. Where there is
-//! none, what a client would see is worked out from the lab's model.
+//! Each is a process in its machine's network namespace that prints the result of each probe.
+//! Without virtual NICs, the lab's model decides what a client would see.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader};
@@ -20,13 +20,13 @@ use super::input::Input;
 use crate::LabError;
 use crate::ledger::LedgerEntry;
 
-/// A client that looks.
+/// The process of a probing client.
 #[derive(Debug)]
 pub(super) struct Watcher {
     name: String,
     station: usize,
     child: Child,
-    /// What it has seen and nobody has asked for yet.
+    /// The probe results that have not been collected yet.
     looks: Vec<Look>,
     answered: Option<bool>,
 }
@@ -39,7 +39,8 @@ impl Drop for Watcher {
 }
 
 impl Live {
-    /// What a client has seen since it was last asked; none while nobody looks for real.
+    /// Returns a client's probe results since the last call, starting its process if necessary.
+    /// `None` if its machine has no network namespace.
     pub(super) fn seen_by(&mut self, client: &Client) -> Option<Vec<Look>> {
         let station = usize::from(client.station.0);
         let namespace = self.sockets_of(station)?.namespace?;
@@ -54,7 +55,7 @@ impl Live {
         Some(watcher.map_or_else(Vec::new, |it| std::mem::take(&mut it.looks)))
     }
 
-    /// A machine has another network now: whoever looked from the old one looks no more.
+    /// Stops the clients of a machine whose network namespace is gone or replaced.
     pub(super) fn end_watchers(&mut self, station: usize) {
         self.watchers.retain(|it| it.station != station);
     }

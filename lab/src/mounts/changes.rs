@@ -1,4 +1,4 @@
-//! When the files of a mounted disk were changed: the evidence that an application uses it.
+//! Finds the change times of the files on a mounted disk: the evidence that an application uses it.
 //!
 //! Counting the blocks that reach the disk would not do. The journal writes some by itself, and
 //! those of an application that never syncs may not arrive at all.
@@ -11,13 +11,13 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// Files and directories of one disk that are looked at.
+/// The most files and directories of one disk that are scanned.
 const ENTRIES_MAX: usize = 200_000;
 /// How long a file system may take to list them. That of a frozen node never answers.
 const SCAN_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The times at which the files below a directory were last changed. A directory counts only if it
-/// is empty, because removing a lock file changes it too.
+/// Returns the times at which the files below a directory were last changed. A directory counts
+/// only if it is empty, because removing a lock file changes it too.
 pub(super) fn scan(root: &Path) -> BTreeSet<SystemTime> {
     let (mut changes, mut room) = (BTreeSet::new(), ENTRIES_MAX);
     let mut directories = vec![(root.to_owned(), None)];
@@ -37,14 +37,14 @@ pub(super) fn scan(root: &Path) -> BTreeSet<SystemTime> {
     changes
 }
 
-/// As [`scan`], for a file system that may hang; nothing if it does.
+/// Runs [`scan`] with a timeout, for a file system that may hang; empty if it does.
 pub(super) fn scan_in_time(root: PathBuf) -> BTreeSet<SystemTime> {
     let (sender, scanned) = mpsc::channel();
     thread::spawn(move || sender.send(scan(&root)));
     scanned.recv_timeout(SCAN_TIMEOUT).unwrap_or_default()
 }
 
-/// Unlike the modification time, no program can set it.
+/// Returns a file's ctime. Unlike the modification time, no program can set it.
 fn change_time(metadata: &fs::Metadata) -> Option<SystemTime> {
     let (seconds, nanos) = (metadata.ctime(), metadata.ctime_nsec());
     UNIX_EPOCH.checked_add(Duration::new(

@@ -1,4 +1,4 @@
-//! What the mount service knows of one disk, whichever node has it.
+//! The mount service's state for one disk, whichever node has it.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,7 +14,7 @@ use crate::LabFolder;
 use crate::live::disk_file;
 
 pub(super) struct Disk {
-    /// Such as `san/data at /srv/data`.
+    /// Its name in messages, such as `san/data at /srv/data`.
     pub(super) name: String,
     /// The name of its image in a saved crash state.
     pub(super) image_name: String,
@@ -25,13 +25,14 @@ pub(super) struct Disk {
     pub(super) block_bytes: u64,
     /// Present if the lab tests crash states.
     pub(super) recorder: Option<Recorder>,
-    /// A disk is formatted once: a damaged file system must not be replaced.
+    /// Whether it has been formatted. That happens once: a damaged file system must not be
+    /// replaced.
     pub(super) is_formatted: AtomicBool,
     /// The node that has mounted it last, and whether that has unsynced writes to lose.
     pub(super) mount: Mutex<Option<(NodeId, bool)>>,
-    /// Of a shared volume: the nodes that have lost power since its coordinator last looked.
+    /// For a shared volume: the nodes that have lost power since its coordinator last checked.
     pub(super) powered_off: Mutex<NodeSet>,
-    /// Some node has lost what it had not synced.
+    /// Whether some node has lost unsynced writes.
     pub(super) has_dropped_cache: AtomicBool,
 }
 
@@ -62,7 +63,7 @@ impl Disk {
         }
     }
 
-    /// Notes a new mount. What the last one had not synced is lost now.
+    /// Records a new mount. Unsynced writes of the previous mount count as lost.
     pub(super) fn note_mount(&self, node: NodeId, has_writes: bool) {
         let last = self.mount.lock().replace((node, has_writes));
         let is_lost = last.is_some_and(|it| it.1);

@@ -7,7 +7,8 @@ use std::path::Path;
 use rustix::fs::{SeekFrom, seek};
 use rustix::io::Errno;
 
-/// Creates an empty file. Whoever has the old one open, such as a loop device, keeps that.
+/// Creates an empty file in place of an old one. An open handle, such as a loop device's, keeps the
+/// old content.
 pub(super) fn create_anew(path: &Path) -> io::Result<File> {
     remove(path)?;
     File::options()

@@ -2,7 +2,7 @@
 //!
 //! Each node has a directory for each disk in the lab's folder, which its machine sees at the
 //! disk's `mount`. The node serves the blocks ([`runtime::mounts`]); this side has the privileges.
-//! That directory of a shared volume is served by the node ([`runtime::volumes`]), and the file
+//! For a shared volume the node also serves that directory ([`runtime::volumes`]), and the file
 //! system is mounted beside it, where no machine sees it.
 
 mod changes;
@@ -29,12 +29,12 @@ pub(crate) use system::{is_root, missing};
 /// The name of the service's socket.
 pub(crate) const SOCKET: &str = "mounts";
 
-/// The disks that their owners mount.
+/// Iterates over the disks that their owners mount.
 pub(crate) fn disks(plan: &Plan) -> impl Iterator<Item = &plan::Disk> {
     plan.disks.iter().filter(|it| it.mount.is_some())
 }
 
-/// Those of them that are cluster shared volumes.
+/// Iterates over the mounted disks that are cluster shared volumes.
 pub(crate) fn shared(plan: &Plan) -> impl Iterator<Item = &plan::Disk> {
     plan.disks.iter().filter(|it| volume_name(it).is_some())
 }
@@ -43,7 +43,7 @@ fn volume_name(disk: &plan::Disk) -> Option<&str> {
     disk.mount.as_ref()?.volume.as_deref()
 }
 
-/// Where a machine sees the disks while it owns them; nowhere if it is not a member.
+/// Returns the binds at which a machine sees the disks that it owns; none for a non-member.
 pub(crate) fn binds(plan: &Plan, folder: &LabFolder, machine: &str) -> Vec<Bind> {
     let is_member = plan.members.iter().any(|it| it.machine.name == machine);
     let bind = |disk: &plan::Disk| {
@@ -63,9 +63,9 @@ pub(crate) fn binds(plan: &Plan, folder: &LabFolder, machine: &str) -> Vec<Bind>
 /// The paths of one disk on one node, on this computer.
 #[derive(Clone, Debug)]
 struct MountPoint {
-    /// Where the file system is mounted.
+    /// The mount point of the file system.
     directory: PathBuf,
-    /// Where the FUSE file is mounted.
+    /// The mount point of the FUSE file.
     loop_file: PathBuf,
 }
 
@@ -78,7 +78,7 @@ impl MountPoint {
         }
     }
 
-    /// Where the coordinator of a shared volume has its file system.
+    /// Returns the paths at which the coordinator of a shared volume mounts its file system.
     fn hidden(&self) -> Self {
         Self {
             directory: self.directory.with_extension("ext4"),
@@ -115,8 +115,8 @@ impl MountPoint {
     }
 }
 
-/// Makes the mount points of a lab and starts its service, which tells `log` what it does. This
-/// comes before the machines, which bind the mount points.
+/// Creates the mount points of a lab and starts its service, which reports its actions to `log`.
+/// Call it before the machines are created, because they bind the mount points.
 pub(crate) fn start(
     plan: &Plan,
     folder: &LabFolder,

@@ -31,12 +31,12 @@ pub(crate) struct Mounts {
 }
 
 impl Mounts {
-    /// When the files on a disk were last changed: as they are now, and were at each unmount.
+    /// Returns the change times of the files on a disk, as they are now and were at each unmount.
     pub(crate) fn file_changes(&self, disk: DiskId) -> BTreeSet<SystemTime> {
         let mut all = BTreeSet::new();
         for (_, slot) in self.service.slots.iter().filter(|((_, of), _)| *of == disk) {
             all.extend(slot.changes.lock().iter());
-            // A node that has lost the disk may be frozen with it mounted.
+            // Scan only the latest mount: a node that lost the disk may be frozen with it mounted.
             if slot.disk.mount.lock().is_some_and(|it| it.0 == slot.id) {
                 all.extend(changes::scan_in_time(slot.directory.clone()));
             }
@@ -44,7 +44,7 @@ impl Mounts {
         all
     }
 
-    /// Returns whether a node has lost what it had not synced of a disk.
+    /// Returns whether a node has lost unsynced writes to a disk.
     pub(crate) fn has_dropped_cache(&self, disk: DiskId) -> bool {
         let disk = self.service.disk(disk);
         disk.is_ok_and(|it| it.has_dropped_cache.load(Ordering::Relaxed))
@@ -70,9 +70,9 @@ pub(super) struct Service {
     /// The value of [`rhs::family::LAB`] for the programs that it starts.
     pub(super) lab: String,
     log: Box<dyn Fn(String) + Send + Sync>,
-    /// A workload will ask whether the disks were written to.
+    /// Whether files' change times are recorded, because a workload will ask for them.
     records_changes: bool,
-    /// File systems hide no missing sync.
+    /// Whether file systems are mounted with options that do not hide a missing sync.
     is_strict: bool,
 }
 
@@ -83,11 +83,11 @@ struct Slot {
     disk: Arc<Disk>,
     /// Locked by the connection that uses it, so a new mount waits for the end of the last one.
     point: Mutex<MountPoint>,
-    /// Of a shared volume: the directory that the node serves. It is locked like `point`.
+    /// For a shared volume: the directory that the node serves. It is locked like `point`.
     folder: Option<Mutex<PathBuf>>,
-    /// That of `point`, for those who cannot wait for the end of the mount.
+    /// The directory of `point`, readable without its lock.
     directory: PathBuf,
-    /// The times of the files at each unmount on this node.
+    /// The change times of the files at each unmount on this node.
     changes: Mutex<BTreeSet<SystemTime>>,
 }
 
@@ -201,15 +201,15 @@ impl Service {
         }
     }
 
-    /// Returns whether there was a connection. Only the node keeps it, so that it is aborted when
-    /// the node ends.
+    /// Passes a FUSE connection to the node; returns whether there was one. Only the node keeps it
+    /// open, so that it is aborted when the node ends.
     fn hand_over(&self, stream: &UnixStream, slot: &Slot, fuse: io::Result<OwnedFd>) -> bool {
         let fuse = fuse.inspect_err(|error| self.report(slot, "mount", error));
         fuse.map(|it| rhs::descriptors::send(stream, &[it.as_fd()]))
             .is_ok()
     }
 
-    /// Tells a node whether its mount is recorded, and gives it the log for that.
+    /// Sends a node whether its mount is recorded and, if so, the file for the log.
     fn offer_log(mut stream: &UnixStream, slot: &Slot) -> io::Result<()> {
         let log = slot
             .disk

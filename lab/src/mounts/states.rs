@@ -24,7 +24,7 @@ const SUPERBLOCK: u64 = 1_024;
 pub(crate) struct States {
     service: Arc<Service>,
     replayers: BTreeMap<DiskId, Replayer>,
-    /// The disk of each event of the recording, and the event's place among that disk's entries.
+    /// The disk of each event of the recording, and the event's index among that disk's entries.
     order: Vec<(DiskId, usize)>,
     mounted: Vec<Mounted>,
 }
@@ -40,7 +40,8 @@ impl States {
     }
 
     fn take(&mut self, owner: NodeId, disks: &[DiskId]) -> io::Result<Recording> {
-        // The second flush of each disk shows that its log was still complete at the others' first.
+        // Flush all disks twice: each second flush shows that the disk's log was still complete at
+        // the others' first.
         for disk in [disks, disks].concat() {
             rustix::fs::syncfs(File::open(self.service.directory(owner, disk)?)?)?;
         }
@@ -169,7 +170,7 @@ impl CrashDisks for States {
     }
 }
 
-/// `fuse2fs` has no journal, so its states would say nothing about ext4.
+/// Checks for root. Others mount with `fuse2fs`, which has no journal and so does not test ext4.
 fn needs_root() -> Result<(), String> {
     let why = "crash states need root; use sudo, or write `crash-states: 0`";
     is_root().then_some(()).ok_or_else(|| why.to_owned())

@@ -38,10 +38,10 @@ pub(crate) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
-/// What this user lacks to mount disks on a backend, and how to get it.
+/// Checks that this user can mount disks on a backend.
 ///
 /// # Errors
-/// The first thing that is missing.
+/// The first thing that is missing, and how to get it.
 pub(crate) fn missing(backend: Backend) -> Result<(), String> {
     device(FUSE, "fuse")?;
     installed("mkfs.ext4", "e2fsprogs")?;
@@ -57,8 +57,8 @@ pub(crate) fn missing(backend: Backend) -> Result<(), String> {
     propagates(&crate::root())
 }
 
-/// Whether mounts below a folder reach the machines' mount namespaces. Only root can arrange that;
-/// systemd does it for all file systems.
+/// Checks that mounts below a folder propagate to the machines' mount namespaces. Only root can
+/// arrange that; systemd does it for all file systems.
 fn propagates(folder: &Path) -> Result<(), String> {
     let table = mount_table::read().map_err(|it| it.to_string())?;
     match mount_table::containing(&table, folder) {
@@ -90,7 +90,7 @@ fn command(program: &str) -> Command {
     command
 }
 
-/// A command that ends with its lab.
+/// Returns a command that is marked so that it is killed with its lab.
 fn of_lab(program: &str, lab: &str) -> Command {
     let mut command = command(program);
     command.env(rhs::family::LAB, lab);
@@ -146,7 +146,7 @@ pub(super) fn attach(file: &Path) -> io::Result<OwnedFd> {
     mount_fuse(file, "rootmode=100000")
 }
 
-/// The same over a directory that all users may enter; only root can do that.
+/// Mounts a new FUSE connection over a directory that all users may enter; this needs root.
 pub(super) fn attach_folder(directory: &Path) -> io::Result<OwnedFd> {
     mount_fuse(directory, "rootmode=40000,allow_other,default_permissions")
 }
@@ -228,7 +228,7 @@ pub(super) struct Mounted {
 }
 
 impl Mounted {
-    /// With `is_strict`, the file system writes nothing early that a program has not synced.
+    /// Mounts a disk. With `is_strict`, the file system writes no unsynced data early.
     pub(super) fn new(point: &MountPoint, is_strict: bool, lab: &str) -> io::Result<Self> {
         let mut mounted = Self {
             directory: point.directory.clone(),
@@ -242,8 +242,8 @@ impl Mounted {
         } else {
             mounted.start_fuse2fs(&point.loop_file, lab)?;
         }
-        // It stays open below the file system. Tools such as `df` must not find it, because they
-        // would hang while its node is frozen.
+        // The loop device keeps the FUSE file open. Detach it, because tools such as `df` would
+        // hang on it while its node is frozen.
         detach(&point.loop_file)?;
         Ok(mounted)
     }
@@ -283,8 +283,8 @@ impl Mounted {
         self.is_attached.then_some(()).ok_or_else(failed)
     }
 
-    /// Empties a new file system, as databases want their directory, and lets anybody write there
-    /// unless it has an owner.
+    /// Empties a new file system, since databases need an empty directory, and makes it writable
+    /// for all users unless it has an owner.
     pub(super) fn initialize(&self, has_owner: bool) -> io::Result<()> {
         fs::remove_dir(self.directory.join("lost+found"))?;
         if !has_owner {
