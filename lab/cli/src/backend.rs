@@ -1,4 +1,4 @@
-//! Where a lab runs: the command line's choice, else the file's, else the command's default.
+//! Chooses a lab's backend: the command line's, else the file's, else the command's default.
 
 use clap::ValueEnum;
 use file::model::{BackendKind, Lab};
@@ -15,7 +15,7 @@ pub(crate) enum Backend {
 }
 
 impl Backend {
-    /// The backend of a command for a lab.
+    /// Returns the backend on which a command runs a lab.
     pub(crate) fn of(lab: &Lab, flag: Option<Self>, default: Self) -> Self {
         let asked = lab.backend.default.map(|kind| match kind {
             BackendKind::Sim => Self::Sim,
@@ -25,12 +25,13 @@ impl Backend {
         flag.or(asked).unwrap_or(default)
     }
 
-    /// The backend of `swarm`, `replay` and `shrink` for a lab, unless that is the simulator.
+    /// Returns the backend of `swarm`, `replay` and `shrink` for a lab, unless that is the
+    /// simulator.
     pub(crate) fn live(lab: &Lab, flag: Option<Self>) -> Option<Self> {
         Some(Self::of(lab, flag, Self::Sim)).filter(|it| *it != Self::Sim)
     }
 
-    /// The same as lab files have it.
+    /// Converts it to the type that lab files use.
     pub(crate) fn kind(self) -> BackendKind {
         match self {
             Self::Sim => BackendKind::Sim,
@@ -39,7 +40,7 @@ impl Backend {
         }
     }
 
-    /// Its name.
+    /// Returns its name.
     pub(crate) fn label(self) -> &'static str {
         self.kind().label()
     }

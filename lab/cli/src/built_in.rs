@@ -8,7 +8,7 @@ use file::model::{Lab, Level};
 
 use crate::variables::Variables;
 
-/// What every lab file's name ends in.
+/// The suffix of every lab file's name.
 pub(crate) const ENDING: &str = ".lab.yaml";
 
 macro_rules! files {
@@ -88,23 +88,23 @@ pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
 const NOT_FOUND: &str = "no such file, built-in lab or lesson; `looksalive run` lists the labs, \
                          `looksalive lessons` the lessons";
 
-/// The lab file that a path names, with or without the ending.
+/// Returns the lab file that a path names, with or without the ending.
 pub(crate) fn file_of(path: &Path) -> Option<PathBuf> {
     let mut with_ending = path.as_os_str().to_owned();
     with_ending.push(ENDING);
-    // Not `is_file`: a pipe will do.
+    // Not `is_file`, so that pipes are accepted.
     let exists = |it: &PathBuf| it.metadata().is_ok_and(|it| !it.is_dir());
     [path.to_owned(), with_ending.into()]
         .into_iter()
         .find(exists)
 }
 
-/// The lesson that a path names, unless it is a file.
+/// Returns the lesson that a path names, unless it is a file.
 pub(crate) fn lesson(path: &Path) -> Option<Lab> {
     page::course::lesson(path.to_str().filter(|_| file_of(path).is_none())?)
 }
 
-/// The file of the built-in lab that a path names, with or without the ending of lab files.
+/// Returns the file of the built-in lab that a path names, with or without the ending.
 fn find(path: &Path) -> Option<&'static str> {
     let word = path.to_str()?;
     let name = word.strip_suffix(ENDING).unwrap_or(word);
@@ -114,19 +114,19 @@ fn find(path: &Path) -> Option<&'static str> {
         .find(|file| file.strip_suffix(ENDING) == Some(name))
 }
 
-/// The names of the built-in labs.
+/// Returns the names of the built-in labs.
 pub(crate) fn names() -> Vec<String> {
     names_with(|_| true)
 }
 
-/// Those whose text is wanted.
+/// Returns the names of the built-in labs whose text satisfies `is_wanted`.
 pub(crate) fn names_with(is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
     let wanted = FILES.iter().filter(|(_, text)| is_wanted(text));
     let names = wanted.filter_map(|(file, _)| file.strip_suffix(ENDING));
     names.map(str::to_owned).collect()
 }
 
-/// The built-in labs, easy ones first.
+/// Returns the built-in labs, easy ones first.
 pub(crate) fn labs() -> Vec<Lab> {
     let whole = FILES.iter().filter(|(name, _)| name.ends_with(ENDING));
     let read = whole.filter_map(|(name, _)| file::check_among(name, &FILES).lab);

@@ -71,7 +71,7 @@ impl Check {
         Ok(exit)
     }
 
-    /// What was found, and what keeps the lab from starting on its backend.
+    /// Adds to a file's diagnostics the errors that keep the lab from starting on its backend.
     fn on_backend(&self, mut checked: Checked) -> Checked {
         let Some(lab) = &checked.lab else {
             return checked;
@@ -105,7 +105,7 @@ fn unsupported(lab: &Lab, backend: Backend) -> Option<Unsupported> {
     }
 }
 
-/// Shows what was found where GitHub Actions shows the file.
+/// Reports a file's diagnostics as GitHub Actions annotations.
 fn annotate(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow::Result<()> {
     let finding = |one: &file::Diagnostic, checked: &Checked| {
         let position = checked.source.position(one.span.start);
@@ -140,18 +140,19 @@ fn annotate(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow::
     github::tell(&findings, &path.display().to_string(), &text)
 }
 
-/// Reads a lab file for a command that runs it; what is wrong with it goes to standard error.
+/// Reads a lab file for a command that runs it; its diagnostics go to standard error.
 #[cfg(live)]
 pub(crate) fn load(path: &Path) -> Option<Lab> {
     load_with(path, &Variables::default())
 }
 
-/// As [`load`], with the values of `--var`.
+/// Reads a lab file like [`load`], with the values of `--var`.
 pub(crate) fn load_with(path: &Path, variables: &Variables) -> Option<Lab> {
     read(path, variables)?.lab
 }
 
-/// As [`load_with`], with warnings about the backend that the flag, file or default selects.
+/// Reads a lab file like [`load_with`], and warns about the backend that the flag, the file or the
+/// default selects.
 pub(crate) fn load_for(
     path: &Path,
     variables: &Variables,

@@ -1,4 +1,4 @@
-//! How a command line names a real cluster: by its subject file, or by its name.
+//! The ways to name a real cluster on the command line: by its subject file, or by its name.
 
 use std::path::{Path, PathBuf};
 
@@ -21,7 +21,7 @@ pub(crate) enum ClusterName {
 }
 
 impl ClusterName {
-    /// Returns what `--subject` names. On Windows `local` is the cluster of this node.
+    /// Interprets the value of `--subject`. On Windows `local` is the cluster of this node.
     pub(crate) fn of_subject(subject: &Path) -> Self {
         match platform::IS_WINDOWS && subject.as_os_str() == "local" {
             true => Self::ThisNode,
@@ -40,7 +40,7 @@ impl ClusterName {
         found.map_err(|it| anyhow!(it.complaint().unwrap_or_default()))
     }
 
-    /// As [`Self::find`]; the finding says why a cluster without a file was not found.
+    /// Finds the cluster like [`Self::find`], but returns a failed discovery as a finding.
     pub(crate) fn locate(&self) -> anyhow::Result<Result<Option<RealCluster>, Finding>> {
         let computer = match self {
             Self::ThisNode => sessions::THIS_NODE,

@@ -1,6 +1,6 @@
-//! `looksalive completion SHELL`: completions for the shell of one's choice.
+//! `looksalive completion SHELL`: prints a shell's completion script.
 //!
-//! Commands and flags stand in the script. For names it asks the program at every Tab.
+//! Commands and flags are listed in the script. For names it calls the program at every Tab.
 
 mod names;
 
@@ -38,12 +38,12 @@ impl Completion {
     }
 }
 
-/// Adds what asks for names to the script of a shell.
+/// Adds the code that completes names to the script of a shell.
 fn with_names(shell: Shell, script: String) -> String {
     match shell {
         Shell::Bash => script + include_str!("completion/names.bash"),
         Shell::Fish => script + include_str!("completion/names.fish"),
-        // The function of the file's name is what zsh calls, so ours takes that name.
+        // Zsh calls the function that is named like the file, so ours takes that name.
         Shell::Zsh => {
             let ours = concat!(
                 include_str!("completion/names.zsh"),

@@ -2,15 +2,15 @@
 
 use std::process::ExitCode;
 
-/// What the help says about exit codes.
+/// The help text about exit codes.
 pub(crate) const HELP: &str = "\
 Exit codes: 0 all good; 1 an expectation, invariant or case failed; 2 inconclusive; \
 3 the lab could not be built; 64 bad usage or bad file; 70 a bug of looksalive; 130 interrupted.";
 
-/// 130: somebody interrupted the command, and nothing is left to clean up.
+/// 130: the command was interrupted, and nothing is left to clean up.
 pub(crate) const INTERRUPTED: u8 = 130;
 
-/// How a command ended.
+/// The outcome of a command, as an exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[cfg_attr(not(live), expect(dead_code, reason = "some are for real labs"))]
 pub(crate) enum Exit {
@@ -20,7 +20,7 @@ pub(crate) enum Exit {
     Failed,
     /// 2: nothing was really tested.
     Inconclusive,
-    /// 3: the lab could not be built, or the machine did not let us work.
+    /// 3: the lab could not be built, or a system error stopped the command.
     NotBuilt,
     /// 64: bad usage or bad file.
     Usage,
@@ -28,7 +28,7 @@ pub(crate) enum Exit {
     Bug,
     /// 130: interrupted, and everything was taken down.
     Interrupted,
-    /// What a command inside a node ended with.
+    /// The exit code of a command that ran inside a node.
     Of(u8),
 }
 

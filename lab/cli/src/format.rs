@@ -25,7 +25,7 @@ pub(crate) enum VerdictFormat {
 }
 
 impl VerdictFormat {
-    /// What was asked for, or what is usual where this runs.
+    /// Returns the requested format, or else the default for this environment.
     pub(crate) fn or_usual(asked: Option<Self>) -> Self {
         let usual = if github::is_here() {
             Self::Github
@@ -35,7 +35,7 @@ impl VerdictFormat {
         asked.unwrap_or(usual)
     }
 
-    /// How standard output begins.
+    /// Returns the format of standard output, apart from annotations.
     pub(crate) fn printed(self) -> Format {
         match self {
             Self::Json => Format::Json,

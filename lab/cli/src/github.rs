@@ -1,7 +1,7 @@
-//! What GitHub Actions shows of a run besides its log: annotations at lines of files, and the
-//! summary of the step.
+//! Output for GitHub Actions besides the log: annotations at lines of files, and the summary of the
+//! step.
 //!
-//! The words are those of "Workflow commands for GitHub Actions": `::error file=F,line=N::TEXT` on
+//! The syntax is that of "Workflow commands for GitHub Actions": `::error file=F,line=N::TEXT` on
 //! standard output, and Markdown appended to the file that `GITHUB_STEP_SUMMARY` names.
 
 use std::env;
@@ -11,28 +11,28 @@ use std::path::{Path, PathBuf};
 
 use crate::output;
 
-/// Lines that a summary has of one command: GitHub refuses those beyond one MiB.
+/// The most lines of one command in a summary; GitHub refuses summaries above one MiB.
 const SUMMARY_LINES_MAX: usize = 500;
-/// Characters that it has of each of them.
+/// The most characters of each such line.
 const SUMMARY_COLUMNS_MAX: usize = 500;
 
-/// Whether this process runs in a job of GitHub Actions.
+/// Returns whether this process runs in a job of GitHub Actions.
 pub(crate) fn is_here() -> bool {
     env::var_os("GITHUB_ACTIONS").is_some_and(|it| it == "true")
 }
 
-/// How bad a finding is.
+/// The severity of a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Level {
     Error,
     Warning,
 }
 
-/// Something to be shown at its place.
+/// A message that becomes an annotation.
 #[derive(Debug, Clone)]
 pub(crate) struct Finding {
     pub(crate) level: Level,
-    /// The file as this process names it, with line and column; absent: it has no place.
+    /// The file as this process names it, with line and column; absent if it has no location.
     pub(crate) place: Option<(PathBuf, u32, u32)>,
     pub(crate) title: String,
     pub(crate) message: String,
@@ -80,18 +80,18 @@ fn annotation(finding: &Finding, here: &Path, root: &Path) -> String {
     )
 }
 
-/// Text behind the last `::` of a command, which ends at the end of its line.
+/// Escapes the text after the last `::` of a command, which ends at a line break.
 fn data(text: &str) -> String {
     let text = text.replace('%', "%25");
     text.replace('\r', "%0D").replace('\n', "%0A")
 }
 
-/// The value of a property, which ends at a comma or a colon too.
+/// Escapes the value of a property, which also ends at a comma or a colon.
 fn property(text: &str) -> String {
     data(text).replace(':', "%3A").replace(',', "%2C")
 }
 
-/// Markdown: a heading, and the text as it is.
+/// Returns Markdown with a heading, and the text as a code block.
 fn summary(title: &str, text: &str) -> String {
     let plain = |c: char| {
         if c.is_ascii_punctuation() {
@@ -107,7 +107,7 @@ fn summary(title: &str, text: &str) -> String {
         .collect();
     let mut markdown = format!("### {title}\n\n");
     for line in text.lines().take(SUMMARY_LINES_MAX) {
-        // Four spaces before a line make it one of code.
+        // An indent of four spaces makes a code block.
         markdown.push_str("    ");
         markdown.extend(line.chars().take(SUMMARY_COLUMNS_MAX));
         markdown.push('\n');

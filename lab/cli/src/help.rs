@@ -1,4 +1,4 @@
-//! The top-level help: the commands of a first day, the names of the others, and examples.
+//! The top-level help: the commands for beginners, the names of the others, and examples.
 
 use clap::Command;
 
@@ -46,7 +46,7 @@ Examples:
   looksalive audit --cluster CLU1          find what would take a real cluster down
   looksalive COMMAND --help                the options of a command";
 
-/// The program with its list of commands grouped; clap has only one list.
+/// Returns the program with its list of commands grouped; clap has only one list.
 pub(crate) fn grouped(program: Command) -> Command {
     let tasks: String = FIRST_DAY.iter().map(|it| task(&program, it)).collect();
     let others: String = OTHERS.iter().map(|it| names(&program, it)).collect();
@@ -56,12 +56,12 @@ pub(crate) fn grouped(program: Command) -> Command {
     ))
 }
 
-/// The commands of the whole program, of which this build may lack some.
+/// Iterates over the commands of the whole program, of which this build may lack some.
 pub(crate) fn commands() -> impl Iterator<Item = &'static str> {
     FIRST_DAY.iter().chain(&OTHERS).flat_map(|it| it.1).copied()
 }
 
-/// Empty if this build has none of its commands.
+/// Returns a group's title and a line for each of its commands; empty if this build has none.
 fn task(program: &Command, (title, names): &(&str, &[&str])) -> String {
     let line = |it: &Command| Some(format!("  {:<12} {}\n", it.get_name(), it.get_about()?));
     let commands = names.iter().filter_map(|it| program.find_subcommand(it));

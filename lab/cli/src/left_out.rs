@@ -1,5 +1,5 @@
-//! What the simulator leaves out of a lab, so that its results are not taken for those of the
-//! user's application.
+//! Reports the programs and workloads that the simulator does not run, so that its results are not
+//! mistaken for those of the user's application.
 
 use std::fmt;
 
@@ -15,12 +15,14 @@ use crate::exit::Exit;
 pub(crate) struct LeftOut {
     /// Their names, in a phrase.
     what: String,
-    /// The lab is about them: it has a real client, or names a backend that runs them.
+    /// Whether the lab is meant to test them: it has a real client, or names a backend that runs
+    /// them.
     inconclusive: bool,
 }
 
 impl LeftOut {
-    /// What is left out of a lab's scenario, or of a swarm seed, which has no workloads at all.
+    /// Returns what the simulator omits of a lab's scenario, or of a swarm seed, which runs no
+    /// workloads at all.
     pub(crate) fn of(lab: &Lab, is_swarm: bool) -> Option<Self> {
         let session = sim::open(lab.clone(), sim::Options::new(0)).ok()?;
         let programs = session.world().plan.program_names();
@@ -39,7 +41,7 @@ impl LeftOut {
         })
     }
 
-    /// How a command ends that would otherwise end with `exit`.
+    /// Turns a good `exit` into an inconclusive one if the lab's purpose was left out.
     pub(crate) fn limit(left_out: Option<&Self>, exit: Exit) -> Exit {
         match exit {
             Exit::Good if left_out.is_some_and(|it| it.inconclusive) => Exit::Inconclusive,
@@ -48,7 +50,7 @@ impl LeftOut {
     }
 }
 
-/// One line.
+/// Writes one line.
 impl fmt::Display for LeftOut {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "not tested: backend `sim` leaves out {}", self.what)?;

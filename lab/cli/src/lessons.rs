@@ -1,5 +1,5 @@
-//! `looksalive lessons`: the lessons that come with the program, asked at a terminal, and the
-//! answers of a class as one sheet.
+//! `looksalive lessons`: lists the built-in lessons, runs one in the terminal, or grades the
+//! answers of a class.
 
 mod csv;
 mod grade;
@@ -64,7 +64,7 @@ fn named(lesson: &str) -> anyhow::Result<file::model::Lab> {
     found.with_context(|| format!("there is no lesson `{lesson}`; `looksalive lessons` lists them"))
 }
 
-/// The same for who types it: says that there is none.
+/// Finds a lesson, and prints an error if there is none.
 fn known(lesson: &str) -> Option<file::model::Lab> {
     let found = named(lesson);
     found

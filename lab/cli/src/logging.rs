@@ -6,7 +6,8 @@ use tracing::Level;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::prelude::*;
 
-/// Passes the filter on to the processes of a lab. `RUST_LOG` would also reach users' programs.
+/// The variable that passes the filter to a lab's processes. `RUST_LOG` would also reach users'
+/// programs.
 const INHERITED: &str = "LOOKSALIVE_LOG";
 
 static FILTER: OnceLock<String> = OnceLock::new();
@@ -43,7 +44,7 @@ fn targets(filter: &str) -> Targets {
     )
 }
 
-/// The environment that makes another process of this program log as this one does.
+/// Returns the environment that makes another process of this program log as this one does.
 #[cfg(live)]
 pub(crate) fn environment() -> Vec<(&'static str, String)> {
     let filter = FILTER.get().filter(|it| !it.is_empty());

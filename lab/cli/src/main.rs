@@ -1,5 +1,5 @@
-//! The `looksalive` program: reads the command line, runs one command, turns its outcome into an
-//! exit code. Every command is a module of its own; nothing is decided here.
+//! The `looksalive` program: reads the command line, runs one command, and turns its outcome into
+//! an exit code. Every command is a module of its own; start with the module `run`.
 
 mod audit;
 mod backend;
@@ -165,8 +165,8 @@ fn run() -> Exit {
 }
 
 impl Command {
-    /// Ctrl-C takes down what the command has brought up and ends it, with the exit code of the
-    /// contract. The others stop gracefully by themselves.
+    /// Installs the Ctrl-C handler that takes down what the command has brought up and exits with
+    /// 130. Commands without it stop gracefully by themselves.
     fn end_on_interrupt(&self) {
         let ends = match self {
             Self::Run(_)
@@ -184,7 +184,7 @@ impl Command {
             _ => false,
         };
         if ends {
-            // Without a handler the signal ends the program all the same.
+            // If no handler can be installed, the signal still ends the program.
             let _default = ctrlc::set_handler(end);
         }
     }
@@ -197,7 +197,7 @@ fn end() {
     std::process::exit(exit::INTERRUPTED.into());
 }
 
-/// Help and version are answers, everything else that the parser says is bad usage.
+/// Prints the parser's message. Help and version are successes; everything else is bad usage.
 fn usage(mut error: clap::Error) -> Exit {
     mistyped::advise(&mut error, &Arguments::command());
     if error.use_stderr() {

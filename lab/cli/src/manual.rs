@@ -1,4 +1,4 @@
-//! `looksalive manual DIR`: manual pages, made from the command line's own definitions.
+//! `looksalive manual DIR`: manual pages, generated from the command line's own definitions.
 
 use std::fs;
 use std::path::PathBuf;

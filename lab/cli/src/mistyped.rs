@@ -1,9 +1,9 @@
-//! What somebody probably meant by a command that does not exist.
+//! Suggests what the user probably meant by a command that does not exist.
 
 use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
-/// Words that other tools have, and the command that does the same here.
+/// Commands of other tools, each with the one that does the same here.
 const HABITS: [(&[&str], &str); 8] = [
     (&["help", "/?", "-?", "?", "/h", "/help"], "--help"),
     (&["version"], "--version"),
@@ -15,7 +15,7 @@ const HABITS: [(&[&str], &str); 8] = [
     (&["init", "create"], "new"),
 ];
 
-/// Replaces the parser's guess at an unknown command, which goes by letters alone.
+/// Replaces the parser's suggestion for an unknown command, which is based on spelling alone.
 pub(crate) fn advise(error: &mut clap::Error, program: &Command) {
     let word = match error
         .get(ContextKind::InvalidSubcommand)
@@ -41,7 +41,7 @@ pub(crate) fn advise(error: &mut clap::Error, program: &Command) {
     }
 }
 
-/// The arguments that were probably meant by `word` after those that were understood.
+/// Returns the arguments that `word` probably meant, after those that were understood.
 pub(crate) fn instead(program: &Command, understood: &[String], word: &str) -> Option<String> {
     let command = understood
         .iter()

@@ -1,4 +1,4 @@
-//! `looksalive new`: a lab file of one's own to start from.
+//! `looksalive new`: creates a lab file for the user to edit.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -52,7 +52,7 @@ impl New {
     }
 }
 
-/// The text of a lab under another name, without the note that leads editors to our schema.
+/// Returns the text of a lab under another name, without the schema comment for editors.
 fn renamed(text: &str, name: &str) -> Result<String, String> {
     let mut document = Document::as_written(text)?;
     document.set(&["name"], &quote(name))?;

@@ -1,6 +1,7 @@
-//! `looksalive open`: labs on a web page of this machine, to be watched, broken and rewound.
+//! `looksalive open`: shows labs on a local web page, where they can be watched, broken and
+//! rewound.
 //!
-//! The page asks for films; they are played here, which is quicker than inside the page.
+//! The page requests recordings of runs. They are played here, which is faster than in the page.
 
 mod http;
 mod live;
@@ -93,7 +94,7 @@ impl Open {
         })
     }
 
-    /// Prints the address with a line `more`, and answers until the program ends.
+    /// Prints the address and the line `more`, and serves requests until the program ends.
     fn serve(&self, path: &str, more: &str, answer: &http::Answer<'_>) -> anyhow::Result<Exit> {
         let place = (Ipv4Addr::LOCALHOST, self.port);
         let listener = TcpListener::bind(place);
@@ -109,7 +110,7 @@ impl Open {
     }
 }
 
-/// Opens the address for somebody who sits here. Without a browser the address is printed anyway.
+/// Opens the address in the user's browser. A failure is ignored, as the address is also printed.
 fn browse(address: &str) {
     if let Some(mut command) = platform::browser(address) {
         command.stdout(Stdio::null()).stderr(Stdio::null());
@@ -117,11 +118,11 @@ fn browse(address: &str) {
     }
 }
 
-/// What is served.
+/// The pages of simulated labs.
 struct Site {
     page: String,
     labs: String,
-    /// One recording at a time: each has a processor for itself.
+    /// Allows one recording at a time, so that each has a CPU to itself.
     turn: Mutex<()>,
 }
 
@@ -142,7 +143,7 @@ impl Site {
         })
     }
 
-    /// Answers a request whose browser `is_there` still, or not.
+    /// Answers a request. `is_there` returns whether the browser is still waiting.
     fn answer(&self, request: &Request, is_there: &dyn Fn() -> bool) -> Response {
         let path = request.path.as_str();
         match (request.method.as_str(), path, Route::of(path)) {

@@ -1,5 +1,5 @@
-//! Standard output and error. A reader that has gone away is no error: the outcome of the command
-//! is in its exit code.
+//! Standard output and error. A closed pipe is not an error: the outcome of the command is in its
+//! exit code.
 
 use std::io::{self, IsTerminal, Write};
 
@@ -16,16 +16,16 @@ pub(crate) fn print(text: &str) -> io::Result<()> {
     )
 }
 
-/// A value as indented JSON with sorted keys and a line end.
+/// Formats a value as indented JSON with sorted keys and a line end.
 ///
 /// # Errors
-/// It has no form in JSON.
+/// It cannot be serialised.
 #[cfg(feature = "suite")]
 pub(crate) fn json(value: impl serde::Serialize) -> serde_json::Result<String> {
     Ok(format!("{:#}\n", serde_json::to_value(value)?))
 }
 
-/// One event of a server, on one line. A reader that has gone away does not stop the server.
+/// Prints one event of a server on one line. A closed pipe does not stop the server.
 #[cfg(live)]
 pub(crate) fn json_line(document: &serde_json::Value) {
     let _gone = print(&format!("{document}\n"));
@@ -33,7 +33,7 @@ pub(crate) fn json_line(document: &serde_json::Value) {
 
 /// Writes text to standard error as it is.
 pub(crate) fn error_text(text: &str) {
-    // There is nobody left to tell.
+    // An error here could not be reported anywhere.
     let _ = io::stderr().lock().write_all(text.as_bytes());
 }
 
@@ -42,12 +42,13 @@ pub(crate) fn error(message: &str) {
     error_text(&format!("looksalive: {message}\n"));
 }
 
-/// Whether standard error may be coloured: a terminal, and nobody asked for none (no-color.org).
+/// Returns whether standard error may be coloured: it is a terminal, and `NO_COLOR` is not set
+/// (no-color.org).
 pub(crate) fn colour_on_error() -> bool {
     io::stderr().is_terminal() && is_colour_wanted()
 }
 
-/// The same for standard output.
+/// Returns whether standard output may be coloured.
 pub(crate) fn colour() -> bool {
     io::stdout().is_terminal() && is_colour_wanted()
 }

@@ -1,4 +1,4 @@
-//! Shows on a terminal how far long work has come.
+//! Shows the progress of long work on a terminal.
 
 use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant};

@@ -1,9 +1,8 @@
-//! `looksalive replay`: plays a scenario or a swarm seed once more to look into it: stops where
-//! something is said or a rule breaks, goes on and back, takes new faults,
-//! shows how two moments differ.
+//! `looksalive replay`: replays a scenario or a swarm seed for debugging, with breakpoints, steps
+//! forward and back, extra faults, and diffs between two moments.
 //!
-//! A simulated run is decided by its seed alone, so any moment of it is reached by playing it once
-//! more. On real processes the same faults are injected again, and the run is reported as by `run`.
+//! A simulated run is determined by its seed, so any moment is reached by running it again. On real
+//! processes the same faults are injected again, and the run is reported as by `run`.
 
 mod again;
 mod crash_state;
@@ -133,7 +132,7 @@ impl Replay {
                 }
             }
         } else if length == self.length || only.is_some() {
-            // Without a length of its own, a lab's scenario is the seed's schedule.
+            // Otherwise the scenario's `random` steps draw from the run's seed: play it as is.
             let schedule = Schedule::draw(&lab, (seed, length), only)?;
             let mut numbers = only.into_iter().flatten();
             if let Some(unknown) = numbers.find(|it| !schedule.numbers().contains(it)) {
@@ -183,7 +182,7 @@ impl Replay {
     }
 }
 
-/// What differs between two moments.
+/// Prints the differences between the states at two moments.
 fn compare(run: &Run, [from, to]: [Timestamp; 2]) -> anyhow::Result<Exit> {
     let tape = Tape::of(run, |look| look.at <= from.max(to))?;
     stepper::differences(run, tape.place_at(from), tape.place_at(to))?;

@@ -1,5 +1,5 @@
-//! What the shards of a run have found, in a folder: each writes a file of its own as it goes, goes
-//! on from it when it was ended and is started again, and `merge` reads them all.
+//! Stores the results of a sharded run in a folder. Each shard updates a file of its own and
+//! resumes from it after a restart; `merge` reads them all.
 
 #[cfg(feature = "suite")]
 mod census;
@@ -23,19 +23,19 @@ use crate::shard::Shard;
 
 /// Version of the files.
 const VERSION: u32 = 1;
-/// A shard that is killed repeats what it did since the last writing.
+/// The minimum time between saves. A killed shard repeats the work since its last save.
 const PAUSE: Duration = Duration::from_secs(1);
-/// Bytes of one file that are read; ten thousand failures need less.
+/// The maximum size of a result file in bytes; ten thousand failures need less.
 const FILE_MAX: u64 = 64 << 20;
 
-/// A run that is not cut is one shard.
+/// The only shard of an unsharded run.
 const WHOLE: Shard = (1, 1);
 
-/// What all shards of a run have in common.
+/// The identity of a run, which all its shards share.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Work {
-    /// Words of the command, without those about shards, folders and formats.
+    /// The command's arguments, without those for shards, folders and formats.
     pub(crate) command: Vec<String>,
     /// Hash of the lab, if there is one.
     pub(crate) lab: Option<String>,
@@ -44,7 +44,7 @@ pub(crate) struct Work {
 }
 
 impl Work {
-    /// A command of this program on a lab.
+    /// Identifies a run by its arguments, the lab file's text and this executable.
     pub(crate) fn of(command: Vec<String>, lab: Option<&str>) -> anyhow::Result<Self> {
         let own = std::env::current_exe().and_then(fs::read);
         let own = own.context("cannot read the looksalive executable")?;
@@ -56,7 +56,7 @@ impl Work {
     }
 }
 
-/// The file of a shard.
+/// The contents of a shard's file.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Record<F> {
@@ -65,7 +65,7 @@ struct Record<F> {
     shard: Shard,
     /// Whether the shard has done all of its part.
     complete: bool,
-    /// What it has found, which its command knows.
+    /// The results, whose type depends on the command.
     found: F,
 }
 
@@ -79,7 +79,7 @@ pub(crate) struct Journal {
 }
 
 impl Journal {
-    /// The file of a shard, and what the same shard had found before it was ended.
+    /// Opens a shard's file. Also returns the results that an earlier attempt saved in it.
     ///
     /// # Errors
     /// When the folder cannot be used, or has results of another run.
@@ -109,23 +109,23 @@ impl Journal {
         Ok((journal, before.map(|it| it.found)))
     }
 
-    /// Writes what was found up to now, unless that was done a moment ago.
+    /// Saves the results so far, unless the last save was less than [`PAUSE`] ago.
     pub(crate) fn keep<F: Serialize>(&mut self, found: impl FnOnce() -> F) {
         if self.saved.elapsed() >= PAUSE {
             self.keep_now(found());
         }
     }
 
-    /// Writes what was found up to now.
+    /// Saves the results so far.
     pub(crate) fn keep_now<F: Serialize>(&mut self, found: F) {
         if let Err(error) = self.write(found, false) {
-            // Not the end: the run itself is good, and the last writing decides.
+            // Not fatal: only the final save has to succeed.
             output::error(&format!("{error:#}"));
         }
         self.saved = Instant::now();
     }
 
-    /// Writes all that the shard has found.
+    /// Saves the final results and marks the shard as complete.
     ///
     /// # Errors
     /// When the file cannot be written.
@@ -147,10 +147,10 @@ impl Journal {
     }
 }
 
-/// What one shard has written up to now, if it has.
+/// Reads the results that one shard has saved so far, if any.
 ///
 /// # Errors
-/// When there is a file that is none of a shard.
+/// When the file is not a valid result file.
 pub(crate) fn read_one(
     folder: &Path,
     shard: Option<Shard>,
@@ -160,14 +160,14 @@ pub(crate) fn read_one(
     Ok(record.map(|it| (it.work, it.found)))
 }
 
-/// Tells labs and builds apart; nobody else reads it.
+/// Returns a hash that distinguishes labs and builds. It need not be stable across builds.
 fn hash(bytes: &[u8]) -> String {
     let mut hasher = DefaultHasher::new();
     hasher.write(bytes);
     format!("{:016x}", hasher.finish())
 }
 
-/// The name of a shard's file.
+/// Returns the name of a shard's file.
 fn name((place, of): Shard) -> String {
     format!("shard-{place}-of-{of}.json")
 }
@@ -193,7 +193,7 @@ fn read<F: DeserializeOwned>(path: &Path) -> anyhow::Result<Record<F>> {
     Ok(record)
 }
 
-/// Puts a file in the place of another, whole or not at all.
+/// Replaces a file atomically.
 pub(crate) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let mut new = path.as_os_str().to_owned();
     new.push(".new");

@@ -31,9 +31,9 @@ use crate::format::{Format, VerdictFormat};
 use crate::variables::{self, Variables};
 use crate::{check, output, real, shrink, units};
 
-/// Seed of a run where neither the command line nor the lab file names one.
+/// The seed if neither the command line nor the lab file names one.
 const DEFAULT_SEED: u64 = 1;
-/// A run that takes longer than this says where it is, on a terminal.
+/// The real time after which a run starts to print its progress on a terminal.
 const SILENCE: Duration = Duration::from_millis(500);
 
 /// Run a lab's scenario and report the verdict
@@ -94,7 +94,7 @@ impl Run {
         self.play(file, lab)
     }
 
-    /// What `replay` does on real processes: a run of a lab that it has read and changed.
+    /// Runs a lab that `replay` has loaded and modified, on real processes.
     pub(crate) fn replay(
         (file, lab): (&Path, Lab),
         (backend, seed): (Backend, u64),
@@ -125,7 +125,7 @@ impl Run {
         }
         for (what, path) in [("page", &self.html), ("picture", &self.svg)] {
             let Some(path) = path else { continue };
-            // A run may take long, and then it is too late.
+            // Find out before a long run whether the file can be written.
             let room = OpenOptions::new().append(true).create(true).open(path);
             room.with_context(|| format!("cannot write the {what} to {}", path.display()))?;
         }
@@ -135,7 +135,7 @@ impl Run {
         let seed = seed(&lab, self.seed);
         let (report, recording) = match backend {
             Backend::Sim if self.ask => {
-                // Nobody's answers change what happens, so it can be recorded by itself.
+                // Answers do not affect the run, so it can be recorded separately.
                 let session = || open(lab.clone(), seed, true);
                 let recording = recorded.then(session).transpose()?;
                 let recording =
@@ -179,7 +179,7 @@ impl Run {
         Ok(exit(report.verdict))
     }
 
-    /// Returns how the crash state that has failed is tested again.
+    /// Returns a hint with the command that tests the failed crash state again.
     fn how_to_replay(&self, file: &Path, backend: Backend, seed: u64) -> String {
         let Some(folder) = &self.report else {
             return "--report DIR keeps a failing crash state, for `replay --crash-state`"
@@ -206,7 +206,7 @@ impl Run {
     }
 }
 
-/// What steps have to say beside their verdicts.
+/// Prints the warnings of the steps.
 fn warn_of_steps(report: &RunReport) {
     for step in &report.steps {
         if let Some(warning) = &step.warning {
@@ -216,7 +216,7 @@ fn warn_of_steps(report: &RunReport) {
             ));
         }
     }
-    // A step that has passed with a warning was accepted, and failed when nobody waited for it.
+    // A passed step with a warning is an action that was accepted and failed later, unawaited.
     let mut passed = report
         .steps
         .iter()
@@ -253,7 +253,7 @@ fn because(folder: &Path) -> String {
     format!("cannot write the report to {}", folder.display())
 }
 
-/// Only a file of version 1 can pass with such a step.
+/// Warns if a run passed although a step was skipped, which only `lab: 1` files allow.
 fn warn_of_skipped(report: &RunReport) {
     let skipped = report.steps.iter().find(|it| it.is_skipped_unexpectedly());
     if let (Some(step), Verdict::Passed) = (skipped, report.verdict) {
@@ -265,13 +265,13 @@ fn warn_of_skipped(report: &RunReport) {
     }
 }
 
-/// The simulator as a module that pages carry, where it was there when the program was built.
+/// The simulator's WebAssembly module for embedding in pages, if it was available at build time.
 #[cfg(has_module)]
 const MODULE: Option<&[u8]> = Some(include_bytes!(env!("LOOKSALIVE_MODULE")));
 #[cfg(not(has_module))]
 const MODULE: Option<&[u8]> = None;
 
-/// A lab in the simulator; one that is recorded for a page notes its polls too.
+/// Opens a lab in the simulator. If it is recorded for a page, health polls are logged too.
 fn open(lab: Lab, seed: u64, is_recorded: bool) -> anyhow::Result<sim::Session> {
     let options = match is_recorded {
         true => page::recording::sim_options(&lab, seed, base::Timestamp::ZERO),
@@ -280,18 +280,18 @@ fn open(lab: Lab, seed: u64, is_recorded: bool) -> anyhow::Result<sim::Session> 
     Ok(sim::open(lab, options)?)
 }
 
-/// A recording as one page.
+/// Renders a recording as a self-contained web page.
 fn page_of(recording: &Recording) -> anyhow::Result<String> {
     let contents = Contents {
         recording: Some(recording),
-        // Others than the simulator cannot be played on from a page.
+        // Only a simulated run can be continued in the page.
         inside: MODULE.filter(|_| recording.report.backend == "sim"),
         ..Contents::default()
     };
     Ok(html::page(&contents)?)
 }
 
-/// Plays a lab and puts its questions to who sits at the terminal.
+/// Plays a lab as a lesson, asking its questions on the terminal.
 pub(crate) fn teach(lab: Lab, seed: u64) -> anyhow::Result<RunReport> {
     let mut reader = lesson::Reader::begin(lab.clone(), seed);
     let mut session = sim::open(lab, Options::new(seed))?;
@@ -300,8 +300,7 @@ pub(crate) fn teach(lab: Lab, seed: u64) -> anyhow::Result<RunReport> {
     Ok(report)
 }
 
-/// Plays a session to its end, and films it if that is wanted; on a terminal it says where it is
-/// when that takes long.
+/// Plays a session to its end, recording it if `recorded`. A slow run shows progress on a terminal.
 pub(crate) fn play_session(
     session: &mut Session,
     seed: u64,
@@ -332,7 +331,7 @@ pub(crate) fn play_session(
     (report, Some(recording))
 }
 
-/// The seed of a run: of the command line, of the file, or the default.
+/// Returns the seed of a run: the command line's, else the file's, else the default.
 pub(crate) fn seed(lab: &Lab, given: Option<u64>) -> u64 {
     match (given, lab.backend.seed) {
         (Some(seed), _) | (None, Some(Seed::Fixed(seed))) => seed,
@@ -341,7 +340,7 @@ pub(crate) fn seed(lab: &Lab, given: Option<u64>) -> u64 {
     }
 }
 
-/// A seed that nobody chose; it is printed with the result.
+/// Returns a random seed; it is printed with the result.
 pub(crate) fn random_seed() -> u64 {
     use std::hash::{BuildHasher, Hasher, RandomState};
     RandomState::new().build_hasher().finish()
@@ -351,7 +350,7 @@ pub(crate) fn json(report: &RunReport) -> anyhow::Result<String> {
     Ok(serde_json::to_string_pretty(report)? + "\n")
 }
 
-/// The exit code that a verdict asks for.
+/// Returns the exit code for a verdict.
 pub(crate) fn exit(verdict: Verdict) -> Exit {
     match verdict {
         Verdict::Passed => Exit::Good,

@@ -1,7 +1,7 @@
-//! The faults of a seed for a lab of real processes, numbered so that any of them can be left out.
+//! Generates a seed's faults for a lab of real processes, numbered so that `shrink` can omit any.
 //!
-//! They are all drawn before the run. A seed so stands for one schedule, however long things take
-//! in real time.
+//! All are drawn before the run, so a seed always gives the same schedule regardless of real
+//! timing.
 
 mod rounds;
 
@@ -14,9 +14,9 @@ use file::position::Position;
 use play::Backend;
 use play::session::Drawn;
 
-/// What reports call the file that drawn steps stand in; the line is the number of the fault.
+/// The file name that reports show for generated steps; the line number is the fault's number.
 const FILE: &str = "schedule";
-/// Time with faults where neither the command line nor the lab says.
+/// The default duration of fault injection.
 const LENGTH: Duration = Duration::from_secs(120);
 /// How long a `random` step goes on after the last fault that was kept has healed.
 const TAIL: Duration = Duration::from_secs(8);
@@ -31,8 +31,8 @@ pub(crate) struct Schedule {
 }
 
 impl Schedule {
-    /// Draws the faults: by the lab's `random` steps if it has any, else in [`rounds`]. With `only`
-    /// the others are left out.
+    /// Draws the faults from the lab's `random` steps if it has any, else as [`rounds`]. If `only`
+    /// is given, keeps only the faults with those numbers.
     pub(crate) fn draw(
         lab: &Lab,
         (seed, length): (u64, Option<Duration>),
@@ -58,8 +58,9 @@ impl Schedule {
         Ok(Self { lab, seed, faults })
     }
 
-    /// The time with faults that the commands for a seed name. There is none if the lab's scenario
-    /// draws by the seed of the run: then it is played as it is.
+    /// Returns the value of `--for` in the commands that replay a seed. Returns `None` if none is
+    /// given and the scenario's `random` step uses the run's seed, so that the scenario is played
+    /// unchanged.
     pub(crate) fn length(lab: &Lab, given: Option<Duration>) -> Option<Duration> {
         given.or(match first_random(&lab.scenario) {
             Some(random) => random.seed.map(|_| random.lasts),
@@ -67,12 +68,12 @@ impl Schedule {
         })
     }
 
-    /// The numbers of its faults.
+    /// Returns the numbers of its faults.
     pub(crate) fn numbers(&self) -> Vec<usize> {
         self.faults.iter().map(|it| it.0).collect()
     }
 
-    /// The number of the fault that a step of a report is, or belongs to.
+    /// Returns the number of the fault to which the step at `place` in a report belongs.
     pub(crate) fn number_at(place: &str) -> Option<usize> {
         let number = place.strip_prefix(FILE)?.rsplit(' ').next()?.parse().ok();
         number.filter(|it| *it > 0)
@@ -95,18 +96,18 @@ fn first_random(steps: &[Step]) -> Option<&RandomFaults> {
 }
 
 struct Drawer<'a> {
-    /// A simulated lab in which nothing is broken: it has the names, and a clock to draw by.
+    /// A fault-free simulation of the lab, which supplies the names and the clock for drawing.
     session: sim::Session,
     /// The number of [`FILE`] among the lab's files.
     file: u16,
     only: Option<&'a [usize]>,
-    /// How many faults were drawn, those that are left out included.
+    /// How many faults were drawn, including omitted ones.
     drawn: usize,
     faults: Vec<(usize, String)>,
 }
 
 impl Drawer<'_> {
-    /// Gives a fault the next number; whether it is kept.
+    /// Assigns the next number to a fault, and returns whether the fault is kept.
     fn keeps(&mut self, line: String) -> bool {
         self.drawn += 1;
         let is_kept = self.only.is_none_or(|it| it.contains(&self.drawn));
@@ -123,7 +124,7 @@ impl Drawer<'_> {
         }
     }
 
-    /// A step that belongs to the latest fault.
+    /// Creates a step that belongs to the latest fault.
     fn step(&self, text: &str, mut kind: StepKind) -> Step {
         let position = self.position();
         if let StepKind::Fault(fault) = &mut kind {
@@ -143,7 +144,7 @@ impl Drawer<'_> {
         self.step("", StepKind::Run(time))
     }
 
-    /// Replaces the `random` steps in a step with what they draw.
+    /// Replaces the `random` steps within a step with the faults that they draw.
     fn expand(&mut self, step: &mut Step, length: Option<Duration>) {
         match &mut step.kind {
             StepKind::Random(random) => {
@@ -166,7 +167,7 @@ impl Drawer<'_> {
         }
     }
 
-    /// The faults that are kept, at the times at which they were drawn.
+    /// Returns the steps for the kept faults of a `random` step, with the waits between them.
     fn steps_of(&mut self, random: &RandomFaults) -> Vec<Step> {
         let now = |session: &sim::Session| -> Timestamp { session.world().now() };
         let began = now(&self.session);

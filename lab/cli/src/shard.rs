@@ -1,18 +1,19 @@
-//! Which part of some work is this process's: as `--shard` says, or as the engine numbers what it
-//! has started. Indexed Jobs of Kubernetes, arrays of Slurm and parallel jobs of GitLab do.
+//! Determines this process's shard, from `--shard` or from the environment variables of a job
+//! engine: a Kubernetes Indexed Job, a Slurm array or a GitLab parallel job.
 
 use crate::output;
 
-/// The i-th of every n, counted from one.
+/// Shard i of n, counted from one.
 pub(crate) type Shard = (u64, u64);
 
-/// How an engine numbers what it starts.
+/// The environment variables with which a job engine numbers its tasks.
 struct Numbering {
-    /// The variable with the number.
+    /// The variable with the task's index.
     index: &'static str,
-    /// The variable that says how many there are. Kubernetes has none; our manifest sets it.
+    /// The variable with the number of tasks. Kubernetes has none; our manifest sets it.
     count: &'static str,
-    /// Variables with the first number, the last and the step between, or how it always begins.
+    /// The variables with the first index, the last index and the step; or else the fixed first
+    /// index.
     first: Result<[&'static str; 3], u64>,
 }
 
@@ -38,11 +39,10 @@ const ENGINES: [Numbering; 3] = [
     },
 ];
 
-/// The variable that tells a container of an Indexed Job how many completions there are.
+/// The variable that holds the number of completions of an Indexed Job.
 pub(crate) const COMPLETIONS: &str = "JOB_COMPLETIONS";
 
-/// The shard of this process: what the command line says, or else what the engine says, which is
-/// told to people first of all.
+/// Returns this process's shard: the flag's, else the job engine's, which is also printed.
 pub(crate) fn own(flag: Option<Shard>) -> Option<Shard> {
     if flag.is_some() {
         return flag;
@@ -52,12 +52,12 @@ pub(crate) fn own(flag: Option<Shard>) -> Option<Shard> {
     shard
 }
 
-/// The shard that the CI engine names; prints nothing.
+/// Returns the shard that the job engine names, without printing it.
 pub(crate) fn of_engine() -> Option<Shard> {
     told(&|name| std::env::var(name).ok())?.0
 }
 
-/// What the first engine says that numbers this process, and a line about it.
+/// Returns the shard given by the first engine whose index variable is set, and a message about it.
 fn told(variable: &dyn Fn(&str) -> Option<String>) -> Option<(Option<Shard>, String)> {
     let engine = ENGINES.iter().find(|it| variable(it.index).is_some())?;
     let Numbering { index, count, .. } = engine;
@@ -84,7 +84,7 @@ impl Numbering {
             Err(first) => (first, 1),
             Ok([first, last, step]) => {
                 let (first, step) = (number(first)?, number(step).unwrap_or(1));
-                // An array with gaps, such as 1,3,7, does not tell the place of a task.
+                // In an array with gaps, such as 1,3,7, a task's position is unknown.
                 let steps = number(last)?.checked_sub(first)?.checked_div(step)?;
                 (steps.checked_add(1)? == count).then_some((first, step))?
             }

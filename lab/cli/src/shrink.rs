@@ -1,4 +1,5 @@
-//! `looksalive shrink`: reduces the plan of a failing swarm seed to what its failure needs.
+//! `looksalive shrink`: reduces the plan of a failing swarm seed to the acts that cause the
+//! failure.
 
 mod live;
 
@@ -56,7 +57,7 @@ pub(crate) struct Shrink {
     format: Format,
 }
 
-/// What a reduction has found.
+/// The result of a reduction.
 #[derive(Debug, Default)]
 struct Found {
     /// How many acts the seed has.
@@ -64,7 +65,7 @@ struct Found {
     runs: usize,
     /// The acts that are needed, and their failure; absent if the seed does not fail.
     needed: Option<(Vec<usize>, Failure)>,
-    /// Those acts for people, after a line about the seed.
+    /// The needed acts as text, after a line about the seed.
     listing: String,
     /// On real processes: how many runs with just those acts have failed, and how many there were.
     reproduced: Option<(usize, usize)>,
@@ -95,7 +96,7 @@ impl Shrink {
             Format::Json => output::print(&self.json(&found))?,
             Format::Text => output::print(&self.text(&found))?,
         }
-        // Asked to reduce a failure; without one nothing was shown.
+        // If the seed does not fail there is nothing to reduce, which is inconclusive.
         Ok(found.needed.map_or(Exit::Inconclusive, |_| Exit::Failed))
     }
 
@@ -142,7 +143,7 @@ impl Shrink {
         if let Some(path) = &self.save {
             save(&whole.only(&shrunk.acts), path)?;
         }
-        // The numbers are those of the whole plan, which `--only` takes; its lines go by time.
+        // Keep the whole plan's numbers, which `--only` takes. Its lines are sorted by time.
         for (place, line) in whole.to_string().lines().enumerate() {
             let number = line
                 .split_whitespace()
@@ -221,7 +222,7 @@ pub(crate) fn save(plan: &SwarmPlan, path: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The options that give another command the same seeds. A simulated seed always has a length.
+/// Returns the options with which another command reproduces a seed; on `sim` always with `--for`.
 pub(crate) fn options(backend: Option<Backend>, length: Option<Duration>) -> Vec<String> {
     let is_simulated = backend.is_none_or(|it| it == Backend::Sim);
     let length = length.or(is_simulated.then_some(SIMULATED_LENGTH));
@@ -230,14 +231,14 @@ pub(crate) fn options(backend: Option<Backend>, length: Option<Duration>) -> Vec
     length.into_iter().chain(backend).flatten().collect()
 }
 
-/// Returns a word as a shell reads it.
+/// Quotes a word for the shell.
 pub(crate) fn quoted(word: String) -> String {
     // Only a zero byte cannot be quoted, and no argument has one.
     let quoted = shlex::try_quote(&word).map(Cow::into_owned);
     quoted.unwrap_or(word)
 }
 
-/// The command that plays a seed of the swarm again.
+/// Returns the command that replays a swarm seed.
 pub(crate) fn command(
     file: Option<&PathBuf>,
     variables: &Variables,

@@ -1,5 +1,5 @@
-//! `looksalive swarm`: many seeds with random faults in the simulator or on real processes; a
-//! failure prints the one command that plays it again.
+//! `looksalive swarm`: runs many seeds with random faults, in the simulator or on real processes,
+//! and prints for each failure the command that replays it.
 
 mod live;
 mod progress;
@@ -30,13 +30,13 @@ pub(crate) use live::{doubt, failures};
 use progress::Progress;
 pub(crate) use tally::Tally;
 
-/// Virtual time with faults for a simulated seed, where the command line names none.
+/// The default virtual duration of fault injection for a simulated seed.
 pub(crate) const SIMULATED_LENGTH: Duration = Duration::from_secs(3_600);
 /// Version of the JSON that the command prints.
 const FORMAT_VERSION: u32 = 1;
-/// Failures that the text shows in full.
+/// How many failures the text output shows in full.
 const FAILURES_SHOWN: usize = 20;
-/// Events before a failure that a single seed shows.
+/// How many events before the failure are shown when a single seed is run.
 const EVENTS_SHOWN: usize = 200;
 
 /// Search for invariant violations and lost writes with many seeds of random faults
@@ -86,7 +86,7 @@ pub(crate) struct Attack {
 }
 
 impl Attack {
-    /// Fills in what the lab decides, so that the arguments of the command say all of it.
+    /// Copies the backend and the length from the lab, so that the arguments alone define the run.
     pub(crate) fn resolve(&mut self, lab: &Lab) {
         if let Some(backend) = Backend::live(lab, self.backend) {
             self.backend = Some(backend);
@@ -94,7 +94,7 @@ impl Attack {
         }
     }
 
-    /// Its backend, unless that is the simulator.
+    /// Returns its backend, unless that is the simulator.
     fn live(&self) -> Option<Backend> {
         self.backend.filter(|it| *it != Backend::Sim)
     }
@@ -103,7 +103,7 @@ impl Attack {
         shrink::options(self.backend, self.length)
     }
 
-    /// The arguments of the command that makes it.
+    /// Returns the arguments of a command that runs these seeds.
     pub(crate) fn argv(&self, file: Option<&Path>) -> Vec<String> {
         let mut argv = vec!["swarm".to_owned()];
         argv.extend(file.map(|it| it.display().to_string()));
@@ -114,12 +114,12 @@ impl Attack {
         argv
     }
 
-    /// The command that plays one seed again.
+    /// Returns the command that replays one seed.
     fn replay(&self, seed: u64) -> String {
         shrink::command(self.file.as_ref(), &self.variables, seed, &self.options())
     }
 
-    /// A failure with the command that plays it again.
+    /// Formats a failure with the command that replays it.
     fn failure(&self, seed: u64, nodes: usize, failure: &Failure) -> String {
         format!(
             "seed {seed} failed ({}, {}) at {:.3} ms with {nodes} nodes: {}\n    {}\n",
@@ -131,7 +131,7 @@ impl Attack {
         )
     }
 
-    /// The seeds that are left after those of a tally.
+    /// Returns the seeds that the tally does not include yet.
     fn seeds(
         &self,
         lab: Option<Lab>,
@@ -193,7 +193,7 @@ impl Swarm {
         Ok(tally.verdict())
     }
 
-    /// What the same shard had found when it was ended, and the file for what is to come.
+    /// Returns the tally saved by an earlier attempt of this shard, and the file for saving it.
     fn before(
         &self,
         lab: Option<&Lab>,
@@ -216,7 +216,7 @@ impl Swarm {
         Ok((tally, Some(journal)))
     }
 
-    /// One JSON document. Traces are those of seeds that were played now.
+    /// Returns the JSON output. It has traces only of the seeds that this process ran.
     fn json(&self, tally: &Tally, outcomes: &[Outcome]) -> String {
         let trace = |it: &Outcome| json!({ "seed": it.seed, "trace": it.trace });
         let mut document = tally.json(&self.attack);
@@ -228,7 +228,7 @@ impl Swarm {
     fn text(&self, seeds: &Seeds, tally: &Tally, outcomes: &[Outcome]) -> anyhow::Result<String> {
         let mut text = String::new();
         if let ([only], 1) = (outcomes, tally.seeds) {
-            // One seed is somebody looking into it: show what it does.
+            // A single seed is run for debugging, so show its plan.
             if let Some(lab) = seeds.lab.as_ref().filter(|_| self.attack.live().is_some()) {
                 text = Schedule::draw(lab, (only.seed, self.attack.length), None)?.to_string();
             } else {
@@ -241,7 +241,7 @@ impl Swarm {
     }
 }
 
-/// What happened before a seed failed, played once more with everything kept.
+/// Reruns a failed seed with full logging and formats the events before the failure.
 fn last_words(seeds: &Seeds, seed: u64) -> String {
     last_events(plan(seed, seeds.lab.as_ref(), seeds.length))
 }

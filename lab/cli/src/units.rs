@@ -1,8 +1,8 @@
-//! Values with units on the command line, as lab files write them.
+//! Parses durations, shards and lists of acts on the command line.
 
 use std::time::Duration;
 
-/// A duration such as `500ms`, `90s`, `3m`, `1h` or `7d`; not zero.
+/// Parses a non-zero duration such as `500ms`, `90s`, `3m`, `1h` or `7d`.
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     let digits = text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
     let (number, unit) = text.split_at(digits);
@@ -24,7 +24,7 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     }
 }
 
-/// A shard such as `2/4`: the second of four.
+/// Parses a shard such as `2/4`, the second of four.
 pub(crate) fn shard(text: &str) -> Result<(u64, u64), String> {
     let shape = || "write which and of how many, for example 2/4".to_owned();
     let (place, of) = text.split_once('/').ok_or_else(shape)?;
@@ -40,7 +40,7 @@ pub(crate) fn shard(text: &str) -> Result<(u64, u64), String> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Acts(pub(crate) Vec<usize>);
 
-/// Numbers of acts such as `3,7,12`; nothing at all is none of them.
+/// Parses numbers of acts such as `3,7,12`; an empty text selects none.
 pub(crate) fn acts(text: &str) -> Result<Acts, String> {
     let words = text
         .split(',')

@@ -11,12 +11,12 @@ pub(crate) struct Variables {
 }
 
 impl Variables {
-    /// Of several values for a name, the last one counts.
+    /// Returns the values by name; of several for one name, the last wins.
     pub(crate) fn overrides(&self) -> Overrides {
         self.assignments.iter().cloned().collect()
     }
 
-    /// The arguments that give another command the same values.
+    /// Returns the arguments that pass the same values to another command.
     pub(crate) fn arguments(&self) -> Vec<String> {
         let all = self.overrides().into_iter();
         all.map(|(name, value)| format!("--var={name}={value}"))

@@ -7,7 +7,7 @@ use page::course;
 use crate::built_in;
 use crate::real::live;
 
-/// A command line as far as it is typed.
+/// A partly typed command line.
 struct Line<'l> {
     command: &'l Command,
     /// The words of the last command that belong to no flag.
@@ -17,7 +17,7 @@ struct Line<'l> {
     lab: Option<&'l str>,
 }
 
-/// The names that may follow these words.
+/// Returns the names that may follow these words.
 pub(super) fn after(program: &Command, argv: &[String]) -> Vec<String> {
     let mut line = Line {
         command: program,
@@ -25,7 +25,7 @@ pub(super) fn after(program: &Command, argv: &[String]) -> Vec<String> {
         flag: None,
         lab: None,
     };
-    // To bash the sign in `--lab=name` is a word.
+    // Bash passes the `=` of `--lab=name` as a word of its own.
     argv.iter()
         .filter(|it| *it != "=")
         .for_each(|word| line.take(word));
@@ -51,7 +51,7 @@ impl<'l> Line<'l> {
         }
     }
 
-    /// The argument that the next word is for.
+    /// Returns the argument that the next word is for.
     fn next(&self) -> Option<&'l Arg> {
         let most = |it: &Arg| it.get_num_args().map_or(1, |range| range.max_values());
         let plain = self.command.get_positionals();
@@ -83,7 +83,7 @@ impl<'l> Line<'l> {
     }
 }
 
-/// What a lab that is up has of these kinds now.
+/// Returns the names of a running lab's objects of these kinds.
 fn things(lab: Option<&str>, kinds: &[&str]) -> Vec<String> {
     let Some(status) = live::status(lab) else {
         return Vec::new();

@@ -1,16 +1,17 @@
-//! Tables as spreadsheets write and read them.
+//! Reads and writes CSV as spreadsheets do.
 
 use csv::{QuoteStyle, ReaderBuilder, Terminator, Trim, WriterBuilder};
 
 /// A row with the line on which it begins.
 pub(super) type Row = (usize, Vec<String>);
 
-/// The rows that are not empty.
+/// Returns the rows that are not empty.
 ///
 /// # Errors
 /// The line of a row whose quotation mark is never closed.
 pub(super) fn read(text: &str, delimiter: u8) -> Result<Vec<Row>, usize> {
-    // The reader accepts an open quotation mark; it then swallows this last row.
+    // The reader accepts an unclosed quotation mark, so append a sentinel row that it would
+    // swallow.
     let text = normalised(text, delimiter.into()) + "\nend";
     let mut reader = ReaderBuilder::new();
     let reader = reader.delimiter(delimiter).has_headers(false);
@@ -25,7 +26,7 @@ pub(super) fn read(text: &str, delimiter: u8) -> Result<Vec<Row>, usize> {
     }
 }
 
-/// With one kind of line end, and without the space that people type before a quoted cell.
+/// Unifies line ends, and removes the space that people type before a quoted cell.
 fn normalised(text: &str, delimiter: char) -> String {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     // Two quotation marks stand for one inside a cell, where the space belongs to the text.
@@ -34,7 +35,8 @@ fn normalised(text: &str, delimiter: char) -> String {
     parts.collect::<Vec<_>>().join("\"\"")
 }
 
-/// The reader's position is before the empty lines that it skips.
+/// Returns a record with its line number. The reader's position is before the empty lines that it
+/// skips, so those are added.
 fn row(text: &str, record: &csv::StringRecord) -> Row {
     let number = |it: u64| usize::try_from(it).unwrap_or(usize::MAX);
     let (line, byte) = record
@@ -48,7 +50,7 @@ fn row(text: &str, record: &csv::StringRecord) -> Row {
     )
 }
 
-/// A row as text.
+/// Formats a row as a line of CSV.
 pub(super) fn line(cells: &[&str]) -> String {
     let mut writer = WriterBuilder::new();
     let writer = writer.quote_style(QuoteStyle::Always);
@@ -58,7 +60,7 @@ pub(super) fn line(cells: &[&str]) -> String {
     String::from_utf8_lossy(&writer.into_inner().unwrap_or_default()).into_owned()
 }
 
-/// A spreadsheet would evaluate a cell that begins like a formula.
+/// Escapes a cell that begins like a formula, which a spreadsheet would evaluate.
 fn cell(text: &str) -> String {
     let formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']);
     format!("{}{text}", if formula { "'" } else { "" })

@@ -75,7 +75,7 @@ impl Grade {
     }
 }
 
-/// Adds the rows of one file, and tells each score as it is known.
+/// Adds the rows of one file, and prints each student's score as it is known.
 ///
 /// # Errors
 /// Nothing in the file can be graded.
@@ -103,7 +103,7 @@ fn grade(path: &Path, labs: &Labs, rows: &mut Vec<Row>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// One for each person, lesson and seed, however the rows spell them.
+/// Groups hand-ins into one student for each person, lesson and seed, however they are spelled.
 fn students<'a>(
     hand_ins: Vec<HandIn>,
     labs: &'a Labs,
@@ -127,19 +127,19 @@ fn students<'a>(
     all
 }
 
-/// The line of a table, or else whose answers they are.
+/// Returns the location for a message: the line of a table, or else the student's name.
 fn place(name: &str, row: Option<usize>) -> String {
     row.map_or(name.escape_debug().to_string(), |it| format!("line {it}"))
 }
 
-/// What answers may refer to.
+/// The labs that answers may refer to.
 struct Labs {
     own: Vec<Lab>,
     lessons: Vec<Lab>,
 }
 
 impl Labs {
-    /// The lab and the seed of a hand-in.
+    /// Returns the lab and the seed of a hand-in.
     fn find(&self, hand_in: &HandIn) -> anyhow::Result<(&Lab, u64)> {
         let wanted = &hand_in.lab;
         let mut all = self.own.iter().chain(&self.lessons);
@@ -156,7 +156,7 @@ impl Labs {
     }
 }
 
-/// The number of a lesson or question, also as `Q3`, `Lesson 3`, `03` or `3.`.
+/// Parses the number of a lesson or question, also as `Q3`, `Lesson 3`, `03` or `3.`.
 fn number(text: &str) -> Option<usize> {
     let text = folded(text);
     let bare = ["lesson", "question", "q"]
@@ -168,14 +168,14 @@ fn number(text: &str) -> Option<usize> {
         .ok()
 }
 
-/// Gives the answers that somebody has handed in, and writes down what came of them.
+/// A pupil that replays a student's handed-in answers, and records their grades.
 struct Student<'a> {
     name: String,
     lab: &'a Lab,
     seed: u64,
-    /// Answers whose question has not been put.
+    /// Answers whose question has not been asked yet.
     left: Vec<Given>,
-    /// Questions whose steps are under way, each with what came of the commands for its task.
+    /// Questions whose steps are running, each with the outcome of the commands for its task.
     open: Vec<(String, Option<Result<Outcome, String>>)>,
     rows: Vec<Row>,
 }
@@ -192,7 +192,7 @@ impl<'a> Student<'a> {
         }
     }
 
-    /// A message for each answer that fits no question.
+    /// Returns a message for each answer that fits no question.
     fn unused(&self) -> impl Iterator<Item = String> {
         self.left.iter().map(|Given { question, row, .. }| {
             let (place, lesson) = (place(&self.name, *row), &self.lab.name);

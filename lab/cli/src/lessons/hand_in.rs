@@ -1,4 +1,4 @@
-//! What a class hands in: the JSON of the page, or a table with a row for each answer.
+//! Reads the answers that a class hands in: the page's JSON, or a table with a row for each answer.
 
 use std::fs;
 use std::path::Path;
@@ -12,10 +12,10 @@ const VERSION: u32 = 1;
 const COLUMNS: [&str; 4] = ["name", "lesson", "question", "given"];
 /// The last line on which the header is looked for.
 const HEADER_LINE_MAX: usize = 50;
-/// Each costs a reading of the whole table.
+/// The most lines with an unclosed quote that are skipped; each costs a parse of the whole table.
 const OPEN_QUOTES_MAX: usize = 20;
 
-/// What one file has.
+/// The content of one file.
 #[derive(Debug, Default)]
 pub(super) struct Class {
     /// One for each row of a table.
@@ -24,7 +24,7 @@ pub(super) struct Class {
     pub(super) problems: Vec<String>,
 }
 
-/// Somebody's answers to one lesson.
+/// One student's answers to one lesson.
 #[derive(Debug, Deserialize)]
 pub(super) struct HandIn {
     version: u32,
@@ -37,7 +37,7 @@ pub(super) struct HandIn {
 /// One answer.
 #[derive(Debug, Deserialize)]
 pub(super) struct Given {
-    /// Its text, or its number in the lesson.
+    /// The question's text, or its number in the lesson.
     pub(super) question: String,
     pub(super) given: Option<String>,
     /// The line of the table that has it.
@@ -45,7 +45,7 @@ pub(super) struct Given {
     pub(super) row: Option<usize>,
 }
 
-/// All that a file has.
+/// Reads a file of answers.
 pub(super) fn read(path: &Path) -> anyhow::Result<Class> {
     let (source, problem) = file::read("", &fs::read(path)?);
     if let Some(problem) = problem {
@@ -68,7 +68,7 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Class> {
     })
 }
 
-/// Rows above the header, such as a title or `sep=;`, are skipped.
+/// Reads a table of answers. Rows above the header, such as a title or `sep=;`, are skipped.
 fn table(text: &str) -> anyhow::Result<Class> {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let (first, delimiter, head) = header(&text)?;
@@ -84,7 +84,7 @@ fn table(text: &str) -> anyhow::Result<Class> {
     Ok(class)
 }
 
-/// The line of the header, its delimiter and its cells in lower case.
+/// Finds the header, and returns its line, its delimiter and its cells in lower case.
 fn header(text: &str) -> anyhow::Result<(usize, u8, Vec<String>)> {
     let lines = (1..=HEADER_LINE_MAX).zip(text.lines());
     let rows = lines.flat_map(|(number, line)| {
@@ -105,7 +105,7 @@ fn header(text: &str) -> anyhow::Result<(usize, u8, Vec<String>)> {
     Ok(best)
 }
 
-/// The rows, without lines that open a quotation mark and so would swallow all others.
+/// Returns the rows, without lines whose unclosed quotation mark would swallow the following ones.
 fn rows(
     mut lines: Vec<&str>,
     delimiter: u8,
@@ -127,7 +127,8 @@ fn rows(
     bail!("{}", problems.join("; "))
 }
 
-/// Whether a cell has a later line that looks like a row: the next quoted cell has closed it.
+/// Returns whether a cell contains a later line that looks like a row, which happens when the next
+/// quoted cell closes an unclosed quote.
 fn swallows_rows((_, cells): &csv::Row, delimiter: u8) -> bool {
     let is_row = |line: &str| line.split(char::from(delimiter)).count() >= COLUMNS.len();
     cells.iter().any(|it| it.lines().skip(1).any(is_row))
@@ -157,7 +158,7 @@ fn of_row(line: usize, head: &[String], cells: &[String]) -> anyhow::Result<Hand
     })
 }
 
-/// Text without what people vary as they type: letter case and runs of spaces.
+/// Normalises the letter case and the runs of spaces in a text.
 pub(super) fn folded(text: &str) -> String {
     let words: Vec<&str> = text.split_whitespace().collect();
     words.join(" ").to_lowercase()

@@ -1,4 +1,4 @@
-//! Stands for what a build lacks, and says where to get it.
+//! Stubs for the modules that a build lacks, which say where to get them.
 //!
 //! The program for Windows lacks `real`; the one of `cargo play` lacks `suite` as well.
 
@@ -13,7 +13,7 @@ use clap::CommandFactory;
 use crate::exit::Exit;
 use crate::{Arguments, mistyped, output};
 
-/// Says what a mistyped command meant, or what one needs that this build lacks.
+/// Prints what a mistyped command probably meant, or how to get one that this build lacks.
 pub(crate) fn refuse(argv: &[OsString]) -> Exit {
     let name = argv.first().map(|it| it.to_string_lossy());
     let name = name.unwrap_or_default();
@@ -29,7 +29,7 @@ pub(crate) fn refuse(argv: &[OsString]) -> Exit {
     Exit::Usage
 }
 
-/// Returns the line that says where something can be had that this build lacks.
+/// Returns the message that says how to get a feature that this build lacks.
 fn lacks(what: &str) -> String {
     match cfg!(feature = "suite") {
         true => format!("{what} needs Linux or WSL; see \"WSL\" in the manual, docs/windows.md"),

@@ -1,4 +1,4 @@
-//! Stands for `real` in a build without labs of processes and containers.
+//! The stub of `real` in a build without labs of processes and containers.
 
 #[cfg(feature = "suite")]
 mod for_suite;
@@ -14,26 +14,26 @@ use crate::backend::{Backend, Expose};
 #[cfg(feature = "suite")]
 pub(crate) use for_suite::{allow_many_files, conformance, doctor, gc, inspect};
 
-/// This build has no labs that outlast it.
+/// Does nothing, because this build has no labs that outlast it.
 pub(crate) fn take_all_down() {}
 
-/// How many processors there are for containers.
+/// Returns the number of CPUs for containers.
 pub(crate) fn processors() -> u32 {
     let own = std::thread::available_parallelism().map_or(1, usize::from);
     u32::try_from(own).unwrap_or(u32::MAX)
 }
 
-/// This build has no containers.
+/// Returns false, because this build has no containers.
 pub(crate) fn enters_containers() -> bool {
     false
 }
 
-/// The simulator needs nothing of this computer.
+/// Returns nothing, because the simulator needs nothing of this computer.
 pub(crate) fn missing(_: &Lab, _: Backend) -> Vec<String> {
     Vec::new()
 }
 
-/// This build reads no resource DLLs.
+/// Returns nothing, because this build reads no resource DLLs.
 pub(crate) fn unloadable(_: &Lab, _: Backend) -> Vec<(file::Position, String)> {
     Vec::new()
 }
@@ -48,7 +48,7 @@ pub(crate) fn play(
     bail!(lacks(&format!("the backend `{}`", backend.label())))
 }
 
-/// This build sees no lab that is up.
+/// Stubs that find no running lab.
 pub(crate) mod live {
     pub(crate) fn watched(_: Option<&str>) -> anyhow::Result<crate::open::Watched> {
         anyhow::bail!(super::lacks("the page of a running lab"))

@@ -1,6 +1,6 @@
-//! Stands for `suite` in a build for the simulator alone.
+//! The stub of `suite` in a build for the simulator alone.
 
-/// This build changes no real cluster.
+/// Does nothing, because this build changes no real cluster.
 pub(crate) fn roll_back() {}
 
 pub(crate) mod svg {

@@ -1,5 +1,5 @@
-//! As much of HTTP as a page on this machine needs: one request a connection, small and in time,
-//! and none that another site's page has sent.
+//! A minimal HTTP server for a local page: one request per connection, with limits on size and
+//! time. It refuses requests that another site's page has sent.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -13,18 +13,18 @@ use page::{RUN_REQUEST_BYTES_MAX, Route};
 const HEAD_BYTES_MAX: u64 = 16 << 10;
 /// Most headers of a request.
 const HEADERS_MAX: usize = 100;
-/// Requests that are answered at a time; more are turned away.
+/// The most requests that are served at a time; further connections are closed.
 const AT_ONCE_MAX: usize = 16;
-/// How long a browser may take to send a request, or to go on taking the answer.
+/// The timeout for receiving a request, and for each write of the response.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// How long the server waits after it could not accept.
+/// How long the server waits after `accept` has failed.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// What a browser asks for.
+/// An HTTP request.
 #[derive(Debug)]
 pub(super) struct Request {
     pub(super) method: String,
-    /// Without what follows a question mark.
+    /// The path without its query string.
     pub(super) path: String,
     pub(super) body: Vec<u8>,
     host: String,
@@ -32,7 +32,7 @@ pub(super) struct Request {
     is_json: bool,
 }
 
-/// What it gets.
+/// An HTTP response.
 #[derive(Debug)]
 pub(super) struct Response {
     status: u16,
@@ -77,7 +77,7 @@ impl Response {
     }
 }
 
-/// Answers a request; the other argument says whether the browser still waits.
+/// A request handler. Its second argument returns whether the browser is still waiting.
 pub(super) type Answer<'a> = dyn Fn(&Request, &dyn Fn() -> bool) -> Response + Sync + 'a;
 
 /// Answers requests until the program ends.
@@ -90,7 +90,7 @@ pub(super) fn serve(listener: &TcpListener, port: u16, answer: &Answer<'_>) {
                 continue;
             }
             scope.spawn(|| {
-                // Whoever has gone away needs no answer.
+                // An error only means that the client has gone.
                 let _gone = talk(stream, port, answer);
                 busy.fetch_sub(1, Ordering::SeqCst);
             });
@@ -98,7 +98,7 @@ pub(super) fn serve(listener: &TcpListener, port: u16, answer: &Answer<'_>) {
     });
 }
 
-/// A connection, if there is one: out of descriptors, others get a moment to close some.
+/// Returns an accepted connection. After an error it pauses, so that descriptors can be freed.
 fn accepted(stream: io::Result<TcpStream>) -> Option<TcpStream> {
     if stream.is_err() {
         thread::sleep(ACCEPT_PAUSE);
@@ -106,7 +106,7 @@ fn accepted(stream: io::Result<TcpStream>) -> Option<TcpStream> {
     stream.ok()
 }
 
-/// A browser that sends, until a moment: byte by byte it gets no more time than all at once.
+/// A reader with one deadline for the whole request, so that a slow sender gets no more time.
 struct Sender<'s> {
     stream: &'s TcpStream,
     until: Instant,
@@ -126,8 +126,8 @@ impl Read for Sender<'_> {
 fn talk(stream: TcpStream, port: u16, answer: &Answer<'_>) -> io::Result<()> {
     stream.set_read_timeout(Some(TIMEOUT))?;
     stream.set_write_timeout(Some(TIMEOUT))?;
-    // Browsers open connections in advance. An answer to nothing would be taken for that to the
-    // request that comes later.
+    // Browsers open connections in advance. Send nothing on an idle one, or the browser would take
+    // it for the response to a later request.
     if stream.peek(&mut [0])? == 0 {
         return Ok(());
     }
@@ -142,14 +142,14 @@ fn talk(stream: TcpStream, port: u16, answer: &Answer<'_>) -> io::Result<()> {
         },
         Err(Refusal(status, why)) => {
             Response::refused(status, why).write(&stream)?;
-            // To close while something is unread would take the answer away from who still sends.
+            // Drain the input, because closing with unread data would discard the response.
             stream.shutdown(Shutdown::Write)?;
             io::copy(&mut sender, &mut io::sink()).map(|_| ())
         }
     }
 }
 
-/// Whether a browser still waits: one that has gone elsewhere has ended the connection.
+/// Returns whether the browser is still waiting, that is, has not closed the connection.
 fn is_there(stream: &TcpStream) -> bool {
     let next = stream.set_nonblocking(true);
     let next = next.and_then(|()| stream.peek(&mut [0]));
@@ -160,7 +160,7 @@ fn is_there(stream: &TcpStream) -> bool {
     stream.set_nonblocking(false).is_ok() && is_there
 }
 
-/// Why a request is not answered.
+/// The status code and the reason of a refused request.
 #[derive(Debug, PartialEq, Eq)]
 struct Refusal(u16, &'static str);
 
@@ -187,7 +187,7 @@ fn read(mut stream: impl BufRead) -> Result<Request, Refusal> {
     })
 }
 
-/// Everything up to the first empty line.
+/// Reads everything up to the first empty line.
 fn head(stream: impl BufRead) -> Result<Vec<u8>, Refusal> {
     let (mut stream, mut head) = (stream.take(HEAD_BYTES_MAX), Vec::new());
     while !head.ends_with(b"\n\r\n") && !head.ends_with(b"\n\n") {
@@ -198,7 +198,7 @@ fn head(stream: impl BufRead) -> Result<Vec<u8>, Refusal> {
     Ok(head)
 }
 
-/// The value of a header, in lower case.
+/// Returns the value of a header, in lower case.
 fn header(head: &httparse::Request<'_, '_>, name: &str) -> Option<String> {
     let mut headers = head.headers.iter();
     let found = headers.rfind(|it| it.name.eq_ignore_ascii_case(name))?;
@@ -227,11 +227,11 @@ fn body(head: &httparse::Request<'_, '_>, mut stream: impl Read) -> Result<Vec<u
     Ok(body)
 }
 
-/// Whether a page of somebody else may have sent it: by a name that leads here, or across sites.
+/// Returns why a request may come from another site's page, by DNS rebinding or across origins.
 fn foreign(request: &Request, port: u16) -> Option<&'static str> {
     let port = port.to_string();
     let is_own = |host: &str| {
-        // Browsers leave out the usual port.
+        // Browsers omit the default port.
         let (name, given) = host.split_once(':').unwrap_or((host, "80"));
         ["127.0.0.1", "localhost"].contains(&name) && given == port
     };
@@ -242,7 +242,7 @@ fn foreign(request: &Request, port: u16) -> Option<&'static str> {
     if origin.is_some_and(|it| !it.strip_prefix("http://").is_some_and(is_own)) {
         return Some("another site's page has sent this");
     }
-    // Without asking first, a page can send no JSON to another site.
+    // A page cannot send JSON to another origin without a CORS preflight.
     (request.method == "POST" && !request.is_json).then_some("only JSON is taken")
 }
 

@@ -1,4 +1,4 @@
-//! What is served for a lab that is up.
+//! The web page and the API for a running lab.
 
 use page::html::{self, Contents};
 use serde_json::{Value, json};
@@ -6,12 +6,13 @@ use serde_json::{Value, json};
 use super::http::{Request, Response};
 use crate::run::random_seed;
 
-/// A lab that is up: answers what its page has posted.
+/// The handler that answers the posts of a running lab's page.
 pub(crate) type Watched = Box<dyn Fn(&[u8]) -> anyhow::Result<Value> + Sync>;
 
-/// The page of such a lab.
+/// The page of a running lab.
 pub(super) struct Site {
-    /// Every user of a machine reaches its loopback, so the page has a path that none can guess.
+    /// The page's random path. Every user of a machine can reach its loopback, so it must be
+    /// secret.
     pub(super) path: String,
     page: String,
     lab: Watched,

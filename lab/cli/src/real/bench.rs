@@ -1,5 +1,6 @@
-//! `looksalive bench`: how much virtual time passes per processor time, in one process, each
-//! figure with the aim that it is held against. Never a verdict: figures belong to a machine.
+//! `looksalive bench`: measures how much virtual time passes per CPU second in one process, and
+//! prints each figure with its target. It gives no verdict, because the figures depend on the
+//! machine.
 
 mod failover;
 
@@ -23,7 +24,7 @@ mod cost;
 const FORMAT_VERSION: u32 = 1;
 /// Virtual time in which a cluster forms and settles before it is measured.
 const SETTLING: Duration = Duration::from_secs(120);
-/// Each figure is the median of so many runs.
+/// The number of runs of which each figure is the median.
 const RUNS: usize = 5;
 
 /// Measure the speed of the simulator, or real failover times
@@ -50,7 +51,7 @@ struct Situation {
     seconds: u64,
     /// Virtual seconds between two moves of a group, if anything is updated.
     move_every: Option<u64>,
-    /// Virtual seconds per processor second that the project aims at.
+    /// The target, in virtual seconds per CPU second.
     aim: f64,
 }
 
@@ -81,10 +82,10 @@ const SITUATIONS: [Situation; 3] = [
     },
 ];
 
-/// What a situation came to.
+/// The result of one situation.
 struct Figure {
     name: &'static str,
-    /// Virtual seconds per processor second, median.
+    /// The median of virtual seconds per CPU second.
     ratio: f64,
     /// Slowest and fastest run.
     spread: (f64, f64),
@@ -96,7 +97,7 @@ impl Bench {
         if let Some(What::Failover(failover)) = &self.what {
             return failover.run(self.format);
         }
-        // First of all: memory that an earlier world gave back would hide what this one takes.
+        // Measure memory first: what an earlier world has freed would hide what this one allocates.
         let memory = cost::memory()?;
         let mut figures = Vec::new();
         for situation in &SITUATIONS {
@@ -192,7 +193,7 @@ fn once(situation: &Situation, seed: u64) -> anyhow::Result<f64> {
     Ok(passed / spent.max(1e-9))
 }
 
-/// Processor time of this process so far.
+/// Returns the CPU time of this process so far.
 fn processor_time() -> Duration {
     cpu_time::ProcessTime::now().as_duration()
 }

@@ -1,4 +1,4 @@
-//! `looksalive cluster`: the administrator's client of a lab that is up.
+//! `looksalive cluster`: the administrator's client of a running lab.
 
 mod commands;
 mod request;
@@ -84,7 +84,7 @@ impl Cluster {
         Ok(Exit::Good)
     }
 
-    /// Prints the paths of the files.
+    /// Writes each node's log into a folder, and prints the paths of the files.
     fn write_logs(&self, folder: &Path, logs: &BTreeMap<String, String>) -> anyhow::Result<Exit> {
         let mut paths = Vec::new();
         for (name, bytes) in logs
@@ -122,7 +122,7 @@ impl Cluster {
     }
 }
 
-/// The log of each node, with its name before it where there are several.
+/// Joins the logs of the nodes, each under its name if there are several.
 fn concatenated(logs: &BTreeMap<String, String>) -> String {
     let log = |(node, text): (&String, &String)| match logs.len() {
         1 => text.clone(),

@@ -65,7 +65,7 @@ fn run(arguments: &[String]) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Finds the lab of the shell or of the step, which may be one that plays a scenario.
+/// Finds the lab of the calling shell or step, which may be one that plays a scenario.
 fn own_lab() -> Result<LabFolder, NotFound> {
     let (root, id) = (lab::root(), env::var(LAB_VARIABLE).ok());
     let is_own =
@@ -93,7 +93,8 @@ impl Client {
         }
     }
 
-    /// Of the cluster that the line names; without a name the own node has to be a member.
+    /// Returns a snapshot of the cluster that the command line names; without a name, the local
+    /// node has to be a member.
     fn snapshot(&self) -> Result<Box<Snapshot>, Refusal> {
         let Ok(Response::Snapshot {
             snapshot: Some(snapshot),
@@ -195,7 +196,7 @@ impl Client {
         ))
     }
 
-    /// In seconds, with the documented defaults.
+    /// Returns how long to wait for an operation, in seconds, with the documented defaults.
     fn wait(&self, kind: Kind) -> u32 {
         match self.line.given(Switch::Wait) {
             Some(given) => given
@@ -209,7 +210,7 @@ impl Client {
     }
 
     fn write_logs(&self) -> Result<String, Refusal> {
-        // The log is wanted most when there is no quorum, so only names need the cluster.
+        // The log is needed most without quorum, so contact the cluster only to resolve names.
         let node = match (self.line.value(Switch::Node), &self.line.cluster) {
             (None, None) => None,
             (name, _) => node(&*self.snapshot()?, name)?,
@@ -249,7 +250,7 @@ impl Client {
         Ok(written)
     }
 
-    /// `C:` is the node's drive, as in `looksalive pwsh`.
+    /// Maps a Windows path to this computer: `C:` is the node's drive, as in `looksalive pwsh`.
     fn on_drive(&self, node: &str, path: &str) -> PathBuf {
         let path = path.replace('\\', "/");
         match path.split_once(":/") {
@@ -263,7 +264,7 @@ impl Client {
     }
 }
 
-/// All objects of a kind, or those of a name in any case.
+/// Returns all objects of a kind, or those with this name, ignoring case.
 fn named<'a>(
     snapshot: &'a Snapshot,
     kind: Kind,
@@ -290,7 +291,7 @@ fn named<'a>(
     ))
 }
 
-/// The name of a node as the cluster spells it.
+/// Returns the name of a node as the cluster spells it.
 fn node(snapshot: &Snapshot, name: Option<&str>) -> Result<Option<String>, Refusal> {
     Ok(name
         .and(named(snapshot, Kind::Node, name)?.pop())
@@ -358,7 +359,7 @@ fn operations(
     }
 }
 
-/// `VALUE[,VALUE…][:FORMAT]`. The cluster parses a text by the type of its property.
+/// Parses `VALUE[,VALUE…][:FORMAT]`. The cluster parses a text by the type of its property.
 fn value(text: &str) -> Value {
     let (plain, format) = text.rsplit_once(':').unwrap_or((text, ""));
     match (format.to_lowercase().as_str(), plain.parse()) {

@@ -1,12 +1,12 @@
-//! How many files and connections this process may have open.
+//! Raises this process's limit on open files and connections.
 
 use rustix::process::{Resource, getrlimit, setrlimit};
 
-/// Allows as many as the system does: most shells allow fewer at first than a service takes
-/// connections.
+/// Raises the soft limit to the hard one, since the default of most shells is too low for a
+/// service.
 pub(crate) fn allow_many() {
     let mut limits = getrlimit(Resource::Nofile);
     limits.current = limits.maximum;
-    // With fewer of them fewer clients are served at a time.
+    // If that fails, fewer clients are served at a time.
     let _as_it_was = setrlimit(Resource::Nofile, limits);
 }

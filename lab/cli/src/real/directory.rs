@@ -97,7 +97,7 @@ impl Directory {
         let options = self.options();
         let (stop, stopped) = mpsc::channel();
         ctrlc::set_handler(move || {
-            // Whoever asks twice has been heard the first time.
+            // A second signal needs no handling.
             let _heard = stop.send(());
         })?;
         let listener = Arc::new(move |event: &Event| tell(format, event));
@@ -142,7 +142,7 @@ impl Directory {
     }
 }
 
-/// Whoever waits for this line may ask.
+/// Prints the `ready` line, after which clients may connect.
 fn ready(format: Format, addresses: &[(&'static str, SocketAddr)]) {
     let texts: Vec<String> = addresses
         .iter()

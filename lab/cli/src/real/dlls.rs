@@ -1,4 +1,4 @@
-//! The resource DLLs of a lab: what is wrong with them, and building their tools before it starts.
+//! Checks the resource DLLs of a lab, and builds their tools before it starts.
 
 use std::path::PathBuf;
 
@@ -10,12 +10,12 @@ use resdll::{Tools, Width};
 use super::pwsh::module::caches;
 use crate::backend::Backend;
 
-/// The user's cache directory.
+/// Returns the user's cache directory.
 pub(super) fn cache() -> anyhow::Result<PathBuf> {
     caches(|name| std::env::var_os(name))
 }
 
-/// Why DLLs of a lab cannot be loaded, each with its place in the lab file.
+/// Returns why DLLs of a lab cannot be loaded, each with its position in the lab file.
 pub(crate) fn unloadable(lab: &Lab, backend: Backend) -> Vec<(Position, String)> {
     let problems = lab
         .dlls()
@@ -25,7 +25,7 @@ pub(crate) fn unloadable(lab: &Lab, backend: Backend) -> Vec<(Position, String)>
         .collect()
 }
 
-/// Warnings about the DLLs of a lab that is not refused, a line for each.
+/// Returns warnings about the DLLs of a valid lab, a line for each.
 pub(super) fn advice(lab: &Lab, backend: Backend) -> Vec<String> {
     let mut lines = Vec::new();
     for (_, dll) in lab.dlls() {
@@ -41,7 +41,7 @@ pub(super) fn advice(lab: &Lab, backend: Backend) -> Vec<String> {
     lines
 }
 
-/// Warnings about DLLs that are beside the lab file, but are not given as a path.
+/// Returns warnings about DLLs that are beside the lab file, but are not given as a path.
 fn only_shown(lab: &Lab) -> impl Iterator<Item = String> {
     let types = lab.cluster.resource_types.iter();
     let names = types.filter(|it| it.program.is_none()).map(|it| &it.dll);
@@ -50,7 +50,7 @@ fn only_shown(lab: &Lab) -> impl Iterator<Item = String> {
     })
 }
 
-/// Builds what the DLLs need now, so that no timeout of the cluster runs meanwhile.
+/// Builds the tools for the DLLs before the lab starts, so that no cluster timeout runs meanwhile.
 pub(super) fn prepare(lab: &Lab, backend: lab::Backend, progress: fn(&str)) -> anyhow::Result<()> {
     only_shown(lab).for_each(|it| progress(&format!("warning: {it}")));
     let widths = lab.dlls().map(|(_, dll)| inspect(lab, dll, Some(backend)));

@@ -20,28 +20,29 @@ use crate::output;
 struct Need {
     backend: Backend,
     what: Cow<'static, str>,
-    /// Why it is not there.
+    /// The reason why it is missing, if it is.
     missing: Option<String>,
     remedy: &'static str,
 }
 
-/// What only labs with `expose: tun` need.
+/// A need of labs with `expose: tun` only.
 const ADAPTERS: &str = "root and TUN, for `expose: tun`";
-/// What only labs with `binds` need.
+/// A need of labs with `binds` only.
 const MOUNTS: &str = "mount namespaces, for `binds`";
-/// What only labs with `user` need.
+/// A need of labs with `user` only.
 const USERS: &str = "root, for `user`";
-/// Without them, a daemon survives if the lab's own processes are all killed at once.
+/// Without cgroups, a program's daemon survives if all of the lab's own processes are killed at
+/// once.
 const CGROUPS: &str = "cgroups, for `gc` of daemons";
-/// What only labs with `mount` need.
+/// A need of labs with `mount` only.
 const DISKS: &str = "FUSE and ext4, for `mount`";
-/// What only labs with resource DLLs of that width need.
+/// The needs of labs with 64-bit or 32-bit resource DLLs only.
 const DLLS_64: &str = "Wine and mingw-w64, for 64-bit `dll`";
 const DLLS_32: &str = "Wine and mingw-w64, for 32-bit `dll`";
-/// A backend works without these.
+/// The needs without which a backend still works.
 const OPTIONAL: &[&str] = &[ADAPTERS, MOUNTS, USERS, CGROUPS, DISKS, DLLS_64, DLLS_32];
 
-/// What this computer lacks for a lab on a backend, a line for each.
+/// Lists what this computer lacks for a lab on a backend, a line for each.
 pub(crate) fn missing(lab: &Lab, backend: Backend) -> Vec<String> {
     let mut missing = super::dlls::advice(lab, backend);
     let (Some(backend), Ok(plan)) = (backend.machines(), Plan::new(lab)) else {
@@ -55,7 +56,7 @@ pub(crate) fn missing(lab: &Lab, backend: Backend) -> Vec<String> {
     missing
 }
 
-/// Whether this process may serve in the network namespaces of containers, as only root may.
+/// Returns whether this process may enter the network namespaces of containers, as only root may.
 pub(crate) fn enters_containers() -> bool {
     rustix::process::geteuid().is_root()
 }
@@ -75,8 +76,7 @@ pub(crate) fn doctor(backend: Option<Backend>, format: Format) -> anyhow::Result
         Format::Text => render(&needs),
     };
     output::print(&text)?;
-    // Containers are an offer; who wants them names them.
-    // So are adapters: a lab asks for them.
+    // Docker counts only if it was asked for, and optional needs never fail the command.
     let named = |it: &Need| backend.is_some() || it.backend != Backend::Docker;
     let wanted = |it: &Need| !OPTIONAL.contains(&&*it.what) && named(it);
     let lacks = |it: &Need| it.missing.is_some() && wanted(it);
@@ -183,7 +183,7 @@ fn basic_needs() -> Vec<Need> {
     ]
 }
 
-/// Whether sockets can be made in a folder below the root of labs.
+/// Checks that sockets can be created in the root folder of labs.
 fn folder(root: &Path) -> Result<(), String> {
     let text = |error: std::io::Error| format!("{}: {error}", root.display());
     let made = !root.exists();
@@ -197,7 +197,7 @@ fn folder(root: &Path) -> Result<(), String> {
     listening
 }
 
-/// The one command that starts an engine here, or installs one.
+/// Returns the command that starts an engine on this computer, or installs one.
 fn engine_remedy() -> &'static str {
     let on_path = |program| lab::requirements::find_program(program).is_some();
     let has_systemd = Path::new("/run/systemd/system").exists();

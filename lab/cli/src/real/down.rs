@@ -1,4 +1,4 @@
-//! `looksalive down` and `gc`: take a lab down, and take away what dead labs have left.
+//! `looksalive down` and `gc`: take a lab down, and remove the leftovers of killed labs.
 
 use clap::Args;
 use lab::{Collected, client};
@@ -21,7 +21,7 @@ pub(crate) struct Down {
 
 impl Down {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        // The file may have been edited or lost; only its lab's name counts.
+        // The file may have been edited or deleted, so use it only for its lab's name.
         let named = self.lab.as_deref().map(|word| {
             match crate::built_in::read(word.as_ref(), &self.variables) {
                 Ok(checked) => checked.lab.map_or(word.to_owned(), |lab| lab.name),
@@ -32,7 +32,7 @@ impl Down {
             Ok(folder) => folder,
             Err(exit) => return Ok(exit),
         };
-        // The lab ends the connection when everything is gone.
+        // The lab closes the connection when everything is removed.
         client::ask(&folder, &admin::Request::Down, |_| true)?;
         lab::remove(&folder)?;
         Ok(Exit::Good)

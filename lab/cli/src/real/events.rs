@@ -1,4 +1,4 @@
-//! `looksalive events`, `logs` and `exec`: what happened in a lab, and commands on its nodes.
+//! `looksalive events`, `logs` and `exec`: a lab's timeline and logs, and commands on its nodes.
 
 use std::io::Write;
 use std::os::unix::process::CommandExt;
@@ -124,12 +124,12 @@ impl Exec {
             cluster_exe::provide(&mut launch, &ours, &folder, &node)?;
             launch.check(&ours)?;
         }
-        // In place of this process, so that whatever ends it also ends the command.
+        // Replace this process, so that a signal to it reaches the command.
         Err(launch.command(&ours).exec()).context("cannot run the command")
     }
 }
 
-/// The lab and one of its nodes.
+/// Finds the lab and the node that the arguments name.
 fn of_node(argv: &[String]) -> Result<(lab::LabFolder, String), Exit> {
     let (name, node) = match argv {
         [name, node] => (Some(name.as_str()), node),
@@ -137,7 +137,7 @@ fn of_node(argv: &[String]) -> Result<(lab::LabFolder, String), Exit> {
         _ => return Err(Exit::Usage),
     };
     let folder = local::find(name)?;
-    // A name, and no path that leads elsewhere.
+    // Accept only a plain name, not a path that leads elsewhere.
     let named = folder.node(node);
     if named.file_name() == Some(node.as_ref()) && named.is_dir() {
         return Ok((folder, node.clone()));

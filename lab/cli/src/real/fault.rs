@@ -1,7 +1,6 @@
-//! `looksalive fault` and `heal`: faults on a lab that is up, or on a part that runs alone.
+//! `looksalive fault` and `heal`: faults in a running lab, or in a standalone target or directory.
 //!
-//! The fault is written as in a lab file. A part that runs alone hears of it through its control
-//! socket.
+//! The fault is written as in a lab file. A standalone service gets it through its control socket.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
@@ -97,7 +96,7 @@ impl Heal {
     }
 }
 
-/// How long a part may take for a fault.
+/// The timeout for a standalone service's answer.
 const DEADLINE: Duration = Duration::from_secs(30);
 
 fn send(control: &Path, words: &[file::words::Field]) -> anyhow::Result<Exit> {

@@ -1,5 +1,5 @@
-//! `looksalive job`: the manifest of an Indexed Job of Kubernetes that spreads a run over machines.
-//! Nothing here talks to a cluster: `kubectl apply` does.
+//! `looksalive job`: the manifest of a Kubernetes Indexed Job that spreads a run over machines.
+//! Nothing here contacts a Kubernetes cluster: `kubectl apply` does.
 
 mod manifest;
 
@@ -14,7 +14,7 @@ use crate::swarm::Attack;
 use crate::{check, output, shard};
 use manifest::{LabFile, Pods};
 
-/// Bytes of a lab that the cluster takes; a `ConfigMap` has room for 1 MiB with all around it.
+/// The largest lab file in bytes; a `ConfigMap` holds 1 MiB including its metadata.
 const LAB_MAX: usize = 1_000_000;
 
 /// Print a Kubernetes manifest that spreads a run over many machines
@@ -112,7 +112,8 @@ impl Job {
     }
 }
 
-/// The cluster shows what a probe says as an event, which needs no right to write any.
+/// Prints the shard's first failure and fails. Kubernetes shows a probe's output as an event, so
+/// the pod needs no permission to create events.
 fn probe(folder: &Path) -> anyhow::Result<Exit> {
     let Some(failure) = merge::first_failure(folder, shard::of_engine())? else {
         return Ok(Exit::Good);
@@ -121,9 +122,9 @@ fn probe(folder: &Path) -> anyhow::Result<Exit> {
     Ok(Exit::Failed)
 }
 
-/// What is printed.
+/// The kind of manifest to print.
 enum Manifest {
-    /// So many shards of a command, which may need a lab file.
+    /// The number of shards, their command, and its lab file if it needs one.
     Shards(u32, Vec<String>, Option<LabFile>),
     Merge,
 }
@@ -162,8 +163,8 @@ impl Manifest {
     }
 }
 
-/// A lab as the pods see it: below the same path if that is one from here on, so that commands
-/// which replay its seeds are right here too.
+/// Loads a lab file for the pods. A relative path is kept, so that the printed replay commands also
+/// work on this computer.
 fn lab(path: &Path, attack: &mut Attack) -> anyhow::Result<Option<LabFile>> {
     let Some(lab) = check::load_with(path, &attack.variables) else {
         return Ok(None);
@@ -186,7 +187,7 @@ fn lab(path: &Path, attack: &mut Attack) -> anyhow::Result<Option<LabFile>> {
     }))
 }
 
-/// A name that Kubernetes takes for all that is made of it: pods are called by it and their number.
+/// Validates a Job's name, leaving room for the suffixes that Kubernetes adds to name its pods.
 fn name(text: &str) -> Result<String, String> {
     let inner = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     let ends = text.starts_with('-') || text.ends_with('-') || text.is_empty();

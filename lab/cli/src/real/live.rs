@@ -1,4 +1,4 @@
-//! A lab that is up, on the page: the lab daemon records it, and `open` relays frames and clicks.
+//! A running lab on the page: the lab daemon records it, and `open` relays frames and clicks.
 
 use admin::{Refusal, Request, Response, Status};
 use anyhow::{Context, bail};
@@ -11,12 +11,12 @@ use serde_json::{Value, json};
 use super::local;
 use crate::open::Watched;
 
-/// The commands that a page offers. Others could make a resource that runs any command.
+/// The only commands that a page may send. Others could create a resource that runs any command.
 const STEP_KEYS: [&str; 9] = [
     "move", "online", "offline", "start", "stop", "drain", "resume", "migrate", "failover",
 ];
 
-/// Records from the first request of a page on, so a lab that nobody watches pays nothing.
+/// Records from a page's first request on, so that an unwatched lab has no overhead.
 #[derive(Default)]
 pub(super) struct Recorder(Option<Reel>);
 
@@ -34,7 +34,7 @@ impl lab::Recorder for Recorder {
     }
 }
 
-/// What a page asks for.
+/// A request of the page.
 #[derive(Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Asked {
@@ -43,7 +43,7 @@ enum Asked {
     Step(String),
 }
 
-/// The lab of a name, or the only one that is up.
+/// Returns the page's handler for the lab of a name, or for the only one that is up.
 pub(crate) fn watched(name: Option<&str>) -> anyhow::Result<Watched> {
     let folder = client::find(&lab::root(), name)?;
     Ok(Box::new(move |body| answer(&folder, body)))
@@ -81,13 +81,13 @@ fn request_of(step: &str) -> anyhow::Result<Request> {
     }
 }
 
-/// The names of the labs that are up.
+/// Returns the names of the labs that are up.
 pub(crate) fn names() -> Vec<String> {
     let labs = client::labs(&lab::root()).into_iter();
     labs.filter(|it| it.answers).map(|it| it.name).collect()
 }
 
-/// What `inspect` shows of the lab of a name, or of the only one that is up.
+/// Returns the status of the lab of a name, or of the only one that is up.
 pub(crate) fn status(name: Option<&str>) -> Option<Status> {
     local::status(&client::find(&lab::root(), name).ok()?).ok()
 }

@@ -1,4 +1,4 @@
-//! Labs of processes or containers: what the commands for them have in common.
+//! Shared code of the commands for labs of processes or containers.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::exit::Exit;
 use crate::output;
 
 impl backend::Backend {
-    /// What machines are made of there; the simulator has none.
+    /// Returns the orchestrator's backend; `None` for the simulator.
     pub(crate) fn machines(self) -> Option<Backend> {
         match self {
             Self::Sim => None,
@@ -26,9 +26,7 @@ impl backend::Backend {
     }
 }
 
-/// Builds a lab that ends with this process.
-///
-/// `expose` is what the command line says about adapters.
+/// Builds a lab that ends with this process. `expose` is the value of `--expose`.
 pub(crate) fn build(
     lab: &Lab,
     seed: u64,
@@ -46,7 +44,7 @@ pub(crate) fn build(
     Ok(Live::build(Plan::new(lab)?, &lab.text, options)?)
 }
 
-/// As [`build`], without progress messages.
+/// Builds a lab like [`build`], without progress messages.
 pub(crate) fn build_silently(lab: &Lab, seed: u64, backend: Backend) -> anyhow::Result<Live> {
     let options = LiveOptions {
         progress: |_| {},
@@ -73,7 +71,7 @@ fn options(seed: u64, backend: Backend) -> anyhow::Result<LiveOptions> {
     })
 }
 
-/// Makes subjects of the conformance suite: a lab of its own for each case.
+/// Creates subjects of the conformance suite: a lab of its own for each case.
 #[derive(Debug)]
 pub(crate) struct Subjects {
     options: LiveOptions,
@@ -97,9 +95,9 @@ impl Subjects {
 
 /// The seed of every case, as in the simulator.
 const SEED: u64 = 1;
-/// How much slower clocks run at the second try of a case.
+/// The factor by which clocks are slowed down when a case is retried.
 const SLOWER: u32 = 4;
-/// Labs of cases that run at a time: an idle node takes a hundredth of a processor.
+/// The number of labs that run at a time per CPU; an idle node uses a hundredth of one.
 const JOBS_PER_PROCESSOR: usize = 8;
 
 impl Factory for Subjects {
@@ -150,7 +148,7 @@ impl Factory for Subjects {
     }
 }
 
-/// The lab of a name, or the only one that is up; says why there is none.
+/// Finds the lab of a name, or the only one that is up; prints why if there is none.
 pub(crate) fn find(name: Option<&str>) -> Result<LabFolder, Exit> {
     client::find(&lab::root(), name).map_err(|why: NotFound| {
         output::error(&why.to_string());
@@ -175,12 +173,12 @@ pub(crate) fn send(
     Ok(Ok(response))
 }
 
-/// As [`send`], for a request whose response has nothing to print.
+/// Sends a request like [`send`], for one whose response has nothing to print.
 pub(crate) fn send_request(name: Option<&str>, request: &Request) -> anyhow::Result<Exit> {
     Ok(send(name, request)?.err().unwrap_or(Exit::Good))
 }
 
-/// The first response to a request.
+/// Sends a request and returns its first response.
 pub(crate) fn ask(folder: &LabFolder, request: &Request) -> anyhow::Result<Response> {
     let mut response = None;
     client::ask(folder, request, |it| {

@@ -1,4 +1,4 @@
-//! `looksalive machine`: what runs first in a container of a lab.
+//! `looksalive machine`: the first process in a container of a lab.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

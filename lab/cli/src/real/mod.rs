@@ -1,7 +1,7 @@
 //! The commands that need a Linux kernel: labs of processes and containers, and servers for real
 //! clients.
 //!
-//! `missing::real` stands here on other systems, and where the feature `real` is off.
+//! `missing::real` replaces this module on other systems, and if the feature `real` is off.
 
 mod bench;
 mod cluster;
@@ -107,15 +107,15 @@ impl Command {
         }
     }
 
-    /// Whether Ctrl-C takes down what the command has brought up and ends it; the others stop
-    /// gracefully by themselves.
+    /// Returns whether Ctrl-C takes down what the command has brought up and ends it; the others
+    /// stop gracefully by themselves.
     pub(crate) fn ends_on_interrupt(&self) -> bool {
         matches!(self, Self::Parity(_) | Self::Bench(_))
     }
 }
 
-/// Plays the scenario of a lab on processes or containers, and films it if that is wanted. Where
-/// `pcap` is given and the lab has virtual NICs, their frames are put there as a file.
+/// Plays the scenario of a lab on processes or containers, and records it if `recorded` is set. If
+/// `pcap` is given and the lab has virtual NICs, it receives their frames as a pcapng file.
 pub(crate) fn play(
     lab: Lab,
     seed: u64,

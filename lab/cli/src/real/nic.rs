@@ -1,5 +1,5 @@
-//! `looksalive nic`: the agent behind one machine's adapters, and a third party's eye on an
-//! address.
+//! `looksalive nic`: the agent that provides one machine's virtual NICs, and a client that probes
+//! an address.
 
 use std::io::Write;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -116,7 +116,7 @@ impl Serve {
             }
         };
         let ready = || {
-            // Whoever started the agent may not listen.
+            // The parent may have closed the pipe.
             let _unheard = output::print("ready\n");
         };
         nic::run(options, ready).context("the machine has no adapters")?;

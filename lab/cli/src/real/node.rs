@@ -118,7 +118,7 @@ fn portal(text: &str) -> Result<(String, SocketAddr), String> {
     portal.ok_or_else(|| "write ARRAY=ADDRESS:PORT".to_owned())
 }
 
-/// The option of the start, with the numbers of the nodes that it names.
+/// Returns the start option, with the ids of the nodes that it names.
 fn mode(node: &Node, plan: &Plan) -> anyhow::Result<StartMode> {
     let Some(names) = &node.force_quorum else {
         return Ok(match (node.prevent_quorum, node.clear_quarantine) {
@@ -135,8 +135,8 @@ fn mode(node: &Node, plan: &Plan) -> anyhow::Result<StartMode> {
     Ok(StartMode::ForceQuorum { nodes })
 }
 
-/// The CHAP account for each array that needs one. Those of external arrays are in the lab's
-/// folder, where the lab file is.
+/// Returns the CHAP account for each array that needs one. Those of external arrays are in the
+/// lab's folder, where the lab file is.
 fn accounts(node: &Node, plan: &Plan) -> anyhow::Result<BTreeMap<String, Credentials>> {
     let own = node.chap_file.as_deref().map(lab::chap::read).transpose()?;
     let folder = node.file.parent().unwrap_or(Path::new("."));

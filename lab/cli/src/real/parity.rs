@@ -54,11 +54,11 @@ struct Compared {
 }
 
 enum Outcome {
-    /// Both runs were played; where they differ.
+    /// Both runs passed, with these differences.
     Played(Vec<Difference>),
-    /// A run did not pass, so its events say nothing.
+    /// A run did not pass, so its events are not compared.
     Unjudged(String),
-    /// The backend is not there.
+    /// The backend is not available.
     NotApplicable(String),
 }
 
@@ -122,7 +122,7 @@ fn lacking(backend: lab::Backend) -> Option<String> {
     }
 }
 
-/// A run's report with its pieces.
+/// Plays a session; returns its report and the outline of its main events.
 fn played(session: &mut Session, seed: u64) -> (RunReport, Vec<Piece>) {
     let report = play::play_watched(session, seed, &mut |_| {}, &mut |_| true);
     let world = session.world();
@@ -189,7 +189,7 @@ fn document(all: &[Compared]) -> Value {
     json!({ "version": 1, "labs": all.iter().map(row).collect::<Vec<_>>() })
 }
 
-/// As bad as the worst; nothing but what does not apply has compared nothing.
+/// Returns the exit code of the worst outcome; inconclusive if nothing was compared.
 fn exit(all: &[Compared]) -> Exit {
     let any = |fits: &dyn Fn(&Outcome) -> bool| all.iter().any(|it| fits(&it.outcome));
     if any(&|it| matches!(it, Outcome::Played(found) if !found.is_empty())) {

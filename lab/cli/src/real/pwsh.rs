@@ -63,7 +63,7 @@ impl Pwsh {
         }
         let folder = match client::find(&lab::root(), self.lab.as_deref()) {
             Ok(folder) => Some(folder),
-            // New-Cluster makes one.
+            // Start without a lab, since New-Cluster can create one.
             Err(NotFound::None) if self.lab.is_none() && !self.downtime => None,
             Err(why) => {
                 output::error(&why.to_string());
@@ -124,7 +124,7 @@ impl Pwsh {
         Ok(Exit::NotBuilt)
     }
 
-    /// The name of the node that was asked for, or of the first one that runs.
+    /// Returns the name of the node that was asked for, or of the first one that runs.
     fn stands_for(&self, shown: &Status) -> Option<String> {
         let nodes = &shown.nodes;
         let runs = || nodes.iter().find(|it| it.machine == MachineState::Running);
@@ -136,14 +136,14 @@ impl Pwsh {
     }
 }
 
-/// The version of the Windows that a lab behaves like.
+/// Returns the version of the Windows that a lab behaves like.
 fn windows(shown: &Status) -> Option<String> {
     let generation: base::Generation = shown.generation.parse().ok()?;
     let (major, minor, build) = generation.system_version();
     Some(format!("{major}.{minor}.{build}"))
 }
 
-/// A search path with a folder of ours first, for this shell alone.
+/// Returns the search path in `variable` with `folder` prepended.
 fn first_in(variable: &str, folder: &std::path::Path) -> anyhow::Result<std::ffi::OsString> {
     let others = env::var_os(variable).unwrap_or_default();
     let others: Vec<_> = env::split_paths(&others).collect();
@@ -152,8 +152,8 @@ fn first_in(variable: &str, folder: &std::path::Path) -> anyhow::Result<std::ffi
     )?)
 }
 
-/// A pipe with a line and then our standard input. `cat` copies it, because this process is about
-/// to become the shell.
+/// Returns a pipe with `line` and then our standard input. `cat` copies that, because this process
+/// is about to become the shell.
 fn input_after(line: &str) -> anyhow::Result<io::PipeReader> {
     let (reader, mut writer) = io::pipe()?;
     writeln!(writer, "{line}")?;

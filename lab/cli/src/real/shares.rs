@@ -1,8 +1,7 @@
 //! `looksalive shares`: the shares that the server service of a node's machine offers, and their
 //! flags.
 //!
-//! A program of a resource finds the service of its machine in the environment; people name a
-//! node.
+//! A resource's program finds its machine's service through the environment; users name a node.
 
 use std::fmt::Write;
 use std::path::PathBuf;
@@ -152,7 +151,7 @@ fn table(shares: &[Offered]) -> String {
     let mut text = String::new();
     for it in shares {
         let (server, share) = (&it.server, &it.share);
-        // Writing to a text cannot fail.
+        // Writing to a `String` cannot fail.
         let _ = writeln!(text, "{server}/{share}  {}  flags {:#06x}", it.at, it.flags);
     }
     text

@@ -1,4 +1,4 @@
-//! `looksalive ps` and `inspect`: what labs are up, and what is in one of them.
+//! `looksalive ps` and `inspect`: list the running labs, and show the state of one.
 
 use std::fmt::{Display, Write};
 use std::time::Duration;
@@ -35,7 +35,7 @@ enum Listed {
     },
 }
 
-/// What `inspect` prints.
+/// The output of `inspect`.
 #[derive(Serialize)]
 struct Inspected {
     #[serde(flatten)]
@@ -129,7 +129,9 @@ pub(crate) fn inspect(lab: Option<&str>, format: Format) -> anyhow::Result<Exit>
     Ok(Exit::Good)
 }
 
-/// The secret is read here and not sent by the lab, so that no other command prints it.
+/// Returns a lab's status with its CHAP credentials.
+///
+/// The secret is read from its file and not sent by the lab, so that no other command prints it.
 fn inspected(folder: &lab::LabFolder) -> anyhow::Result<Inspected> {
     let status = local::status(folder)?;
     let has_chap = status.disks.iter().any(|it| it.chap);
@@ -143,7 +145,7 @@ fn inspected(folder: &lab::LabFolder) -> anyhow::Result<Inspected> {
     Ok(Inspected { status, chap })
 }
 
-/// What `up` prints when the lab has quorum.
+/// Formats the line that `up` prints when the lab has quorum.
 pub(crate) fn up(
     Status {
         lab, uid, nodes, ..
@@ -185,7 +187,7 @@ fn disk(disk: &DiskStatus) -> String {
     format!("  {name:<16} {held:<16} iscsi://{portal}/{target}/{lun}{chap}\n")
 }
 
-/// Quorum, nodes, roles and resources.
+/// Formats quorum, nodes, roles and resources.
 pub(crate) fn cluster(status: &Status) -> String {
     let nodes: String = status.nodes.iter().map(node).collect();
     let groups: String = status.groups.iter().map(group).collect();
@@ -219,7 +221,7 @@ fn group(group: &GroupStatus) -> String {
     out
 }
 
-/// Votes and the witness.
+/// Formats the votes and the witness.
 pub(crate) fn quorum(status: &Status) -> String {
     let votes = match &status.votes {
         _ if status.regrouping => return "the cluster is regrouping\n".to_owned(),

@@ -1,4 +1,4 @@
-//! `looksalive target`: the iSCSI target alone, on real sockets.
+//! `looksalive target`: runs a standalone iSCSI target on real sockets.
 
 mod settings;
 
@@ -104,7 +104,7 @@ impl Target {
         };
         let (stop, stopped) = mpsc::channel();
         ctrlc::set_handler(move || {
-            // Whoever asks twice has been heard the first time.
+            // Sending fails only if an earlier signal has already stopped the server.
             let _heard = stop.send(());
         })?;
         let listener = Arc::new(move |event: &Event| {
@@ -125,7 +125,7 @@ impl Target {
         Ok(Exit::Good)
     }
 
-    /// What no flag says comes from the file.
+    /// Takes from the file every setting that was not given as a flag.
     fn fill_up(&mut self, filed: Self) {
         if self.listen.is_empty() {
             self.listen = filed.listen;
@@ -174,10 +174,10 @@ impl Target {
     }
 }
 
-/// The target's name where none is given.
+/// The default iSCSI name of the target.
 const NAME: &str = "iqn.2024-01.looksalive:target";
 
-/// Whoever waits for this line may connect.
+/// Prints the line that scripts wait for before they connect.
 fn ready(format: Format, addresses: &[SocketAddr]) {
     let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
     output::error_text(&format!("ready: listening on {}\n", addresses.join(", ")));

@@ -1,4 +1,4 @@
-//! `looksalive up`: a lab of processes or containers that stays up.
+//! `looksalive up`: starts a lab of processes or containers in a daemon and leaves it running.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
@@ -65,7 +65,7 @@ pub(crate) struct Up {
 
 impl Up {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        // Whoever has started the daemon has said what is wrong with the file.
+        // With `--keep` this is the daemon, whose parent has already printed the diagnostics.
         let lab = match self.keep {
             true => built_in::read(&self.file, &self.variables)?.lab,
             false => check::load_for(&self.file, &self.variables, self.backend, Backend::Local),
@@ -103,7 +103,7 @@ impl Up {
         interrupts.pass_on_to(&daemon);
         let first_line = wait(&mut daemon);
         if interrupts.heard() {
-            // It takes everything down before it ends.
+            // The daemon takes the lab down before it exits.
             let _ended = daemon.wait();
             return Ok(Exit::Interrupted);
         }
@@ -147,9 +147,9 @@ impl Up {
         command.spawn().context("cannot start the lab daemon")
     }
 
-    /// The other side: this process keeps the lab until it is taken down.
+    /// Runs as the daemon, which serves the lab until it is taken down.
     fn keep(self, lab: file::model::Lab, machines: lab::Backend) -> anyhow::Result<Exit> {
-        // Nothing that is typed at the terminal reaches it, and it survives the terminal's end.
+        // Detach from the terminal: its signals and its closing must not affect the daemon.
         setsid()?;
         ctrlc::set_handler(crate::end)?;
         let seed = crate::run::seed(&lab, self.seed);
@@ -208,14 +208,14 @@ fn report(response: &Response) {
     let _gone = output::print(&format!("{}\n", serde_json::json!(response)));
 }
 
-/// What goes wrong later is said in the lab's folder, not on a terminal that others use by then.
+/// Redirects standard error to a log file, so that later errors do not appear on the terminal.
 fn speak_into(log: &std::path::Path) -> anyhow::Result<()> {
     let file = File::options().create(true).append(true).open(log)?;
     rustix::stdio::dup2_stderr(file)?;
     Ok(())
 }
 
-/// What the daemon reports once it has quorum, or has given up.
+/// Waits for the daemon's first line, which it prints once it has quorum or has given up.
 fn wait(daemon: &mut Child) -> Option<Response> {
     let mut line = String::new();
     BufReader::new(daemon.stdout.take()?)
@@ -224,7 +224,7 @@ fn wait(daemon: &mut Child) -> Option<Response> {
     serde_json::from_str(&line).ok()
 }
 
-/// An interrupt of this process is one of the daemon, whenever it comes.
+/// Forwards Ctrl-C to the daemon. Holds whether one has arrived, and the daemon's ID once known.
 #[derive(Clone, Default)]
 struct Interrupts(Arc<Mutex<(bool, Option<Pid>)>>);
 

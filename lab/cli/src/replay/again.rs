@@ -1,4 +1,4 @@
-//! A run that can be played any number of times, and the same with one more fault or order.
+//! A repeatable simulated run, to which the user can add faults and actions.
 
 use std::any::Any;
 use std::time::Duration;
@@ -13,27 +13,27 @@ use play::{Act, Acts};
 use sim::swarm::{self, ActKind, Failure, SwarmPlan, run_watched};
 use sim::{Options, World};
 
-/// How long a scenario goes on after the last thing that was done by hand.
+/// How long a scenario continues after the last fault or action that the user added.
 const AFTER_ACTS: Duration = Duration::from_secs(600);
 
-/// All that decides a run.
+/// The inputs that determine a run.
 #[derive(Clone)]
 pub(super) enum Run {
-    /// A lab with its seed, and what was done by hand.
+    /// A lab, its seed, and the faults and actions that the user added.
     Scenario(Box<Lab>, u64, Acts),
     Swarm(Box<SwarmPlan>),
 }
 
-/// How a run has ended.
+/// The outcome of a run.
 #[derive(Default)]
 pub(super) struct End {
     pub(super) failure: Option<String>,
-    /// Why the last thing that was done by hand came to nothing.
+    /// Why the last step that the user added did not pass.
     pub(super) refusal: Option<String>,
 }
 
 impl Run {
-    /// Plays it; `watch` looks after every change and at the end, until it says no.
+    /// Runs it, calling `watch` after every change and at the end, until `watch` returns false.
     pub(super) fn play(&self, watch: &mut dyn FnMut(&World) -> bool) -> anyhow::Result<End> {
         let mut goes_on = true;
         let mut watch = |world: &World| {
@@ -60,7 +60,7 @@ impl Run {
         }
     }
 
-    /// The world at a look, counted from zero.
+    /// Returns the state at the call of the watcher with the index `place`.
     pub(super) fn snapshot(&self, place: usize) -> anyhow::Result<StateDump> {
         let (mut places, mut taken) = (0.., None);
         self.play(&mut |world| {
@@ -70,7 +70,7 @@ impl Run {
         Ok(taken.unwrap_or_default())
     }
 
-    /// The same run up to a time at which something is done.
+    /// Returns a copy of the run with a fault or action added at the time `at`.
     pub(super) fn with(&self, what: &RequestedAct, at: Timestamp) -> anyhow::Result<Self> {
         let mut run = self.clone();
         match &mut run {
@@ -95,7 +95,7 @@ impl Run {
     }
 }
 
-/// Returns a step that was typed as an act of a plan.
+/// Converts a step that the user typed into an act of a swarm plan.
 fn of_swarm(step: Step) -> anyhow::Result<swarm::Act> {
     let (text, kind) = match step.kind {
         StepKind::Fault(fault) => (format!("fault: {}", step.text), ActKind::Fault(fault)),

@@ -1,4 +1,4 @@
-//! Goes through a run stop by stop, on and back, and takes commands at each of them.
+//! The interactive debugger of `replay`: moves forward and back through a run on typed commands.
 
 use std::io::{self, BufRead, IsTerminal};
 use std::time::Duration;
@@ -13,7 +13,7 @@ use super::tape::{Tape, millis};
 use crate::exit::Exit;
 use crate::{output, units};
 
-/// What `--help` says about stepping.
+/// The list of debugger commands in `--help`.
 pub(crate) const HELP: &str = "\
 Commands while stepping:
   s [N], r [N]  one or N steps on, or back
@@ -27,28 +27,28 @@ Commands while stepping:
   u             undo the last f or o
   q             end";
 
-/// Lines shown when a run stops without anybody asking for commands.
+/// How many timeline lines are shown at a breakpoint without `--step`.
 const LINES_SHOWN: usize = 20;
-/// What is done by hand comes so much after all that happened at the moment shown.
+/// The offset that puts an added fault or action after all events of the current moment.
 const JUST_AFTER: Duration = Duration::from_nanos(1);
 
-/// Where a replay stands.
+/// The state of the debugger.
 pub(super) struct Stepper {
     run: Run,
     tape: Tape,
-    /// The runs before each thing that was done by hand, with where they stood.
+    /// The undo stack: the run, its tape and the time before each added fault or action.
     earlier: Vec<(Run, Tape, Timestamp)>,
     breaks: Vec<String>,
-    /// The last look until now.
+    /// The index of the latest look at or before `now`.
     place: usize,
     now: Timestamp,
-    /// The look of the stop before.
+    /// The index of the look at the previous stop.
     before: usize,
     has_ended: bool,
 }
 
 impl Stepper {
-    /// At the beginning of a run. Unless it `asks` for commands, the first stop is its end.
+    /// Starts at the beginning of a run. Unless `asks` (`--step`), records only to the first stop.
     pub(super) fn new(run: Run, breaks: &[String], asks: bool) -> anyhow::Result<Self> {
         let breaks: Vec<String> = breaks.iter().map(|text| text.to_lowercase()).collect();
         Ok(Self {
@@ -63,7 +63,7 @@ impl Stepper {
         })
     }
 
-    /// Shows the first stop with what led to it.
+    /// Prints the first breakpoint or violation, the lines before it, and the state there.
     pub(super) fn seek(self) -> anyhow::Result<Exit> {
         let looks = &self.tape.looks;
         if let Some(stop) = looks.last().filter(|it| it.is_stop(&self.breaks)) {
@@ -81,7 +81,7 @@ impl Stepper {
         Ok(self.exit(&self.breaks))
     }
 
-    /// Takes commands until there are no more.
+    /// Executes commands from standard input until `q` or the end of input.
     pub(super) fn converse(mut self) -> anyhow::Result<Exit> {
         let breaks = self.breaks.clone();
         let first = self.tape.steps().next().unwrap_or_default();
@@ -153,7 +153,7 @@ impl Stepper {
         Ok(())
     }
 
-    /// Goes to a look, or to a time after it, unless there is a stop on the way.
+    /// Moves to the look `to`, or to `time` after it; stops early at a breakpoint or violation.
     fn go_on(&mut self, to: usize, time: Option<Timestamp>) {
         let stop = self.stop_until(to).inspect(|it| self.tell(*it, *it));
         let (to, time) = stop.map_or((to, time), |stop| (stop, None));
@@ -187,7 +187,7 @@ impl Stepper {
         Ok(())
     }
 
-    /// The past stays, and the rest is played anew.
+    /// Adds a fault or action at the current time and records the changed run.
     fn act(&mut self, what: &RequestedAct) -> anyhow::Result<()> {
         let at = self.now + JUST_AFTER;
         let run = self.run.with(what, at)?;
@@ -225,7 +225,7 @@ impl Stepper {
         }
     }
 
-    /// The exit code of a run in which the command line has looked for `breaks`.
+    /// Returns the exit code; it is inconclusive if `breaks` were given and the run never stopped.
     fn exit(&self, breaks: &[String]) -> Exit {
         if self.tape.has_crashed {
             return Exit::Bug;
@@ -242,7 +242,7 @@ impl Stepper {
     }
 }
 
-/// Says what differs between two looks at a run.
+/// Prints the differences between the states at two looks, given by their indexes.
 pub(super) fn differences(run: &Run, from: usize, to: usize) -> anyhow::Result<()> {
     match run
         .snapshot(to)?
@@ -267,6 +267,6 @@ fn ask(now: Timestamp) -> Option<String> {
 }
 
 fn say(line: &str) {
-    // A reader that has gone away has seen what it wanted.
+    // Ignore a closed pipe.
     let _gone = output::print(&format!("{line}\n"));
 }

@@ -1,4 +1,4 @@
-//! What was said in a run, look by look: enough to move through it without playing it.
+//! Records a run's timeline change by change, so that the debugger can move without rerunning it.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -8,17 +8,17 @@ use sim::World;
 
 use super::again::{End, Run};
 
-/// One look at the world, after a change.
+/// The new output after one change of the simulated world.
 pub(super) struct Look {
     pub(super) at: Timestamp,
     /// New lines of the timeline.
     pub(super) lines: Vec<String>,
-    /// Rules that have just broken.
+    /// New invariant violations.
     pub(super) broken: Vec<String>,
 }
 
 impl Look {
-    /// Whether a rule breaks, or one of these texts in small letters is said.
+    /// Returns whether it has a violation, or a line that contains one of the lower-case `breaks`.
     pub(super) fn is_stop(&self, breaks: &[String]) -> bool {
         let is_printed = |text: &String| {
             let mut wordings = self.lines.iter().flat_map(|line| words::wordings(line));
@@ -28,16 +28,16 @@ impl Look {
     }
 }
 
-/// The looks at a run.
+/// The recording of a run: one look for each change.
 pub(super) struct Tape {
     pub(super) looks: Vec<Look>,
     pub(super) end: End,
-    /// A node has asserted that it is broken. What led there is what somebody wants to see.
+    /// Whether the run panicked. The looks before the panic are kept for debugging.
     pub(super) has_crashed: bool,
 }
 
 impl Tape {
-    /// Plays a run up to the first look that `goes_on` says no to.
+    /// Records a run up to the first look for which `goes_on` returns false.
     pub(super) fn of(run: &Run, goes_on: impl Fn(&Look) -> bool) -> anyhow::Result<Self> {
         let (mut looks, mut heard, mut told) = (Vec::new(), 0, 0);
         let mut watch = |world: &World| {
@@ -58,24 +58,24 @@ impl Tape {
         })
     }
 
-    /// The last look that is not later than a time: nothing changes between the two.
+    /// Returns the index of the last look at or before `time`.
     pub(super) fn place_at(&self, time: Timestamp) -> usize {
         self.looks
             .partition_point(|it| it.at <= time)
             .saturating_sub(1)
     }
 
-    /// When a look was taken.
+    /// Returns the time of the look with this index.
     pub(super) fn time_of(&self, place: usize) -> Timestamp {
         self.looks.get(place).map_or(Timestamp::ZERO, |it| it.at)
     }
 
-    /// The place of the last look.
+    /// Returns the index of the last look.
     pub(super) fn last(&self) -> usize {
         self.looks.len().saturating_sub(1)
     }
 
-    /// The places of the looks at which something was said.
+    /// Returns the indexes of the looks that have timeline lines.
     pub(super) fn steps(&self) -> impl DoubleEndedIterator<Item = usize> {
         let looks = self.looks.iter().enumerate();
         looks
@@ -84,7 +84,7 @@ impl Tape {
     }
 }
 
-/// The lines of the timeline from an entry of the log on.
+/// Formats the log entries from the index `from` on, except routine ones.
 fn lines(world: &World, from: usize) -> Vec<String> {
     let entries = world.log.entries().iter().skip(from);
     let told = entries.filter(|entry| !entry.is_routine());
@@ -104,7 +104,7 @@ fn rule_text(broken: &play::checkers::Violation) -> String {
     )
 }
 
-/// A time for people.
+/// Formats a time in milliseconds.
 pub(super) fn millis(at: Timestamp) -> String {
     let micros = at.0 / 1_000;
     format!("{}.{:03} ms", micros / 1_000, micros % 1_000)

@@ -1,4 +1,4 @@
-//! All shards of a folder: what they have found together, and which are not there.
+//! Reads all result files in a folder, and tracks which shards are done, unfinished or missing.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -9,21 +9,21 @@ use serde_json::Value;
 
 use super::{Record, Work, name, read};
 
-/// Files of one folder that are read; an Indexed Job has no more.
+/// The maximum number of result files; a Kubernetes Indexed Job has no more shards.
 const FILES_MAX: usize = 100_000;
 
-/// Which shards have written, and how far they are.
+/// The progress of a run's shards.
 #[derive(Debug)]
 pub(crate) struct Census {
-    /// What they all did.
+    /// The run that they belong to.
     pub(crate) work: Work,
-    /// How many there should be.
+    /// The total number of shards.
     pub(crate) of: u64,
     done: BTreeSet<u64>,
     unfinished: BTreeSet<u64>,
 }
 
-/// Reads what the shards in a folder have found, one after the other: `take` hears of each.
+/// Reads the result files in a folder and passes the results of each to `take`.
 ///
 /// # Errors
 /// When the folder has no results, or results that do not belong together.
@@ -49,7 +49,7 @@ pub(crate) fn read_all(
     })
 }
 
-/// The names of the results in a folder.
+/// Returns the names of the result files in a folder.
 fn results(folder: &Path) -> anyhow::Result<BTreeSet<String>> {
     let because = || format!("cannot read the folder {}", folder.display());
     let is_result = |it: &String| it.starts_with("shard-") && it.ends_with(".json");
@@ -76,7 +76,7 @@ impl Census {
         }
     }
 
-    /// Takes in one more record, if it belongs to the others.
+    /// Counts a shard's record, or fails if it belongs to another run.
     fn count(&mut self, record: &Record<Value>, file: &str) -> anyhow::Result<()> {
         let (place, of) = record.shard;
         ensure!(
@@ -95,27 +95,27 @@ impl Census {
         Ok(())
     }
 
-    /// Whether every shard has done its part.
+    /// Returns whether every shard is done.
     pub(crate) fn is_complete(&self) -> bool {
         self.done.len() as u64 == self.of
     }
 
-    /// How many have.
+    /// Returns the number of shards that are done.
     pub(crate) fn done(&self) -> usize {
         self.done.len()
     }
 
-    /// Shards that have begun, such as `3,7-9`.
+    /// Lists the shards that have begun but not finished, such as `3,7-9`.
     pub(crate) fn unfinished(&self) -> String {
         let spans = self.unfinished.iter().map(|it| (*it, *it));
         spans_text(spans)
     }
 
-    /// Shards that have not written anything, such as `3,7-9`.
+    /// Lists the shards that have not written anything, such as `3,7-9`.
     pub(crate) fn missing(&self) -> String {
         let mut gaps = Vec::new();
         let mut next = 1;
-        // Each number once: a shard is finished or not.
+        // The union is sorted and has no duplicates.
         for place in self.done.union(&self.unfinished) {
             if *place > next {
                 gaps.push((next, place - 1));
@@ -129,7 +129,7 @@ impl Census {
     }
 }
 
-/// Numbers in the way that Kubernetes writes indexes; spans that touch become one.
+/// Formats ranges as Kubernetes writes indexes, merging adjacent ones.
 fn spans_text(spans: impl IntoIterator<Item = (u64, u64)>) -> String {
     let mut joined: Vec<(u64, u64)> = Vec::new();
     for (first, last) in spans {

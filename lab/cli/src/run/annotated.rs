@@ -1,4 +1,4 @@
-//! A run as GitHub Actions shows it: what went wrong stands at its line of the lab file.
+//! Reports a run to GitHub Actions, with each failure annotated at its line of the lab file.
 
 use std::path::Path;
 
@@ -47,7 +47,7 @@ fn title(run: &RunReport) -> String {
     format!("{lab}: {verdict} ({}, seed {})", run.generation, run.seed)
 }
 
-/// What did not pass, and how much did.
+/// Formats the step summary: the cases that did not pass, and the number that did.
 fn text(run: &RunReport) -> String {
     let cases = cases(run);
     let open = cases.iter().filter(|it| it.verdict != Verdict::Passed);

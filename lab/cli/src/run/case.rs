@@ -1,24 +1,24 @@
-//! The cases of a run, as formats for tests have them: one for each step and `command` workload,
-//! one for the invariants that were checked, a skipped one for each that was not, and one for a
-//! verdict that no step has.
+//! Converts a run into test cases for JUnit, TAP and libtest: one for each step and `command`
+//! workload, one for the checked invariants, a skipped one for each unchecked invariant, and one
+//! for a verdict that does not come from a step.
 
 use std::time::Duration;
 
 use play::report::{RunReport, Step, Verdict, WorkloadSeen};
 
-/// What passed or did not.
+/// A test case.
 #[derive(Debug)]
 pub(super) struct Case {
-    /// Where it stands in the lab file, and what it says there.
+    /// Its name; for a step, the position in the lab file and the step's text.
     pub(super) name: String,
     pub(super) verdict: Verdict,
-    /// Why, where there is something to say.
+    /// The reason for the verdict, or other details.
     pub(super) detail: Option<String>,
     /// How long it took.
     pub(super) took: Duration,
 }
 
-/// All cases of a run, in its order.
+/// Returns the test cases of a run, in order.
 pub(super) fn cases(run: &RunReport) -> Vec<Case> {
     let steps = run.steps.iter().map(of_step);
     let unchecked = run.unchecked_invariants.iter().map(|it| {
@@ -66,7 +66,8 @@ fn of_workload(seen: &WorkloadSeen) -> Option<Case> {
     Some(of_run(name, verdict, Some(lines.join("\n"))))
 }
 
-/// Its detail has a line for each violation, finding, exempted overlap and untested program.
+/// Returns the case for all invariants. Its detail has a line for each violation, finding, exempted
+/// overlap and untested program.
 fn invariants(run: &RunReport) -> Case {
     let broken = run.violations.iter();
     let broken = broken.map(|it| format!("{}: {} ({})", it.invariant, it.what, it.clause));

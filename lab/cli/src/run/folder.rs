@@ -1,4 +1,4 @@
-//! The files of a report: those that every run writes, and what the lab file asks for.
+//! Writes the folder of `--report`: the standard files, and those that the lab file asks for.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -22,10 +22,10 @@ const CAPTURE_FILE: &str = "capture.pcapng";
 pub(super) const CRASH_STATE: &str = "crash-state";
 const BUNDLE_FILE: &str = "bundle.tar";
 
-/// What the lab file says of its report, and what only the run could tell.
+/// The lab file's report settings, and the artefacts to write that are not part of `RunReport`.
 pub(super) struct Wanted {
     pub(super) report: file::model::Report,
-    /// Cluster logs as Get-ClusterLog writes them, whatever the verdict.
+    /// Whether to write cluster logs as Get-ClusterLog does, regardless of the verdict.
     pub(super) windows_logs: bool,
     /// The run as a web page, if one is wanted.
     pub(super) page: Option<String>,
@@ -47,7 +47,7 @@ impl Wanted {
     }
 }
 
-/// Makes sure before the run that its report will find room; what is there stays as it is.
+/// Checks before the run that the report can be written. Existing contents are kept.
 pub(super) fn prepare(folder: &Path) -> anyhow::Result<()> {
     if folder.exists() && !folder.is_dir() {
         bail!("it is not a folder");
@@ -61,7 +61,7 @@ pub(super) fn prepare(folder: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Writes all of a report.
+/// Writes all files of a report.
 pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyhow::Result<()> {
     let mut files = vec![
         (JSON_FILE.to_owned(), json(report)?),
@@ -76,7 +76,7 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
         files.push((EVENTS_FILE.to_owned(), lines(&report.log.events())?));
         files.extend(histories(report)?);
     } else {
-        // It was made to see whether there is room.
+        // `prepare` created it as a test.
         fs::remove_file(folder.join(EVENTS_FILE))?;
     }
     if keeps(wanted.report.keep_logs) {
@@ -139,14 +139,14 @@ fn histories(report: &RunReport) -> serde_json::Result<Vec<(String, String)>> {
         .collect()
 }
 
-/// A file of its own, for formats that have one.
+/// Returns the name and contents of the extra file for a format, if it has one.
 fn formatted(
     format: ReportFormat,
     report: &RunReport,
     page: Option<&String>,
 ) -> Option<(String, String)> {
     let (name, text) = match format {
-        // Always there, or made of all others.
+        // JUnit is always written, and the bundle is built from the other files.
         ReportFormat::Junit | ReportFormat::Bundle => return None,
         ReportFormat::Tap => (TAP_FILE, tap::document(report)),
         ReportFormat::LibtestJson => (LIBTEST_FILE, libtest::document(report)),
@@ -155,7 +155,7 @@ fn formatted(
     Some((name.to_owned(), text))
 }
 
-/// The same run gives the same archive: its files have no owner and no time.
+/// Writes a tar archive without owners or timestamps, so that it is reproducible.
 fn bundle(path: &Path, files: &[(&str, &[u8])]) -> io::Result<()> {
     let mut archive = tar::Builder::new(File::create(path)?);
     for (name, bytes) in files {

@@ -1,11 +1,11 @@
-//! A run as JUnit.
+//! Formats a run as JUnit XML.
 
 use play::report::{RunReport, Verdict};
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::case::{Case, cases};
 
-/// The document.
+/// Returns the XML document for a run.
 pub(super) fn document(run: &RunReport) -> anyhow::Result<String> {
     let mut suite = TestSuite::new(run.lab.clone());
     for (key, value) in [
@@ -22,7 +22,7 @@ pub(super) fn document(run: &RunReport) -> anyhow::Result<String> {
     Ok(report.to_string()? + "\n")
 }
 
-/// Readers group cases by their class; here that is the lab.
+/// Converts a case. Its class name, by which JUnit viewers group cases, is the lab's name.
 fn test_case(case: Case, lab: &str) -> TestCase {
     let mut test = TestCase::new(case.name, status(case.verdict, case.detail.as_deref()));
     test.set_classname(lab);
@@ -33,7 +33,7 @@ fn test_case(case: Case, lab: &str) -> TestCase {
     test
 }
 
-/// JUnit has no word for a run that proved nothing: that is an error there.
+/// Converts a verdict. JUnit has no status for inconclusive, so that becomes an error.
 fn status(verdict: Verdict, detail: Option<&str>) -> TestCaseStatus {
     let mut status = match verdict {
         Verdict::Passed => return TestCaseStatus::success(),

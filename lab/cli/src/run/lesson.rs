@@ -12,19 +12,19 @@ use play::{Answered, Asking, Attempt, Pupil};
 
 use crate::output;
 
-/// Who sits at the terminal, or a file of answers.
+/// The learner, who reads questions on standard output and answers on standard input.
 #[derive(Debug)]
 pub(super) struct Reader {
-    /// What tasks are tried on.
+    /// The lab on which attempts at tasks are simulated.
     lab: Lab,
     seed: u64,
-    /// The last question asked for a task.
+    /// Whether the last question was a task.
     was_task: bool,
     /// Why standard output could not be written.
     failure: Option<io::Error>,
 }
 
-/// How commands are given.
+/// The hint that explains how to type the commands of a task.
 const COMMANDS_HINT: &str =
     "  Type cmdlets or steps of a lab file, one a line; an empty line gives up.
   do: online, group: GROUP   also offline, and move with to: NODE
@@ -32,7 +32,7 @@ const COMMANDS_HINT: &str =
 ";
 
 impl Reader {
-    /// Tells what the lab is about.
+    /// Prints the lab's title, objectives and introduction.
     pub(super) fn begin(lab: Lab, seed: u64) -> Self {
         let text = format!(
             "{}\n{}{}",
@@ -49,7 +49,7 @@ impl Reader {
         }
     }
 
-    /// What went wrong with standard output meanwhile.
+    /// Returns the first error in writing to standard output, if any.
     pub(super) fn end(self) -> io::Result<()> {
         self.failure.map_or(Ok(()), Err)
     }
@@ -68,7 +68,7 @@ impl Reader {
         for line in &asking.ahead {
             let _ = writeln!(text, "  {line}");
         }
-        // Files of answers need no picture.
+        // The picture of the cluster is printed only on a terminal.
         let watched = io::stdout().is_terminal();
         for line in asking.picture.iter().filter(|_| watched) {
             let _ = writeln!(text, "  | {line}");
@@ -83,7 +83,7 @@ impl Reader {
         self.say(&text);
     }
 
-    /// The next line that does not ask for the hint.
+    /// Reads an answer, printing the hint whenever the input is `?`.
     fn listen(&mut self, asking: &Asking<'_>) -> Option<String> {
         loop {
             self.say("> ");
@@ -152,7 +152,7 @@ impl Pupil for Reader {
     }
 }
 
-/// A line of standard input, unless it is empty.
+/// Reads a line of standard input; `None` if it is empty.
 fn answer() -> Option<String> {
     let mut line = String::new();
     let read = io::stdin().lock().read_line(&mut line);
@@ -164,7 +164,7 @@ fn heading(lab: &Lab) -> &str {
     lab.about.title.as_deref().unwrap_or(&lab.name)
 }
 
-/// Level and objectives, for people; nothing where the file gives none.
+/// Formats the lab's level and objectives, if it has any.
 fn about(about: &About) -> String {
     let mut text = String::new();
     if let Some(level) = about.level {
@@ -176,7 +176,7 @@ fn about(about: &About) -> String {
     text
 }
 
-/// What the steps before the first question explain.
+/// Returns the `explain` texts of the steps before the first question.
 fn introduction(lab: &Lab) -> String {
     let steps = lab.scenario.iter();
     let before = steps.take_while(|it| !has_question(std::slice::from_ref(it)));
@@ -184,7 +184,7 @@ fn introduction(lab: &Lab) -> String {
     texts.flat_map(|it| ["\n", it, "\n"]).collect()
 }
 
-/// Whether a lab has a question; says so if it has none.
+/// Returns whether a lab has a question, and prints an error if not.
 pub(crate) fn asks(lab: &Lab) -> bool {
     let asks = has_question(&lab.scenario);
     if !asks {
@@ -204,7 +204,7 @@ fn has_question(steps: &[LabStep]) -> bool {
     })
 }
 
-/// The score, and whether the lab itself did what its file expects.
+/// Formats the score and the verdict of the lab's own expectations.
 pub(crate) fn score(run: &RunReport) -> String {
     let asked = || run.steps.iter().filter_map(|step| step.answer.as_ref());
     let right = asked().filter(|it| it.right == Some(true)).count();
@@ -217,7 +217,7 @@ pub(crate) fn score(run: &RunReport) -> String {
     )
 }
 
-/// What became of a question, on a line of the report.
+/// Formats the correct and the given answer to a step's question, for the report.
 pub(super) fn line(step: &Step) -> Option<String> {
     let answered = step.answer.as_ref()?;
     let printed = match (&answered.given, answered.right) {

@@ -1,11 +1,11 @@
-//! A run as the lines of JSON that Rust's test programs print with `--format json`.
+//! Formats a run as the JSON lines that Rust's test programs print with `--format json`.
 
 use play::report::{RunReport, Verdict};
 use serde_json::{Value, json};
 
 use super::case::{Case, cases};
 
-/// The document.
+/// Returns all lines for a run.
 pub(super) fn document(run: &RunReport) -> String {
     let cases = cases(run);
     let count = |verdicts: &[Verdict]| {

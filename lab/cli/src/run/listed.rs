@@ -1,4 +1,4 @@
-//! What `looksalive run` says when it is told no lab: which ones it has.
+//! Lists the built-in labs, for `looksalive run` without a file.
 
 use file::model::Lab;
 use serde_json::json;

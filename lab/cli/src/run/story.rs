@@ -1,4 +1,4 @@
-//! A run in short, for whoever sits at a terminal: what went wrong, what came of it, the verdict.
+//! Formats the short report of a run for a terminal: the faults, their effects and the verdict.
 
 use std::fmt::Write;
 
@@ -6,7 +6,7 @@ use play::report::{RunReport, Verdict};
 use play::story::Topic;
 use play::story::summary::{Line, Row, shorten};
 
-/// The text.
+/// Returns the short report.
 pub(super) fn render(run: &RunReport, colour: bool) -> String {
     let mut text = format!("{}, seed {}\n\n", run.lab, run.seed);
     for row in shorten(&run.summary()) {

@@ -1,4 +1,4 @@
-//! A run as TAP, version 13 (testanything.org): `prove` knows no later one.
+//! Formats a run as TAP version 13 (testanything.org), the latest that `prove` supports.
 
 use std::fmt::Write;
 
@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::case::{Case, cases};
 
-/// The document.
+/// Returns the TAP document for a run.
 pub(super) fn document(run: &RunReport) -> String {
     let cases = cases(run);
     let mut text = format!("TAP version 13\n1..{}\n", cases.len());
@@ -31,7 +31,7 @@ fn test_point(number: usize, case: &Case) -> String {
         }
         Verdict::Failed | Verdict::Inconclusive => {
             let mut text = format!("not ok {number} - {name}\n  ---\n");
-            // JSON text is YAML text as well.
+            // A JSON string is also valid YAML.
             let _ = writeln!(text, "  verdict: {}", json!(case.verdict.label()));
             let _ = writeln!(text, "  message: {}", json!(detail));
             text + "  ...\n"

@@ -1,14 +1,14 @@
-//! A run for people: what happened when, what was expected, how long each failover took.
+//! Formats the full text report of a run: timeline, steps, and the duration of each failover.
 
 use std::fmt::Write;
 
 use play::report::{Event, Failover, Millis, RunReport, Step, StepType, Verdict, WorkloadSeen};
 use play::story::Topic;
 
-/// Failures of programs that are shown: the first one, and the last of the others.
+/// How many program failures are shown: the first one and the most recent ones.
 const CAUSES_MAX: usize = 4;
 
-/// The whole report; the exempted overlaps are summarised unless `all_overlaps`.
+/// Returns the report; the exempted overlaps are summarised unless `all_overlaps`.
 pub(super) fn render(run: &RunReport, all_overlaps: bool) -> String {
     let mut text = format!(
         "{} (release {}, seed {}, backend {})\n\n",
@@ -62,8 +62,8 @@ pub(super) fn render(run: &RunReport, all_overlaps: bool) -> String {
     text
 }
 
-/// How programs have failed, with their last lines. Empty if the run has passed: a program whose
-/// node loses its disk is expected to fail.
+/// Formats the failures of programs with their last output. Returns nothing for a passed run,
+/// because a program whose node loses its disk is expected to fail.
 pub(super) fn causes(run: &RunReport) -> String {
     let all = run
         .program_failures
@@ -90,7 +90,7 @@ pub(super) fn causes(run: &RunReport) -> String {
     text
 }
 
-/// What the verdict does not cover.
+/// Formats the limits of the verdict: findings, exemptions, and checks that were not made.
 pub(super) fn caveats(run: &RunReport, all_overlaps: bool) -> String {
     let exempted: Vec<String> = match all_overlaps {
         true => run
@@ -121,19 +121,19 @@ pub(super) fn caveats(run: &RunReport, all_overlaps: bool) -> String {
         .collect()
 }
 
-/// A text with its further lines indented.
+/// Indents all lines of a text but the first.
 pub(super) fn indented(text: &str) -> String {
     text.replace('\n', "\n  ")
 }
 
-/// What became of the writes of all `command` workloads.
+/// Formats the write statistics of all `command` workloads.
 pub(super) fn writes(run: &RunReport) -> String {
     let seen = run.workloads.iter().filter(|it| it.writes.is_some());
     seen.map(|it| format!("workload {}: {}\n", it.name, it.write_lines().join("\n  ")))
         .collect()
 }
 
-/// The part of the verdict line that counts what was skipped; empty if nothing was.
+/// Returns the part of the verdict line that counts skipped items; empty if there are none.
 pub(super) fn skipped(run: &RunReport) -> String {
     run.skipped()
         .map(|it| format!(", {it}"))

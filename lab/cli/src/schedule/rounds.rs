@@ -1,4 +1,4 @@
-//! Faults for a lab that draws none itself: the rounds of a drill, in a seed's order and lengths.
+//! Generates faults for a lab without `random` steps: drill rounds with random order and lengths.
 
 use std::time::Duration;
 
@@ -10,12 +10,12 @@ use super::Drawer;
 
 /// Random stream of the rounds.
 const STREAM: u64 = 0x302;
-/// About what a round takes, beside three times the detection of a lost node.
+/// The approximate length of a round, excluding three times the node failure detection time.
 const ROUND: Duration = Duration::from_secs(10);
-/// How long clients write before a fault, at least and at most.
+/// The minimum and maximum time that clients write before a fault.
 const WRITING: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(3));
 
-/// Each with its weight. Losses of power find the most.
+/// The relative frequency of each kind of round. Power losses find the most bugs.
 const WEIGHTS: [(Round, usize); 11] = [
     (Round::PowerOff, 4),
     (Round::Freeze, 2),
@@ -30,7 +30,7 @@ const WEIGHTS: [(Round, usize); 11] = [
     (Round::SecondCrash, 1),
 ];
 
-/// Keeps the steps with which the scenario sets its lab up, and puts rounds after them.
+/// Replaces the scenario with its setup steps followed by random rounds.
 pub(super) fn replace_scenario(
     lab: &mut Lab,
     drawer: &mut Drawer<'_>,
@@ -38,7 +38,7 @@ pub(super) fn replace_scenario(
     length: Duration,
 ) {
     let detection = drawer.session.world().plan.detection_max;
-    // Without a drill, nothing says that the client may run twice at once.
+    // Only a drill states that several copies of the client may run at once.
     let clients = lab.drill_steps().find_map(|it| match it {
         DrillStep::Burst { clients, .. } => Some(*clients),
         _ => None,
@@ -111,8 +111,9 @@ fn line(steps: &[Step], writing: Duration) -> String {
     )
 }
 
-/// Copies the steps before the first fault or disruptive action; false once it has met that.
-/// What must hold `always` was written for the scenario's own faults.
+/// Copies the steps before the first fault or disruptive action, and returns false if there is one.
+///
+/// Expectations with `always` are dropped: they were written for the scenario's own faults.
 fn take_setup(steps: &[Step], setup: &mut Vec<Step>) -> bool {
     steps.iter().all(|step| {
         let mut copy = step.clone();
@@ -136,7 +137,7 @@ fn disrupts(step: &Step) -> bool {
     }
 }
 
-/// Returns the longest `within` of a scenario: what its author allows for a recovery.
+/// Returns the longest `within` of a scenario, taken as the time allowed for a recovery.
 fn longest_wait(steps: &[Step]) -> Duration {
     let of_step = |step: &Step| match &step.kind {
         StepKind::Expect(all) => all.iter().filter_map(|it| it.timing.within).max(),
@@ -161,7 +162,7 @@ fn roles(rounds: Rounds<'_>) -> Vec<&Group> {
     roles
 }
 
-/// Returns a time in whole milliseconds, never zero.
+/// Draws a random duration in whole milliseconds, never zero.
 fn between(rng: &mut Rng, (shortest, longest): (Duration, Duration)) -> Duration {
     let millis = |it: Duration| u64::try_from(it.as_millis()).unwrap_or(u64::MAX).max(1);
     Duration::from_millis(rng.between(millis(shortest), millis(longest)))

@@ -40,7 +40,8 @@ pub(super) fn shrink(
     Ok((reduced, runs))
 }
 
-/// The faults whose failovers lost writes, and that in whose round a step first failed.
+/// Returns the numbers of the faults whose failovers lost writes, and of the fault in whose round a
+/// step first failed.
 fn suspects(report: &RunReport) -> Vec<usize> {
     let writes = report.workloads.iter().filter_map(|it| it.writes.as_ref());
     let lost = writes

@@ -115,7 +115,7 @@ pub(crate) struct Suite {
 }
 
 impl Suite {
-    /// The arguments of the command that runs it.
+    /// Returns the arguments of a command that runs this suite.
     pub(crate) fn argv(&self) -> Vec<String> {
         let mut argv = vec!["conformance".to_owned(), "run".to_owned()];
         argv.extend(self.choice.filter.clone());
@@ -142,7 +142,7 @@ impl Suite {
         argv
     }
 
-    /// Whether those arguments would show a CHAP secret.
+    /// Returns whether a subject's URL contains a CHAP secret.
     #[cfg(live)]
     pub(crate) fn has_secret(&self) -> bool {
         let has = |it: &String| it.starts_with("iscsi://") && it.contains('%');
@@ -158,7 +158,7 @@ impl Suite {
         self.timeout.map_or(usual, Duration::from_secs)
     }
 
-    /// Connects to a real cluster, and says what the run will do to it.
+    /// Connects to a real cluster, and prints a forecast of the run.
     fn open(&self, cluster: RealCluster) -> anyhow::Result<Remote> {
         let cluster = self.choice.restrict(cluster);
         let mut remote = Remote::open(&cluster, self.timeout(true), output::error)?;
@@ -172,7 +172,7 @@ impl Suite {
         Ok(remote)
     }
 
-    /// Returns what the subjects stand for, if they are clusters.
+    /// Interprets the subjects as clusters.
     fn chosen(&self) -> Vec<Chosen> {
         if let Some(name) = &self.cluster {
             return vec![Chosen::Real(ClusterName::Computer(name.clone()))];
@@ -193,7 +193,7 @@ impl Suite {
         self.chosen().iter().any(|it| matches!(it, Chosen::Real(_)))
     }
 
-    /// Returns the clusters to test, or the exit code if a file has mistakes or the user declines.
+    /// Returns the clusters to test, or the exit code if a file is invalid or the user declines.
     fn clusters(&self, has_consent: bool) -> anyhow::Result<Result<Vec<Arc<dyn Factory>>, Exit>> {
         let mut factories: Vec<Arc<dyn Factory>> = Vec::new();
         for chosen in self.chosen() {
@@ -258,7 +258,7 @@ impl Choice {
         self.profile == Some(Profile::Safe)
     }
 
-    /// The cluster with no more permissions than the profile needs.
+    /// Limits the cluster's permissions to those that the profile needs.
     fn restrict(&self, mut cluster: RealCluster) -> RealCluster {
         if self.is_safe() {
             cluster
@@ -299,7 +299,7 @@ impl Conformance {
         !matches!(&self.verb, Verb::Run(run) if linux::applies(run))
     }
 
-    /// What is run, if that is asked for.
+    /// Returns the suite to run, or `None` for `list`.
     pub(crate) fn suite(self) -> Option<Suite> {
         match self.verb {
             Verb::List { .. } => None,
@@ -379,7 +379,7 @@ impl Run {
             done: kept.done()?,
             ..selection
         };
-        // The report is made of all that was kept, which has these runs too.
+        // The report is built from the saved runs, which include these.
         let _runs_of_now = self.play(&selection, factory, &kept.heard());
         let report = self.described(kept.end(factory.name())?, factory.as_ref());
         if selection.shard.is_none() {
@@ -447,7 +447,7 @@ pub(crate) fn nothing(choice: &Choice) -> anyhow::Result<Exit> {
     Ok(Exit::Usage)
 }
 
-/// Refuses flags for a disk array in a run that names none.
+/// Reports that flags for a disk array were given without an array.
 pub(crate) fn no_array() -> Exit {
     output::error("these flags are for a disk array: name its LUN with --subject");
     Exit::Usage

@@ -1,5 +1,5 @@
-//! `looksalive explain`: an event, an error number or a property, from the tables that the emulator
-//! and the conformance suite go by.
+//! `looksalive explain`: describes an event, an error number or a property, using the tables of the
+//! emulator and the conformance suite.
 
 mod events;
 mod meanings;
@@ -17,7 +17,7 @@ use crate::format::Format;
 use crate::{built_in, output};
 use topics::Topic;
 
-/// Cases and facts that the text shows of one topic; JSON has all.
+/// The maximum number of lines in each part of the text output; JSON has all.
 const SHOWN_MAX: usize = 6;
 /// Each built-in lab with the events that it logs, fewest first. A test of `sim` writes it.
 const EVENTS_BY_LAB: &str = include_str!("../../../../fixtures/events-by-lab.txt");
@@ -45,11 +45,11 @@ struct Explanation {
     /// The level of an event, or the symbol of an error.
     label: Option<String>,
     meaning: Vec<String>,
-    /// What usually leads to it.
+    /// Its usual causes.
     causes: Vec<String>,
     checks: Vec<String>,
     properties: Vec<PropertyText>,
-    /// When this cluster logs it, where the tables say so.
+    /// When the emulator logs the event, if known.
     when: Option<String>,
     sources: Vec<String>,
     /// Built-in labs that log, expect or set it.
@@ -60,7 +60,7 @@ struct Explanation {
 }
 
 impl Explanation {
-    /// Names a document of this section of the reference, unless a row has named one.
+    /// Adds a document of this section of the reference as the source, unless there is one already.
     fn cite_if_unsourced(&mut self, section: &str) {
         if self.sources.is_empty() {
             let document = conformance::document(section, &self.name);
@@ -178,7 +178,7 @@ fn has_word(text: &str, word: &str) -> bool {
         .any(|it| it == word)
 }
 
-/// What these rows of the reference say, their documents and their cases.
+/// Builds an explanation from rows of the reference: their texts, documents and cases.
 fn from_rows<'r>(name: &str, rows: impl Iterator<Item = &'r Fact>) -> Explanation {
     let mut found = Explanation {
         name: name.to_owned(),
@@ -207,7 +207,7 @@ fn from_rows<'r>(name: &str, rows: impl Iterator<Item = &'r Fact>) -> Explanatio
     found
 }
 
-/// The built-in labs in which a step has to end with this error.
+/// Returns the built-in labs in which a step expects this error.
 fn labs_expecting(error: &str) -> Vec<String> {
     built_in::names_with(|text| {
         let mut after = ["refused: ", "fails: "]
@@ -217,7 +217,7 @@ fn labs_expecting(error: &str) -> Vec<String> {
     })
 }
 
-/// The events of a row that begins like `1039 to 1042:`.
+/// Parses the range of event IDs of a row that begins like `1039 to 1042:`.
 fn span_of(text: &str) -> Option<std::ops::RangeInclusive<u16>> {
     let (first, last) = text.split_once(':')?.0.split_once(" to ")?;
     Some(first.parse().ok()?..=last.parse().ok()?)
@@ -225,7 +225,7 @@ fn span_of(text: &str) -> Option<std::ops::RangeInclusive<u16>> {
 
 fn event(id: u16, reference: &Reference) -> Option<Explanation> {
     let name = id.to_string();
-    // Elsewhere a number may be anything: a time, a port, an error.
+    // Outside section 9, the list of events, a number may be a time, a port or an error.
     let is_about = |row: &&Fact| {
         if span_of(&row.text).is_some() {
             return false;
@@ -245,7 +245,7 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
         found.cases.extend(about.cases);
     }
     if let Some(meaning) = events::meaning(id) {
-        // The rows of the list of events only name their subject.
+        // Replace the rows of the list of events, which give only the topic, with the full meaning.
         let is_of_list = |text: &String| text.starts_with(|it: char| it.is_ascii_digit());
         let lacking = found
             .meaning

@@ -1,4 +1,4 @@
-//! `looksalive merge`: what the shards of a run have found, as one report.
+//! `looksalive merge`: combines the results of a run's shards into one report.
 
 use std::path::{Path, PathBuf};
 
@@ -29,20 +29,20 @@ pub(crate) struct Merge {
     format: Format,
 }
 
-/// What was found, with what its command says about it.
+/// The merged results, with the arguments of the command that produced them.
 enum Results {
     Seeds(Box<Attack>, Option<Tally>),
-    /// Of cases, on a subject.
+    /// The subject and the runs of a conformance suite.
     Cases(String, Vec<Kept>),
 }
 
-/// Runs of the suite that are kept in mind; it has fewer.
+/// The maximum number of conformance runs that are loaded; the suite has fewer.
 const RUNS_MAX: usize = 100_000;
 
 impl Results {
-    /// Nothing yet, of the command that shards had.
+    /// Creates empty results for the command that the shards ran.
     fn of(work: &Work) -> anyhow::Result<Self> {
-        // The files may be somebody else's, so their command is read as strictly as a typed one.
+        // The files are untrusted, so their command is parsed as strictly as a typed one.
         let name = "looksalive".to_owned();
         let argv = [name].into_iter().chain(work.command.iter().cloned());
         let command = Arguments::try_parse_from(argv).map(|it| it.command);
@@ -60,7 +60,7 @@ impl Results {
         }
     }
 
-    /// Takes in what one shard has found.
+    /// Adds the results of one shard.
     fn take(&mut self, found: Value) -> anyhow::Result<()> {
         let because = "it has not what its command finds";
         match self {
@@ -80,7 +80,7 @@ impl Results {
         Ok(())
     }
 
-    /// The first failure, and how to play it again.
+    /// Formats the first failure; for a seed, with the command that replays it.
     #[cfg(live)]
     fn first_failure(&self) -> anyhow::Result<Option<String>> {
         Ok(match self {
@@ -95,10 +95,10 @@ impl Results {
     }
 }
 
-/// The first failure that a shard has written down, in words.
+/// Formats the first failure that a shard has saved.
 ///
 /// # Errors
-/// When what it has written cannot be read.
+/// When its file cannot be read.
 #[cfg(live)]
 pub(crate) fn first_failure(folder: &Path, shard: Option<Shard>) -> anyhow::Result<Option<String>> {
     let Some((work, found)) = results::read_one(folder, shard)? else {
@@ -175,7 +175,7 @@ fn read_all(folder: &Path) -> anyhow::Result<(Census, Results)> {
     Ok((census, all.context("there are no results")?))
 }
 
-/// A failure stays one; nothing else is known before every shard has done its part.
+/// Turns a pass into inconclusive while shards are unfinished. A failure stays a failure.
 fn at_least_inconclusive(census: &Census, exit: Exit) -> Exit {
     match exit {
         Exit::Good if !census.is_complete() => Exit::Inconclusive,
@@ -205,7 +205,7 @@ fn shards_json(census: &Census) -> Value {
     })
 }
 
-/// Text from files of others, without what a terminal would obey.
+/// Replaces control characters in untrusted text, so that a terminal does not interpret them.
 fn harmless(text: &str) -> String {
     let safe = |c: char| match c {
         '\n' => c,

@@ -1,7 +1,7 @@
 //! The commands of the feature `suite`, which work on any system: the conformance suite, real
 //! clusters, `explain`, `merge`, and the JavaScript engine of `run --svg`.
 //!
-//! `missing::suite` stands here where the feature is off.
+//! `missing::suite` replaces this module when the feature is off.
 
 pub(crate) mod conformance;
 mod explain;

@@ -1,5 +1,5 @@
-//! Real clusters: what `conformance`, `inspect`, `doctor` and `gc` do with `--subject` or
-//! `--cluster`.
+//! Implements `conformance`, `inspect`, `doctor` and `gc` for a real cluster (`--subject`,
+//! `--cluster`).
 
 mod coverage;
 
@@ -24,16 +24,17 @@ use crate::format::Format;
 use crate::output;
 use coverage::Coverage;
 
-/// How long a case may take on a real cluster where nobody says how long.
+/// The default time limit for a case on a real cluster.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(900);
 
-/// What a word after `--subject` names.
+/// The kind of subject that a value of `--subject` names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
     /// A backend, or the subject file of a real cluster.
     Cluster,
     Dll,
-    /// A LUN or a device; also a word that names nothing, so that its message explains addresses.
+    /// A LUN or a device. Also any unrecognised value, so that the error explains the address
+    /// forms.
     Storage,
 }
 
@@ -51,7 +52,7 @@ impl Kind {
     }
 }
 
-/// Does something with the cluster of a name, or says what is wrong with its file.
+/// Calls `act` with the named cluster, or prints the errors in its subject file.
 pub(super) fn with(
     name: &ClusterName,
     act: impl FnOnce(&RealCluster) -> anyhow::Result<Exit>,
@@ -59,7 +60,7 @@ pub(super) fn with(
     name.find()?.map_or(Ok(Exit::Usage), |it| act(&it))
 }
 
-/// Shows the summary of a dry run and asks for consent. Returns the exit code if there is none.
+/// Shows the summary of a dry run and asks for consent. Returns the exit code if it is refused.
 ///
 /// The user may take any time to answer, so the run reads the cluster again afterwards.
 pub(super) fn confirm(
@@ -96,7 +97,7 @@ pub(super) fn confirm(
     Ok(Some(Exit::Inconclusive))
 }
 
-/// Reads the cluster, and prints and returns what it lacks.
+/// Surveys the cluster, and prints and returns its missing prerequisites.
 fn examine(cluster: &RealCluster) -> (Vec<String>, Option<Survey>) {
     let (findings, survey) = remote::examine(cluster);
     let complaints: Vec<String> = findings.iter().filter_map(Finding::complaint).collect();
@@ -110,7 +111,7 @@ fn total(cases: &[Planned]) -> Forecast {
     whole
 }
 
-/// From now on, all requests to real clusters and their replies are kept in this folder.
+/// Starts to record all requests to real clusters and their replies in this folder.
 pub(super) fn keep_transcript(folder: &Path) -> anyhow::Result<()> {
     let because = || format!("cannot write a transcript into {}", folder.display());
     let path = transcript::keep_in(folder).with_context(because)?;
@@ -118,7 +119,7 @@ pub(super) fn keep_transcript(folder: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What a run would do with a case.
+/// The dry-run plan for one case.
 #[derive(Serialize)]
 struct Planned {
     case: String,
@@ -131,7 +132,7 @@ struct Planned {
     forecast: Forecast,
 }
 
-/// Shows the cluster and what would be tested of it; in a dry run with every command.
+/// Prints the cluster and the cases that apply to it; in a dry run also every command.
 pub(super) fn show(
     cluster: &RealCluster,
     dry_run: Option<(Selection, Duration)>,
@@ -164,7 +165,7 @@ pub(super) fn show(
     })
 }
 
-/// Takes back what a killed run has left.
+/// Rolls back the changes that a killed run has left.
 pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<Exit> {
     let commands = remote::take_back(cluster, output::error)?;
     let text = match commands.as_slice() {
@@ -178,14 +179,14 @@ pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<E
     Ok(Exit::Good)
 }
 
-/// Shows what testing the cluster needs, and what of it is missing.
+/// Prints the prerequisites for testing the cluster, and which are missing.
 pub(super) fn doctor(name: &ClusterName, format: Format) -> anyhow::Result<Exit> {
     let (mut findings, survey) = match name.locate()? {
         Ok(Some(cluster)) => remote::diagnose(&cluster),
         Ok(None) => return Ok(Exit::Usage),
         Err(finding) => (vec![finding], None),
     };
-    // Counting takes a rehearsal of every case, for which a diagnosis must not wait.
+    // Counting rehearses every case, which is slow, so it is skipped if anything is missing.
     let survey = survey.filter(|_| findings.iter().all(|it| it.missing.is_none()));
     if survey.is_some() {
         output::error("the nodes lack nothing; counting the cases that apply");

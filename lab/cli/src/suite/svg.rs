@@ -7,11 +7,11 @@ use page::{Recording, html};
 use rquickjs::loader::{BuiltinLoader, BuiltinResolver};
 use rquickjs::{CatchResultExt, Context, Ctx, Function, Module, Object, Runtime};
 
-/// The engine's default is too small for its frames in a build without optimisation.
+/// The JavaScript engine's stack size; its default is too small in an unoptimised build.
 const STACK_BYTES: usize = 4 << 20;
 
-/// The picture and the lanes of a run, as an SVG file. Without a time, the picture is that of the
-/// first failure or else of the scenario's end.
+/// Draws the cluster and the timeline lanes of a run as SVG. Without a time, the cluster is drawn
+/// at the first failure or else at the scenario's end.
 pub(crate) fn draw(recording: &Recording, at: Option<Duration>) -> anyhow::Result<String> {
     let (mut resolver, mut loader) = (BuiltinResolver::default(), BuiltinLoader::default());
     for (name, source) in html::modules() {

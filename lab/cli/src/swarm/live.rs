@@ -1,5 +1,5 @@
-//! Seeds on real processes. They run one after the other: side by side they would take the CPU
-//! from each other's heartbeats.
+//! Runs swarm seeds on real processes. They run one at a time, because competing for the CPU would
+//! delay their heartbeats.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use crate::backend::Backend;
 use crate::run;
 use crate::schedule::Schedule;
 
-/// What a seed on real processes shows beside its outcome.
+/// The additional results of a seed on real processes.
 #[derive(Debug, Default)]
 pub(super) struct Evidence {
     /// Why it is inconclusive, if it is.
@@ -59,7 +59,7 @@ pub(super) fn run_seed(
     Ok((outcome, Evidence { doubt, failovers }))
 }
 
-/// All failures of a run: lost writes first, then invariants, then steps.
+/// Returns all failures of a run: lost writes first, then invariants, then steps.
 pub(crate) fn failures(report: &RunReport) -> Vec<Failure> {
     let no_lost_ack = file::model::Verify::NoLostAck.label();
     let mut violations: Vec<_> = report.violations.iter().collect();
@@ -94,7 +94,7 @@ pub(crate) fn failures(report: &RunReport) -> Vec<Failure> {
     all
 }
 
-/// Why a run is inconclusive.
+/// Returns the reason why a run is inconclusive.
 pub(crate) fn doubt(report: &RunReport) -> String {
     let step = report
         .steps

@@ -1,4 +1,4 @@
-//! How far a swarm is: told to people, and kept in the shard's file.
+//! Prints the progress of a swarm and saves it in the shard's file.
 
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal};
@@ -14,10 +14,10 @@ use super::{Attack, Tally};
 use crate::output;
 use crate::results::Journal;
 
-/// How often a log has a line about a run that goes well.
+/// The interval between progress lines when standard error is not a terminal.
 const QUIET: Duration = Duration::from_secs(30);
 
-/// Hears of seeds as they end, in no order.
+/// Collects the outcomes of seeds, which finish in any order.
 pub(super) struct Progress<'a, I: Iterator<Item = u64>> {
     attack: &'a Attack,
     /// How many seeds are played.
@@ -29,9 +29,9 @@ pub(super) struct Progress<'a, I: Iterator<Item = u64>> {
 struct State<I: Iterator<Item = u64>> {
     tally: Tally,
     journal: Option<Journal>,
-    /// The seeds that are still to come into the tally.
+    /// The seeds that are not in the tally yet, in order.
     expected: Peekable<I>,
-    /// Seeds that ended before one that comes before them.
+    /// Outcomes that wait for an earlier seed to finish.
     early: BTreeMap<u64, (Outcome, Evidence)>,
     done: u64,
     failed: u64,
@@ -39,7 +39,7 @@ struct State<I: Iterator<Item = u64>> {
 }
 
 impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
-    /// Of these seeds, in their order; they come on top of what was found before.
+    /// Starts to track `all` seeds, given in order, which are added to an existing tally.
     pub(super) fn new(
         attack: &'a Attack,
         (all, seeds): (u64, I),
@@ -63,7 +63,7 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
         }
     }
 
-    /// Takes in a seed.
+    /// Records the outcome of a seed.
     pub(super) fn heard(&self, outcome: &Outcome, evidence: Evidence) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.done += 1;
@@ -75,7 +75,7 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
         state.take(outcome.clone(), evidence);
     }
 
-    /// A seed on real processes takes minutes, so each gets a line.
+    /// Prints a line for every seed, because on real processes each takes minutes.
     fn tell_live(&self, state: &State<I>, outcome: &Outcome, is_inconclusive: bool) {
         let verdict = match &outcome.failure {
             Some(_) => Verdict::Failed,
@@ -89,7 +89,8 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
         ));
     }
 
-    /// A terminal sees every step, a log now and then a line; the first failure is told at once.
+    /// Prints progress, in place on a terminal and periodically otherwise; the first failure at
+    /// once.
     fn tell(&self, state: &mut State<I>, outcome: &Outcome) {
         let terminal = io::stderr().is_terminal();
         if !terminal && state.journal.is_none() {
@@ -112,7 +113,7 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
         }
     }
 
-    /// All that was found, when the last seed has ended.
+    /// Saves and returns the final tally.
     pub(super) fn end(self) -> anyhow::Result<Tally> {
         if io::stderr().is_terminal() && self.attack.live().is_none() {
             output::error_text("\n");
@@ -127,8 +128,8 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
 }
 
 impl<I: Iterator<Item = u64>> State<I> {
-    /// A seed comes into the tally when all before it are there, so that a shard which goes on
-    /// needs to know one number.
+    /// Adds a seed to the tally once all earlier ones are in it, so that a shard can resume from a
+    /// single seed number.
     fn take(&mut self, outcome: Outcome, evidence: Evidence) {
         self.early.insert(outcome.seed, (outcome, evidence));
         while let Some((outcome, evidence)) =

@@ -35,13 +35,13 @@ pub(super) fn run(attack: &Attack, seeds: &Swarm, format: Format) -> anyhow::Res
     })
 }
 
-/// Steps and runs.
+/// Returns the total numbers of steps and of runs.
 fn totals(outcomes: &[RaceOutcome]) -> (usize, usize) {
     let sum = |of: fn(&RaceOutcome) -> usize| outcomes.iter().map(of).sum();
     (sum(|it| it.steps), sum(|it| it.runs))
 }
 
-/// The command that runs one seed again.
+/// Returns the command that runs one seed again.
 fn command(attack: &Attack, seed: u64) -> String {
     let file = attack.file.iter().map(|it| it.display().to_string());
     let argv: Vec<String> = file.chain(attack.variables.arguments()).collect();

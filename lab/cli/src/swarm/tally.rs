@@ -1,4 +1,4 @@
-//! What a swarm has found, seed after seed.
+//! Accumulates the results of a swarm's seeds.
 
 use std::fmt::Write;
 
@@ -13,38 +13,38 @@ use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::left_out::LeftOut;
 
-/// Failures that are kept; who has more than these reads none of them.
+/// The maximum number of failures, and of inconclusive seeds, whose details are kept.
 const FAILURES_MAX: usize = 10_000;
 
-/// What the seeds up to a certain one came to.
+/// The combined results of the seeds before `next`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Tally {
-    /// No seed from this one on is in it.
+    /// The first seed that is not included yet.
     pub(super) next: u64,
-    /// How many seeds are.
+    /// How many seeds are included.
     pub(super) seeds: u64,
     /// How many failed.
     failed: u64,
     virtual_ms: Millis,
-    /// Absent in the results of earlier releases.
+    /// The exempted overlaps; absent in files of earlier releases.
     #[serde(default)]
     exempted: Exemptions,
-    /// Absent in the results of earlier releases.
+    /// The rare conditions that were reached; absent in files of earlier releases.
     #[serde(default)]
     reached: Reached,
-    /// The first of those that failed.
+    /// The first failures, up to [`FAILURES_MAX`].
     failures: Vec<Failed>,
-    /// How many proved nothing, which happens only on real processes.
+    /// How many seeds were inconclusive, which happens only on real processes.
     #[serde(default)]
     inconclusive: u64,
-    /// The first of those, each with its reason.
+    /// The first inconclusive seeds, each with its reason.
     #[serde(default)]
     doubts: Vec<(u64, String)>,
     /// Failovers and restarts that verified workloads went through; absent without those.
     #[serde(default)]
     failovers: Option<u64>,
-    /// What the simulator did not run.
+    /// The parts of the lab that the simulator did not run.
     #[serde(default)]
     pub(super) left_out: Option<LeftOut>,
 }
@@ -65,7 +65,7 @@ impl Failed {
 }
 
 impl Tally {
-    /// Nothing yet.
+    /// Creates an empty tally.
     pub(super) fn new(first_seed: u64) -> Self {
         Self {
             next: first_seed,
@@ -82,7 +82,7 @@ impl Tally {
         }
     }
 
-    /// Takes in the next seed.
+    /// Adds the next seed.
     pub(super) fn add(&mut self, outcome: &Outcome, Evidence { doubt, failovers }: Evidence) {
         self.count_failovers(failovers);
         self.next = outcome.seed.saturating_add(1);
@@ -111,7 +111,7 @@ impl Tally {
         self.failovers = counts.reduce(u64::saturating_add);
     }
 
-    /// Takes in what another shard has found.
+    /// Adds the tally of another shard.
     pub(crate) fn join(&mut self, other: Self) {
         self.next = self.next.max(other.next);
         self.seeds = self.seeds.saturating_add(other.seeds);
@@ -130,12 +130,12 @@ impl Tally {
         self.left_out = self.left_out.take().or(other.left_out);
     }
 
-    /// The rare conditions that were reached, which only the simulator observes.
+    /// Returns the rare conditions that were reached, which only the simulator observes.
     fn reached(&self, attack: &Attack) -> Option<&Reached> {
         attack.live().is_none().then_some(&self.reached)
     }
 
-    /// Failures as JSON has them, each with the command that replays it.
+    /// Returns the tally as JSON, each failure with the command that replays it.
     pub(crate) fn json(&self, attack: &Attack) -> Value {
         let failure = |it: &Failed| {
             json!({
@@ -160,8 +160,8 @@ impl Tally {
         })
     }
 
-    /// So many failures with the commands that replay them, the exempted overlaps by reason, and a
-    /// line about all seeds.
+    /// Formats up to `shown` failures with the commands that replay them, the exempted overlaps by
+    /// reason, and a summary line.
     pub(crate) fn text(&self, attack: &Attack, shown: usize) -> String {
         let failures = self.failures.iter().take(shown);
         let mut text: String = failures.map(|it| it.text(attack)).collect();
@@ -188,12 +188,12 @@ impl Tally {
         text
     }
 
-    /// The failure of the lowest seed that has one.
+    /// Formats the failure of the lowest failed seed.
     pub(crate) fn first_failure(&self, attack: &Attack) -> Option<String> {
         self.failures.first().map(|it| it.text(attack))
     }
 
-    /// How the command ends.
+    /// Returns the exit code.
     pub(crate) fn verdict(&self) -> Exit {
         match (self.seeds, self.failed) {
             (0, _) => Exit::Inconclusive,

@@ -1,4 +1,4 @@
-//! Stands for the parts of `real` that the commands of `suite` use.
+//! Stubs of the parts of `real` that the commands of `suite` use.
 
 use crate::backend::Backend;
 use crate::exit::Exit;
@@ -39,7 +39,7 @@ pub(crate) mod conformance {
     #[derive(Debug, Args)]
     pub(crate) struct Flags {}
 
-    /// Returns whether a run names something that is no cluster.
+    /// Returns whether a run's subject is a DLL or a disk array.
     pub(crate) fn applies(run: &Run) -> bool {
         run.suite.names(Kind::Dll) || run.suite.names(Kind::Storage)
     }
@@ -54,7 +54,7 @@ pub(crate) mod conformance {
         Vec::new()
     }
 
-    /// An address may hold a CHAP secret.
+    /// Reduces an address to its scheme, because the rest may hold a CHAP secret.
     pub(crate) fn without_secret(filter: &str) -> &str {
         filter
             .split_once("://")

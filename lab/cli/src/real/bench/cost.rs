@@ -1,5 +1,4 @@
-//! What updates, regroups and simulated nodes cost: counts of the world over processor time and
-//! memory of this process.
+//! Measures the cost of updates, regroups and simulated nodes in CPU time, messages and memory.
 
 use std::time::Duration;
 
@@ -24,19 +23,19 @@ impl Cost {
         Self { name, value, unit }
     }
 
-    /// For people.
+    /// Formats it as a line of text.
     pub(super) fn line(&self) -> String {
         format!("{:<58} {:>10} {}\n", self.name, self.value, self.unit)
     }
 }
 
-/// For programs.
+/// Formats the figures as JSON.
 pub(super) fn rows(costs: &[Cost]) -> Vec<Value> {
     let row = |it: &Cost| json!({ "name": it.name, "value": it.value, "unit": it.unit });
     costs.iter().map(row).collect()
 }
 
-/// Every figure.
+/// Measures every figure but memory.
 pub(super) fn measure() -> anyhow::Result<Vec<Cost>> {
     let mut costs = Vec::new();
     for nodes in [3, 16] {
@@ -55,11 +54,11 @@ pub(super) fn measure() -> anyhow::Result<Vec<Cost>> {
     Ok(costs)
 }
 
-/// What a simulated node takes of this process' memory; nothing where the system does not tell.
-/// Only true while the process has held nothing large before.
+/// Measures the memory of a simulated node; `None` if the system does not report it. The result is
+/// valid only if the process has not held anything large before.
 ///
 /// # Errors
-/// The world cannot be built, or the system answers strangely.
+/// The world cannot be built, or the system's report cannot be parsed.
 pub(super) fn memory() -> anyhow::Result<Option<Cost>> {
     let name = "memory of a simulated node, of 64".to_owned();
     let cost = |bytes| Cost::new(name, bytes / 1_024, "KiB");
@@ -75,8 +74,8 @@ fn updates_per_second(nodes: u8) -> anyhow::Result<u64> {
     Ok(updates * 1_000_000 / micros)
 }
 
-/// What a world of 64 settled nodes adds to the memory of this process; nothing where the system
-/// does not tell.
+/// Returns the memory per node that a world of 64 settled nodes adds to this process; `None` if the
+/// system does not report it.
 fn bytes_per_node() -> anyhow::Result<Option<u64>> {
     let Some(before) = resident()? else {
         return Ok(None);
@@ -87,7 +86,7 @@ fn bytes_per_node() -> anyhow::Result<Option<u64>> {
     Ok(Some(after.saturating_sub(before) / 64))
 }
 
-/// Resident memory of this process, in bytes.
+/// Returns the resident memory of this process, in bytes.
 fn resident() -> anyhow::Result<Option<u64>> {
     let Ok(text) = std::fs::read_to_string("/proc/self/status") else {
         return Ok(None);

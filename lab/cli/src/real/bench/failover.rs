@@ -1,6 +1,6 @@
-//! `looksalive bench failover`: how long failovers take for real, phase by phase, beside what the
-//! parameters of the lab predict. The prediction is the simulator's: the same node with the same
-//! parameters, in a world in which computing costs nothing.
+//! `looksalive bench failover`: measures real failovers phase by phase, beside what the lab's
+//! settings predict. The prediction is the simulator's: the same node with the same settings, in a
+//! world in which computing takes no time.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -20,7 +20,7 @@ use crate::real::local;
 use crate::variables::Variables;
 use crate::{check, output};
 
-/// The aim: so much beyond the prediction at most, in milliseconds or as a part of it.
+/// The target: a failover exceeds the prediction by at most 200 ms or 5 %, whichever is more.
 const AIM_MS: f64 = 200.0;
 const AIM_PART: f64 = 0.05;
 
@@ -67,12 +67,12 @@ struct Row<'a> {
     measured: Spread,
 }
 
-/// Milliseconds of several runs.
+/// The statistics of several runs, in milliseconds.
 #[derive(Clone, Copy)]
 struct Spread {
     runs: usize,
     median: f64,
-    /// Of a hundred runs ninety-five are not slower.
+    /// The 95th percentile.
     p95: f64,
 }
 
@@ -170,13 +170,13 @@ impl Failover {
     }
 }
 
-/// Whether a total is not further beyond its prediction than the aim.
+/// Returns whether a total exceeds its prediction by no more than the target allows.
 fn meets_aim(row: &Row<'_>) -> bool {
     let beyond = row.measured.median - row.predicted.median;
     beyond <= AIM_MS.max(row.predicted.median * AIM_PART)
 }
 
-/// Only failovers count, and only those that came to an end.
+/// Records the phases of a completed failover; other moves are ignored.
 fn note(times: &mut Times, found: &Found) {
     let Some(total) = found.total.filter(|_| found.cause == "failover") else {
         return;

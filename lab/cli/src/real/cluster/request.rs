@@ -1,10 +1,10 @@
-//! The request that a `cluster` command stands for.
+//! Converts a `cluster` command to a request of the administration API.
 
 use admin::{Operation, Request, StartOption, Target, Value, Witness};
 
 use super::commands::{Action, FaultDomainAction, FaultDomainKind, Kind, Switch, WitnessKind};
 
-/// The request, or what the arguments lack that the parser cannot check.
+/// Returns the request, or a message about a mistake that the parser cannot detect.
 pub(super) fn request(action: Action, wait: Option<u32>) -> Result<Request, &'static str> {
     Ok(match action {
         Action::Get | Action::Quorum => Request::Show,
@@ -28,7 +28,7 @@ pub(super) fn request(action: Action, wait: Option<u32>) -> Result<Request, &'st
     })
 }
 
-/// The definition is in the syntax of lab files, so it is sent as a step.
+/// Returns the step that creates a role or resource, since its definition is in lab file syntax.
 fn creation(what: &str, definition: Option<String>) -> Result<String, &'static str> {
     let name = serde_json::json!(what);
     match (is_resource(what), definition) {
@@ -236,7 +236,8 @@ fn delete(what: String, with_resources: bool) -> Result<Operation, &'static str>
     }
 }
 
-/// `flags` are those that force quorum, prevent it and clear a quarantine; clap allows one.
+/// Returns a start operation. `flags` force quorum, prevent it and clear a quarantine; clap allows
+/// only one.
 fn start(arguments: Vec<String>, flags: [bool; 3]) -> Result<Operation, &'static str> {
     let options = [
         StartOption::ForceQuorum,

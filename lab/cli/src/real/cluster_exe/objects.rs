@@ -5,10 +5,10 @@ use admin::{GroupState, Kind, Properties, Snapshot, Value};
 
 pub(super) struct Object<'a> {
     pub(super) name: &'a str,
-    /// What the API calls it.
+    /// Its name in the administration API.
     pub(super) path: String,
     pub(super) owner: &'a str,
-    /// The common and the private ones.
+    /// Its common and its private properties.
     pub(super) properties: [&'a Properties; 2],
     /// The preferred owners of a group, or the possible owners of a resource.
     owners: &'a [String],

@@ -23,13 +23,13 @@ pub(super) enum Switch {
 }
 
 impl Switch {
-    /// Whether it does something, rather than change what another option does.
+    /// Returns whether it is an action, rather than a modifier of another option.
     pub(super) fn acts(self) -> bool {
         !matches!(self, Self::Wait | Self::Node | Self::Copy | Self::Span)
     }
 }
 
-/// The short and the whole word of each object; the log has no kind.
+/// The abbreviation and the full word of each object; the log has no kind.
 const OBJECTS: [(&str, &str, Option<Kind>); 4] = [
     ("node", "node", Some(Kind::Node)),
     ("group", "group", Some(Kind::Group)),
@@ -80,14 +80,15 @@ pub(super) struct Given {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Line {
     pub(super) cluster: Option<String>,
-    /// None for the log.
+    /// The kind of object; `None` for the log.
     pub(super) kind: Option<Kind>,
     pub(super) name: Option<String>,
     pub(super) options: Vec<Given>,
 }
 
 impl Line {
-    /// All of it is checked before anything is done. The error is a sentence.
+    /// Parses and validates the whole command line, before anything is done. The error is a
+    /// sentence.
     pub(super) fn parse(arguments: &[String]) -> Result<Self, String> {
         let mut words = arguments.iter().map(String::as_str).peekable();
         let object = |word: &str| OBJECTS.iter().find(|it| abbreviates(word, it.0, it.1));

@@ -83,7 +83,7 @@ impl Run {
         })
     }
 
-    /// The subjects, if the command line makes sense for them.
+    /// Returns the subjects, if the other arguments are valid for them.
     fn storage_subjects(&self) -> Result<Subjects, String> {
         let subjects = parse(&self.suite.subjects, &self.linux.storage)?;
         let (names, has_profile) = (subjects.names(), self.suite.choice.profile.is_some());
@@ -156,13 +156,14 @@ fn run(
     let left = windows.iter().flat_map(|it| it.not_restored.clone());
     let left: Vec<String> = left.collect();
     let findings = arraysuite::run_cases(filter, lun, windows, (options, &output::error));
-    // No JSON is printed after an error, and this must not get lost with it.
+    // No JSON is printed after an error, so print what was not restored here.
     let findings = findings.inspect_err(|_| left.iter().for_each(|it| output::error(it)))?;
     printer.findings(&findings)?;
     Ok(findings.report.exit_code())
 }
 
-/// Where copies of blocks are kept. Unlike the folders of labs, it should survive a reboot.
+/// Returns the folder for backups of blocks. Unlike the folders of labs, it should survive a
+/// reboot.
 fn folder() -> PathBuf {
     platform::state_folder()
         .unwrap_or_else(lab::root)

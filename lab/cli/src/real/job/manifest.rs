@@ -1,4 +1,4 @@
-//! The manifests as text. Whatever a user wrote stands in them as JSON, which is YAML too.
+//! The manifests as text. The user's values are inserted as JSON, which is valid YAML.
 
 use lab::docker::PROGRAM;
 use serde_json::{Value, json};
@@ -12,19 +12,19 @@ pub(super) struct Pods {
     /// The claim for the volume at `/results`.
     pub(super) claim: String,
     pub(super) command: Vec<String>,
-    /// The folder for what shards have found.
+    /// The folder for the shards' results.
     pub(super) results: String,
 }
 
 /// A lab file for pods.
 pub(super) struct LabFile {
-    /// Its path from the folder on in which the command runs.
+    /// Its path relative to the command's working directory.
     pub(super) path: String,
     pub(super) text: String,
 }
 
 impl Pods {
-    /// One pod, once.
+    /// Returns the manifest of a Job with a single pod.
     pub(super) fn once(&self) -> String {
         let head = format!(
             "apiVersion: batch/v1
@@ -36,11 +36,12 @@ spec:
 ",
             self.name
         );
-        // It waits for files, and should not wait for a processor.
+        // It mostly waits for files, so it requests little CPU and is scheduled sooner.
         head + &self.template(1, None, ("100m", ""))
     }
 
-    /// So many pods, each for one shard; with a claim of their own if there is none.
+    /// Returns the manifest of a Job with one pod for each shard; with `claims`, also a volume
+    /// claim.
     pub(super) fn indexed(&self, shards: u32, claims: bool, lab: Option<&LabFile>) -> String {
         let name = &self.name;
         let mut text = String::new();
@@ -109,7 +110,7 @@ spec:
         text + &self.template(shards, lab, ("1", &probe))
     }
 
-    /// `cpu` is what a pod needs to be started.
+    /// Returns the pod template. `cpu` is the pod's CPU request.
     fn template(&self, shards: u32, lab: Option<&LabFile>, (cpu, probe): (&str, &str)) -> String {
         let mut mounts = vec![json!({ "name": "results", "mountPath": "/results" })];
         let claim = json!({ "claimName": self.claim });

@@ -1,19 +1,19 @@
-//! The command line of PowerShell, changed so that a script of ours runs before what was asked for.
+//! Rewrites PowerShell's command line so that our start-up script runs before the user's commands.
 //!
-//! Facts: `pwsh -Help`. Options may be shortened; a first word that is none is a file.
+//! Source: `pwsh -Help`. Options may be abbreviated; a first word that is not an option is a file.
 
-/// A changed command line.
+/// A rewritten command line.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Started {
-    /// What PowerShell is given.
+    /// The arguments for PowerShell.
     pub(super) arguments: Vec<String>,
-    /// The script that ours has to run.
+    /// The user's script, which our start-up script has to run.
     pub(super) script: Option<String>,
     /// The line that has to precede commands from standard input.
     pub(super) first_input: Option<String>,
 }
 
-/// Options that are followed by a value, with how short they may be.
+/// Options that are followed by a value, each with the length of its shortest abbreviation.
 const WITH_VALUE: [(&str, usize); 13] = [
     ("configurationfile", 14),
     ("configurationname", 6),
@@ -39,7 +39,7 @@ fn own(argv: &[&str]) -> Vec<String> {
     argv.iter().map(|it| (*it).to_owned()).collect()
 }
 
-/// A command that runs the Base64 text of `-EncodedCommand`.
+/// Returns a command that runs the Base64 text of `-EncodedCommand`.
 fn decoding(text: &str) -> String {
     let text = text.replace('\'', "''");
     format!(
@@ -51,8 +51,8 @@ fn decoding(text: &str) -> String {
     )
 }
 
-/// PowerShell resolves the types of .NET when it compiles a command, which is before our modules
-/// have replaced those of Windows accounts. So such a command is compiled afterwards.
+/// Wraps a command that uses Windows account types, so that it is compiled only after our modules
+/// have replaced those. PowerShell resolves .NET types when it compiles a command.
 fn deferred(command: &str) -> String {
     if !command.to_ascii_lowercase().contains("security.principal.") {
         return command.to_owned();
@@ -63,7 +63,7 @@ fn deferred(command: &str) -> String {
     )
 }
 
-/// What replaces the arguments from the one on that says what to run; nothing for another option.
+/// Rewrites `arguments` if their first one says what to run; `None` for any other option.
 fn replaced(first: &str, arguments: &[String]) -> Option<Started> {
     let import = format!(". '{}'", first.replace('\'', "''"));
     let command = |option, text: &str| own(&[option, &format!("{import}; {}", deferred(text))]);
@@ -96,7 +96,7 @@ fn replaced(first: &str, arguments: &[String]) -> Option<Started> {
     Some(started)
 }
 
-/// Has `first` run before everything else.
+/// Returns the command line that runs the script `first` before everything else.
 pub(super) fn with(first: &str, arguments: &[String]) -> Started {
     let mut place = 0;
     while let Some((before, rest @ [word, ..])) = arguments.split_at_checked(place) {

@@ -1,4 +1,4 @@
-//! `looksalive pwsh --downtime`: how long each role was not served while a script ran.
+//! `looksalive pwsh --downtime`: measures how long each role was not served while a script ran.
 
 use std::io;
 use std::path::Path;

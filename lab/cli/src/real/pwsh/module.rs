@@ -1,8 +1,7 @@
-//! The modules as files: they travel inside the program and are unpacked where this user keeps what
-//! can be made again.
+//! The PowerShell modules, which are embedded in the program and unpacked into the user's cache.
 //!
-//! The folder is named after what is in it, so that another version of the program has another one.
-//! What PowerShell compiles lies beside the sources.
+//! The folder is named after a hash of its content, so that each version of the program has its
+//! own. PowerShell's compiled files are stored beside the sources.
 
 use std::ffi::OsString;
 use std::os::unix::fs::PermissionsExt;
@@ -123,7 +122,7 @@ const FILES: &[(&str, &str)] = &[
     file!("LabWindows/shell.ps1"),
 ];
 
-/// The folder of the modules, unpacked if that was not done before.
+/// Returns the folder of the modules, unpacking them if necessary.
 pub(super) fn unpack() -> anyhow::Result<PathBuf> {
     let texts: Vec<&str> = FILES
         .iter()
@@ -132,7 +131,8 @@ pub(super) fn unpack() -> anyhow::Result<PathBuf> {
     let caches = caches(|name| env::var_os(name))?.join("looksalive/powershell");
     let folder = caches.join(guid(&texts));
     if !folder.exists() {
-        // Whoever unpacks at the same time has a folder of its own; the first one stays.
+        // Unpack into a private folder and rename it, so that the first of concurrent processes
+        // wins.
         let own = caches.join(format!("{}.new", std::process::id()));
         write(&own).with_context(|| format!("cannot write to {}", own.display()))?;
         if let Err(error) = fs::rename(&own, &folder) {
@@ -164,7 +164,7 @@ fn write(folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Where this user keeps what can be made again (XDG Base Directory Specification).
+/// Returns the user's cache directory (XDG Base Directory Specification).
 pub(crate) fn caches(variable: impl Fn(&str) -> Option<OsString>) -> anyhow::Result<PathBuf> {
     let absolute = |name| {
         variable(name)

@@ -11,10 +11,10 @@ use rhs::launch::names;
 
 use crate::output;
 
-/// Tells the module the folder of [`names::enter`]; without it there are no namespaces.
+/// The variable that gives the module the folder of [`names::enter`]; unset without namespaces.
 const FOLDER: &str = "LOOKSALIVE_NAMES";
 
-/// What `--try-namespaces` does.
+/// Enters the namespaces; this is all that `--try-namespaces` does.
 pub(super) fn attempt(modules: &Path, node: Option<&str>) -> io::Result<()> {
     names::enter(&modules.join("names"), node)
 }
@@ -23,7 +23,7 @@ pub(super) fn attempt(modules: &Path, node: Option<&str>) -> io::Result<()> {
 pub(super) fn enter(shell: &mut Command, modules: &Path, node: Option<&str>) -> anyhow::Result<()> {
     let folder = modules.join("names");
     fs::create_dir_all(&folder)?;
-    // A failure may leave a process without its user id, so another one tries first.
+    // A failure may leave a process without its user id, so try in a child process first.
     let mut trial = Command::new(env::current_exe()?);
     trial.args(["pwsh", "--try-namespaces"]);
     let trial = trial.stdin(Stdio::null()).output()?;
@@ -36,7 +36,7 @@ pub(super) fn enter(shell: &mut Command, modules: &Path, node: Option<&str>) -> 
         return Ok(());
     }
     attempt(modules, node).context("cannot give the shell the name of its node")?;
-    // Without the second, glibc finds only the first address of a name.
+    // Without RESOLV_MULTI, glibc finds only the first address of a name.
     shell.env(FOLDER, folder).env("RESOLV_MULTI", "on");
     Ok(())
 }

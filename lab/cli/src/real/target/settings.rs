@@ -1,6 +1,6 @@
-//! The file that `looksalive target` takes instead of flags: the same settings in YAML.
+//! Reads the YAML file that `looksalive target` accepts instead of flags.
 //!
-//! Paths in it are relative to the folder it lies in.
+//! Paths in it are relative to its folder.
 
 use std::path::{Path, PathBuf};
 
@@ -12,7 +12,7 @@ use targetd::UnitOptions;
 use super::{Format, Target, credentials, name, portal};
 use crate::output;
 
-/// What the help says about the file.
+/// The description of the file in `--help`.
 pub(super) const HELP: &str = "\
 The file has the same settings: listen and portal (lists), iqn, state, luns, chap, mutual-chap, \
 control, format. A LUN is written as after --lun, `0: 1GiB,thin`, or as a mapping with size, \
@@ -42,7 +42,7 @@ const UNIT_KEYS: [&str; 9] = [
     "file",
 ];
 
-/// Reads a file. What is wrong with it is returned ready to print.
+/// Reads a settings file. The inner error holds its diagnostics, ready to print.
 pub(super) fn read(path: &Path) -> anyhow::Result<Result<Target, String>> {
     let mut settings =
         Settings::read(path).with_context(|| format!("cannot read {}", path.display()))?;
@@ -121,7 +121,7 @@ impl Filed {
         }
     }
 
-    /// A setting with one value; nothing where there is no such key.
+    /// Applies a single-valued setting. Returns `None` for an unknown key.
     fn plain(&mut self, key: &str, text: &str) -> Option<Result<(), String>> {
         let target = &mut self.target;
         let outcome = match key {
@@ -148,7 +148,7 @@ impl Filed {
         Some(outcome)
     }
 
-    /// A unit as it is written after `--lun`.
+    /// Adds a LUN that is written in the syntax of `--lun`.
     fn unit(&mut self, number: &str, setting: &Setting, settings: &mut Settings) {
         let Some(value) = single(setting, settings) else {
             return;
@@ -162,7 +162,7 @@ impl Filed {
         }
     }
 
-    /// One setting of a unit that is written as a mapping.
+    /// Applies one setting of a LUN that is written as a mapping.
     fn word(&mut self, number: &str, word: &str, setting: &Setting, settings: &mut Settings) {
         let unit = match UnitOptions::numbered(number) {
             Ok(unit) => unit,
@@ -200,7 +200,7 @@ fn set(unit: &mut UnitOptions, word: &str, text: &str, folder: &Path) -> Result<
     outcome.map_err(|why| why.to_string())
 }
 
-/// The one value of a setting that takes no list.
+/// Returns a setting's only value, or reports that a list is not allowed.
 fn single(setting: &Setting, settings: &mut Settings) -> Option<Placed> {
     match setting.values.as_slice() {
         [value] => Some(value.clone()),

@@ -1,4 +1,4 @@
-//! Runs of the suite that are kept in the file of a shard.
+//! Saves the results of conformance runs in a shard's file, so that the shard can resume.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -12,11 +12,11 @@ use crate::output;
 use crate::results::{Journal, Work};
 use crate::shard::Shard;
 
-/// All runs of a shard, those of its earlier incarnations included.
+/// All runs of a shard, including those from before a restart.
 pub(super) struct KeptRuns(Arc<Mutex<(Journal, Vec<Kept>)>>);
 
 impl KeptRuns {
-    /// What the same shard had found when it was ended.
+    /// Opens the shard's file and loads the runs that it already has.
     pub(super) fn open(
         folder: &Path,
         command: Vec<String>,
@@ -30,20 +30,20 @@ impl KeptRuns {
         Ok(Self(Arc::new(Mutex::new((journal, runs)))))
     }
 
-    /// Runs that need not be repeated.
+    /// Returns the cases and releases that need not be run again.
     pub(super) fn done(&self) -> anyhow::Result<BTreeSet<(String, Generation)>> {
         let kept = self.0.lock();
         Ok(kept.1.iter().map(Kept::run).collect::<Result<_, _>>()?)
     }
 
-    /// Takes in runs as they end.
+    /// Returns a callback that saves each run as it ends.
     pub(super) fn heard(&self) -> Heard {
         let kept = Arc::clone(&self.0);
         Arc::new(move |row: &Row| {
             let mut kept = kept.lock();
             let (journal, runs) = &mut *kept;
             runs.push(Kept::from(row));
-            // A shard that is restarted repeats what it has not written, and might then pass.
+            // Save failures at once: a restarted shard repeats unsaved runs, which might pass.
             match row.verdict {
                 Verdict::Failed | Verdict::Inconclusive => journal.keep_now(&*runs),
                 Verdict::Passed | Verdict::NotApplicable => journal.keep(|| &*runs),
@@ -51,7 +51,7 @@ impl KeptRuns {
         })
     }
 
-    /// The report of them all.
+    /// Marks the shard as complete and returns the report of all its runs.
     pub(super) fn end(&self, subject: &str) -> anyhow::Result<Report> {
         let kept = self.0.lock();
         let (journal, runs) = &*kept;

@@ -29,7 +29,7 @@ pub(super) fn reference(choice: &Choice) -> anyhow::Result<Exit> {
 pub(super) fn cases(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
     let mut cases = list(&choice.selection());
     if choice.generation.is_none() && !choice.is_safe() {
-        // What disk arrays must do has no generation.
+        // Cases for disk arrays and resource DLLs are not tied to a release.
         cases.extend(linux::list(choice.filter.as_deref()));
     }
     if cases.is_empty() {

@@ -1,4 +1,4 @@
-//! How a run of the suite on clusters is shown.
+//! Prints the progress and the results of a conformance run on clusters.
 
 use std::fmt::Display;
 use std::io::{IsTerminal, Write, stderr, stdout};
@@ -34,7 +34,7 @@ pub(crate) enum Style {
 }
 
 impl Style {
-    /// What was asked for, or what is usual where this runs.
+    /// Returns the requested style, or else the default for this environment.
     pub(super) fn or_usual(asked: Option<Self>) -> Self {
         match (asked, VerdictFormat::or_usual(None)) {
             (Some(asked), _) => asked,
@@ -53,7 +53,7 @@ impl Style {
     }
 }
 
-/// Also counts the runs that have ended, in one line of a terminal.
+/// Wraps a callback so that it also shows the count of finished runs on a terminal.
 pub(super) fn counting(heard: &Heard, runs: usize) -> Heard {
     let (heard, ended) = (Arc::clone(heard), AtomicUsize::new(0));
     Arc::new(move |row| {
@@ -70,7 +70,7 @@ pub(super) fn counting(heard: &Heard, runs: usize) -> Heard {
     })
 }
 
-/// How libtest's progress lines look.
+/// Returns libtest's settings for the progress lines.
 pub(super) fn progress() -> Arguments {
     let plain = !stdout().is_terminal() || std::env::var_os("NO_COLOR").is_some();
     let color = if plain {
@@ -103,7 +103,7 @@ pub(crate) fn write_page(folder: &Path, page: &dyn Display) -> anyhow::Result<()
         .with_context(|| format!("cannot write {}", path.display()))
 }
 
-/// Shows in GitHub Actions which cases did not pass.
+/// Reports the cases that did not pass as GitHub Actions annotations.
 pub(super) fn annotate(style: Style, report: &Report) -> anyhow::Result<()> {
     if style != Style::Github {
         return Ok(());

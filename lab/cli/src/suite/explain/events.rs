@@ -1,4 +1,4 @@
-//! What each event means, what usually causes it, and what to check.
+//! Tables of events: their meanings, their usual causes, and the checks to make.
 //!
 //! The meanings are our words for Microsoft's list of cluster events. Each was compared with the
 //! definition that Windows has for its number.
@@ -149,7 +149,7 @@ const MEANINGS: &[(u16, &str)] = &[
     (19407, "SQL Server: the lease between an availability group and the cluster has expired"),
 ];
 
-/// Events with the same usual causes, and what to check for them.
+/// Ranges of event IDs, their common causes, and the checks to make.
 type Advice = (&'static [RangeInclusive<u16>], &'static str, &'static str);
 
 #[rustfmt::skip]
@@ -211,7 +211,7 @@ const ADVICE: &[Advice] = &[
         "the processor samples after `Lease timeout detected` in the cluster log"),
 ];
 
-/// Errors of SQL Server that administrators of availability groups meet.
+/// SQL Server errors related to availability groups: number, meaning, causes and checks.
 #[rustfmt::skip]
 pub(super) const SQL_ERRORS: &[(u32, &str, &str, &str)] = &[
     (983, "The database cannot be used, because its replica is neither primary nor secondary",
@@ -225,7 +225,7 @@ pub(super) const SQL_ERRORS: &[(u32, &str, &str, &str)] = &[
         "the Windows error number in the message, and Get-ClusterResource"),
 ];
 
-/// The page that explains an event better than the list of all, if there is one.
+/// Returns the key of a document about this event in particular, if there is one.
 pub(super) fn source(id: u16) -> Option<&'static str> {
     match id {
         1135 => Some("event 1135"),

@@ -1,4 +1,4 @@
-//! What the properties mean that administrators tune. Their bounds and defaults are in the tables
+//! Describes the properties that administrators tune. Their bounds and defaults are in the tables
 //! of the emulator.
 
 /// A property, the section of the reference that has its documents, and its meaning.
@@ -87,7 +87,7 @@ const MEANINGS: &[Row] = &[
         "Which health reports of SQL Server fail its resource; higher is stricter"),
 ];
 
-/// The row of a property, by its documented spelling.
+/// Returns the row of a property, given in its documented spelling.
 pub(super) fn of(name: &str) -> Option<&'static Row> {
     MEANINGS.iter().find(|it| it.0 == name)
 }

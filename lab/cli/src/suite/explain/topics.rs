@@ -1,4 +1,4 @@
-//! Splits what the user has typed or pasted into topics.
+//! Splits the user's typed or pasted text into topics for `explain`.
 
 use std::io::Cursor;
 
@@ -13,7 +13,7 @@ const FILLERS: [&str; 5] = ["id", "code", "number", "status", "property"];
 pub(super) enum Topic {
     /// A number or a name in lower case, with `event` or `error` if that stood before it.
     Word(Option<&'static str>, String),
-    /// A row of a log that is no event, in our words.
+    /// The description of a recognised log row that has no event ID.
     Row(String),
 }
 

@@ -1,4 +1,4 @@
-//! How many cases apply to a real cluster, for `doctor`.
+//! Counts the cases that apply to a real cluster, for `doctor`.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use sessions::Finding;
 
 use super::Planned;
 
-/// What most users ask about: a name in JSON, a label, and the components that belong to it.
+/// The areas that are counted separately: the JSON key, the label, and the prefixes of case IDs.
 const AREAS: [(&str, &str, &[&str]); 3] = [
     ("quorum", "quorum", &["quorum", "dynamic-quorum"]),
     ("timing", "failover timing", &["failover-timing"]),
@@ -39,7 +39,7 @@ impl Coverage {
         }
     }
 
-    /// A cluster on which nothing can be tested is not in order.
+    /// Returns a finding if no case applies to the cluster.
     pub(super) fn finding(&self) -> Option<Finding> {
         (self.applicable == 0).then(|| Finding {
             needs: "a case that applies".to_owned(),

@@ -42,8 +42,8 @@ pub(crate) struct Flags {
 const SECRET_BYTES_MAX: usize = 255;
 
 impl Flags {
-    /// Whether a flag is given that means nothing for a cluster. `--destructive` has always been
-    /// accepted there.
+    /// Returns whether a flag is given that applies only to disk arrays. `--destructive` does not
+    /// count, because clusters accept it too.
     pub(crate) fn need_storage(&self) -> bool {
         let accepted = Self {
             destructive: self.destructive,
@@ -70,7 +70,7 @@ impl Flags {
         }
     }
 
-    /// Reads the secrets.
+    /// Returns the iSCSI accounts, reading their secrets.
     pub(super) fn accounts(&self) -> Result<Accounts, String> {
         let files = self.secret_files.iter().map(from_file);
         let secrets = files.chain(self.secret_variables.iter().map(|it| from_variable(it)));
@@ -101,7 +101,8 @@ impl Flags {
     }
 }
 
-/// Messages name neither file nor variable: the secret itself may have been typed there.
+/// Reads a secret from a file. Errors name neither the file nor the variable, because the user may
+/// have typed the secret itself there.
 fn from_file(path: &PathBuf) -> Result<Secret, String> {
     let text = fs::read_to_string(path);
     let text = text.map_err(|error| format!("cannot read the file of --secret-file: {error}"))?;

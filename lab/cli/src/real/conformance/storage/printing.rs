@@ -51,7 +51,7 @@ impl Printer {
         self.transcript.clone()
     }
 
-    /// The result of a run of the profile alone.
+    /// Prints the result of a run of the profile alone.
     pub(super) fn profile(&mut self, validation: &Validation) -> anyhow::Result<()> {
         self.validation(validation)?;
         self.finish(
@@ -61,7 +61,7 @@ impl Printer {
         )
     }
 
-    /// The result of the profile in a full run.
+    /// Prints the result of the profile in a full run.
     pub(super) fn before_cases(&mut self, validation: &Validation) -> anyhow::Result<()> {
         self.validation(validation)?;
         self.say("\nThe SPC cases follow. They demand much more than Windows does.\n\n")
@@ -127,7 +127,8 @@ const JSON: &str = "report.json";
 const PAGE: &str = "report.html";
 const TEXT: &str = "report.txt";
 
-/// Also empties the results of an earlier run, which must not pass for those of a killed one.
+/// Creates the command log. It also empties the results of an earlier run, which must not be
+/// mistaken for those of this one if it is killed.
 fn create_log(folder: &Path) -> std::io::Result<File> {
     fs::create_dir_all(folder)?;
     for result in [JSON, PAGE, TEXT] {
@@ -166,7 +167,7 @@ fn of_cause(cause: &Cause) -> Option<Finding> {
     })
 }
 
-/// The output of `--dry-run`.
+/// Prints the output of `--dry-run`.
 pub(super) fn plan(
     format: Option<VerdictFormat>,
     subjects: &[String],
