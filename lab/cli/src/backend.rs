@@ -51,7 +51,7 @@ pub(crate) fn needs_file(file: clap::Arg) -> clap::Arg {
     file.required_if_eq_any([("backend", "local"), ("backend", "docker")])
 }
 
-/// How machines get adapters of their own.
+/// The way in which machines get virtual NICs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Expose {
     /// TAP and TUN devices; on `local` each machine gets a network namespace. Needs root

@@ -45,11 +45,11 @@ pub(crate) struct Shrink {
     /// Where the lab runs; overrides the lab file
     #[arg(long, value_enum)]
     backend: Option<Backend>,
-    /// On `local` and `docker`: how many runs must pass before faults count as not failing
+    /// On `local` and `docker`: how many runs must pass before a set of faults counts as harmless
     #[arg(long, value_name = "N", default_value_t = 3)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..))]
     repeat: u16,
-    /// On `sim`: write what is left as a lab file, which `run`, `replay` and `open` play
+    /// On `sim`: write the reduced plan as a lab file for `run`, `replay` and `open`
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
     /// Output format

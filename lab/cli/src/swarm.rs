@@ -61,7 +61,7 @@ pub(crate) struct Swarm {
     format: Format,
 }
 
-/// What is attacked, and for how long.
+/// The lab, the seeds and the duration of a swarm.
 #[derive(Debug, Args)]
 #[command(mut_arg("assignments", variables::needs_file))]
 #[command(mut_arg("file", backend::needs_file))]

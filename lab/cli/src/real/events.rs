@@ -29,7 +29,7 @@ pub(crate) struct Events {
 /// Print a node's log and the output of its programs
 #[derive(Debug, Args)]
 pub(crate) struct Logs {
-    /// The lab and the node; the lab optional if only one lab is running
+    /// The lab and the node; the lab is optional if only one is running
     #[arg(value_name = "[LAB] NODE", num_args = 1..=2, required = true)]
     argv: Vec<String>,
 }
@@ -37,7 +37,7 @@ pub(crate) struct Logs {
 /// Run a command on a node, in its directory
 #[derive(Debug, Args)]
 pub(crate) struct Exec {
-    /// The lab and the node; the lab optional if only one lab is running
+    /// The lab and the node; the lab is optional if only one is running
     #[arg(value_name = "[LAB] NODE", num_args = 1..=2, required = true)]
     argv: Vec<String>,
     /// The command

@@ -40,12 +40,12 @@ enum What {
         #[command(flatten)]
         spread: Spread,
     },
-    /// Merge the results of the shards so far, on their volume
+    /// Merge the results that the shards have written to their volume so far
     Merge {
         #[command(flatten)]
         place: Place,
     },
-    /// What the readiness probe of a pod runs: fails when the pod's shard has found a failure
+    /// Internal: the readiness probe of a pod, which fails when its shard has found a failure
     #[command(hide = true)]
     Probe {
         /// The folder that the shard was given with --report
@@ -53,7 +53,7 @@ enum What {
     },
 }
 
-/// Over how many.
+/// The number of shards, and where they run.
 #[derive(Debug, Args)]
 struct Spread {
     /// Number of shards; each is a pod with one CPU

@@ -18,16 +18,16 @@ pub(crate) struct Machine {
     /// The lab's socket for machines
     #[arg(long, value_name = "PATH")]
     lab: PathBuf,
-    /// A port of this machine that others reach through a socket
+    /// A port of this machine to offer to others as a Unix socket
     #[arg(long = "offer", value_name = "PATH=ADDRESS:PORT", value_parser = offer)]
     offers: Vec<(PathBuf, SocketAddr)>,
-    /// A socket of others that is a port of this machine
+    /// A Unix socket of another machine to offer here as a port
     #[arg(long = "reach", value_name = "ADDRESS:PORT=PATH", value_parser = reach)]
     reaches: Vec<(SocketAddr, PathBuf)>,
     /// The socket at which it accepts commands
     #[arg(long, value_name = "PATH")]
     commands: Option<PathBuf>,
-    /// Arguments of our own program for what runs beside the machine's part
+    /// Arguments of looksalive for a helper process that runs beside the node or target
     #[arg(last = true)]
     beside: Vec<String>,
 }

@@ -31,12 +31,12 @@ enum What {
 }
 
 /// Open a TAP device for each network of a machine and a TUN device for the virtual adapter, and
-/// carry what they send to the fabric; prints `ready`, and ends with the fabric
+/// forward their traffic to the fabric; prints `ready`, and ends with the fabric
 #[derive(Debug, Args)]
 struct Serve {
     /// The lab file
     file: PathBuf,
-    /// Which of its machines this is, a member of the cluster or not
+    /// The name of the machine, a member of the cluster or not
     machine: String,
     /// Socket of the fabric that carries its frames
     #[arg(long, value_name = "PATH")]
@@ -50,7 +50,7 @@ struct Serve {
     /// MACHINE is `array-NAME`: relay the iSCSI connections to its portals to this target
     #[arg(long, value_name = "ADDRESS:PORT")]
     target: Option<SocketAddr>,
-    /// Make a network namespace for the machine, instead of taking the one of this process
+    /// Create a network namespace for the machine, instead of using that of this process
     #[arg(long)]
     own_namespace: bool,
     /// Milliseconds between two of the three probes for an address

@@ -20,7 +20,7 @@ use crate::{check, output};
 pub(crate) struct Node {
     /// The lab file
     file: PathBuf,
-    /// Which of its members this is
+    /// The name of the member
     name: String,
     /// Folder of its cluster database
     #[arg(long, value_name = "DIR")]
@@ -37,10 +37,10 @@ pub(crate) struct Node {
     /// File with the line `chap: USER:SECRET`, for arrays that require CHAP
     #[arg(long, value_name = "PATH")]
     chap_file: Option<PathBuf>,
-    /// Socket of the lab that knows who serves which address and name
+    /// Socket of the lab, which tracks the addresses and names that each node serves
     #[arg(long, value_name = "PATH")]
     outside: Option<PathBuf>,
-    /// Socket of the agent behind its machine's adapters, for addresses; `--fabric` is then the
+    /// Socket for addresses of the agent that provides the machine's NICs; `--fabric` is then the
     /// agent's other socket
     #[arg(long, value_name = "PATH")]
     adapters: Option<PathBuf>,
@@ -53,13 +53,13 @@ pub(crate) struct Node {
     /// Socket of the lab's service that mounts disks
     #[arg(long, value_name = "PATH")]
     mount_service: Option<PathBuf>,
-    /// Mark of its processes
+    /// Value of the environment variable that marks its processes
     #[arg(long, hide = true, default_value = "")]
     mark: String,
     /// Epoch of its clock
     #[arg(long, hide = true)]
     epoch: Option<u64>,
-    /// How many times faster than the world around its clock runs
+    /// Speed of its clock, as a multiple of real time
     #[arg(long, hide = true, default_value_t = 1)]
     speed: u32,
     /// Log every health check
@@ -72,14 +72,14 @@ pub(crate) struct Node {
     #[arg(long, value_name = "RELEASE")]
     release: Option<Generation>,
     /// Form a cluster without enough votes if there is none to join; this node's database becomes
-    /// the one that counts. Among these nodes the majority is counted in 2003
+    /// authoritative. In 2003 the majority is counted among the listed nodes
     #[arg(long, value_name = "NODE,...", num_args = 0.., value_delimiter = ',')]
     #[arg(conflicts_with = "prevent_quorum")]
     force_quorum: Option<Vec<String>>,
     /// Only join a cluster, never form one
     #[arg(long)]
     prevent_quorum: bool,
-    /// Join, and have the cluster forget that it has quarantined this node
+    /// Clear this node's quarantine, and join
     #[arg(long, conflicts_with_all = ["force_quorum", "prevent_quorum"])]
     clear_quarantine: bool,
     /// A switch of the cluster service of 2003

@@ -38,7 +38,7 @@ pub(crate) struct Pwsh {
     /// When the shell has ended, print how long each role was down; exit with 1 if one still is
     #[arg(long, conflicts_with = "path")]
     downtime: bool,
-    /// Write that as JSON to this file too
+    /// Also write the downtime as JSON to this file
     #[arg(long, value_name = "FILE", requires = "downtime")]
     report: Option<PathBuf>,
     /// Internal: only find out whether namespaces are allowed

@@ -19,16 +19,16 @@ pub(crate) struct Rhs {
     /// Its own number
     #[arg(long, required_unless_present = "execute")]
     host: Option<u16>,
-    /// Socket of the lab that knows who serves which address and name
+    /// Socket of the lab, which tracks the addresses and names that each node serves
     #[arg(long, value_name = "PATH")]
     outside: Option<PathBuf>,
-    /// Socket of the agent behind the machine's adapters
+    /// Socket of the agent that provides the machine's NICs
     #[arg(long, value_name = "PATH")]
     adapters: Option<PathBuf>,
     /// Folder of the machine's registry
     #[arg(long, value_name = "DIR")]
     registry: Option<PathBuf>,
-    /// A service that the machine knows, with its command line
+    /// A service that is installed on the machine, with its command line
     #[arg(long = "service", value_name = "NAME=COMMAND", value_parser = service)]
     services: Vec<(String, String)>,
     /// Socket of the machine's server service
@@ -37,7 +37,7 @@ pub(crate) struct Rhs {
     /// The machine's network namespace, in which programs run
     #[arg(long, value_name = "PATH")]
     namespace: Option<PathBuf>,
-    /// Become this command, and end with the process of this number
+    /// Execute the command, and kill it when the process with this id ends
     #[arg(long, hide = true, value_name = "PID")]
     execute: Option<i32>,
     #[arg(hide = true, last = true)]

@@ -21,8 +21,8 @@ use crate::{check, output};
 /// List or change the SMB shares of a node
 #[derive(Debug, Args)]
 pub(crate) struct Shares {
-    /// The lab and the node; the lab is optional if only one is running, and both are inside a
-    /// resource's program
+    /// The lab and the node; the lab is optional if only one is running, and both are optional
+    /// inside a resource's program
     #[arg(value_name = "[LAB] NODE", num_args = 0..=2)]
     argv: Vec<String>,
     /// Output format
@@ -39,7 +39,7 @@ pub(crate) struct Shares {
         conflicts_with = "set_flags"
     )]
     set_readers: Option<ToServer>,
-    /// Remove a share behind the back of its resource
+    /// Remove a share without notifying its resource
     #[arg(
         long,
         value_name = "SERVER/SHARE",

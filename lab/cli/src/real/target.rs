@@ -58,7 +58,7 @@ pub(crate) struct Target {
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum Format {
-    /// For people, on standard error
+    /// Readable text on standard error
     Text,
     /// One JSON object per line, on standard output
     Json,

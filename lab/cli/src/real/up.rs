@@ -58,7 +58,7 @@ pub(crate) struct Up {
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
-    /// Keep the lab in this process
+    /// Run as the lab's daemon in this process
     #[arg(long, hide = true)]
     keep: bool,
 }

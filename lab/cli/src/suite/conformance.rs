@@ -56,7 +56,7 @@ enum Verb {
     Run(Box<Run>),
 }
 
-/// How the suite is run.
+/// The arguments of `conformance run`.
 #[derive(Debug, Args)]
 pub(crate) struct Run {
     #[command(flatten)]
@@ -84,7 +84,7 @@ pub(crate) struct Run {
     pub(crate) linux: linux::Flags,
 }
 
-/// What is run, and on what.
+/// The cases to run and the subjects to run them on.
 #[derive(Debug, Args)]
 pub(crate) struct Suite {
     #[command(flatten)]
@@ -228,7 +228,8 @@ enum Chosen {
 
 #[derive(Debug, Args)]
 pub(crate) struct Choice {
-    /// Part of a case's id, or the id of a clause; else any text of an id or title, in any case
+    /// Part of a case's id, or the id of a clause; failing that, any text in an id or title,
+    /// ignoring case
     pub(crate) filter: Option<String>,
     /// Only the cases of a profile
     #[arg(long, value_enum)]

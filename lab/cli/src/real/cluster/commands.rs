@@ -13,9 +13,9 @@ pub(super) enum Action {
     Snapshot,
     /// Print the cluster log, in the format of Windows Server
     Log {
-        /// Only of this node
+        /// Only the log of this node
         node: Option<String>,
-        /// Only the last minutes
+        /// Only the entries of the last MINUTES minutes
         #[arg(long)]
         minutes: Option<u32>,
         /// Write NODE_cluster.log into this folder as Get-ClusterLog does: UTF-16, with sections

@@ -18,7 +18,7 @@ use crate::github::{self, Finding, Level};
 use crate::output;
 use crate::results::replace;
 
-/// How the results are printed.
+/// The output format of a conformance run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Style {
     /// One page on health checks, quorum and failover timing; the default on a terminal
