@@ -302,7 +302,7 @@ scenario:
   - run: 5s
 ";
 
-    /// What was said in a run, with the plan of its lab.
+    /// Returns the log of a simulated run, and the plan of its lab.
     fn played(seed: u64) -> (Vec<Entry>, Plan) {
         let lab = file::check("parity.lab.yaml", LAB.as_bytes()).lab.unwrap();
         let mut session = sim::open(lab, Options::new(seed)).unwrap();

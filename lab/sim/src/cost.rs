@@ -82,7 +82,7 @@ mod tests {
             .into_iter()
             .map(|nodes| {
                 let messages = regroup_messages(nodes).expect("a cluster");
-                // One of them is gone, and says nothing.
+                // The lost node sends no messages.
                 (
                     u64::from(nodes) - 1,
                     u64::try_from(messages).expect("a number"),

@@ -225,7 +225,7 @@ cluster:
 ";
     const MINUTE: Duration = Duration::from_secs(60);
 
-    /// The response to an operation in JSON, in a cluster that has these faults.
+    /// Returns the response to an operation, given as JSON, in a cluster with these faults.
     fn response(faults: &[&str], operation: &str, wait: Duration) -> Response {
         let lab = file::check("pair.lab.yaml", LAB.as_bytes()).lab.unwrap();
         let mut session = sim::open(lab, Options::new(1)).unwrap();

@@ -226,7 +226,7 @@ cluster: { name: C1, address: 10.0.0.100 }
         Event::Started(on(node), Box::new(program))
     }
 
-    /// Whether two owners are found in events that arrive in this order, each with its time.
+    /// Returns whether two owners are found in events that arrive in this order with these times.
     fn finds_two_owners<const N: usize>(events: [(u64, Event); N]) -> bool {
         let plan = Plan::new(&file::check("lab", LAB.as_bytes()).lab.unwrap()).unwrap();
         let networks = Networks::planned(&plan, Duration::ZERO, Rng::new(1, 1));

@@ -248,7 +248,7 @@ impl Mounted {
         Ok(mounted)
     }
 
-    /// Mounts the partition of an image, whose changes nobody needs afterwards, over a directory.
+    /// Mounts the partition of a throwaway image over a directory.
     pub(super) fn of_image(
         image: &Path,
         partition: Range<u64>,

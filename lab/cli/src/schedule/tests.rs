@@ -1,4 +1,4 @@
-//! Schedules are played in the simulator here: it takes the same steps.
+//! Tests of schedules. They run in the simulator, which accepts the same steps as real processes.
 
 use play::report::{RunReport, StepType, Verdict};
 
@@ -87,7 +87,7 @@ fn rounds_follow_the_setup_and_a_sound_cluster_survives_them() {
             own.map(|it| &it.text).skip(1).collect::<Vec<_>>(),
             ["7s", "3s"]
         );
-        // Two nodes without a witness mostly stop, and start again where they were.
+        // A two-node cluster without a witness usually loses quorum instead of failing over.
         assert!(report.failovers.len() >= 10 || nodes == "n[1-2]", "{seed}");
     }
 }

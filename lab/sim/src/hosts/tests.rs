@@ -38,7 +38,7 @@ fn program() -> ResourceSpec {
     }
 }
 
-/// One node's hosts and what is around them; commands are carried out to their end at once.
+/// One node's resource hosts and their environment. Commands complete at once.
 struct Bench {
     hosts: [Hosts; 2],
     outside: Outside,

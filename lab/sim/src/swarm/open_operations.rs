@@ -69,7 +69,7 @@ mod tests {
     use super::*;
     use crate::Options;
 
-    /// The planted fault: a resource host that never returns, and timeouts that let it be.
+    /// The planted fault is a call that never returns, with timeouts too long to end it.
     #[test]
     fn an_operation_that_does_not_end_is_found_once_nothing_is_broken() {
         for (timeout, is_found) in [("10h", true), ("1m", false)] {

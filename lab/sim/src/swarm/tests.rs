@@ -90,7 +90,7 @@ fn a_saved_seed_is_a_lab_in_which_the_nodes_do_the_same() {
     };
     for seed in 1..=12 {
         let mut plan = plan(seed, None, SHORT);
-        // As in `run`: only frames that travel as bytes can be refused, which nodes log.
+        // As in `run`: nodes can reject a frame, and log that, only if it is sent as bytes.
         (plan.options.keep, plan.options.by_bytes) = (true, true);
         let text = plan.to_lab_file().unwrap();
         let checked = file::check("saved.lab.yaml", text.as_bytes());

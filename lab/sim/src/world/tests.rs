@@ -1,5 +1,4 @@
-//! The world driven by a small service that only sends heartbeats, so that what is tested here is
-//! the world.
+//! Tests the simulated world alone, with a stub service that only sends heartbeats.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +21,8 @@ use super::*;
 use crate::service::Service;
 use crate::shape::Shape;
 
-/// Beats once a second, answers, reads its disk at start, and stops when it is asked to.
+/// A stub service. It sends and answers heartbeats once a second, reads its disk at start, and
+/// stops on request.
 #[derive(Clone, Debug)]
 struct Beater {
     config: NodeConfig,
@@ -204,7 +204,7 @@ fn a_quiet_world_costs_its_heartbeats_and_nothing_else() {
     let (changes, deliveries) = (world.changes, world.deliveries());
     world.run_to(seconds(110));
     assert_eq!(world.changes, changes);
-    // Three nodes ask two others once a second and are answered.
+    // Each of three nodes sends the two others a heartbeat per second, and gets replies.
     assert_eq!(world.deliveries() - deliveries, 100 * 12);
 }
 

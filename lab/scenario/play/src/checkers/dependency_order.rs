@@ -78,7 +78,7 @@ mod tests {
 
     type Pair = (ResourceState, ResourceState);
 
-    /// Address and name, before and after.
+    /// Returns whether the checker accepts this change of an address's and a name's states.
     fn goes(from: Pair, to: Pair) -> bool {
         let mut harness = Harness::new(DependencyOrder);
         let snapshot = |(address, name): Pair| {

@@ -189,7 +189,8 @@ mod tests {
         assert_eq!(harness.verdict(), Ok(()));
     }
 
-    /// Three nodes are at 1:1:9, two of which end; the third wakes up at 1:1:8 in its old view.
+    /// Returns whether the checker reports a violation when three nodes are at tag 1:1:9, two of
+    /// them end, and the third resumes at 1:1:8 in its old view.
     fn wakes_up(before: impl Fn(&mut Harness<Durability>)) -> bool {
         let mut harness = Harness::new(Durability::default());
         let shows = |harness: &mut Harness<Durability>, by, epoch, sequence, members| {
@@ -198,7 +199,7 @@ mod tests {
             snapshot.ready = sequence > 0;
             harness.shows(snapshot);
         };
-        // The view of all three is installed by the node that is frozen then.
+        // Node 3 installs the view of all three, and is then frozen.
         shows(&mut harness, 3, 5, 0, &[1, 2, 3]);
         harness.passes(10);
         before(&mut harness);

@@ -142,7 +142,7 @@ mod tests {
         }
     }
 
-    /// Hosts of node 1 get these resources.
+    /// Opens resources on node 1, each given as the number of its host process and its own.
     fn opens(harness: &mut Harness<Isolation>, resources: &[(u16, u16)]) {
         for (host, number) in resources {
             harness.sees(&Change::Opened {

@@ -107,7 +107,7 @@ impl OnePrimary {
         self.exempt.clear();
         for ([one, other], split) in &mut self.splits {
             let nodes = split.views[0].union(split.views[1]);
-            // A hung node answers heartbeats, so nobody can detect its loss before the hang ends.
+            // A hung node answers heartbeats, so its loss goes undetected until the hang ends.
             if nodes
                 .iter()
                 .any(|node| self.grace.paused(scene, node) == Some(Reason::ServiceHung))

@@ -80,7 +80,7 @@ mod tests {
     use super::super::testing::{Harness, active, plan, tag};
     use super::*;
 
-    /// The verdict on a sound database, and then on one with this value.
+    /// Returns whether the checker accepts a valid database after this value is set in it.
     fn accepts(key: &str, name: &str, value: Value) -> bool {
         let mut harness = Harness::new(References::default());
         let mut snapshot = active(1, 1, &[1, 2, 3]);

@@ -45,7 +45,7 @@ mod tests {
     use super::super::testing::{Harness, active, resource, tag};
     use super::*;
 
-    /// Node 1 goes on by votes, nodes 2 and 3 by ForceQuorum.
+    /// Sets up a split cluster: node 1 has quorum by votes, nodes 2 and 3 by ForceQuorum.
     fn two_sides() -> Harness<SingleOwner> {
         let mut harness = Harness::new(SingleOwner::default());
         harness.shows(active(1, 5, &[1]));

@@ -84,7 +84,7 @@ mod tests {
     use super::super::testing::{Harness, active};
     use super::*;
 
-    /// Node 1 runs a resource, and node 2 gives it five seconds.
+    /// Node 1 runs a resource, and node 2 records a deadline of five seconds for it to stop.
     fn lost() -> Harness<StopDeadline> {
         let mut harness = Harness::new(StopDeadline::default());
         harness.runs(1, 0, true);

@@ -150,7 +150,7 @@ mod tests {
         }
     }
 
-    /// Node 1 is active with `members`, of three nodes with a vote each.
+    /// Returns the snapshot of node 1, active with `members`, of three nodes with a vote each.
     fn counting(members: &[u8], have: u32, total: u32) -> NodeSnapshot {
         let mut snapshot = active(1, 5, members);
         for number in 1..=3 {

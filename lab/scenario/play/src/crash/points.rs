@@ -142,7 +142,7 @@ mod tests {
     use super::super::DiskEvent;
     use super::*;
 
-    /// One event for each nanosecond: a write of so many blocks, or a flush for 0.
+    /// Builds a recording with one event per nanosecond: a write of `blocks`, or a flush for 0.
     fn recording(events: impl IntoIterator<Item = (u8, u64)>) -> Recording {
         let event = |(at, (disk, blocks)): (u64, (u8, u64))| DiskEvent {
             at: Timestamp(at),

@@ -151,7 +151,7 @@ mod tests {
             effective.extend(acting.map(|it| it.name));
         }
         let drawn = TABLES.iter().flat_map(|it| it.2).map(|(name, _)| *name);
-        // The catalog has a template of its own for it.
+        // The catalog has a separate template for `NodeWeight`.
         let listed: BTreeSet<&str> = drawn.chain(["NodeWeight"]).collect();
         let differing: Vec<_> = effective.symmetric_difference(&listed).collect();
         assert!(differing.is_empty(), "{differing:?}");

@@ -58,7 +58,7 @@ impl Session {
     /// Reads a property through a node; through the lowest active member where none is named.
     ///
     /// # Errors
-    /// There is no such object, or nobody can be asked.
+    /// There is no such object, or no node can be asked.
     pub fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Unfit> {
         let object = self.object(of)?;
         let name = name.to_owned();
@@ -84,7 +84,7 @@ impl Session {
     /// returned.
     ///
     /// # Errors
-    /// It picks nothing at the moment, or nobody can be asked.
+    /// Its selector matches nothing at the moment, or no node can be asked.
     pub fn answered(&mut self, action: &Action) -> Result<Told, Unfit> {
         let requests = self.act_once_heard(action)?;
         let told: Vec<Told> = requests.into_iter().map(|it| self.told(it)).collect();
@@ -96,7 +96,7 @@ impl Session {
     /// calls, as none does between two views.
     ///
     /// # Errors
-    /// It picks nothing at the moment, or nobody can be asked.
+    /// Its selector matches nothing at the moment, or no node can be asked.
     pub fn act_once_heard(&mut self, action: &Action) -> Result<Vec<RequestId>, Unfit> {
         let underway = match self.act(action) {
             Err(Unfit::NobodyToAsk) => {
@@ -117,7 +117,7 @@ impl Session {
     /// Sends a control code to the cluster, a resource or a type; the reply is in hexadecimal.
     ///
     /// # Errors
-    /// There is no such object, nobody can be asked, or the object takes no control codes here.
+    /// There is no such object, no node can be asked, or the object takes no control codes here.
     pub fn control(&mut self, of: &Of, code: u32, input: Vec<u8>) -> Result<Told, Unfit> {
         let command = match self.object(of)? {
             Object::Cluster => AdminCommand::ControlCluster { code, input },

@@ -136,18 +136,18 @@ mod tests {
     fn histories_that_one_order_explains_pass() {
         assert_eq!(violation(&[], &[(60, 1, 2), (60, 5, 6)]), None);
         assert_eq!(violation(&[(1, 10, 20)], &[(60, 1, 5), (1, 30, 40)]), None);
-        // While a write is under way both values may be read, by calls side by side.
+        // During a write, concurrent reads may return the old or the new value.
         assert_eq!(
             violation(&[(1, 10, 50)], &[(1, 11, 30), (60, 12, 29)]),
             None
         );
-        // A write without an answer may come late, or never.
+        // An unacknowledged write may take effect late, or never.
         assert_eq!(
             violation(&[(1, 10, NEVER)], &[(60, 20, 30), (1, 900, 901)]),
             None
         );
         assert_eq!(violation(&[(1, 10, NEVER)], &[(60, 20, 30)]), None);
-        // Two writes side by side in either order.
+        // Two concurrent writes may take effect in either order.
         assert_eq!(violation(&[(1, 10, 50), (2, 11, 49)], &[(1, 60, 61)]), None);
     }
 

@@ -1,4 +1,4 @@
-//! How looks add up to outages.
+//! Tests how a client's probes add up to outages.
 
 use super::*;
 

@@ -30,7 +30,7 @@ fn race_in(lab: file::model::Lab, trigger: &str, fault: &str) -> Race {
     }
 }
 
-/// `trigger` in a cluster of this outline, and `fault` at every step after it.
+/// Builds a race: `trigger` in the given cluster, and `fault` at every step after it.
 fn race(
     (nodes, model, generation): (u8, QuorumModel, Generation),
     trigger: &str,

@@ -1,4 +1,4 @@
-//! The workload against a made-up server, in virtual time.
+//! Tests the `command` workload against a fake server, in virtual time.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::workload::lost::{Disruption, Explained, Suspects};
 const LATENCY: Duration = Duration::from_millis(10);
 const EVERY: Duration = Duration::from_millis(100);
 
-/// A list of numbers. A command has its effect when it ends.
+/// A fake server that stores a list of numbers. A command takes effect when it ends.
 #[derive(Default)]
 struct Server {
     now: Timestamp,
@@ -99,7 +99,7 @@ impl Test {
         }
     }
 
-    /// As in a file with `lab: 4`.
+    /// Creates a test that checks the additional anomalies of `lab: 4`.
     fn strict() -> Self {
         let mut test = Self::new();
         let more = [
@@ -145,7 +145,7 @@ impl Test {
         self.with(change)
     }
 
-    /// A fault after which the server starts on the next node.
+    /// Injects a fault after which the server starts on the next node.
     fn failover(&mut self, change: impl FnOnce(&mut Server)) -> &mut Self {
         self.fault(change);
         let (at, count) = (self.server.now, self.failovers.len());

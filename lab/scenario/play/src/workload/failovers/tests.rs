@@ -1,4 +1,4 @@
-//! Failovers and their causes, from logs that are written by hand.
+//! Tests the detection of failovers and their causes on hand-written logs.
 
 use std::fmt::Debug;
 
@@ -36,7 +36,7 @@ struct Run {
 }
 
 impl Run {
-    /// The server runs on n1.
+    /// Creates a log in which the server runs on n1.
     fn new() -> Self {
         let plan = Plan::new(&file::check("lab", LAB.as_bytes()).lab.unwrap()).unwrap();
         let program = plan.names.resource("db", "store").unwrap();
@@ -207,7 +207,7 @@ fn a_start_that_hangs_until_the_next_fault_counts_but_a_retry_of_the_cluster_doe
 fn a_node_counts_once_the_server_has_begun_to_start_there() {
     let mut run = Run::new();
     run.writes().goes_to(N2).goes_to(N3).starts(N3).writes();
-    // A former owner that thaws.
+    // A frozen former owner resumes.
     assert_eq!(run.starts(N1).doubt(), "");
     run.goes_to(N2).state(N2, OnlinePending);
     let doubt = run.goes_to(N1).starts(N1).writes().doubt();
