@@ -25,10 +25,10 @@ pub struct Found {
 /// Returns every lab below a root, oldest first.
 #[must_use]
 pub fn labs(root: &Path) -> Vec<Found> {
-    LabFolder::all(root).into_iter().map(look).collect()
+    LabFolder::all(root).into_iter().map(probe).collect()
 }
 
-fn look(folder: LabFolder) -> Found {
+fn probe(folder: LabFolder) -> Found {
     let name = std::fs::read_to_string(folder.path().join("name"));
     Found {
         name: name.unwrap_or_default().trim().to_owned(),

@@ -49,12 +49,12 @@ pub fn take_all_down() {
     let labs = LABS.lock().take().unwrap_or_default();
     for (gate, folder) in labs.into_values() {
         std::mem::forget(gate.enter());
-        say_if_left(remove(&folder));
+        warn_if_not_removed(remove(&folder));
     }
 }
 
 /// Prints the error of a failed removal, with the hint that `gc` removes the rest.
-pub(crate) fn say_if_left(removed: Result<(), LabError>) {
+pub(crate) fn warn_if_not_removed(removed: Result<(), LabError>) {
     if let Err(error) = removed {
         eprintln!("{error}; `looksalive gc` removes what is left");
     }

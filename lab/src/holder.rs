@@ -28,7 +28,7 @@ impl Holder {
         let mut holder = Self(child.map_err(|why| why.to_string())?);
         match holder.exchange(view) {
             Some(()) => Ok(holder),
-            None => Err(holder.last_words()),
+            None => Err(holder.error_output()),
         }
     }
 
@@ -42,7 +42,7 @@ impl Holder {
         self.0.stdout.as_mut()?.read_exact(&mut [0]).ok()
     }
 
-    fn last_words(&mut self) -> String {
+    fn error_output(&mut self) -> String {
         self.0.stdin = None;
         let errors = self.0.stderr.take().map(std::io::read_to_string);
         let errors = errors.and_then(Result::ok).unwrap_or_default();

@@ -21,6 +21,6 @@ pub(crate) fn is_regrouping(world: &dyn Backend) -> bool {
 }
 
 /// Returns whether a request that came at `since` should still wait for a regroup.
-pub(crate) fn holds_up(world: &dyn Backend, since: Timestamp) -> bool {
+pub(crate) fn should_wait_for_regroup(world: &dyn Backend, since: Timestamp) -> bool {
     is_regrouping(world) && world.now() < since + REGROUP_MAX
 }

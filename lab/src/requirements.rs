@@ -86,7 +86,7 @@ fn of_disks(plan: &Plan, backend: Backend, ours: &Path) -> Result<(), String> {
     let mut paths = plan
         .disks
         .iter()
-        .filter_map(|it| it.mount.as_ref().map(|it| Path::new(&it.path)));
+        .filter_map(|disk| disk.mount.as_ref().map(|mount| Path::new(&mount.path)));
     let is_refused =
         |it: &&Path| backend == Backend::Docker && lacks_image && docker::is_shared(it);
     match paths.clone().find(is_refused) {

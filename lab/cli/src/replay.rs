@@ -159,7 +159,7 @@ impl Replay {
         }
         let stepper = Stepper::new(run, &self.breaks, self.step)?;
         if self.step {
-            stepper.converse()
+            stepper.run_interactively()
         } else {
             stepper.seek()
         }

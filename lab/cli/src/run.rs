@@ -113,7 +113,7 @@ impl Run {
     fn play(&self, file: &Path, lab: Lab) -> anyhow::Result<Exit> {
         let folder = self.report.as_deref();
         if let Some(folder) = folder {
-            folder::prepare(folder).with_context(|| because(folder))?;
+            folder::prepare(folder).with_context(|| cannot_write(folder))?;
         }
         let backend = Backend::of(&lab, self.backend, Backend::Sim);
         if self.ask && !lesson::asks(&lab) {
@@ -167,7 +167,7 @@ impl Run {
         }
         if let Some(folder) = folder {
             let written = folder::write(folder, &report, &wanted);
-            written.with_context(|| because(folder))?;
+            written.with_context(|| cannot_write(folder))?;
         }
         if report
             .crash_state
@@ -244,12 +244,12 @@ pub(crate) fn trial(
         wanted.report.formats.push(ReportFormat::Html);
         let written =
             folder::prepare(folder).and_then(|()| folder::write(folder, &report, &wanted));
-        written.with_context(|| because(folder))?;
+        written.with_context(|| cannot_write(folder))?;
     }
     Ok(report)
 }
 
-fn because(folder: &Path) -> String {
+fn cannot_write(folder: &Path) -> String {
     format!("cannot write the report to {}", folder.display())
 }
 

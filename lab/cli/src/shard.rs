@@ -47,18 +47,18 @@ pub(crate) fn own(flag: Option<Shard>) -> Option<Shard> {
     if flag.is_some() {
         return flag;
     }
-    let (shard, line) = told(&|name| std::env::var(name).ok())?;
+    let (shard, line) = from_environment(&|name| std::env::var(name).ok())?;
     output::error(&line);
     shard
 }
 
 /// Returns the shard that the job engine names, without printing it.
 pub(crate) fn of_engine() -> Option<Shard> {
-    told(&|name| std::env::var(name).ok())?.0
+    from_environment(&|name| std::env::var(name).ok())?.0
 }
 
 /// Returns the shard given by the first engine whose index variable is set, and a message about it.
-fn told(variable: &dyn Fn(&str) -> Option<String>) -> Option<(Option<Shard>, String)> {
+fn from_environment(variable: &dyn Fn(&str) -> Option<String>) -> Option<(Option<Shard>, String)> {
     let engine = ENGINES.iter().find(|it| variable(it.index).is_some())?;
     let Numbering { index, count, .. } = engine;
     let number = |name: &str| variable(name)?.trim().parse::<u64>().ok();
@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     fn from_variables(variables: &[(&str, &str)]) -> Option<(Option<Shard>, String)> {
-        told(&|name| {
+        from_environment(&|name| {
             let found = variables.iter().find(|(it, _)| *it == name)?;
             Some(found.1.to_owned())
         })

@@ -173,13 +173,13 @@ impl Swarm {
         let all = seeds.own_seeds().count() as u64;
         let progress = Progress::new(&self.attack, (all, seeds.own_seeds()), (tally, journal));
         let outcomes = match seeds.lab.as_ref().zip(self.attack.live()) {
-            None => seeds.run(|outcome| progress.heard(outcome, live::Evidence::default())),
+            None => seeds.run(|outcome| progress.record(outcome, live::Evidence::default())),
             Some((lab, backend)) => {
                 let run = |seed| {
                     let folder = self.report.as_deref();
                     let (outcome, evidence) =
                         live::run_seed((&self.attack, lab, backend), seed, folder)?;
-                    progress.heard(&outcome, evidence);
+                    progress.record(&outcome, evidence);
                     Ok(outcome)
                 };
                 seeds.own_seeds().map(run).collect::<anyhow::Result<_>>()?
@@ -234,7 +234,11 @@ impl Swarm {
             } else {
                 let plan = plan(only.seed, seeds.lab.as_ref(), seeds.length);
                 let _ = writeln!(text, "{plan}trace {}", only.trace);
-                text.extend(only.failure.as_ref().map(|_| last_words(seeds, only.seed)));
+                text.extend(
+                    only.failure
+                        .as_ref()
+                        .map(|_| events_before_failure(seeds, only.seed)),
+                );
             }
         }
         Ok(text + &tally.text(&self.attack, FAILURES_SHOWN))
@@ -242,7 +246,7 @@ impl Swarm {
 }
 
 /// Reruns a failed seed with full logging and formats the events before the failure.
-fn last_words(seeds: &Seeds, seed: u64) -> String {
+fn events_before_failure(seeds: &Seeds, seed: u64) -> String {
     last_events(plan(seed, seeds.lab.as_ref(), seeds.length))
 }
 

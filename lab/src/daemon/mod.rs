@@ -26,7 +26,7 @@ use play::{Backend, Downtime, Expecting, Session};
 use crate::Live;
 use crate::capacity::Capacity;
 use crate::live::asking::WAIT_MAX;
-use crate::regroup::{REGROUP_MAX, holds_up};
+use crate::regroup::{REGROUP_MAX, should_wait_for_regroup};
 use pending::{Failure, Pending};
 pub(crate) use socket::{Call, listen};
 pub use startup::{NotStarted, Startup};
@@ -187,7 +187,7 @@ impl Daemon {
 
     fn release_held(&mut self) {
         for (call, since) in std::mem::take(&mut self.held) {
-            match holds_up(self.session.world(), since) {
+            match should_wait_for_regroup(self.session.world(), since) {
                 true => self.held.push((call, since)),
                 false => self.attempt(call, since),
             }
@@ -200,7 +200,9 @@ impl Daemon {
         match self.handle(&call.request, &call.responses) {
             Ok(Some(response)) => respond(&call.responses, response),
             Ok(None) => {}
-            Err(why) if why.is_transient && holds_up(self.session.world(), since) => {
+            Err(why)
+                if why.is_transient && should_wait_for_regroup(self.session.world(), since) =>
+            {
                 tracing::debug!("held until the regroup ends");
                 self.held.push((call, since));
             }

@@ -264,7 +264,8 @@ fn limits_processors(info: &SystemInfo, is_rootless: bool) -> bool {
     let user = rustix::process::getuid().as_raw();
     let service = format!("/sys/fs/cgroup/user.slice/user-{user}.slice/user@{user}.service");
     let controllers = fs::read_to_string(format!("{service}/cgroup.controllers"));
-    let is_delegated = controllers.is_ok_and(|it| it.split_whitespace().any(|it| it == "cpu"));
+    let is_delegated =
+        controllers.is_ok_and(|names| names.split_whitespace().any(|name| name == "cpu"));
     info.cpu_cfs_quota == Some(true) && is_delegated
 }
 

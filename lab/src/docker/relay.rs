@@ -17,7 +17,7 @@ use std::thread;
 pub(crate) fn offer(socket: &Path, port: SocketAddr) -> io::Result<()> {
     let listener = listen(socket)?;
     let accept = move || listener.accept().map(|(stream, _)| stream);
-    carry("offer", accept, move || TcpStream::connect(port))
+    spawn_relay("offer", accept, move || TcpStream::connect(port))
 }
 
 /// Listens at a socket, replacing one that the machine had before it lost power.
@@ -34,20 +34,20 @@ pub(crate) fn reach(port: SocketAddr, socket: PathBuf) -> io::Result<SocketAddr>
     let listener = TcpListener::bind(port)?;
     let address = listener.local_addr()?;
     let accept = move || listener.accept().map(|(stream, _)| stream);
-    carry("reach", accept, move || UnixStream::connect(&socket))?;
+    spawn_relay("reach", accept, move || UnixStream::connect(&socket))?;
     Ok(address)
 }
 
 /// A TCP or Unix stream.
 pub(crate) trait Stream: Read + Write + Send + Sized + 'static {
-    fn another(&self) -> io::Result<Self>;
+    fn duplicate(&self) -> io::Result<Self>;
     fn end(&self, how: Shutdown) -> io::Result<()>;
     /// Disables Nagle's algorithm, if the stream has it.
-    fn hurry(&self) -> io::Result<()>;
+    fn disable_nagle(&self) -> io::Result<()>;
 }
 
 impl Stream for TcpStream {
-    fn another(&self) -> io::Result<Self> {
+    fn duplicate(&self) -> io::Result<Self> {
         self.try_clone()
     }
 
@@ -55,13 +55,13 @@ impl Stream for TcpStream {
         self.shutdown(how)
     }
 
-    fn hurry(&self) -> io::Result<()> {
+    fn disable_nagle(&self) -> io::Result<()> {
         self.set_nodelay(true)
     }
 }
 
 impl Stream for UnixStream {
-    fn another(&self) -> io::Result<Self> {
+    fn duplicate(&self) -> io::Result<Self> {
         self.try_clone()
     }
 
@@ -69,12 +69,12 @@ impl Stream for UnixStream {
         self.shutdown(how)
     }
 
-    fn hurry(&self) -> io::Result<()> {
+    fn disable_nagle(&self) -> io::Result<()> {
         Ok(())
     }
 }
 
-fn carry<A: Stream, B: Stream>(
+fn spawn_relay<A: Stream, B: Stream>(
     name: &str,
     accept: impl Fn() -> io::Result<A> + Send + 'static,
     connect: impl Fn() -> io::Result<B> + Send + 'static,
@@ -93,10 +93,10 @@ fn carry<A: Stream, B: Stream>(
 
 /// Relays both directions, each in a thread that ends on its own.
 pub(crate) fn join<A: Stream, B: Stream>(near: &A, far: &B) -> io::Result<()> {
-    near.hurry()?;
-    far.hurry()?;
-    one_way(near.another()?, far.another()?);
-    one_way(far.another()?, near.another()?);
+    near.disable_nagle()?;
+    far.disable_nagle()?;
+    one_way(near.duplicate()?, far.duplicate()?);
+    one_way(far.duplicate()?, near.duplicate()?);
     Ok(())
 }
 

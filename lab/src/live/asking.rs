@@ -19,7 +19,7 @@ use super::administered::SHOWN_MAX;
 use super::catch_up::Heard;
 use super::input::Input;
 use super::time::Later;
-use crate::regroup::{REGROUP_MAX, holds_up};
+use crate::regroup::{REGROUP_MAX, should_wait_for_regroup};
 
 /// How long an administrator waits for a node's answer before the outcome counts as unknown.
 const ANSWER_MAX: Duration = Duration::from_secs(600);
@@ -32,7 +32,7 @@ const ASK_AGAIN: Duration = Duration::from_millis(200);
 
 impl Live {
     /// Sends a request to a node in a thread; the reply, or its absence, arrives as an input.
-    pub(super) fn put_to(&mut self, node: NodeId, request: RequestId, command: AdminCommand) {
+    pub(super) fn send_request(&mut self, node: NodeId, request: RequestId, command: AdminCommand) {
         let Some(path) = self.server(node).map(|server| server.control().to_owned()) else {
             return;
         };
@@ -109,8 +109,8 @@ impl Live {
         let (since, command) = (asked.at, asked.command.clone());
         if let Some(member) = whom_to_ask(members, &command) {
             asked.node = member;
-            self.put_to(member, request, command);
-        } else if holds_up(self, since) {
+            self.send_request(member, request, command);
+        } else if should_wait_for_regroup(self, since) {
             self.do_later(ASK_AGAIN, Later::AskAgain(request));
         } else {
             let reply = AdminReply::Refused {

@@ -69,7 +69,7 @@ impl Backend for Live {
     }
 
     fn send(&mut self, node: NodeId, request: RequestId, command: AdminCommand) {
-        self.put_to(node, request, command);
+        self.send_request(node, request, command);
     }
 
     fn record(&mut self, event: WorldEvent) {

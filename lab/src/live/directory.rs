@@ -278,7 +278,7 @@ impl Live {
 
     /// Sends the result of a network name's directory operation to its host, and schedules its next
     /// registration.
-    pub(super) fn name_told(
+    pub(super) fn send_name_result(
         &mut self,
         connection: ConnectionId,
         node: NodeId,

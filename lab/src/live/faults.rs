@@ -89,7 +89,7 @@ impl Live {
         let done = target
             .fault(&words)
             .map_err(|error| self.unable(&error.to_string()));
-        self.look_at(disk);
+        self.poll_holder(disk);
         done
     }
 

@@ -84,7 +84,7 @@ impl Live {
         );
     }
 
-    pub(super) fn heard(&mut self, id: ConnectionId, message: ToLab, at: Timestamp) {
+    pub(super) fn on_host_message(&mut self, id: ConnectionId, message: ToLab, at: Timestamp) {
         if let ToLab::Failed(failure) = message {
             self.program_failed(id, failure, at);
         } else if let Some(node) = self.reports_needed_for(id, &message) {
@@ -181,7 +181,7 @@ impl Live {
                 if changes_hold {
                     self.record_hold(at, (node, resource), parameters.as_ref());
                 }
-                self.name_told(id, node, resource, parameters);
+                self.send_name_result(id, node, resource, parameters);
                 connection.say(&answer.unwrap_or_else(FromLab::Answer));
             }
             (_, Some(Who::Host(_)) | None) => return,
@@ -266,13 +266,13 @@ impl Live {
             self.state
                 .outside
                 .register_again(asks.0, asks.1, serves, &self.state.networks, clocks);
-            self.name_told(id, asks.0, asks.1, parameters);
+            self.send_name_result(id, asks.0, asks.1, parameters);
         }
         self.connections.insert(id, connection);
     }
 
     /// Removes a closed connection, and releases what its resource served.
-    pub(super) fn gone(&mut self, id: ConnectionId, at: Timestamp) {
+    pub(super) fn on_host_closed(&mut self, id: ConnectionId, at: Timestamp) {
         if let Some(connection) = self.connections.remove(&id) {
             self.release(connection, at);
         }
@@ -289,7 +289,7 @@ impl Live {
     fn drop_connections(&mut self, at: Timestamp, is_gone: impl Fn(&Connection) -> bool) {
         let gone = self.connections.iter().filter(|(_, it)| is_gone(it));
         let gone: Vec<ConnectionId> = gone.map(|(id, _)| *id).collect();
-        gone.into_iter().for_each(|id| self.gone(id, at));
+        gone.into_iter().for_each(|id| self.on_host_closed(id, at));
     }
 
     /// Records what a host serves from this time on and, for a program, scans for its processes.

@@ -34,13 +34,13 @@ impl Live {
             }
             MachineCommand::StartService => {
                 if let Err(error) = self.launch(node) {
-                    self.complain(&error);
+                    self.report_error(&error);
                     return Err(self.unable("start the cluster service"));
                 }
             }
             MachineCommand::StopService => server.ask_to_stop(),
             MachineCommand::ReapService => {
-                server.bury();
+                server.kill_leftovers();
                 self.state.snapshots[node.index()] = None;
                 self.forget_hosts(node);
                 self.state.shares.close(node);
@@ -57,11 +57,11 @@ impl Live {
             MachineCommand::Schedule(after, due) => self.do_later(after, Later::Due(node, due)),
             MachineCommand::Defer(due) => server.kept.push(due),
             MachineCommand::RemoveDatabase => {
-                server::wipe(&folder).unwrap_or_else(|error| self.complain(&error))
+                server::wipe(&folder).unwrap_or_else(|error| self.report_error(&error))
             }
             MachineCommand::InstallDatabase(image) => {
                 let done = server::wipe(&folder).and_then(|()| server::install(&folder, image));
-                done.unwrap_or_else(|error| self.complain(&error));
+                done.unwrap_or_else(|error| self.report_error(&error));
             }
             MachineCommand::DamageDatabase(damage) => {
                 let damaged = self.damage_database(node, damage);

@@ -199,7 +199,7 @@ impl Live {
         rhs::family::adopt();
         let built = Self::build_in(plan, text, options, folder.clone(), gate);
         if built.is_err() {
-            gate::say_if_left(crate::remove(&folder));
+            gate::warn_if_not_removed(crate::remove(&folder));
             gate::forget(&folder);
         }
         built
@@ -374,7 +374,7 @@ impl Live {
 impl Drop for Live {
     fn drop(&mut self) {
         self.servers.clear();
-        gate::say_if_left(self.take_down());
+        gate::warn_if_not_removed(self.take_down());
         gate::forget(&self.folder);
         self.until_gone = None;
     }

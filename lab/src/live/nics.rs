@@ -343,7 +343,7 @@ impl Live {
                 self.note_step(&format!("{name} has power again"));
             }
             Some(Ok(false)) => {}
-            Some(Err(error)) => self.complain(&error),
+            Some(Err(error)) => self.report_error(&error),
         }
     }
 
@@ -371,7 +371,7 @@ impl Live {
             None => Ok(()),
         });
         if let Err(error) = ready {
-            self.complain(&error);
+            self.report_error(&error);
         }
     }
 

@@ -30,6 +30,6 @@ impl Live {
                 machine.kill();
             }
         }
-        errors.iter().for_each(|it| self.complain(it));
+        errors.iter().for_each(|it| self.report_error(it));
     }
 }

@@ -34,10 +34,10 @@ impl Live {
             } => self.incarnation_ended(node, incarnation, at),
             Input::Share { node, io, request } => self.share_asked(node, io, request),
             Input::Connected(id, stream) => self.connected(id, stream),
-            Input::Outside(id, message, at) => self.heard(id, message, at),
+            Input::Outside(id, message, at) => self.on_host_message(id, message, at),
             Input::CaughtUp(id, request) => self.answer(id, request, self.clock.mono()),
             Input::Registered(registered) => self.registered(*registered),
-            Input::Gone(id, at) => self.gone(id, at),
+            Input::Gone(id, at) => self.on_host_closed(id, at),
             Input::Reserved { place, logged } => self.reserved(place, &logged),
             Input::Replied(request, reply) => self.heard_reply(request, reply),
             Input::Unanswered { request, unheard } => self.unanswered(request, unheard),
@@ -97,7 +97,7 @@ impl Live {
             frame,
             bytes,
         } = sent;
-        let at = self.forward(at);
+        let at = self.clamp_to_log(at);
         if let Some(tap) = &mut self.state.tap {
             let name = self.state.plan.settings.node_name(from);
             tap.see(at, *network, (from, *to), frame, Some(bytes), &name);
@@ -105,7 +105,7 @@ impl Live {
     }
 
     /// Clamps a time to that of the last log entry, since nodes' reports arrive out of order.
-    fn forward(&self, at: Timestamp) -> Timestamp {
+    fn clamp_to_log(&self, at: Timestamp) -> Timestamp {
         at.max(self.state.log.entries().last().map_or(at, |last| last.at))
     }
 
@@ -134,7 +134,7 @@ impl Live {
             } => self.forget_start((node, *resource)),
             Notice::DiskHeld { disk }
             | Notice::DiskLost { disk }
-            | Notice::DiskReleased { disk } => self.look_at(*disk),
+            | Notice::DiskReleased { disk } => self.poll_holder(*disk),
             _ => {}
         }
         if !matches!(
@@ -151,7 +151,7 @@ impl Live {
             notice: &notice,
         };
         self.check(&record);
-        let at = self.forward(at);
+        let at = self.clamp_to_log(at);
         self.state.log.notice(at, node, notice);
         if let Some(entry) = self
             .state
@@ -168,7 +168,7 @@ impl Live {
     }
 
     /// Polls the target for a disk's holder, so that it is seen together with the node's notice.
-    pub(super) fn look_at(&mut self, disk: DiskId) {
+    pub(super) fn poll_holder(&mut self, disk: DiskId) {
         let target = self.targets.iter().find(|it| it.lun(disk).is_some());
         if let Some(target) = target {
             target.look_now();

@@ -112,7 +112,7 @@ impl Live {
         if names != self.resolver.names {
             self.resolver.names = names;
             if let Err(error) = self.write_hosts() {
-                self.complain(&error);
+                self.report_error(&error);
             }
         }
     }

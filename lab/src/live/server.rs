@@ -138,7 +138,7 @@ impl Server {
         part.environment.extend_from_slice(with.environment);
         let record = self.machine.start(&part)?;
         let heard = self.heard.insert(Heard::new(self.control.clone())).clone();
-        let is_open = hear(
+        let is_open = spawn_reader(
             self.id,
             state.incarnation,
             record,
@@ -204,7 +204,7 @@ impl Server {
     }
 
     /// Kills the remaining processes of an incarnation that has ended.
-    pub(super) fn bury(&mut self) {
+    pub(super) fn kill_leftovers(&mut self) {
         self.machine.kill();
         self.faults = None;
     }
@@ -284,7 +284,7 @@ fn option(mode: StartMode, names: &[String]) -> Vec<OsString> {
 
 /// Starts a thread that forwards an incarnation's reports to the inbox until it ends. Returns a
 /// token that lives as long as that output is open.
-fn hear(
+fn spawn_reader(
     node: NodeId,
     incarnation: u32,
     mut stdout: Box<dyn Read + Send>,

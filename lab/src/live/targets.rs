@@ -308,7 +308,7 @@ impl Live {
         let started = self.ledger.enter(&LedgerEntry::Process { what }, start);
         let started = started.map_err(LabError::system("cannot write the ledger"));
         if let Err(error) = started.and_then(|it| it) {
-            self.complain(&error);
+            self.report_error(&error);
             self.do_later(RESTART, Later::StartTarget(place));
         }
     }
@@ -324,7 +324,7 @@ impl Live {
         target.ends = 0;
         let name = target.name().to_owned();
         if let Err(error) = target.watch_cache().map_err(lost(&name)) {
-            self.complain(&error);
+            self.report_error(&error);
         }
         self.applied_lun_faults.clear();
         self.note_step(&format!("array {name} has power again"));

@@ -144,7 +144,7 @@ impl Live {
     }
 
     /// Writes an error of a part of the lab to the lab's log.
-    pub(super) fn complain(&mut self, error: &LabError) {
+    pub(super) fn report_error(&mut self, error: &LabError) {
         self.note_step(&error.to_string());
     }
 }

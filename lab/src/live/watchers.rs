@@ -48,7 +48,7 @@ impl Live {
         if !self.watchers.iter().any(|it| it.name == *name) {
             let started = self.start_watcher(client, station, &namespace);
             if let Err(error) = started {
-                self.complain(&error);
+                self.report_error(&error);
             }
         }
         let watcher = self.watchers.iter_mut().find(|it| it.name == *name);
@@ -103,7 +103,7 @@ impl Live {
         let started = started.map_err(LabError::system("cannot write the ledger"))?;
         let mut child = started.map_err(|why| LabError::process(&what, why))?;
         if let Some(stdout) = child.stdout.take() {
-            hear(name.clone(), stdout, self.sender.clone());
+            spawn_reader(name.clone(), stdout, self.sender.clone());
         }
         self.watchers.push(Watcher {
             name,
@@ -116,7 +116,7 @@ impl Live {
     }
 }
 
-fn hear(name: String, stdout: impl std::io::Read + Send + 'static, inbox: Sender<Input>) {
+fn spawn_reader(name: String, stdout: impl std::io::Read + Send + 'static, inbox: Sender<Input>) {
     thread::spawn(move || {
         for line in BufReader::new(stdout).lines().map_while(Result::ok) {
             let Some(look) = read(&line) else { continue };

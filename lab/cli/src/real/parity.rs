@@ -57,7 +57,7 @@ enum Outcome {
     /// Both runs passed, with these differences.
     Played(Vec<Difference>),
     /// A run did not pass, so its events are not compared.
-    Unjudged(String),
+    Inconclusive(String),
     /// The backend is not available.
     NotApplicable(String),
 }
@@ -134,7 +134,7 @@ fn outcome_of(first: &(RunReport, Vec<Piece>), second: &(RunReport, Vec<Piece>))
     for (report, _) in [first, second] {
         if report.verdict != Verdict::Passed {
             let (backend, verdict) = (report.backend, report.verdict.label());
-            return Outcome::Unjudged(format!("the scenario is {verdict} on {backend}"));
+            return Outcome::Inconclusive(format!("the scenario is {verdict} on {backend}"));
         }
     }
     Outcome::Played(differences(&first.1, &second.1))
@@ -145,7 +145,7 @@ fn render(compared: &Compared) -> String {
     let head = format!("{lab}: sim and {backend}: ");
     match &compared.outcome {
         Outcome::NotApplicable(why) => format!("{head}not applicable: {why}\n"),
-        Outcome::Unjudged(why) => format!("{head}inconclusive: {why}\n"),
+        Outcome::Inconclusive(why) => format!("{head}inconclusive: {why}\n"),
         Outcome::Played(found) if found.is_empty() => format!("{head}the same main events\n"),
         Outcome::Played(found) => {
             let lines: String = found.iter().map(|it| difference(it, backend)).collect();
@@ -167,7 +167,7 @@ fn document(all: &[Compared]) -> Value {
     let row = |it: &Compared| {
         let (verdict, why, found) = match &it.outcome {
             Outcome::NotApplicable(why) => ("not-applicable", Some(why), &[][..]),
-            Outcome::Unjudged(why) => ("inconclusive", Some(why), &[][..]),
+            Outcome::Inconclusive(why) => ("inconclusive", Some(why), &[][..]),
             Outcome::Played(found) if found.is_empty() => ("passed", None, &[][..]),
             Outcome::Played(found) => ("failed", None, found.as_slice()),
         };
@@ -194,7 +194,7 @@ fn exit(all: &[Compared]) -> Exit {
     let any = |fits: &dyn Fn(&Outcome) -> bool| all.iter().any(|it| fits(&it.outcome));
     if any(&|it| matches!(it, Outcome::Played(found) if !found.is_empty())) {
         Exit::Failed
-    } else if any(&|it| matches!(it, Outcome::Unjudged(_)))
+    } else if any(&|it| matches!(it, Outcome::Inconclusive(_)))
         || !any(&|it| matches!(it, Outcome::Played(_)))
     {
         Exit::Inconclusive
@@ -236,9 +236,9 @@ mod tests {
     #[test]
     fn what_was_not_compared_is_never_good() {
         let lacking = || compared(Outcome::NotApplicable("no engine".to_owned()));
-        let unjudged = compared(Outcome::Unjudged("it failed".to_owned()));
+        let inconclusive = compared(Outcome::Inconclusive("it failed".to_owned()));
         assert_eq!(exit(&[lacking()]), Exit::Inconclusive);
-        assert_eq!(exit(&[unjudged]), Exit::Inconclusive);
+        assert_eq!(exit(&[inconclusive]), Exit::Inconclusive);
         let same = compared(Outcome::Played(Vec::new()));
         assert_eq!(exit(&[lacking(), same]), Exit::Good);
     }

@@ -86,7 +86,7 @@ impl Target {
     pub(crate) fn run(mut self) -> anyhow::Result<Exit> {
         if let Some(path) = self.file.take() {
             match settings::read(&path)? {
-                Ok(filed) => self.fill_up(filed),
+                Ok(filed) => self.merge_file(filed),
                 Err(problems) => {
                     output::error_text(&problems);
                     return Ok(Exit::Usage);
@@ -126,7 +126,7 @@ impl Target {
     }
 
     /// Takes from the file every setting that was not given as a flag.
-    fn fill_up(&mut self, filed: Self) {
+    fn merge_file(&mut self, filed: Self) {
         if self.listen.is_empty() {
             self.listen = filed.listen;
         }

@@ -102,7 +102,7 @@ impl Up {
         let mut daemon = self.start_daemon(machines)?;
         interrupts.pass_on_to(&daemon);
         let first_line = wait(&mut daemon);
-        if interrupts.heard() {
+        if interrupts.has_arrived() {
             // The daemon takes the lab down before it exits.
             let _ended = daemon.wait();
             return Ok(Exit::Interrupted);
@@ -165,7 +165,7 @@ impl Up {
                     return Ok(Exit::NotBuilt);
                 }
             };
-        speak_into(&local.folder().log("lab"))?;
+        redirect_stderr(&local.folder().log("lab"))?;
         let recorder = Box::new(super::live::Recorder::default());
         let startup = Startup {
             quorum: QUORATE_MAX,
@@ -209,7 +209,7 @@ fn report(response: &Response) {
 }
 
 /// Redirects standard error to a log file, so that later errors do not appear on the terminal.
-fn speak_into(log: &std::path::Path) -> anyhow::Result<()> {
+fn redirect_stderr(log: &std::path::Path) -> anyhow::Result<()> {
     let file = File::options().create(true).append(true).open(log)?;
     rustix::stdio::dup2_stderr(file)?;
     Ok(())
@@ -251,7 +251,7 @@ impl Interrupts {
         }
     }
 
-    fn heard(&self) -> bool {
+    fn has_arrived(&self) -> bool {
         self.0.lock().0
     }
 }

@@ -77,19 +77,19 @@ impl Stepper {
             say(&format!("\nat {}:", millis(stop.at)));
             say(self.run.snapshot(self.tape.last())?.to_string().trim_end());
         }
-        self.tell_failure();
+        self.print_failure();
         Ok(self.exit(&self.breaks))
     }
 
     /// Executes commands from standard input until `q` or the end of input.
-    pub(super) fn converse(mut self) -> anyhow::Result<Exit> {
+    pub(super) fn run_interactively(mut self) -> anyhow::Result<Exit> {
         let breaks = self.breaks.clone();
         let first = self.tape.steps().next().unwrap_or_default();
-        self.tell(0, first);
-        self.stand(first, self.tape.time_of(first));
+        self.print_lines(0, first);
+        self.set_position(first, self.tape.time_of(first));
         while let Some(line) = ask(self.now).filter(|line| line != "q") {
             let (word, rest) = line.split_once(' ').unwrap_or((line.as_str(), ""));
-            if let Err(why) = self.obey(word, rest.trim()) {
+            if let Err(why) = self.execute(word, rest.trim()) {
                 say(why.to_string().trim_end());
             }
         }
@@ -100,7 +100,7 @@ impl Stepper {
         })
     }
 
-    fn obey(&mut self, word: &str, rest: &str) -> anyhow::Result<()> {
+    fn execute(&mut self, word: &str, rest: &str) -> anyhow::Result<()> {
         let count = rest.parse().unwrap_or(1_usize).max(1);
         let words = |of: &str| (word == of).then(|| braced(rest));
         match word {
@@ -132,16 +132,16 @@ impl Stepper {
             .nth(count - 1);
         let to = to.unwrap_or(self.tape.last());
         let to = self.stop_until(to).unwrap_or(to);
-        self.tell(self.place + 1, to);
-        self.stand(to, self.tape.time_of(to));
+        self.print_lines(self.place + 1, to);
+        self.set_position(to, self.tape.time_of(to));
     }
 
     fn step_back(&mut self, count: usize) {
         let is_before = |it: &usize| *it < self.place || self.tape.time_of(*it) < self.now;
         let to = self.tape.steps().filter(is_before).nth_back(count - 1);
         let to = to.unwrap_or_default();
-        self.tell(to, to);
-        self.stand(to, self.tape.time_of(to));
+        self.print_lines(to, to);
+        self.set_position(to, self.tape.time_of(to));
     }
 
     fn go_to(&mut self, time: &str) -> anyhow::Result<()> {
@@ -155,9 +155,9 @@ impl Stepper {
 
     /// Moves to the look `to`, or to `time` after it; stops early at a breakpoint or violation.
     fn go_on(&mut self, to: usize, time: Option<Timestamp>) {
-        let stop = self.stop_until(to).inspect(|it| self.tell(*it, *it));
+        let stop = self.stop_until(to).inspect(|it| self.print_lines(*it, *it));
         let (to, time) = stop.map_or((to, time), |stop| (stop, None));
-        self.stand(to, time.unwrap_or(self.tape.time_of(to)));
+        self.set_position(to, time.unwrap_or(self.tape.time_of(to)));
     }
 
     fn stop_until(&self, to: usize) -> Option<usize> {
@@ -168,11 +168,11 @@ impl Stepper {
         stop.map(|(place, _)| place)
     }
 
-    fn stand(&mut self, place: usize, now: Timestamp) {
+    fn set_position(&mut self, place: usize, now: Timestamp) {
         (self.before, self.place, self.now) = (self.place, place, now);
         if place == self.tape.last() {
             self.has_ended = true;
-            self.tell_failure();
+            self.print_failure();
             say("the run is over; r and t go back, q ends");
         }
     }
@@ -212,14 +212,14 @@ impl Stepper {
         Ok(())
     }
 
-    fn tell(&self, from: usize, to: usize) {
+    fn print_lines(&self, from: usize, to: usize) {
         let looks = self.tape.looks.iter().take(to + 1).skip(from);
         looks
             .flat_map(|it| it.lines.iter().chain(&it.broken))
             .for_each(|line| say(line));
     }
 
-    fn tell_failure(&self) {
+    fn print_failure(&self) {
         if let Some(failure) = &self.tape.end.failure {
             say(&format!("failed: {failure}"));
         }

@@ -381,7 +381,7 @@ impl Run {
             ..selection
         };
         // The report is built from the saved runs, which include these.
-        let _runs_of_now = self.play(&selection, factory, &kept.heard());
+        let _runs_of_now = self.play(&selection, factory, &kept.saver());
         let report = self.described(kept.end(factory.name())?, factory.as_ref());
         if selection.shard.is_none() {
             write_page(folder, &Html(&report))?;

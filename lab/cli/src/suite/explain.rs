@@ -239,7 +239,7 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
     rows.sort_by_key(|it| it.section() != "9");
     let mut found = from_rows(&name, rows.into_iter());
     let mut spans = reference.row.iter().filter(|it| it.section() == "9");
-    if let Some(row) = spans.find(|it| span_of(&it.text).is_some_and(|it| it.contains(&id))) {
+    if let Some(row) = spans.find(|row| span_of(&row.text).is_some_and(|ids| ids.contains(&id))) {
         let about = from_rows(&name, [row].into_iter());
         (found.meaning, found.sources) = ([about.meaning, found.meaning].concat(), about.sources);
         found.cases.extend(about.cases);

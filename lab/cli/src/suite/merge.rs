@@ -106,7 +106,9 @@ pub(crate) fn first_failure(folder: &Path, shard: Option<Shard>) -> anyhow::Resu
     };
     let mut results = Results::of(&work)?;
     results.take(found)?;
-    Ok(results.first_failure()?.map(|it| harmless(&it)))
+    Ok(results
+        .first_failure()?
+        .map(|it| without_control_characters(&it)))
 }
 
 impl Merge {
@@ -114,7 +116,7 @@ impl Merge {
         let (census, results) = match read_all(&self.folder) {
             Ok(all) => all,
             Err(error) => {
-                output::error(&harmless(&format!("{error:#}")));
+                output::error(&without_control_characters(&format!("{error:#}")));
                 return Ok(Exit::Usage);
             }
         };
@@ -127,7 +129,7 @@ impl Merge {
                 self.cases(&census, Report::of_kept(&subject, &runs)?)?
             }
         };
-        output::print(&harmless(&text))?;
+        output::print(&without_control_characters(&text))?;
         Ok(exit)
     }
 
@@ -206,7 +208,7 @@ fn shards_json(census: &Census) -> Value {
 }
 
 /// Replaces control characters in untrusted text, so that a terminal does not interpret them.
-fn harmless(text: &str) -> String {
+fn without_control_characters(text: &str) -> String {
     let safe = |c: char| match c {
         '\n' => c,
         c if c.is_control() => '\u{fffd}',

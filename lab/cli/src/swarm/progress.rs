@@ -64,19 +64,19 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
     }
 
     /// Records the outcome of a seed.
-    pub(super) fn heard(&self, outcome: &Outcome, evidence: Evidence) {
+    pub(super) fn record(&self, outcome: &Outcome, evidence: Evidence) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.done += 1;
         state.failed += u64::from(outcome.failure.is_some());
         match self.attack.live() {
-            None => self.tell(&mut state, outcome),
-            Some(_) => self.tell_live(&state, outcome, evidence.doubt.is_some()),
+            None => self.print_progress(&mut state, outcome),
+            Some(_) => self.print_live_seed(&state, outcome, evidence.doubt.is_some()),
         }
         state.take(outcome.clone(), evidence);
     }
 
     /// Prints a line for every seed, because on real processes each takes minutes.
-    fn tell_live(&self, state: &State<I>, outcome: &Outcome, is_inconclusive: bool) {
+    fn print_live_seed(&self, state: &State<I>, outcome: &Outcome, is_inconclusive: bool) {
         let verdict = match &outcome.failure {
             Some(_) => Verdict::Failed,
             None if is_inconclusive => Verdict::Inconclusive,
@@ -91,7 +91,7 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
 
     /// Prints progress, in place on a terminal and periodically otherwise; the first failure at
     /// once.
-    fn tell(&self, state: &mut State<I>, outcome: &Outcome) {
+    fn print_progress(&self, state: &mut State<I>, outcome: &Outcome) {
         let terminal = io::stderr().is_terminal();
         if !terminal && state.journal.is_none() {
             return;

@@ -288,7 +288,7 @@ fn see_resource(
             seen.on.insert(snapshot.node, state);
         }
     }
-    for node in left_alone(world, resource).iter() {
+    for node in unmonitored_hosts(world, resource).iter() {
         seen.running_on.insert(node);
         seen.on.insert(node, ResourceState::Online);
     }
@@ -299,11 +299,11 @@ fn see_resource(
 /// service.
 pub fn running_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     let live = world.live().intersection(really_on(world, resource));
-    live.union(left_alone(world, resource))
+    live.union(unmonitored_hosts(world, resource))
 }
 
 /// Returns the machines without a cluster service that still run this virtual machine.
-fn left_alone(world: &dyn Backend, resource: ResourceId) -> NodeSet {
+fn unmonitored_hosts(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     match parameters(world, resource) {
         Some(parameters) if parameters.kind().is_machine() => {
             let alone = |node: &NodeId| {

@@ -22,7 +22,7 @@ pub fn update_products(world: &mut impl Backend) {
 
 fn update(world: &mut dyn Backend) {
     let mut products = std::mem::take(world.state_mut().outside.products_mut());
-    let effects = look(world, world.now(), &mut products);
+    let effects = effects_of_update(world, world.now(), &mut products);
     for call in effects.calls {
         let request = requests::call(world, call.node, call.command.clone());
         products.called(&call.command, request);
@@ -40,7 +40,7 @@ fn update(world: &mut dyn Backend) {
     world.check(&Change::Products);
 }
 
-fn look(world: &dyn Backend, now: Timestamp, products: &mut Products) -> Effects {
+fn effects_of_update(world: &dyn Backend, now: Timestamp, products: &mut Products) -> Effects {
     let is_member = |it: &NodeId| world.snapshot(*it).is_some_and(is_active);
     let named = &world.faults.named;
     products.update(Inputs {

@@ -81,7 +81,7 @@ pub fn group_with(
 /// One of them does not serve.
 pub fn online_members(world: &dyn Backend, node: NodeId, group: GroupId) -> Result<(), Outage> {
     check_members(world, node, group, &|id| match world.snapshot(node) {
-        Some(_) => is_believed_online(world, node, id),
+        Some(_) => is_reported_online(world, node, id),
         None => world.outside.runs(id).contains(node),
     })
 }
@@ -259,11 +259,11 @@ fn check_members(
 }
 
 fn is_online(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
-    really_on(world, resource).contains(node) && is_believed_online(world, node, resource)
+    really_on(world, resource).contains(node) && is_reported_online(world, node, resource)
 }
 
 /// Returns whether a node's cluster service has a resource in the state Online.
-pub(crate) fn is_believed_online(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
+pub(crate) fn is_reported_online(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
     let state = world
         .snapshot(node)
         .and_then(|it| it.running.get(&resource));

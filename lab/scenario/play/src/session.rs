@@ -153,7 +153,7 @@ impl<W: Backend> Session<W> {
             settling: Settling::default(),
             tried: Vec::new(),
         };
-        session.impair_for_good();
+        session.apply_permanent_impairments();
         session
     }
 

@@ -183,7 +183,7 @@ fn breaks(fault: &Fault, names: &Names) -> Option<Wording> {
             "{} freezes.",
             stations_text(Stations::one(*station), names)
         )),
-        Fault::Machine(_, fault) if nodes::is_told(*fault) => None,
+        Fault::Machine(_, fault) if nodes::has_own_events(*fault) => None,
         _ => plainly(format!("Something breaks: {}.", fault_text(fault, names))),
     }
 }

@@ -16,7 +16,7 @@ impl Hosts {
     }
 
     /// Runs a health check; returns its result with any additional reports.
-    pub(super) fn look(
+    pub(super) fn run_health_check(
         &mut self,
         id: HostId,
         resource: ResourceId,

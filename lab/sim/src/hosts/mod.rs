@@ -295,7 +295,7 @@ impl Hosts {
             }
             EntryPoint::LooksAlive | EntryPoint::IsAlive => {
                 let thorough = entry == EntryPoint::IsAlive;
-                let (mut steps, result) = self.look(id, resource, thorough, around);
+                let (mut steps, result) = self.run_health_check(id, resource, thorough, around);
                 steps.extend(returned(millis(if thorough { 10 } else { 1 }), result));
                 steps
             }

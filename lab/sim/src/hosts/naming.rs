@@ -45,7 +45,7 @@ impl Hosts {
         let outside = &mut *around.outside;
         let parameters = &instance.spec.parameters;
         let answer = outside.control(node, resource, parameters, asked, networks, clocks);
-        (answer, told(resource, instance, outside))
+        (answer, directory_report(resource, instance, outside))
     }
 
     /// Returns a network name's report after a health check: a lost registration if the check
@@ -88,7 +88,7 @@ pub(super) fn registered(
     outside: &mut Outside,
 ) -> Steps {
     let again = outside.registered_again_after(resource);
-    let mut steps = told(resource, instance, outside);
+    let mut steps = directory_report(resource, instance, outside);
     let attempt = instance.attempt;
     let is_name = matches!(
         instance.spec.parameters,
@@ -101,7 +101,7 @@ pub(super) fn registered(
 
 /// Returns a network name's report of its directory operations. It also copies the computer account
 /// from the report into the instance, as the cluster database will store it.
-fn told(resource: ResourceId, instance: &mut Instance, outside: &mut Outside) -> Steps {
+fn directory_report(resource: ResourceId, instance: &mut Instance, outside: &mut Outside) -> Steps {
     let Some(outcome) = outside.take_report(resource) else {
         return Vec::new();
     };

@@ -54,7 +54,7 @@ impl Hosts {
     }
 
     /// Resumes the calls that have stopped hanging; returns the resulting steps by host.
-    pub(crate) fn go_on(&mut self, around: &mut Surroundings<'_>) -> Vec<(HostId, Steps)> {
+    pub(crate) fn resume_calls(&mut self, around: &mut Surroundings<'_>) -> Vec<(HostId, Steps)> {
         let mut gone_on = Vec::new();
         for (id, resource, held) in self.released(around.scripts) {
             let steps = match held.call {

@@ -81,9 +81,12 @@ impl Bench {
         (&mut self.hosts[usize::from(on) - 1], around)
     }
 
-    fn go_on(&mut self, on: u8) -> Vec<Later> {
+    fn resume_calls(&mut self, on: u8) -> Vec<Later> {
         let (hosts, mut around) = self.around(on);
-        let steps = hosts.go_on(&mut around).into_iter().flat_map(|it| it.1);
+        let steps = hosts
+            .resume_calls(&mut around)
+            .into_iter()
+            .flat_map(|it| it.1);
         steps.map(|(_, later)| later).collect()
     }
 
@@ -227,13 +230,13 @@ fn what_hung_goes_on_when_the_script_is_gone() {
         .add(FaultId(1), APP, Behaviour::Hung, Scope::ALL);
     assert!(bench.call(1, APP, EntryPoint::IsAlive).is_empty());
     assert!(bench.call(1, APP, EntryPoint::Terminate).is_empty());
-    assert!(bench.go_on(1).is_empty());
+    assert!(bench.resume_calls(1).is_empty());
     bench.scripts.heal(FaultId(1));
-    let [alive, ended] = bench.go_on(1).try_into().unwrap();
+    let [alive, ended] = bench.resume_calls(1).try_into().unwrap();
     assert!(matches!(alive, Later::Report(HostReport::Returned { .. })));
     assert!(matches!(ended, Later::Report(HostReport::Returned { .. })));
     assert!(bench.outside.runs(APP).is_empty());
-    assert!(bench.go_on(1).is_empty());
+    assert!(bench.resume_calls(1).is_empty());
 }
 
 #[test]
@@ -253,7 +256,7 @@ fn an_online_that_terminate_has_overtaken_starts_nothing() {
         }
         bench.scripts.heal(FaultId(1));
         let starts = bench
-            .go_on(1)
+            .resume_calls(1)
             .iter()
             .any(|it| matches!(it, Later::Finish { .. }));
         assert_eq!(starts, !is_terminated);

@@ -117,7 +117,7 @@ impl<'a> Drawer<'a> {
     /// Returns the steps that prepare some classes, from [`QUIET`] on.
     pub(super) fn preparation(&mut self, is_on: impl Fn(Class) -> bool) -> Vec<(Duration, Act)> {
         let kinds = catalog::PREPARATION.iter().filter(|it| is_on(it.class));
-        let acts = kinds.filter_map(|it| self.aimed(it.template, |it| it.via("")));
+        let acts = kinds.filter_map(|kind| self.aimed(kind.template, |it| it.via("")));
         let times = (0..).map(|place| QUIET + PREPARATION_GAP * place);
         times.zip(acts).collect()
     }
@@ -126,7 +126,7 @@ impl<'a> Drawer<'a> {
         let classes = self.classes();
         let kinds = |class: &Class| -> Vec<&Kind> {
             let all = catalog::FAULTS.iter().chain(catalog::OPERATIONS);
-            all.filter(|it| it.class == *class && self.is_fair(it))
+            all.filter(|it| it.class == *class && self.is_recoverable(it))
                 .collect()
         };
         let kinds: Vec<Vec<&Kind>> = classes.iter().map(kinds).collect();
@@ -157,7 +157,7 @@ impl<'a> Drawer<'a> {
 
     /// Returns whether the cluster can recover from a kind of step. Without deadlock detection, a
     /// call that hangs does so for ever, as on Windows Server.
-    fn is_fair(&self, kind: &Kind) -> bool {
+    fn is_recoverable(&self, kind: &Kind) -> bool {
         kind.name != "resource-hang-once" || self.plan.model.cluster.deadlock_detection
     }
 }

@@ -180,7 +180,7 @@ impl<'w> Run<'w> {
                 acts.pop_front();
             }
             // Call the watcher now, so that it sees the acts' effects at their own time.
-            self.look()?;
+            self.check_and_watch()?;
         }
     }
 
@@ -208,7 +208,7 @@ impl<'w> Run<'w> {
     ) -> Result<(), Failure> {
         while self.world().now() < limit && !self.stopped && !is_done(&self.session) {
             let stop = self.session.run_to_change(limit);
-            self.look()?;
+            self.check_and_watch()?;
             if stop == Stop::Time {
                 break;
             }
@@ -235,7 +235,7 @@ impl<'w> Run<'w> {
         }
     }
 
-    fn look(&mut self) -> Result<(), Failure> {
+    fn check_and_watch(&mut self) -> Result<(), Failure> {
         self.violation()?;
         self.reached.observe(self.session.world());
         self.stopped |= !(self.watch)(self.session.world());
@@ -244,11 +244,11 @@ impl<'w> Run<'w> {
 
     fn violation(&self) -> Result<(), Failure> {
         let first = self.world().checkers.violations().first();
-        first.map(unsafe_at).map_or(Ok(()), Err)
+        first.map(safety_failure).map_or(Ok(()), Err)
     }
 }
 
-fn unsafe_at(violation: &Violation) -> Failure {
+fn safety_failure(violation: &Violation) -> Failure {
     Failure {
         kind: FailureKind::Safety,
         invariant: Some(violation.checker.to_owned()),

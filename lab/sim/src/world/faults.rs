@@ -31,7 +31,7 @@ impl World {
                 let before = self.links();
                 self.state.networks.heal(id);
                 self.state.scripts.heal(id);
-                self.hosts_go_on();
+                self.resume_hung_calls();
                 self.tell_faults();
                 self.tell_links(&before);
             }

@@ -43,7 +43,7 @@ impl World {
 
     pub(super) fn host_later(&mut self, node: NodeId, host: HostId, later: Later) {
         match later {
-            Later::Report(report) => self.give(node, Event::Host { host, report }),
+            Later::Report(report) => self.give_event(node, Event::Host { host, report }),
             Later::Finish {
                 resource,
                 attempt,
@@ -73,10 +73,10 @@ impl World {
     }
 
     /// Resumes the calls that hung because of a script that has been removed.
-    pub(super) fn hosts_go_on(&mut self) {
+    pub(super) fn resume_hung_calls(&mut self) {
         for node in self.state.plan.servers().iter() {
-            let gone_on = self.with_hosts(node, |server, around| server.hosts.go_on(around));
-            for (host, steps) in gone_on {
+            let resumed = self.with_hosts(node, |server, around| server.hosts.resume_calls(around));
+            for (host, steps) in resumed {
                 self.plan_steps(node, host, steps);
             }
         }

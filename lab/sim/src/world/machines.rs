@@ -131,14 +131,14 @@ impl World {
     pub(super) fn tell_link(&mut self, node: NodeId, network: NetworkId) {
         let up = self.state.networks.is_linked(node.into(), network);
         if set_listed(&mut self.servers[node.index()].unlinked, network, !up) {
-            self.give(node, Event::Interface { network, up });
+            self.give_event(node, Event::Interface { network, up });
         }
         let silent = self
             .state
             .networks
             .hears_no_outside_host(node.into(), network);
         if set_listed(&mut self.servers[node.index()].silent, network, silent) {
-            self.give(node, Event::OutsideHosts { network, silent });
+            self.give_event(node, Event::OutsideHosts { network, silent });
         }
     }
 }

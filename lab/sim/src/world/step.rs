@@ -28,7 +28,7 @@ impl World {
             if let Some(times) = self.event_times.as_mut().filter(|_| what.is_of_protocol()) {
                 times.push(at);
             }
-            self.happen(what);
+            self.dispatch(what);
             let is_review = at >= self.review_at;
             if is_review {
                 self.review_at = at + REVIEW_EVERY;
@@ -81,7 +81,7 @@ impl World {
         }
     }
 
-    fn happen(&mut self, what: Happening) {
+    fn dispatch(&mut self, what: Happening) {
         match what {
             Happening::Frames {
                 network,
@@ -237,18 +237,18 @@ impl World {
             self.touched.insert(node);
         }
         match *what {
-            ForNode::Event(event) => self.give(node, event),
+            ForNode::Event(event) => self.give_event(node, event),
             ForNode::Link { network } => self.tell_link(node, network),
             ForNode::Faults => {
                 let faults = server.faults.clone();
-                self.give(node, Event::Faults(faults));
+                self.give_event(node, Event::Faults(faults));
             }
             ForNode::Disk { io, file } => {
                 if let Some(outcome) = server.disk.complete(file, io) {
                     if outcome == DiskOutcome::Failed {
                         self.check(&Change::LocalDiskFailed { node });
                     }
-                    self.give(node, Event::Disk { io, outcome });
+                    self.give_event(node, Event::Disk { io, outcome });
                 }
             }
             ForNode::Host { host, command } => self.host_command(node, host, command),
@@ -275,7 +275,7 @@ impl World {
     }
 
     /// Delivers an event to a node and performs its effects.
-    pub(super) fn give(&mut self, node: NodeId, event: Event) {
+    pub(super) fn give_event(&mut self, node: NodeId, event: Event) {
         let now = self.now;
         let Some(server) = self.servers.get_mut(node.index()) else {
             return;

@@ -37,7 +37,7 @@ impl KeptRuns {
     }
 
     /// Returns a callback that saves each run as it ends.
-    pub(super) fn heard(&self) -> Heard {
+    pub(super) fn saver(&self) -> Heard {
         let kept = Arc::clone(&self.0);
         Arc::new(move |row: &Row| {
             let mut kept = kept.lock();
@@ -73,7 +73,7 @@ mod tests {
         let case = "looks-alive/asked-every-five-seconds";
         let found = json!([{ "case": case, "generation": "2022", "verdict": "failed" }]);
         let kept: Vec<Kept> = serde_json::from_value(found.clone()).unwrap();
-        runs.heard()(&Report::of_kept("local", &kept).unwrap().cases[0]);
+        runs.saver()(&Report::of_kept("local", &kept).unwrap().cases[0]);
         let written = crate::results::read_one(folder.path(), None).unwrap();
         assert_eq!(written.map(|(_, it)| it), Some(found));
     }

@@ -26,7 +26,7 @@ pub(super) struct Durability {
     /// When the present incarnation of each node began.
     started: BTreeMap<NodeId, Timestamp>,
     /// For each node, when it last lost the witness to another node while frozen.
-    bereft: BTreeMap<NodeId, Timestamp>,
+    lost_witness_at: BTreeMap<NodeId, Timestamp>,
     /// The latest holder of the witness.
     holder: Option<NodeId>,
 }
@@ -68,16 +68,17 @@ impl Durability {
         let first = is_active(snapshot) && !known.opened;
         known.opened |= is_active(snapshot);
         let is_bereft = self
-            .bereft
+            .lost_witness_at
             .get(&snapshot.node)
             .is_some_and(|at| *at > since);
         first && !is_bereft && !self.is_gone(scene, view, since, members)
     }
 
-    fn witness_goes_to(&mut self, scene: &Scene<'_>, node: NodeId) {
+    fn note_witness_holder(&mut self, scene: &Scene<'_>, node: NodeId) {
         let before = self.holder.replace(node);
-        let sleeper = before.filter(|it| *it != node && scene.frozen.contains(*it));
-        self.bereft.extend(sleeper.map(|it| (it, scene.now)));
+        let frozen_holder = before.filter(|it| *it != node && scene.frozen.contains(*it));
+        self.lost_witness_at
+            .extend(frozen_holder.map(|it| (it, scene.now)));
     }
 
     /// Returns whether half of the members or more have a later view or a later incarnation.
@@ -113,9 +114,9 @@ impl Checker for Durability {
                 holder: Some(node),
                 ..
             } if scene.plan.settings.witness == Witness::Disk(disk) => {
-                self.witness_goes_to(scene, node)
+                self.note_witness_holder(scene, node)
             }
-            Change::ShareHolder { holder: Some(node) } => self.witness_goes_to(scene, node),
+            Change::ShareHolder { holder: Some(node) } => self.note_witness_holder(scene, node),
             _ => {}
         }
         Ok(())

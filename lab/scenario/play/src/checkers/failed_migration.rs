@@ -27,7 +27,7 @@ impl Checker for FailedMigration {
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         match *change {
             Change::Ended { node, .. } => self.open.retain(|it, _| it.0 != node),
-            Change::Notice { node, notice } => return self.hear(scene, node, notice),
+            Change::Notice { node, notice } => return self.check_notice(scene, node, notice),
             _ => {}
         }
         Ok(())
@@ -35,7 +35,12 @@ impl Checker for FailedMigration {
 }
 
 impl FailedMigration {
-    fn hear(&mut self, scene: &Scene<'_>, node: NodeId, notice: &Notice) -> Result<(), String> {
+    fn check_notice(
+        &mut self,
+        scene: &Scene<'_>,
+        node: NodeId,
+        notice: &Notice,
+    ) -> Result<(), String> {
         let refusals = |of| {
             scene
                 .outside

@@ -64,16 +64,16 @@ impl Grace {
     pub(super) fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
         self.pauses.see(scene, change);
         match change {
-            Change::Ended { node, .. } => self.takes_side(scene, *node, None),
+            Change::Ended { node, .. } => self.note_authority(scene, *node, None),
             Change::NodeSnapshot(snapshot) => {
                 let authority = is_active(snapshot).then(|| Authority::of(snapshot));
-                self.takes_side(scene, snapshot.node, authority);
+                self.note_authority(scene, snapshot.node, authority);
             }
             _ => {}
         }
     }
 
-    fn takes_side(&mut self, scene: &Scene<'_>, node: NodeId, authority: Option<Authority>) {
+    fn note_authority(&mut self, scene: &Scene<'_>, node: NodeId, authority: Option<Authority>) {
         let now = scene.now;
         let sides = self.sides.entry(node).or_default();
         let present = sides.iter_mut().find(|side| side.until.is_none());

@@ -18,7 +18,7 @@ pub(super) struct Isolation {
     /// The resources that failed after the first of those exits.
     failed: Vec<(NodeId, ResourceId)>,
     /// The resources whose IsAlive failed at this instant, which explains their failure.
-    unwell: Vec<(NodeId, ResourceId)>,
+    failed_is_alive: Vec<(NodeId, ResourceId)>,
     /// Resources outside of hosts, such as witnesses, whose own call has timed out. They fail when
     /// its stuck I/O completes, which may end a host at the same instant.
     deadlocked: BTreeSet<(NodeId, ResourceId)>,
@@ -37,7 +37,7 @@ impl Checker for Isolation {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        let verdict = self.instant_over(scene);
+        let verdict = self.check_previous_instant(scene);
         match change {
             Change::Opened {
                 node,
@@ -55,7 +55,7 @@ impl Checker for Isolation {
             Change::Notice {
                 node,
                 notice: Notice::IsAliveFailed { resource },
-            } => self.unwell.push((*node, *resource)),
+            } => self.failed_is_alive.push((*node, *resource)),
             Change::Notice {
                 node,
                 notice: Notice::EntryPointTimedOut { resource, .. },
@@ -70,7 +70,8 @@ impl Checker for Isolation {
                     },
             } => {
                 let it = (*node, *resource);
-                let has_own_cause = self.deadlocked.remove(&it) || self.unwell.contains(&it);
+                let has_own_cause =
+                    self.deadlocked.remove(&it) || self.failed_is_alive.contains(&it);
                 let fails = (*from, *to) == (ResourceState::Online, ResourceState::Failed);
                 if fails && !has_own_cause && self.ended.iter().any(|(on, _)| on == node) {
                     self.failed.push(it);
@@ -89,12 +90,12 @@ impl Isolation {
     }
 
     /// Checks the previous instant if time has advanced.
-    fn instant_over(&mut self, scene: &Scene<'_>) -> Result<(), String> {
+    fn check_previous_instant(&mut self, scene: &Scene<'_>) -> Result<(), String> {
         if self.at == scene.now {
             return Ok(());
         }
         self.at = scene.now;
-        self.unwell.clear();
+        self.failed_is_alive.clear();
         let failed = std::mem::take(&mut self.failed);
         let mut verdicts = failed
             .iter()
@@ -115,7 +116,7 @@ impl Isolation {
         let opened: Vec<_> = here.filter_map(|it| self.opened.get(it)).collect();
         let mine = |resource: &ResourceId| opened.iter().any(|it| it.contains(resource));
         let settings = scene.plan.model.resources.get(&failed);
-        let depends = settings.is_some_and(|it| it.dependencies.providers().any(|it| mine(&it)));
+        let depends = settings.is_some_and(|it| it.dependencies.providers().any(|id| mine(&id)));
         if mine(&failed) || depends {
             return Ok(());
         }

@@ -27,13 +27,13 @@ pub struct Acts {
 }
 
 /// The progress of the manual acts.
-pub(super) struct Hands<'s> {
+pub(super) struct ManualActs<'s> {
     left: &'s [Act],
     under_way: Vec<Task<'s>>,
     until: Timestamp,
 }
 
-impl<'s> Hands<'s> {
+impl<'s> ManualActs<'s> {
     pub(super) fn new(acts: &'s Acts) -> Self {
         Self {
             left: &acts.list,

@@ -101,7 +101,7 @@ impl Player<'_> {
     fn play_to_confirmation(&mut self) -> Vec<(usize, String, Timestamp)> {
         let mut all = Vec::new();
         loop {
-            self.hear_clients();
+            self.run_clients();
             let lost = self.poll_unconfirmed().into_iter();
             all.extend(lost.map(|(it, found)| (it.row, found, self.now())));
             let Some(deadline) = self.unconfirmed_deadline() else {

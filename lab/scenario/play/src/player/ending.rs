@@ -38,7 +38,7 @@ impl Player<'_> {
             }
             // A client may be done without any change in the lab.
             self.run_to_change(self.now() + CLOSING_POLL);
-            self.hear_clients();
+            self.run_clients();
         }
     }
 

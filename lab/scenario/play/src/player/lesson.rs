@@ -156,7 +156,7 @@ pub fn picture(session: &Session) -> Vec<String> {
 impl Player<'_> {
     /// Asks the question of a step. Returns the answer and, for a task, whether it was achieved.
     pub(super) fn put(&mut self, step: &Step, question: &Question) -> (Option<String>, bool) {
-        self.show_world();
+        self.call_watcher();
         let mut asking = Asking {
             step: step.name.as_deref(),
             ahead: Vec::new(),

@@ -48,7 +48,7 @@ use crate::session::Session;
 use crate::workload::Record;
 
 pub use action::is_disruptive;
-use acts::Hands;
+use acts::ManualActs;
 pub use acts::{Act, Acts};
 use check::Check;
 use confirmation::Unconfirmed;
@@ -117,7 +117,7 @@ fn play_all<'p>(
     let lab = session.lab().clone();
     let mut player = Player::new(session, audience);
     player.seed = seed;
-    player.send_clients(&lab);
+    player.create_clients(&lab);
     player.play(&lab, acts);
     player.report(&lab, seed)
 }
@@ -207,17 +207,17 @@ impl<'p> Player<'p> {
         if lab.scenario.is_empty() && acts.list.is_empty() {
             let until = acts.until.max(self.now() + WITHOUT_SCENARIO);
             while self.run_to_change(until) == Stop::Changed && self.goes_on() {
-                self.hear_clients();
+                self.run_clients();
             }
             return self.close();
         }
         let mut task = Task::serial(&lab.scenario);
-        let mut hands = Hands::new(acts);
+        let mut manual = ManualActs::new(acts);
         loop {
-            self.hear_clients();
+            self.run_clients();
             self.collect_evidence();
             self.watch_step_limits();
-            let rests = hands.poll(self);
+            let rests = manual.poll(self);
             if self.taken_over {
                 task = Task::Done;
             }
@@ -227,7 +227,7 @@ impl<'p> Player<'p> {
             if done || !self.goes_on() {
                 break;
             }
-            let by_hand = hands.deadline(self.now());
+            let by_hand = manual.deadline(self.now());
             let deadline = [
                 task.deadline(),
                 self.watch_deadline(),
@@ -244,13 +244,13 @@ impl<'p> Player<'p> {
         self.close();
     }
 
-    fn send_clients(&mut self, lab: &Lab) {
+    fn create_clients(&mut self, lab: &Lab) {
         let plan = &self.session.world().plan;
         let clients = lab.workloads.iter();
         self.clients = clients.filter_map(|it| Record::of(it, lab, plan)).collect();
     }
 
-    fn hear_clients(&mut self) {
+    fn run_clients(&mut self) {
         for record in &mut self.clients {
             record.work(self.session.world_mut());
         }
@@ -275,12 +275,12 @@ impl<'p> Player<'p> {
             if due.is_none() {
                 return Stop::Time;
             }
-            self.hear_clients();
+            self.run_clients();
         }
     }
 
     /// Calls the watcher before a step acts. Its result is ignored here and asked for again later.
-    fn show_world(&mut self) {
+    fn call_watcher(&mut self) {
         self.goes_on();
     }
 
@@ -402,7 +402,7 @@ impl<'p> Player<'p> {
     /// Polls all background checks: clients, `always` and unconfirmed expectations, operations,
     /// downtime.
     fn watch_all(&mut self) {
-        self.hear_clients();
+        self.run_clients();
         self.watch_always();
         self.watch_unconfirmed();
         self.watch_unawaited();

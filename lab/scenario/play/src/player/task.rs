@@ -232,7 +232,7 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
             Task::Until { at, row }
         }
         StepKind::Fault(fault) => {
-            player.show_world();
+            player.call_watcher();
             let text = step.text.strip_prefix("fault:").unwrap_or(&step.text);
             let row = player.begin(fault.position, name, StepType::Fault, text.trim_start());
             if fault.may_miss {
@@ -249,7 +249,7 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
 }
 
 fn act<'s>(step: &Step, action: &'s Action, ending: Ending, player: &mut Player<'_>) -> Task<'s> {
-    player.show_world();
+    player.call_watcher();
     let (name, text) = (step.name.as_ref(), action_text(step, action, ending));
     let row = player.begin(step.position, name, StepType::Do, &text);
     if is_disruptive(action) {

@@ -39,11 +39,13 @@ impl RunLog {
     /// Returns the story (the timeline in plain sentences), with the time of each sentence.
     #[must_use]
     pub fn story(&self) -> Vec<(Millis, Sentence)> {
-        self.told().map(|(_, at, it)| (at, it)).collect()
+        self.indexed_sentences()
+            .map(|(_, at, it)| (at, it))
+            .collect()
     }
 
     /// Iterates over the story's sentences, each with the index and the time of its log entry.
-    fn told(&self) -> impl Iterator<Item = (usize, Millis, Sentence)> {
+    fn indexed_sentences(&self) -> impl Iterator<Item = (usize, Millis, Sentence)> {
         let mut story = Story::default();
         let entries = self.entries.iter().enumerate();
         entries
@@ -68,7 +70,7 @@ impl RunReport {
     #[must_use]
     pub fn summary(&self) -> Vec<Line> {
         let log = &self.log;
-        let story = log.told().map(|(place, _, it)| (place, it));
+        let story = log.indexed_sentences().map(|(place, _, it)| (place, it));
         summary::of(&log.entries, story.collect(), &log.plan, self)
     }
 }

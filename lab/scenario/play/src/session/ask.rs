@@ -77,7 +77,7 @@ impl Session {
             at,
             AdminCommand::GetProperty { object, name },
         );
-        Ok(self.told(request))
+        Ok(self.await_reply(request))
     }
 
     /// Performs an action and waits for its replies. Of several, the first that is not `Done` is
@@ -87,7 +87,10 @@ impl Session {
     /// Its selector matches nothing at the moment, or no node can be asked.
     pub fn answered(&mut self, action: &Action) -> Result<Told, Unfit> {
         let requests = self.act_once_heard(action)?;
-        let told: Vec<Told> = requests.into_iter().map(|it| self.told(it)).collect();
+        let told: Vec<Told> = requests
+            .into_iter()
+            .map(|it| self.await_reply(it))
+            .collect();
         let refused = told.into_iter().find(|it| *it != Told::Done);
         Ok(refused.unwrap_or(Told::Done))
     }
@@ -131,7 +134,7 @@ impl Session {
         };
         self.await_member();
         let request = self.request(command)?;
-        let told = self.told(request);
+        let told = self.await_reply(request);
         Ok(match self.answer(request) {
             Some(AdminReply::Data { bytes }) => Told::Value(text(&Value::Binary(bytes.clone()))),
             _ => told,
@@ -145,7 +148,7 @@ impl Session {
     pub fn objects(&mut self, through: &str) -> Result<Told, Unfit> {
         let at = self.node(through)?;
         let request = requests::ask(&mut self.world, at, AdminCommand::ListObjects);
-        Ok(self.told(request))
+        Ok(self.await_reply(request))
     }
 
     /// Sends a command to the lowest active member.
@@ -231,7 +234,7 @@ impl Session {
         Some(snapshot.hive.keys().iter().map(shown).collect())
     }
 
-    fn told(&mut self, request: RequestId) -> Told {
+    fn await_reply(&mut self, request: RequestId) -> Told {
         self.run_until(TIMEOUT, |session| session.answer(request).is_some());
         match self.answer(request) {
             None => Told::Silence,

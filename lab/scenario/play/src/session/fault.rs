@@ -69,7 +69,7 @@ impl Session {
     }
 
     /// Applies the permanent impairments that the lab file declares for networks and links.
-    pub(super) fn impair_for_good(&mut self) {
+    pub(super) fn apply_permanent_impairments(&mut self) {
         let networks = self.lab.networks.iter();
         let networks = networks.filter_map(|it| {
             Some(FaultKind::ImpairNetwork {

@@ -288,13 +288,13 @@ impl Session {
 
     /// Draws `count` nodes of `from`, and records them for the expectations that follow.
     pub(super) fn draw(&mut self, draw: Draw, from: NodeSet, count: u32) -> NodeSet {
-        let drawn = self.some(from, count).into_iter().collect();
+        let drawn = self.draw_nodes(from, count).into_iter().collect();
         self.drawn.insert(draw, drawn);
         drawn
     }
 
     /// Returns up to `count` random nodes of `from`, in the order in which they were drawn.
-    pub(super) fn some(&mut self, from: NodeSet, count: u32) -> Vec<NodeId> {
+    pub(super) fn draw_nodes(&mut self, from: NodeSet, count: u32) -> Vec<NodeId> {
         let mut left: Vec<NodeId> = from.iter().collect();
         let mut drawn = Vec::new();
         for _ in 0..count {

@@ -75,7 +75,7 @@ impl Session {
             PartitionShape::Bridge => {
                 let between = self.draw_any(self.unharmed(), 1)?;
                 let ends = all.difference(between);
-                let half = self.some(ends, ends.len() / 2).into_iter().collect();
+                let half = self.draw_nodes(ends, ends.len() / 2).into_iter().collect();
                 [half, ends.difference(half)]
             }
         };
@@ -85,7 +85,7 @@ impl Session {
     /// Returns the cuts of a ring in which each member reaches just enough neighbours for a
     /// majority.
     fn ring(&mut self, all: NodeSet) -> Vec<Cut> {
-        let ring = self.some(all, all.len());
+        let ring = self.draw_nodes(all, all.len());
         let reach = usize::try_from((majority_of(all) - 1).div_ceil(2)).unwrap_or(ring.len());
         let far = |place: usize| {
             let is_far = |other: usize| {

@@ -16,7 +16,7 @@ use crate::backend::Backend;
 use crate::log::{Entry, What, WorldEvent};
 use crate::machines::hang_policy;
 use crate::observation::really_on;
-use crate::serving::{has_failed, is_believed_online};
+use crate::serving::{has_failed, is_reported_online};
 
 /// The time that a node takes to detect a lost disk: it renews its reservation every 3 s, and waits
 /// for the answer.
@@ -185,10 +185,11 @@ impl Sign {
             Self::Removed(node) => {
                 let is_hung = world.machine(node).is_some_and(|it| it.hung);
                 let view = |other| Some(world.snapshot(other)?.view?.1);
-                !is_hung && !live.any(|it| view(it).is_some_and(|it| it.contains(node)))
+                !is_hung
+                    && !live.any(|peer| view(peer).is_some_and(|members| members.contains(node)))
             }
             Self::Failed(resource, on) => !live
-                .any(|it| on.is_none_or(|on| on == it) && is_believed_online(world, it, resource)),
+                .any(|it| on.is_none_or(|on| on == it) && is_reported_online(world, it, resource)),
             Self::BugCheck(node) => world.scripts.stuck_on(node).next().is_none(),
             Self::None => false,
         }

@@ -38,7 +38,7 @@ impl Nodes {
         match entry.what {
             // A fault of a machine that is off changes nothing.
             What::World(WorldEvent::Fault(_, Fault::Machine(node, fault)))
-                if is_told(fault) && !self.is_kept_off(node) =>
+                if has_own_events(fault) && !self.is_kept_off(node) =>
             {
                 self.faults.insert(node, fault);
             }
@@ -277,7 +277,7 @@ impl Nodes {
 }
 
 /// Returns whether a machine fault causes lab events with their own sentences, so it needs none.
-pub(super) fn is_told(fault: MachineFault) -> bool {
+pub(super) fn has_own_events(fault: MachineFault) -> bool {
     matches!(
         fault,
         MachineFault::PowerOff

@@ -66,7 +66,7 @@ pub fn of(
             continue;
         }
         nodes.note(entry);
-        for wait in waits.hear(entry, &nodes, plan) {
+        for wait in waits.observe(entry, &nodes, plan) {
             let heard = place + usize::from(wait.until >= entry.at);
             if let Some(item) = selector.select_wait(wait, heard) {
                 grouping.add(item, plan);

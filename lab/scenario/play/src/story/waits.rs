@@ -207,7 +207,7 @@ pub(super) struct Waits {
 impl Waits {
     /// Returns the long waits that have ended up to and including an entry. `nodes` must have noted
     /// it.
-    pub(super) fn hear(&mut self, entry: &Entry, nodes: &Nodes, plan: &Plan) -> Vec<Wait> {
+    pub(super) fn observe(&mut self, entry: &Entry, nodes: &Nodes, plan: &Plan) -> Vec<Wait> {
         let timers = &mut self.timers;
         timers.advance(entry.at);
         match &entry.what {

@@ -201,7 +201,7 @@ impl Probe {
     }
 
     fn covers(&self, node: NodeId) -> bool {
-        self.nodes.iter().any(|it| it.is_none_or(|it| it == node))
+        self.nodes.iter().any(|on| on.is_none_or(|id| id == node))
     }
 
     fn not_called(&self) -> String {

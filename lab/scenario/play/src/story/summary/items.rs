@@ -99,7 +99,7 @@ impl Selector {
         let (source, mut sentence) = match (told, &entry.what) {
             (Some(_), What::Notice(_, notice)) if is_detail(notice) => return None,
             (Some(told), _) => (Source::Story, told),
-            (None, What::Notice(node, notice)) => untold(*node, notice, plan)?,
+            (None, What::Notice(node, notice)) => summary_only_sentence(*node, notice, plan)?,
             (None, What::World(_)) => return None,
         };
         if let What::Notice(node, _) = entry.what
@@ -209,7 +209,7 @@ fn is_detail(notice: &Notice) -> bool {
 }
 
 /// Returns a sentence for a notice that the summary needs although the story has none for it.
-fn untold(node: NodeId, notice: &Notice, plan: &Plan) -> Option<(Source, Sentence)> {
+fn summary_only_sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<(Source, Sentence)> {
     let names = &plan.names;
     let logged = |source| {
         let say = format!("{}: {}.", names.of_node(node), notice_text(notice, names));
