@@ -120,7 +120,7 @@ impl Run {
             return Ok(Exit::Usage);
         }
         if self.ask && backend != Backend::Sim {
-            output::error("questions are asked on backend `sim`, whose time waits for answers");
+            output::error("--ask needs backend `sim`, which can pause for answers");
             return Ok(Exit::Usage);
         }
         for (what, path) in [("page", &self.html), ("picture", &self.svg)] {

@@ -26,7 +26,7 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
 
 /// Parses a shard such as `2/4`, the second of four.
 pub(crate) fn shard(text: &str) -> Result<(u64, u64), String> {
-    let shape = || "write which and of how many, for example 2/4".to_owned();
+    let shape = || "write the shard and the number of shards, for example 2/4".to_owned();
     let (place, of) = text.split_once('/').ok_or_else(shape)?;
     let place: u64 = place.parse().map_err(|_| shape())?;
     let of: u64 = of.parse().map_err(|_| shape())?;

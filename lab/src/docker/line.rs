@@ -91,7 +91,7 @@ impl Line {
         timeout: Duration,
     ) -> io::Result<UnixStream> {
         let AgentCommand::Start { incarnation, .. } = agent_command else {
-            return Err(io::Error::other("this order starts nothing"));
+            return Err(io::Error::other("the agent command is not `Start`"));
         };
         let until = Instant::now() + timeout;
         let state = self.state.lock();

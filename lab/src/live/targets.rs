@@ -414,5 +414,5 @@ fn watch(
 
 /// Returns the last log line of a process that did not start.
 fn reason(log: &Path) -> String {
-    part_logs::last_line(log).unwrap_or_else(|| "it said nothing".to_owned())
+    part_logs::last_line(log).unwrap_or_else(|| "its log is empty".to_owned())
 }

@@ -50,7 +50,9 @@ impl Recorder {
     /// Ends the recording, and returns it.
     pub(super) fn take(&self) -> io::Result<Replayer> {
         let since = self.mounted_at.lock().take();
-        let since = since.ok_or_else(|| io::Error::other("it has had no new mount since"))?;
+        let since = since.ok_or_else(|| {
+            io::Error::other("the disk was not mounted again after its last recording")
+        })?;
         let open = |extension| {
             let path = self.stem.with_extension(extension);
             let file = File::options().read(true).write(true).open(&path)?;

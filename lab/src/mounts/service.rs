@@ -172,7 +172,7 @@ impl Service {
             .slots
             .get(&(node, disk))
             .map(|it| it.directory.as_path());
-        found.ok_or_else(|| io::Error::other("its owner is no member"))
+        found.ok_or_else(|| io::Error::other("the disk's owner is not a member of the cluster"))
     }
 
     fn serve(&self, mut stream: &UnixStream) -> Option<()> {

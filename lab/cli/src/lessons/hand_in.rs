@@ -59,7 +59,7 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Class> {
         Some('{') => serde_json::from_str(text).map(|one| vec![one]),
         _ => return table(text),
     };
-    let all = all.context("it is not what a page hands in with \"Hand in answers\"")?;
+    let all = all.context("it is not a file that a page has saved with \"Hand in answers\"")?;
     let is_known = all.iter().all(|it| it.version == VERSION);
     ensure!(is_known, "it is of a newer version than this program");
     Ok(Class {

@@ -236,14 +236,14 @@ fn foreign(request: &Request, port: u16) -> Option<&'static str> {
         ["127.0.0.1", "localhost"].contains(&name) && given == port
     };
     if !is_own(&request.host) {
-        return Some("this page has another name");
+        return Some("open this page as localhost or 127.0.0.1, with its own port");
     }
     let origin = request.origin.as_deref();
     if origin.is_some_and(|it| !it.strip_prefix("http://").is_some_and(is_own)) {
         return Some("another site's page has sent this");
     }
     // A page cannot send JSON to another origin without a CORS preflight.
-    (request.method == "POST" && !request.is_json).then_some("only JSON is taken")
+    (request.method == "POST" && !request.is_json).then_some("a POST request must be JSON")
 }
 
 #[cfg(test)]

@@ -114,7 +114,7 @@ impl Client {
         let unknown = || {
             error(
                 SERVER_UNAVAILABLE,
-                format!("`{name}` is no cluster or node of the lab"),
+                format!("the lab has no cluster or node named `{name}`"),
             )
         };
         let node = snapshot.own_server(&name).ok_or_else(unknown)?.1;

@@ -171,7 +171,9 @@ fn lab(path: &Path, attack: &mut Attack) -> anyhow::Result<Option<LabFile>> {
     };
     attack.resolve(&lab);
     if lab.text.len() > LAB_MAX {
-        output::error("a cluster takes lab files of up to 1 MB; put it into an image of your own");
+        output::error(
+            "the lab file exceeds the 1 MB that a job can carry; put it into an image of your own",
+        );
         return Ok(None);
     }
     let is_below = path

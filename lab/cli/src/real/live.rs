@@ -77,7 +77,7 @@ fn request_of(step: &str) -> anyhow::Result<Request> {
         [verb] if STEP_KEYS.contains(verb) => Ok(Request::Step {
             step: step.to_owned(),
         }),
-        _ => bail!("a page does not give this order; `looksalive cluster` does"),
+        _ => bail!("this action is not available in the page; use `looksalive cluster`"),
     }
 }
 

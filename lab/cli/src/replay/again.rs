@@ -84,7 +84,7 @@ impl Run {
                 let at = at.since(Timestamp::ZERO);
                 ensure!(
                     at < plan.length,
-                    "the time of faults is over; go back first"
+                    "fault injection has ended at this time; go back with r or t first"
                 );
                 let step = what.read(&plan.lab).map_err(Error::msg)?.step;
                 let act = of_swarm(step)?;

@@ -205,7 +205,8 @@ impl Stepper {
     }
 
     fn undo(&mut self) -> anyhow::Result<()> {
-        (self.run, self.tape, self.now) = self.earlier.pop().context("nothing was done by hand")?;
+        (self.run, self.tape, self.now) =
+            self.earlier.pop().context("there is no f or o to undo")?;
         self.place = self.tape.place_at(self.now);
         (self.before, self.has_ended) = (self.place, false);
         say(&format!("at {}", millis(self.now)));

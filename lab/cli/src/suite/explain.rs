@@ -93,7 +93,7 @@ impl Explain {
             let words =
                 import::some_of(&Vec::from_iter(unknown.iter().map(|it| format!("`{it}`"))));
             output::error(&format!(
-                "{words} is no event, error or property that is known here; {hint}"
+                "unknown event, error or property: {words}; {hint}"
             ));
         }
         Ok(if found.is_empty() {

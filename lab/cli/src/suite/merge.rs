@@ -46,7 +46,7 @@ impl Results {
         let name = "looksalive".to_owned();
         let argv = [name].into_iter().chain(work.command.iter().cloned());
         let command = Arguments::try_parse_from(argv).map(|it| it.command);
-        match command.context("it is of a command that this release lacks")? {
+        match command.context("this release does not know the command that wrote it")? {
             Command::Swarm(swarm) => Ok(Self::Seeds(Box::new(swarm.attack), None)),
             Command::Suite(command) => {
                 let suite::Command::Conformance(command) = *command else {
@@ -62,7 +62,7 @@ impl Results {
 
     /// Adds the results of one shard.
     fn take(&mut self, found: Value) -> anyhow::Result<()> {
-        let because = "it has not what its command finds";
+        let because = "its results do not have the format of its command";
         match self {
             Self::Seeds(_, all) => {
                 let found: Tally = serde_json::from_value(found).context(because)?;
@@ -74,7 +74,7 @@ impl Results {
             Self::Cases(_, all) => {
                 let found: Vec<Kept> = serde_json::from_value(found).context(because)?;
                 all.extend(found);
-                ensure!(all.len() <= RUNS_MAX, "the suite has fewer runs than these");
+                ensure!(all.len() <= RUNS_MAX, "the results have too many runs");
             }
         }
         Ok(())
