@@ -70,14 +70,14 @@ impl<'l> Line<'l> {
             ("open", "file", _) => [live::names(), built_in::names()].concat(),
             (_, "file" | "files", _) | ("new", "from", _) => built_in::names(),
             (_, "lesson", _) => course::labs().map(|it| it.name).collect(),
-            (_, "lab", _) | ("fault" | "expect", "words", []) => live::names(),
-            ("logs" | "exec", "words", []) => [live::names(), things(&["node"])].concat(),
-            ("logs" | "exec", "words", [lab]) => self::things(Some(lab), &["node"]),
+            (_, "lab", _) | ("fault", "words", []) | ("expect", "argv", []) => live::names(),
+            ("logs" | "exec", "argv", []) => [live::names(), things(&["node"])].concat(),
+            ("logs" | "exec", "argv", [lab]) => self::things(Some(lab), &["node"]),
             ("move", "to", [what]) if what.contains('/') => things(&["group"]),
             (_, "node" | "nodes", _) | ("move" | "pause", "to", _) => things(&["node"]),
             (_, "group" | "what", _) => things(&["group", "resource"]),
             (_, "resource", _) => things(&["resource"]),
-            ("show", "name", [kind]) | ("set", "words", [kind]) => things(&[kind]),
+            ("show", "name", [kind]) | ("set", "argv", [kind]) => things(&[kind]),
             _ => Vec::new(),
         }
     }
