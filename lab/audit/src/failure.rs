@@ -90,7 +90,7 @@ impl FromStr for FailureKind {
         let found = Self::ALL.iter().find(|it| it.1 == word);
         found
             .map(|it| it.0)
-            .ok_or_else(|| format!("`{word}` is no kind of failure"))
+            .ok_or_else(|| format!("`{word}` is not a kind of failure"))
     }
 }
 

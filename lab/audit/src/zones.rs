@@ -102,8 +102,8 @@ impl Zones {
                 .map(|it| format!("`{}`, ", subject.name(it)))
                 .collect();
             Error::Usage(format!(
-                "`{name}` is no node, role or site of this cluster; name one, such as {names}or \
-                 `{OUTSIDE}`"
+                "`{name}` is not a node, role or site of this cluster; name one, such as \
+                 {names}or `{OUTSIDE}`"
             ))
         })
     }

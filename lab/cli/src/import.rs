@@ -37,12 +37,7 @@ pub(crate) struct Import {
     lose: Option<String>,
 
     /// The release of the cluster, if the listings do not show it; default: 2022
-    #[arg(
-        long = "release",
-        alias = "generation",
-        value_name = "RELEASE",
-        value_name = "GENERATION"
-    )]
+    #[arg(long = "release", alias = "generation", value_name = "RELEASE")]
     generation: Option<Generation>,
 }
 

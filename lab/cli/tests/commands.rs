@@ -406,7 +406,7 @@ fn a_lesson_asks_before_each_step_and_keeps_score() {
     }
     let output = looksalive(&["run", "--ask", GOOD]);
     assert_eq!(output.status.code(), Some(64));
-    assert!(text(&output.stderr).contains("asks nothing"));
+    assert!(text(&output.stderr).contains("has no questions"));
 }
 
 #[test]

@@ -183,7 +183,8 @@ fn read(it: &mut Monitor<'_>, code: u32) -> Result<Vec<u8>, Stop> {
 }
 
 fn list(it: &mut Monitor<'_>, code: u32) -> Result<Vec<Property>, Stop> {
-    let malformed = format!("the output of {code:#010x} is no property list; check its end marks");
+    let malformed =
+        format!("the output of {code:#010x} is not a property list; check its end marks");
     output::properties(&read(it, code)?).ok_or(Stop::Failed(malformed))
 }
 

@@ -161,7 +161,12 @@ impl Client {
                 // Without a domain there is no server with which the name could register.
                 true if snapshot.cluster.domain.is_none() => return Ok(String::new()),
                 true => object,
-                false => return Err(error(INVALID_PARAMETER, "the resource is no network name")),
+                false => {
+                    return Err(error(
+                        INVALID_PARAMETER,
+                        "the resource is not a network name",
+                    ));
+                }
             },
             (_, [object]) if name.is_some() || kind == Kind::Cluster => object,
             _ => {

@@ -188,7 +188,7 @@ fn introduction(lab: &Lab) -> String {
 pub(crate) fn asks(lab: &Lab) -> bool {
     let asks = has_question(&lab.scenario);
     if !asks {
-        output::error("this lab asks nothing; questions stand in its steps as `ask`");
+        output::error("this lab has no questions; add them to its steps with `ask`");
     }
     asks
 }

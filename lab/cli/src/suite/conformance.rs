@@ -235,12 +235,7 @@ pub(crate) struct Choice {
     #[arg(long, value_enum)]
     pub(crate) profile: Option<Profile>,
     /// Only this release of Windows Server
-    #[arg(
-        long = "release",
-        alias = "generation",
-        value_name = "RELEASE",
-        value_name = "GENERATION"
-    )]
+    #[arg(long = "release", alias = "generation", value_name = "RELEASE")]
     pub(crate) generation: Option<Generation>,
 }
 

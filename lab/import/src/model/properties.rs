@@ -144,7 +144,7 @@ impl Sieve<'_> {
                 Some((name, None))
                     if is_unreadable(find(name), &value) && !NEVER_EMPTY.contains(&name) =>
                 {
-                    self.notes.doubt(&format!("{name} is no number"), owner);
+                    self.notes.doubt(&format!("{name} is not a number"), owner);
                 }
                 Some((name, None)) => self.notes.omit(
                     &format!(

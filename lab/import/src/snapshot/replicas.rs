@@ -162,7 +162,10 @@ impl Builder<'_> {
             }
             Some(Err(_)) => {
                 self.doubt(
-                    &format!("the required secondaries at {} are no number", record.place),
+                    &format!(
+                        "the required secondaries at {} are not a number",
+                        record.place
+                    ),
                     at,
                 );
             }

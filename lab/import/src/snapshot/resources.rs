@@ -216,7 +216,7 @@ fn type_of(record: &Record) -> Result<String, Problem> {
         if !listed.starts_with(char::is_alphanumeric) {
             return Err(record
                 .place
-                .problem(format!("`{listed}` is no type"), USE_COLLECTOR));
+                .problem(format!("`{listed}` is not a resource type"), USE_COLLECTOR));
         }
         return Ok(known.unwrap_or(listed).to_owned());
     };
