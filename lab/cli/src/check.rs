@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use base::counted;
 use clap::Args;
 use file::model::{Lab, Unsupported};
 use file::{Checked, Severity};
@@ -209,20 +210,20 @@ fn summary(checked: &Checked) -> String {
     let Some(lab) = &checked.lab else {
         return format!(
             "{}, {}",
-            plural(errors, "error"),
-            plural(warnings, "warning")
+            counted(errors, "error"),
+            counted(warnings, "warning")
         );
     };
     let parts = [
-        plural(lab.nodes.len(), "node"),
-        plural(lab.cluster.groups.len(), "role"),
-        plural(lab.scenario.len(), "step"),
+        counted(lab.nodes.len(), "node"),
+        counted(lab.cluster.groups.len(), "role"),
+        counted(lab.scenario.len(), "step"),
     ];
     let good = format!("good ({})", parts.join(", "));
     if warnings == 0 {
         good
     } else {
-        format!("{good}, {}", plural(warnings, "warning"))
+        format!("{good}, {}", counted(warnings, "warning"))
     }
 }
 
@@ -230,11 +231,6 @@ fn counts(checked: &Checked) -> (usize, usize) {
     let is_error = |one: &&file::Diagnostic| one.severity == Severity::Error;
     let errors = checked.diagnostics.iter().filter(is_error).count();
     (errors + checked.omitted, checked.diagnostics.len() - errors)
-}
-
-fn plural(count: usize, word: &str) -> String {
-    let ending = if count == 1 { "" } else { "s" };
-    format!("{count} {word}{ending}")
 }
 
 fn document(path: &Path, outcome: Result<&Checked, &std::io::Error>, advice: &[String]) -> Json {

@@ -189,13 +189,10 @@ fn from_rows<'r>(name: &str, rows: impl Iterator<Item = &'r Fact>) -> Explanatio
         list.extend(new);
     };
     for row in rows {
-        let not_emulated = row.later.as_ref().or(row.not_here.as_ref());
-        found
-            .meaning
-            .push(match not_emulated.filter(|_| row.cases.is_empty()) {
-                Some(why) => format!("{} (not emulated: {why})", row.text),
-                None => row.text.clone(),
-            });
+        found.meaning.push(match not_emulated(row) {
+            Some(remark) => format!("{} {remark}", row.text),
+            None => row.text.clone(),
+        });
         let (address, is_about_it) = conformance::document(row.section(), name).unzip();
         // The main document of a later row's section may be about something else.
         let is_wanted = found.sources.is_empty() || is_about_it == Some(true);
@@ -223,6 +220,15 @@ fn span_of(text: &str) -> Option<std::ops::RangeInclusive<u16>> {
     Some(first.parse().ok()?..=last.parse().ok()?)
 }
 
+/// Returns a remark in brackets if labs do not emulate the fact of this row.
+fn not_emulated(row: &Fact) -> Option<String> {
+    let why = row.later.as_ref().or(row.not_here.as_ref());
+    Some(format!(
+        "(not emulated: {})",
+        why.filter(|_| row.cases.is_empty())?
+    ))
+}
+
 fn event(id: u16, reference: &Reference) -> Option<Explanation> {
     let name = id.to_string();
     // Outside section 9, the list of events, a number may be a time, a port or an error.
@@ -237,23 +243,19 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
     };
     let mut rows: Vec<&Fact> = reference.row.iter().filter(is_about).collect();
     rows.sort_by_key(|it| it.section() != "9");
-    let mut found = from_rows(&name, rows.into_iter());
+    let mut found = from_rows(&name, rows.iter().copied());
     let mut spans = reference.row.iter().filter(|it| it.section() == "9");
     if let Some(row) = spans.find(|row| span_of(&row.text).is_some_and(|ids| ids.contains(&id))) {
         let about = from_rows(&name, [row].into_iter());
         (found.meaning, found.sources) = ([about.meaning, found.meaning].concat(), about.sources);
+        rows.insert(0, row);
         found.cases.extend(about.cases);
     }
     if let Some(meaning) = events::meaning(id) {
         // Replace the rows of the list of events, which give only the topic, with the full meaning.
         let is_of_list = |text: &String| text.starts_with(|it: char| it.is_ascii_digit());
-        let lacking = found
-            .meaning
-            .iter()
-            .filter(|it| is_of_list(it) && it.contains("(not emulated: "));
-        let lacking = lacking
-            .filter_map(|it| Some(it[it.find("(not emulated: ")?..].to_owned()))
-            .next();
+        let mut listed = rows.into_iter().filter(|row| is_of_list(&row.text));
+        let lacking = listed.find_map(not_emulated);
         found.meaning.retain(|text| !is_of_list(text));
         found
             .meaning
