@@ -1,4 +1,8 @@
-//! The top tier: cluster abstractions. Groups, resources and what keeps them running.
+//! The top tier of a node: groups and resources, and their administration. Start reading at
+//! [`rcm`], the resource control manager, which starts, monitors, restarts and moves them, and at
+//! [`api`], the commands that administrators send to it. [`restype`], [`plugin`] and [`dll`] are
+//! the interfaces to resource hosts, plug-ins and resource DLLs. [`checkpoint`] and [`eventlog`]
+//! are the tier's other two managers.
 
 pub mod api;
 pub mod checkpoint;
@@ -14,7 +18,7 @@ use std::sync::Arc;
 
 use base::{NodeId, Now, ResourceId, ResourceState, Rng};
 
-/// What a manager of this tier sees during one call.
+/// The context that a manager of this tier gets for one call.
 #[derive(Debug)]
 pub struct Context<'a> {
     /// The time of the call.
@@ -25,11 +29,11 @@ pub struct Context<'a> {
     pub bottom: &'a bottom::Facts,
     /// Facts of the middle tier.
     pub middle: &'a middle::Facts,
-    /// This node's randomness.
+    /// This node's random number generator.
     pub rng: &'a mut Rng,
 }
 
-/// What the managers of this tier have published, for snapshots and checkers.
+/// The state that the managers of this tier publish, for snapshots and checkers.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Facts {
     /// State of every resource of the groups that this node owns.

@@ -8,7 +8,7 @@ pub(crate) fn node(number: u8) -> NodeId {
     NodeId::new(number).expect("1 to 64")
 }
 
-/// A member of a quorate view that nothing is known of yet.
+/// Returns the facts of a member of a quorate view, with an empty configuration.
 pub(crate) fn facts(me: NodeId) -> middle::Facts {
     middle::Facts {
         active: true,
@@ -18,7 +18,7 @@ pub(crate) fn facts(me: NodeId) -> middle::Facts {
     }
 }
 
-/// Hands a manager an input, and runs its assertions.
+/// Passes an input to a manager, checks its invariants, and returns its outputs.
 pub(crate) fn handle<M>(manager: &mut M, facts: &middle::Facts, input: M::Input) -> Vec<M::Output>
 where
     M: for<'a> Manager<Context<'a> = Context<'a>>,

@@ -1,16 +1,16 @@
-//! An object with everything that is known of it.
+//! The full description of a cluster object: state, owners and properties.
 
 use base::NodeId;
 use middle::database::Value;
 
 use super::Entry;
 
-/// An object with everything that is known of it.
+/// An object with its state, owners and properties.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Described {
     /// The object, its name and its state.
     pub entry: Entry,
-    /// Of a resource the nodes that may own it, of a group those that it prefers, best first.
+    /// The possible owners of a resource, or the preferred owners of a group, best first.
     pub owners: Vec<NodeId>,
     /// Common properties by name.
     pub common: Vec<(String, Value)>,

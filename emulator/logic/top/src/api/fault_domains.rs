@@ -16,9 +16,9 @@ const KEY: &str = "FaultDomains";
 const LAST_NUMBER: &str = "LastNumber";
 const SITE: &str = "FaultDomain";
 const PREFERRED_SITE: &str = "PreferredSite";
-/// Nodes have their own numbers; other fault domains are numbered after this one.
+/// Nodes are numbered by their node ID; other fault domains get numbers above this one.
 const FIRST_NUMBER: u32 = 1_000;
-/// With five values each, all of them fit into one update.
+/// The maximum number of fault domains. With five values each, all fit into one update.
 const DOMAINS_MAX: usize = 512;
 /// Longest name, description or location, in bytes.
 const TEXT_MAX: usize = 255;
@@ -43,7 +43,7 @@ pub struct FaultDomain {
     pub name: String,
     /// Its level.
     pub kind: FaultDomainKind,
-    /// The name of the fault domain that it is in; empty at the top.
+    /// The name of its parent; empty at the top level.
     pub parent: String,
     /// Free text.
     pub description: String,
@@ -56,7 +56,7 @@ pub struct FaultDomain {
 pub enum FaultDomainChange {
     /// Adds a site, rack or chassis.
     Create(FaultDomain),
-    /// Sets what is given.
+    /// Sets the fields that are `Some`.
     Set {
         name: String,
         new_name: Option<String>,
@@ -76,7 +76,7 @@ pub type Invalid = (u32, String);
 /// All fault domains of a cluster.
 #[derive(Clone, Debug)]
 pub struct FaultDomains {
-    /// By a number that survives a rename and is never used again.
+    /// The fault domains by number. A number survives a rename and is never reused.
     pub domains: BTreeMap<u32, FaultDomain>,
     last_number: u32,
     preferred_site: String,
@@ -85,7 +85,7 @@ pub struct FaultDomains {
 impl FaultDomainKind {
     const ALL: [Self; 4] = [Self::Site, Self::Rack, Self::Chassis, Self::Node];
 
-    /// Its name in messages and in the cluster database.
+    /// Returns the level's name in messages and in the cluster database.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -98,7 +98,7 @@ impl FaultDomainKind {
 }
 
 impl FaultDomain {
-    /// A fault domain without description and location.
+    /// Creates a fault domain without description and location.
     #[must_use]
     pub fn new(kind: FaultDomainKind, name: &str, parent: &str) -> Self {
         Self {
@@ -134,7 +134,7 @@ impl FaultDomain {
 }
 
 impl FaultDomains {
-    /// The stored tree, with the nodes that the cluster has now.
+    /// Reads the stored tree, and adds the cluster's current nodes.
     #[must_use]
     pub fn read(hive: &Hive) -> Self {
         let numbers = hive.subkeys(KEY).filter_map(|it| it.parse().ok());
@@ -183,13 +183,13 @@ impl FaultDomains {
         }
     }
 
-    /// Forgets where an evicted node was.
+    /// Removes an evicted node from the stored tree.
     pub(crate) fn forget_node(hive: &mut Hive, node: NodeId) {
         let key = key(node.number().into());
         hive.apply(&HiveChange::DeleteKey { key });
     }
 
-    /// The tree after a change.
+    /// Returns the tree after a change.
     ///
     /// # Errors
     /// The change names a fault domain that does not exist, or the result is not a valid tree.
@@ -221,7 +221,7 @@ impl FaultDomains {
         Ok(tree)
     }
 
-    /// The fault domain of this name, with its number.
+    /// Returns the fault domain of this name, with its number.
     #[must_use]
     pub fn find(&self, name: &str) -> Option<(u32, &FaultDomain)> {
         let mut all = self.domains.iter().map(|(number, it)| (*number, it));
@@ -286,7 +286,7 @@ impl FaultDomains {
         Ok(())
     }
 
-    /// What keeps its name and kind keeps its number.
+    /// Replaces the tree. A fault domain that keeps its name and kind keeps its number.
     fn replace(&mut self, domains: Vec<FaultDomain>) -> Result<(), Invalid> {
         let before = self.clone();
         self.domains.clear();
@@ -310,7 +310,7 @@ impl FaultDomains {
         Ok(())
     }
 
-    /// A parent may be given in any case, and is stored as it is named.
+    /// Rewrites each parent reference, which may be in any case, to the parent's own spelling.
     fn spell_parents(&mut self) {
         let names: Vec<String> = self.domains.values().map(|it| it.name.clone()).collect();
         for domain in self.domains.values_mut() {

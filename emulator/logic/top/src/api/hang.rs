@@ -1,8 +1,8 @@
-//! What a machine does with a cluster service that hangs: the cluster's properties that its network
-//! driver, which watches the service, goes by.
+//! The cluster properties that tell a machine's network driver how to handle a hung cluster
+//! service.
 //!
-//! Facts: reference section 1.5 (ClusSvcHangTimeout, HangRecoveryAction). The shells act on it,
-//! because a service that hangs decides nothing.
+//! Facts: reference section 1.5 (ClusSvcHangTimeout, HangRecoveryAction). The shells apply the
+//! policy, because a hung service cannot.
 
 use std::time::Duration;
 
@@ -11,10 +11,10 @@ use base::{Feature, Generation};
 use middle::database::Hive;
 use middle::settings::functional_level;
 
-/// What is done about it.
+/// The action taken when the service hangs (HangRecoveryAction).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HangRecovery {
-    /// Nothing (0), or a debugger that nobody continues (5).
+    /// No action (0), or a break into a debugger that is never continued (5).
     Nothing,
     /// An event is logged (1).
     Log,
@@ -24,18 +24,18 @@ pub enum HangRecovery {
     StopMachine,
 }
 
-/// How long a service may hang on a machine, and what is done then.
+/// The hang timeout of the cluster service, and the action taken when it expires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HangPolicy {
     /// The longest hang before the action is taken.
     pub timeout: Duration,
-    /// What is done.
+    /// The action.
     pub recovery: HangRecovery,
 }
 
 impl HangPolicy {
-    /// Reads what the cluster database of a node has of it; `generation` counts where that names
-    /// no functional level.
+    /// Reads the policy from a node's cluster database. `generation` applies if the database has no
+    /// functional level.
     #[must_use]
     pub fn read(hive: &Hive, generation: Generation) -> Self {
         let generation = functional_level(hive).unwrap_or(generation);

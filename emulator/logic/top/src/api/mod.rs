@@ -1,6 +1,6 @@
-//! What administrators ask for, and the answers they get.
+//! The commands of administrators, and the replies to them.
 //!
-//! Properties go by the names that administrators know; `property` has their table.
+//! Properties are identified by their Windows names; `property` looks them up.
 
 mod description;
 pub mod fault_domains;
@@ -30,18 +30,18 @@ use crate::rcm::model::{GroupSettings, ResourceSettings};
 
 /// The group of the disks that no role uses (2008 and later).
 pub const AVAILABLE_STORAGE: &str = "Available Storage";
-/// The value of the cluster's own key that is 1 while a virtual disk lacks copies. Our name.
+/// A value of the root key that is 1 while a virtual disk is degraded. The name is ours.
 pub const SPACE_DEGRADED: &str = "LabSpaceDegraded";
 
-/// One request of an administrator. Any member takes it; it reaches the owner by itself.
+/// A request of an administrator. Any member accepts it and forwards it to the responsible node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminCommand {
     /// Move a group to `to`, or to the best possible node (reference section 3.1).
     MoveGroup { group: GroupId, to: Option<NodeId> },
-    /// As `MoveGroup`, but a target that cannot take the group now gets it once it can (2012 and
-    /// later; move flag 4, reference section 3.1).
+    /// As `MoveGroup`, but if the target cannot take the group yet, the move waits until it can
+    /// (2012 and later; move flag 4, reference section 3.1).
     QueueMove { group: GroupId, to: Option<NodeId> },
-    /// As `MoveGroup`, by rules of its own (2012 and later).
+    /// As `MoveGroup`, with move flags (2012 and later).
     MoveGroupBy {
         group: GroupId,
         to: Option<NodeId>,
@@ -51,23 +51,24 @@ pub enum AdminCommand {
     OnlineGroup { group: GroupId },
     /// Take a group offline and keep it so.
     OfflineGroup { group: GroupId },
-    /// Bring a resource online, and what it depends on.
+    /// Bring a resource and its providers online.
     OnlineResource { resource: ResourceId },
-    /// Take a resource offline, and what depends on it. Its dependents come back with it.
+    /// Take a resource and its dependents offline. The dependents come back online with it.
     OfflineResource { resource: ResourceId },
     /// Treat a resource as inoperable (FailClusterResource).
     FailResource { resource: ResourceId },
-    /// Let a node take no new groups; with `drain`, move its groups away.
+    /// Pause a node, so that it takes no new groups; with `drain`, move its groups away.
     PauseNode { node: NodeId, drain: bool },
-    /// Let a node take no new groups, and move its groups to another one (2012 and later).
+    /// Pause a node, and move its groups to the node `to` (2012 and later).
     DrainTo { node: NodeId, to: NodeId },
-    /// End a pause, and move the groups back that were drained from the node if that is asked for.
+    /// Resume a paused node; with `failback`, move back the groups that were drained from it.
     ResumeNode {
         node: NodeId,
         failback: Option<DrainFailback>,
     },
-    /// CLUSCTL_RESOURCE_SET_MAINTENANCE_MODE of a disk: what its health checks answer is ignored.
-    /// `at` names the node that has to own it, as Windows Server's call can.
+    /// Set the maintenance mode of a disk (CLUSCTL_RESOURCE_SET_MAINTENANCE_MODE), in which the
+    /// results of its health checks are ignored. `at`, if given, must be the disk's owner, like the
+    /// host node in Windows Server's call.
     SetMaintenanceMode {
         resource: ResourceId,
         on: bool,
@@ -80,47 +81,47 @@ pub enum AdminCommand {
         at: NodeId,
         io: PageIo,
     },
-    /// A control code of a resource. Answered by `Data`.
+    /// Send a control code to a resource. Answered by `Data`.
     ControlResource {
         resource: ResourceId,
         code: u32,
         input: Vec<u8>,
     },
-    /// A control code of a resource type, by its product string. Answered by `Data`.
+    /// Send a control code to the resource type named `label`. Answered by `Data`.
     ControlType {
         label: String,
         code: u32,
         input: Vec<u8>,
     },
-    /// A control code of the cluster. Answered by `Data`.
+    /// Send a control code to the cluster. Answered by `Data`.
     ControlCluster { code: u32, input: Vec<u8> },
-    /// A property. Answered by `Value`.
+    /// Read a property. Answered by `Value`.
     GetProperty { object: Object, name: String },
-    /// All objects that the node knows. Answered by `Objects`.
+    /// List all objects. Answered by `Objects`.
     ListObjects,
-    /// All properties of an object. Answered by `Properties`.
+    /// Read all properties of an object. Answered by `Properties`.
     ListProperties { object: Object },
-    /// Everything that the node knows of all objects; with `own`, of those alone that it acts for:
-    /// itself, and the groups that it owns. Answered by `Description`.
+    /// Describe all objects; with `own`, only this node and the groups and resources that it owns.
+    /// Answered by `Description`.
     Describe { own: bool },
-    /// Set a property; all members have it when the answer comes.
+    /// Set a property. The reply is sent once the change is committed.
     SetProperty {
         object: Object,
         name: String,
         value: Value,
     },
-    /// Set a private property, or, without a value, forget what was set. With `create`, one that
-    /// the object does not have yet is made.
+    /// Set a private property, or delete it if `value` is `None`. With `create`, a property that
+    /// the object does not have yet is created.
     SetPrivate {
         object: Object,
         name: String,
         value: Option<Value>,
         create: bool,
     },
-    /// Take a node out of the configuration; if it is a member, its service ends
+    /// Remove a node from the configuration; if it is a member, its service ends
     /// (Remove-ClusterNode).
     EvictNode { node: NodeId },
-    /// Take a node into the configuration (Add-ClusterNode).
+    /// Add a node to the configuration (Add-ClusterNode).
     AddNode {
         node: NodeId,
         settings: NodeSettings,
@@ -128,8 +129,8 @@ pub enum AdminCommand {
     /// Raise the functional level of the cluster to the release that all of its nodes run
     /// (Update-ClusterFunctionalLevel).
     UpdateFunctionalLevel,
-    /// Change the quorum model: another witness, or whether the disk counts alone
-    /// (Set-ClusterQuorum). `endpoint` tells file shares and cloud accounts apart.
+    /// Change the witness or the quorum model (Set-ClusterQuorum). With `disk_only`, the disk has
+    /// the only vote. `endpoint` identifies the file share or cloud account.
     SetQuorum {
         witness: Witness,
         endpoint: u8,
@@ -137,52 +138,52 @@ pub enum AdminCommand {
     },
     /// Put a disk that is not clustered yet into Available Storage, online (Add-ClusterDisk).
     AddDisk { disk: DiskId },
-    /// As `ChangeResourceGroup`, to an Available Storage that does not exist yet.
+    /// As `ChangeResourceGroup` to Available Storage, creating that group first.
     MoveToAvailableStorage { resource: ResourceId },
-    /// As `MoveGroup`, for an Available Storage that does not exist yet.
+    /// As `MoveGroup` for Available Storage, when that group does not exist yet: create it on `to`.
     PlaceAvailableStorage { to: Option<NodeId> },
     /// Make a disk of Available Storage a Cluster Shared Volume in a group of its own, or return it
     /// (Add-ClusterSharedVolume, Remove-ClusterSharedVolume).
     SetSharedVolume { resource: ResourceId, shared: bool },
     /// Change the tree of fault domains (2016 and later).
     ChangeFaultDomains { change: FaultDomainChange },
-    /// Make a group (Add-ClusterGroup), with resources if any are given; it stays offline until
-    /// somebody brings it online. The resources have numbers that settings and dependencies refer
-    /// to; the cluster gives its own.
+    /// Create a group (Add-ClusterGroup) with the given resources; it starts offline. The keys of
+    /// `resources` are temporary IDs that the settings and dependencies refer to; the cluster
+    /// assigns the real ones.
     CreateGroup {
         settings: Box<GroupSettings>,
         resources: BTreeMap<ResourceId, ResourceSettings>,
     },
-    /// Delete a group that is offline (Remove-ClusterGroup), with its resources if that is asked
-    /// for; else it has to be empty. Its disks return to Available Storage.
+    /// Delete an offline group (Remove-ClusterGroup). It must be empty unless `with_resources` is
+    /// set. Its disks return to Available Storage.
     DeleteGroup {
         group: GroupId,
         with_resources: bool,
     },
-    /// Make a resource in the group that its settings name (Add-ClusterResource); it stays offline
-    /// until somebody brings it online.
+    /// Create a resource in the group that its settings name (Add-ClusterResource); it starts
+    /// offline.
     CreateResource { settings: Box<ResourceSettings> },
     /// Delete a resource that is offline and that nothing depends on (Remove-ClusterResource).
     DeleteResource { resource: ResourceId },
-    /// Put a resource, and all that depends on it or that it depends on, into another group of the
-    /// same owner (Move-ClusterResource).
+    /// Move a resource with its whole dependency tree into another group of the same owner
+    /// (Move-ClusterResource).
     ChangeResourceGroup {
         resource: ResourceId,
         group: GroupId,
     },
-    /// Have a resource depend on another one as well (Add-ClusterResourceDependency).
+    /// Add a dependency (Add-ClusterResourceDependency).
     AddDependency {
         resource: ResourceId,
         provider: ResourceId,
     },
-    /// Have a resource no longer depend on another one (Remove-ClusterResourceDependency).
+    /// Remove a dependency (Remove-ClusterResourceDependency).
     RemoveDependency {
         resource: ResourceId,
         provider: ResourceId,
     },
-    /// Let a node own a resource that it may not own (Set-ClusterOwnerNode).
+    /// Add a node to a resource's possible owners (Set-ClusterOwnerNode).
     AddPossibleOwner { resource: ResourceId, node: NodeId },
-    /// Have a node no longer own a resource (Set-ClusterOwnerNode).
+    /// Remove a node from a resource's possible owners (Set-ClusterOwnerNode).
     RemovePossibleOwner { resource: ResourceId, node: NodeId },
     /// Register a resource type (Add-ClusterResourceType); `dll` is its DllName.
     CreateResourceType {
@@ -193,7 +194,7 @@ pub enum AdminCommand {
     /// Unregister a resource type that no resource has (Remove-ClusterResourceType).
     DeleteResourceType { name: String },
     /// Move a group's virtual machine (Move-ClusterVirtualMachineRole). Answered when the guest is
-    /// ready to leave its node, or has failed to.
+    /// ready to leave its node, or the migration has failed.
     MigrateMachine {
         group: GroupId,
         to: Option<NodeId>,
@@ -205,24 +206,24 @@ pub enum AdminCommand {
         to: NodeId,
         allow_data_loss: bool,
     },
-    /// Let a suspended replica follow the primary, which drops the writes that only it has.
+    /// Resume a suspended replica. It discards the writes that the primary does not have.
     ResumeReplica { resource: ResourceId, node: NodeId },
     /// From SQL Server on the owner of an availability group: record the state of its replicas.
     ReportReplicas {
         resource: ResourceId,
         report: ReplicaReport,
     },
-    /// From Storage Spaces Direct: whether any virtual disk lacks copies.
+    /// From Storage Spaces Direct: whether any virtual disk is degraded.
     ReportSpaces { degraded: bool },
     /// Wait for the end of a task. Answered by `Done` if it has succeeded and by `Refused` with the
-    /// cause if it has failed. It is not passed on: a member that is not responsible for the group
-    /// or node, or no longer, refuses with ERROR_HOST_NODE_NOT_GROUP_OWNER.
+    /// cause if it has failed. The command is not forwarded: a member that is not responsible for
+    /// the group or node refuses it with ERROR_HOST_NODE_NOT_GROUP_OWNER.
     AwaitTask { task: Task },
 }
 
 impl AdminCommand {
-    /// Whether it may change the cluster database or the state of an object. Such a command is
-    /// validated by a node that has the cluster's lock, after every update before it.
+    /// Returns whether the command may change the cluster database or the state of an object. Such
+    /// a command is validated under the global update lock, after all earlier updates.
     #[must_use]
     pub fn writes(&self) -> bool {
         let is_for_others = matches!(
@@ -236,7 +237,8 @@ impl AdminCommand {
         !self.is_read() && !is_for_others
     }
 
-    /// Whether it adds a node, or creates, deletes, renames or rearranges groups or resources.
+    /// Returns whether the command adds a node, or creates, deletes, renames or rearranges groups
+    /// or resources.
     #[must_use]
     pub fn changes_objects(&self) -> bool {
         if let Self::SetProperty { name, .. } = self {
@@ -267,7 +269,7 @@ impl AdminCommand {
         )
     }
 
-    /// Whether it only asks for properties or objects.
+    /// Returns whether the command only reads properties or objects.
     #[must_use]
     pub fn is_read(&self) -> bool {
         matches!(
@@ -280,15 +282,15 @@ impl AdminCommand {
     }
 }
 
-/// Rules of one move, by the flags that ask for them (reference section 3.1). The numbers of the
-/// flags are sourced, what they do is read from their names.
+/// The flags of a move (reference section 3.1). Their numbers are sourced; their effects are
+/// inferred from their names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct MoveRules {
-    /// 1: a group that is locked from moving goes all the same.
+    /// Flag 1: the group moves even if it is locked from moving.
     pub ignores_lock: bool,
-    /// 2: a group that does not come online at its target goes back.
+    /// Flag 2: the group returns to its source if it does not come online on the target.
     pub returns: bool,
-    /// 32: it comes online beside groups that it avoids, even where that is enforced.
+    /// Flag 32: the group ignores anti-affinity on the target, even if that is enforced.
     pub ignores_affinity: bool,
 }
 
@@ -301,7 +303,7 @@ pub enum DrainFailback {
     Policy,
 }
 
-/// What has properties.
+/// A cluster object that has properties.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Object {
     /// The cluster.
@@ -310,7 +312,7 @@ pub enum Object {
     Group { group: GroupId },
     /// A resource.
     Resource { resource: ResourceId },
-    /// A resource type, by its product string.
+    /// A resource type, by its name.
     Type { label: String },
     /// A node.
     Node { node: NodeId },
@@ -320,41 +322,41 @@ pub enum Object {
     Interface { node: NodeId, network: NetworkId },
 }
 
-/// An object as the object manager knows it.
+/// An object with its name, owner and state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// The object.
     pub object: Object,
     /// Its name.
     pub name: String,
-    /// The node that acts for it, where one does.
+    /// The node that owns it, if any.
     pub owner: Option<NodeId>,
-    /// Its state in words.
+    /// Its state as text.
     pub state: String,
 }
 
-/// How a request ended.
+/// The result of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminReply {
-    /// Carried out.
+    /// The command has been carried out.
     Done,
-    /// Begun: the operation has succeeded when all of these have (ERROR_IO_PENDING in Windows).
+    /// The operation has begun, and succeeds when all `tasks` do (ERROR_IO_PENDING in Windows).
     Accepted { tasks: Vec<Task> },
-    /// What a control code answered.
+    /// The output of a control code, or the data read from a shared volume.
     Data { bytes: Vec<u8> },
     /// The value of a property.
     Value { value: Value },
     /// Properties by name.
     Properties { values: Vec<(String, Value)> },
-    /// Objects, kind by kind.
+    /// Objects, grouped by kind.
     Objects { entries: Vec<Entry> },
-    /// Objects with all that is known of them, kind by kind, and the fault domains.
+    /// Full descriptions of objects, grouped by kind, and the fault domains.
     Description {
         objects: Vec<Described>,
         fault_domains: Vec<(u32, FaultDomain)>,
     },
-    /// Not carried out. `code` is the Windows error number; `definite` tells whether it certainly
-    /// had no effect.
+    /// The command was refused or failed. `code` is the Windows error number; `definite` is true if
+    /// the command certainly had no effect.
     Refused {
         code: u32,
         reason: String,

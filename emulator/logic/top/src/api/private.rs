@@ -5,28 +5,27 @@ use base::Generation;
 use super::property::Property;
 use crate::restype::ResourceKind;
 
-/// The key below a resource's own where its private properties stand.
+/// The subkey of a resource's key that holds its private properties.
 pub const SUBKEY: &str = "Parameters";
-/// The key below that one where private properties stand that administrators have named. A plug-in
-/// has its own there.
+/// The subkey of [`SUBKEY`] that holds user-defined private properties, including a plug-in's.
 pub const NAMED: &str = "Properties";
 
-/// Private properties that administrators may make for one object.
+/// The maximum number of user-defined private properties of one object.
 pub(crate) const NAMED_MAX: usize = 64;
-/// Length of their names, and of what they hold, in bytes.
+/// The maximum lengths of their names and values, in bytes.
 pub(crate) const NAME_MAX: usize = 255;
 pub(crate) const VALUE_MAX: usize = 16 << 10;
 
-/// Whether resources of some type are started with a property of this name that can be set. Whoever
-/// runs a lab follows those.
+/// Returns whether any resource type has a writable start parameter of this name. A running lab has
+/// to track changes of these.
 pub(super) fn is_started_with(name: &str) -> bool {
     let types = ResourceKind::ALL.iter();
     let mut found = types.filter_map(|kind| kind.descriptor().property(name));
     found.any(|it| it.starts && it.writable)
 }
 
-/// The private properties of a type in a generation. Where one has the name of a common property,
-/// that name means the common one to whoever does not say which.
+/// Returns the private properties of a type in a generation. If one has the name of a common
+/// property, a request that does not specify which it means gets the common one.
 pub fn properties(
     kind: ResourceKind,
     generation: Generation,

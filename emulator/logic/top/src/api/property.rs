@@ -1,7 +1,7 @@
 //! The properties of objects in the cluster database: their keys, values and validation.
 //!
-//! They are declared in [`base::property`] and [`base::restype`]. A property that is not declared
-//! is not there: reading and writing it is refused by name.
+//! They are declared in [`base::property`] and [`base::restype`]. Reading or writing an undeclared
+//! property is refused.
 
 use base::Generation;
 use base::property::Owner;
@@ -11,15 +11,15 @@ use middle::database::{Hive, Value};
 use super::Object;
 use crate::rcm::model::{GroupSettings, ResourceSettings};
 
-/// The properties that change who votes.
+/// The properties that affect quorum votes.
 pub(crate) const VOTING: [&str; 2] = ["NodeWeight", "DynamicQuorum"];
 
 /// A [`Property`] as the cluster database stores it.
 pub trait Stored {
-    /// The value in the hive, or what it is when nobody has set it.
+    /// Returns the value in the hive, or the default if it is not set.
     fn value(&self, hive: &Hive, key: &str, generation: Generation) -> Value;
 
-    /// Why a value cannot be set, if it cannot.
+    /// Returns why the property cannot be set to `value`, or `None` if it can.
     fn objection(&self, value: &Value) -> Option<String>;
 }
 
@@ -47,8 +47,8 @@ impl Stored for Property {
     }
 }
 
-/// Gives the cluster's properties the values of [`base::Defaults::as_documented`], unless they are
-/// set. They then also keep these through an upgrade to 2022.
+/// Sets the cluster's unset properties to the values of [`base::Defaults::as_documented`]. They
+/// then keep these values through an upgrade to 2022.
 pub fn keep_documented_defaults(hive: &mut Hive, generation: Generation) {
     let captured = Generation::NEWEST.defaults();
     let documented = captured.clone().as_documented();
@@ -63,7 +63,7 @@ pub fn keep_documented_defaults(hive: &mut Hive, generation: Generation) {
 }
 
 impl Object {
-    /// Whether a common property is only stored: nothing in the cluster goes by it.
+    /// Returns whether a common property is only stored, without any effect on the cluster.
     #[must_use]
     pub fn only_keeps(&self, name: &str) -> bool {
         self.owner().only_keeps(name)
@@ -81,7 +81,7 @@ impl Object {
         }
     }
 
-    /// The key of the object in the cluster database.
+    /// Returns the object's key in the cluster database.
     #[must_use]
     pub fn key(&self) -> String {
         match self {
@@ -91,25 +91,25 @@ impl Object {
             Self::Type { label } => format!("ResourceTypes\\{label}"),
             Self::Node { node } => format!("Nodes\\{node}"),
             Self::Network { network } => format!("Networks\\{network}"),
-            // What there is of an interface stands under its node.
+            // An interface's values are stored under its node's key.
             Self::Interface { node, .. } => format!("Nodes\\{node}"),
         }
     }
 
-    /// The properties that an object of this kind has in a generation.
+    /// Returns the properties that an object of this kind has in a generation.
     pub fn properties(&self, generation: Generation) -> impl Iterator<Item = &'static Property> {
         let declared = self.owner().declared();
         declared.filter(move |it| it.is_in(generation))
     }
 
-    /// The property of this name, whatever its case.
+    /// Returns the property of this name, ignoring case.
     #[must_use]
     pub fn property(&self, name: &str, generation: Generation) -> Option<&'static Property> {
         self.properties(generation)
             .find(|property| property.name.eq_ignore_ascii_case(name))
     }
 
-    /// All properties with their values, by name.
+    /// Returns the names and values of all common properties.
     #[must_use]
     pub fn values(&self, hive: &Hive, generation: Generation) -> Vec<(String, Value)> {
         let key = self.key();

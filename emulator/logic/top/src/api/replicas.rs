@@ -1,4 +1,4 @@
-//! What an availability group keeps in the cluster database.
+//! The record of an availability group's replicas in the cluster database.
 //!
 //! Facts: reference section 16. SQL Server records there which replicas may take over
 //! (`is_failover_ready`), so a replica knows it without the old primary. The layout is ours.
@@ -22,8 +22,7 @@ pub struct ReplicaRecord {
     pub synchronized: NodeSet,
     /// The replicas that wait for an administrator after a forced failover.
     pub suspended: NodeSet,
-    /// The forced start of the cluster that the record was written after
-    /// ([`base::PaxosTag::authority`]).
+    /// The ForceQuorum start after which the record was written ([`base::PaxosTag::authority`]).
     pub authority: u64,
     /// The target of an administrator's failover that is under way.
     pub target: Option<NodeId>,
@@ -31,22 +30,22 @@ pub struct ReplicaRecord {
     pub is_forced: bool,
 }
 
-/// What a primary replica has the cluster record.
+/// The state that a primary replica asks the cluster to record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReplicaReport {
     /// The nodes that have a replica.
     pub replicas: NodeSet,
-    /// The secondaries that it waits for before it acknowledges a write.
+    /// The secondaries that the primary waits for before it acknowledges a write.
     pub synchronized: NodeSet,
     /// As in [`ReplicaRecord`].
     pub authority: u64,
-    /// When it has just taken over: itself and its automatic failover partners, which become the
+    /// Right after a takeover: the primary and its automatic failover partners, which become the
     /// possible and preferred owners. Otherwise empty.
     pub owners: Vec<NodeId>,
 }
 
 impl ReplicaRecord {
-    /// The record of a resource; the default where there is none.
+    /// Reads the record of a resource, or returns the default if there is none.
     #[must_use]
     pub fn read(hive: &Hive, resource: ResourceId) -> Self {
         match hive.value(&ResourceSettings::key(resource), VALUE) {
@@ -55,15 +54,15 @@ impl ReplicaRecord {
         }
     }
 
-    /// Whether the replica on a node has every acknowledged write, as far as the record says.
-    /// Before the group was first online there are none.
+    /// Returns whether, according to the record, the replica on a node has every acknowledged
+    /// write. That is true of all replicas before the group has first been online.
     #[must_use]
     pub fn is_failover_ready(&self, node: NodeId) -> bool {
         let is_current = self.primary.is_none_or(|it| it == node);
         is_current || self.synchronized.difference(self.suspended).contains(node)
     }
 
-    /// The change that stores it.
+    /// Returns the change that stores the record.
     pub(crate) fn stored(&self, resource: ResourceId) -> Change {
         Change::Hive(HiveChange::Set {
             key: ResourceSettings::key(resource),

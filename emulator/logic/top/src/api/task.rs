@@ -1,4 +1,4 @@
-//! What is left to do when the cluster has accepted a command that takes time.
+//! Tasks: the asynchronous work that remains after the cluster has accepted a command.
 
 use base::{GroupId, NodeId, ResourceId, ViewId};
 
@@ -8,19 +8,19 @@ use base::{GroupId, NodeId, ResourceId, ViewId};
 /// survives the loss of any node: the client asks the next one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Task {
-    /// What has to happen.
+    /// The work to wait for.
     pub work: Work,
     /// The view in which the command was accepted.
     pub view: ViewId,
-    /// The last update that was applied by then. A member that is behind it does not answer yet.
+    /// The last update applied by then. A member that has not applied it yet delays its reply.
     pub applied: u64,
 }
 
-/// What has to happen for a task to succeed.
+/// The condition for a task to succeed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Work {
-    /// The group leaves `from` for `to`, or for any other node, and what is meant to run of it
-    /// comes online there.
+    /// The group moves from `from` to `to` (`None`: any other node), and its resources that should
+    /// be online come online there.
     MoveGroup {
         group: GroupId,
         from: Option<NodeId>,

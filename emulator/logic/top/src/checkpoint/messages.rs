@@ -1,4 +1,4 @@
-//! What the checkpoint manager hears and says.
+//! The inputs and outputs of the checkpoint manager.
 
 use base::{HostId, Notice, PaxosTag, ResourceId};
 use middle::database::Change;
@@ -7,10 +7,10 @@ use middle::gum;
 use crate::rcm::{HostCommand, HostReport};
 use crate::restype::CheckpointKey;
 
-/// What the checkpoint manager hears.
+/// An input of the checkpoint manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From rcm: bring a resource's checkpoints to the node, before it comes online in `host`.
+    /// From rcm: restore a resource's checkpoints on this node before it comes online in `host`.
     /// Answered by `Restored`.
     Restore {
         resource: ResourceId,
@@ -24,11 +24,11 @@ pub enum Input {
         ticket: gum::Ticket,
         result: Result<PaxosTag, gum::Failure>,
     },
-    /// From gum: the view is open; what could not be agreed on before is proposed again.
+    /// From gum: the view is open, so uncommitted saves are proposed again.
     Opened,
 }
 
-/// What the checkpoint manager says.
+/// An output of the checkpoint manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To the shell.

@@ -1,12 +1,11 @@
-//! The checkpoint manager: registry keys and key containers of a resource follow it to the node
-//! where it comes online.
+//! The checkpoint manager: replicates a resource's registry keys and key containers, and restores
+//! them on the node where it comes online.
 //!
-//! Clauses: SVC-1, RCM-4 and DM-10
-//! (checkpoint information is in the cluster database). Facts: reference section
-//! 7: saved on change while online and at offline, restored before online, edits made while offline
-//! are overwritten; events 1024 and 1121 when a restore fails, and the resource comes online all
-//! the same. Not done here: watching keys and writing them, which is the host's affair; deleting
-//! with the resource, because no command deletes one yet. `Checkpoints` is our name for the key.
+//! Clauses: SVC-1, RCM-4 and DM-10 (checkpoint information is in the cluster database). Facts:
+//! reference section 7: saved on change while online and at offline, restored before online, edits
+//! made while offline are overwritten; events 1024 and 1121 when a restore fails, and the resource
+//! still comes online. Not done here: watching and writing keys, which the resource host does, and
+//! deleting the checkpoints of a deleted resource. `Checkpoints` is our name for the key.
 
 mod messages;
 #[cfg(test)]
@@ -24,13 +23,13 @@ use crate::Context;
 use crate::rcm::{HostCommand, HostReport};
 use crate::restype::{Checkpoint, CheckpointKey, CheckpointKind};
 
-/// Most bytes of one checkpoint. Unsourced: a bound of this project.
+/// The maximum size of one checkpoint, in bytes. Unsourced: a bound of this project.
 pub const CHECKPOINT_BYTES_MAX: usize = 256 * 1024;
 
-/// Most saves that wait for the cluster's agreement.
+/// The maximum number of uncommitted saves.
 const SAVES_MAX: usize = 1_024;
 
-/// Content that is to be saved.
+/// The content of a checkpoint that is to be saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Save {
     resource: ResourceId,
@@ -41,9 +40,9 @@ struct Save {
 /// The checkpoint manager of one node.
 #[derive(Clone, Debug, Default)]
 pub struct Checkpoints {
-    /// Saves on their way through the cluster.
+    /// Saves that are proposed and not yet committed.
     proposed: BTreeMap<Ticket, Save>,
-    /// Saves that were not agreed on; the next view tries them again. The newest content counts.
+    /// Saves that failed and are retried in the next view; only the newest content of each.
     waiting: BTreeMap<(ResourceId, CheckpointKey), Vec<u8>>,
     tickets: u64,
 }
@@ -187,12 +186,12 @@ impl Manager for Checkpoints {
     }
 }
 
-/// The key below which a resource's checkpoints of one kind stand.
+/// Returns the key that holds a resource's checkpoints of one kind.
 fn key_of(resource: ResourceId, kind: CheckpointKind) -> String {
     format!("Checkpoints\\{resource}\\{}", kind.label())
 }
 
-/// What the cluster database has of a checkpoint.
+/// Returns the content of a checkpoint in the cluster database.
 fn saved<'a>(hive: &'a Hive, resource: ResourceId, key: &CheckpointKey) -> Option<&'a [u8]> {
     match hive.value(&key_of(resource, key.kind), &key.name)? {
         Value::Binary(bytes) => Some(bytes),

@@ -15,7 +15,7 @@ fn key() -> CheckpointKey {
     }
 }
 
-/// A manager with the facts that it sees; what is proposed is applied when a test says so.
+/// A manager with its facts. Proposals are applied only when a test asks for that.
 struct Bench {
     manager: Checkpoints,
     facts: middle::Facts,

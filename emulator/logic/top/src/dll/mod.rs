@@ -1,5 +1,5 @@
-//! The cluster's side of the functions that resource DLLs import: their key in the cluster
-//! database, and the resources that they depend on.
+//! Serves the cluster API functions that resource DLLs import: access to their key in the cluster
+//! database, and look-up of their providers.
 //!
 //! Clauses: PLUG-1. Facts: reference section 1.4; the manual is docs/resource-dlls.md. Not done
 //! here: committing changes, which resource control does before it replies.
@@ -22,16 +22,16 @@ const NO_MORE_ITEMS: u32 = 259;
 /// RPC_S_SERVER_UNAVAILABLE
 const SERVER_UNAVAILABLE: u32 = 1722;
 
-/// What a DLL asks of the cluster. A `key` is a path below the key of the DLL's own resource.
+/// A DLL's request to the cluster. A `key` is a path below the key of the DLL's own resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// Whether a key exists.
+    /// Check that a key exists.
     OpenKey { key: String },
-    /// Make a key. The reply's number is 1 if it is new, otherwise 2.
+    /// Create a key. The reply's number is 1 if it is new, otherwise 2.
     CreateKey { key: String },
-    /// A value, with its registry type as the reply's number.
+    /// Read a value. The reply's number is its registry type.
     QueryValue { key: String, name: String },
-    /// The same for the value at an index, with its name.
+    /// As `QueryValue` for the value at an index. The reply also has its name.
     EnumValue { key: String, index: u32 },
     /// Set a value of the registry type `kind`.
     SetValue {
@@ -42,23 +42,23 @@ pub enum Request {
     },
     /// Delete a value.
     DeleteValue { key: String, name: String },
-    /// Whether this is the cluster of that name; the empty name means the node's own.
+    /// Check that the cluster has this name; the empty name means the node's own cluster.
     OpenCluster { name: String },
-    /// The number of a resource.
+    /// Look up the ID of a resource.
     OpenResource { name: String },
-    /// The number of the nearest provider of a type.
+    /// Look up the ID of the nearest provider of a type.
     ProviderOfType {
         of: ResourceId,
         name: String,
         recurse: bool,
     },
-    /// The number of the nearest provider of a class.
+    /// Look up the ID of the nearest provider of a class.
     ProviderOfClass {
         of: ResourceId,
         class: u32,
         recurse: bool,
     },
-    /// The network name that a resource depends on.
+    /// Look up the network name that a resource depends on.
     NetworkName { of: ResourceId },
 }
 
@@ -67,16 +67,16 @@ pub enum Request {
 pub struct Reply {
     /// A Windows error number, or 0.
     pub error: u32,
-    /// A number that was asked for.
+    /// The numeric result, such as a resource ID or a registry type.
     pub number: u32,
-    /// A name that was asked for.
+    /// The name of a value, or a network name.
     pub name: String,
     /// The bytes of a value.
     pub data: Vec<u8>,
 }
 
 impl Reply {
-    /// A refusal.
+    /// Creates a reply with a Windows error number.
     #[must_use]
     pub fn error(error: u32) -> Self {
         Self {
@@ -102,12 +102,12 @@ pub struct Cluster<'a> {
     pub hive: &'a Hive,
     /// Its groups and resources.
     pub model: &'a Model,
-    /// The resource whose DLL asks.
+    /// The resource whose DLL makes the requests.
     pub resource: ResourceId,
 }
 
 impl Cluster<'_> {
-    /// The reply to a request, and the changes that must be committed before it is sent.
+    /// Returns the reply to a request, and the changes that must be committed before it is sent.
     #[must_use]
     pub fn serve(&self, request: &Request) -> (Reply, Vec<HiveChange>) {
         let mut changes = Vec::new();
@@ -162,7 +162,8 @@ impl Cluster<'_> {
             .ok_or(code::RESOURCE_NOT_FOUND)
     }
 
-    /// In a lab, names are unique only within a group, so the caller's group comes first.
+    /// Finds a resource by name. Names are unique only within a group, so the caller's group is
+    /// searched first.
     fn named(&self, name: &str) -> Result<ResourceId, u32> {
         let near = self.model.of_group(self.settings(self.resource)?.group);
         let all = self.model.resources.iter().map(|(id, it)| (*id, it));
@@ -198,7 +199,7 @@ impl Cluster<'_> {
     }
 }
 
-/// CLUSTER_RESOURCE_CLASS: storage 1, network 2, otherwise unknown 0.
+/// Returns the CLUSTER_RESOURCE_CLASS: storage 1, network 2, otherwise unknown 0.
 pub(crate) fn class(kind: ResourceKind) -> u32 {
     match kind.runner() {
         Runner::Disk => 1,

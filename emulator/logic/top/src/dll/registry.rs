@@ -8,15 +8,15 @@ use super::{Cluster, Reply, is_same, values};
 use crate::api::private::{NAME_MAX, NAMED, NAMED_MAX, SUBKEY, VALUE_MAX};
 use crate::rcm::model::ResourceSettings;
 
-/// Where subkeys other than `Parameters` are stored, apart from those of the cluster service.
+/// The key that holds a DLL's subkeys other than `Parameters`, to separate them from the service's.
 const OTHERS: &str = "DllKeys";
-/// Keys of one resource; our limit.
+/// The maximum number of keys of one resource; our limit.
 const KEYS_MAX: usize = 64;
 /// ERROR_NOT_ENOUGH_QUOTA
 const NOT_ENOUGH_QUOTA: u32 = 1816;
 
 impl Cluster<'_> {
-    /// The path of a key in the hive, in its stored spelling, and the keys on it that are missing.
+    /// Returns a key's path in the hive, in its stored spelling, and the missing keys on that path.
     fn locate(&self, key: &str) -> Result<(String, Vec<String>), u32> {
         self.settings(self.resource)?;
         if key.len() > NAME_MAX {
@@ -63,8 +63,8 @@ impl Cluster<'_> {
         if own.keys().len() + new.len() > KEYS_MAX {
             return Err(NOT_ENOUGH_QUOTA);
         }
-        // Unlike `Create`, these do nothing if the resource is deleted before they are committed.
-        // No DLL can give a value this name.
+        // Each key is created by setting and deleting a value whose name no DLL can use. Unlike
+        // `Create`, this does nothing if the resource is deleted before the commit.
         for key in new {
             let name = "\0".to_owned();
             changes.push(HiveChange::Set {

@@ -1,4 +1,4 @@
-//! What a DLL may read and write of the cluster database.
+//! Tests a DLL's reads and writes of the cluster database.
 
 use base::{Generation, GroupId};
 use middle::database::Value;

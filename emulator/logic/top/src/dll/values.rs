@@ -1,4 +1,4 @@
-//! Values of the cluster database as the bytes of the registry and of property lists.
+//! Converts values of the cluster database to and from registry data, and builds property lists.
 
 use middle::database::Value;
 
@@ -14,7 +14,7 @@ const NAME: u32 = 0x0004_0003;
 /// CLUSPROP_TYPE_LIST_VALUE, in the upper half of a syntax.
 const LIST_VALUE: u32 = 0x0001_0000;
 
-/// The registry type of a value, and its bytes.
+/// Returns the registry type and the bytes of a value.
 pub(super) fn encode(value: &Value) -> (u32, Vec<u8>) {
     match value {
         Value::Dword(number) => (REG_DWORD, number.to_le_bytes().into()),
@@ -28,7 +28,7 @@ pub(super) fn encode(value: &Value) -> (u32, Vec<u8>) {
     }
 }
 
-/// Nothing for a type that the database does not have, or bytes that do not fit their type.
+/// Decodes registry data. Returns `None` for an unsupported type or malformed bytes.
 pub(super) fn decode(kind: u32, data: &[u8]) -> Option<Value> {
     let (pairs, _) = data.as_chunks::<2>();
     let units: Vec<u16> = pairs.iter().map(|it| u16::from_le_bytes(*it)).collect();
@@ -44,7 +44,7 @@ pub(super) fn decode(kind: u32, data: &[u8]) -> Option<Value> {
     })
 }
 
-/// A property list with one property.
+/// Builds a property list with one property.
 #[must_use]
 pub fn property_list(name: &str, value: &Value) -> Vec<u8> {
     let format = match value {
@@ -61,12 +61,12 @@ pub fn property_list(name: &str, value: &Value) -> Vec<u8> {
         list.extend(data);
         list.resize(list.len().next_multiple_of(4), 0);
     }
-    // The end of the property, and that of the list.
+    // The end marks of the property and of the list.
     list.extend([0; 8]);
     list
 }
 
-/// UTF-16 with a final zero.
+/// Encodes text as null-terminated UTF-16.
 #[must_use]
 pub fn text(text: &str) -> Vec<u8> {
     text.encode_utf16()

@@ -1,11 +1,11 @@
-//! How serious events are.
+//! The severity levels of events.
 //!
-//! Facts: reference section 9, levels of the 16/19 list; for older ids without a level there the
-//! level of the nearest one is used.
+//! Facts: reference section 9, the event list of 2016 and 2019. An older ID that the list lacks
+//! gets the level of the nearest one.
 
 use super::Level;
 
-/// How serious an event is.
+/// Returns the severity level of an event ID.
 #[must_use]
 pub fn level(id: u16) -> Level {
     match id {

@@ -8,25 +8,25 @@ use base::{Feature, Generation, WallTime};
 
 use super::{ClusterLogLevel, Component};
 
-/// A row of the cluster log: who wrote it, when by its own clock, and what.
+/// A row of the cluster log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterLogRow {
-    /// Number of the process.
+    /// The process ID.
     pub process: u32,
-    /// Number of the thread.
+    /// The thread ID.
     pub thread: u32,
-    /// Wall clock.
+    /// The time by the writer's wall clock.
     pub at: WallTime,
-    /// How loud.
+    /// The log level.
     pub level: ClusterLogLevel,
-    /// Who; some rows do not say.
+    /// The component that wrote the row; some rows have none.
     pub component: Option<Component>,
     /// The message, without time and component.
     pub text: String,
 }
 
 impl ClusterLogRow {
-    /// The row as a line of its generation, without its end.
+    /// Formats the row as the given generation does, without a line ending.
     #[must_use]
     pub fn line(&self, generation: Generation) -> String {
         let (process, thread) = (self.process, self.thread);

@@ -1,24 +1,24 @@
-//! What the event-log replication manager hears, says and tells its peers.
+//! The inputs, outputs and peer messages of the event-log replication manager.
 
 use std::sync::Arc;
 
 use base::{Incarnation, NodeId, NodeSet, Notice, WallTime};
 
-/// How serious an event is (reference section 9).
+/// The severity level of an event (reference section 9).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Level {
-    /// C
+    /// Critical (C in the reference).
     Critical,
-    /// E
+    /// Error (E).
     Error,
-    /// W
+    /// Warning (W).
     Warning,
-    /// I
+    /// Information (I).
     Information,
 }
 
 impl Level {
-    /// The label for people.
+    /// Returns the display name.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -33,39 +33,39 @@ impl Level {
 /// One event of the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EventRecord {
-    /// The node that noticed it.
+    /// The node that logged it.
     pub node: NodeId,
     /// The incarnation of that node.
     pub incarnation: Incarnation,
-    /// Its place among the events of that incarnation.
+    /// Its sequence number within that incarnation.
     pub number: u64,
-    /// The clock of that node; never compared with another's.
+    /// The time by that node's wall clock; never compared with another node's.
     pub at: WallTime,
-    /// The Windows number of the event.
+    /// The Windows event ID.
     pub id: u16,
-    /// How serious it is.
+    /// The severity level.
     pub level: Level,
-    /// What happened, in words.
+    /// The message text.
     pub text: String,
 }
 
-/// What travels between event-log replication managers.
+/// A message between event-log replication managers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
     /// To all members: an event of the sender, for their logs.
     Offer { record: EventRecord },
 }
 
-/// What the manager hears.
+/// An input of the manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From the router: this node said something.
+    /// From the router: a notice of this node.
     Noticed(Notice),
     /// From another member.
     Message { from: NodeId, message: Message },
 }
 
-/// What the manager says.
+/// An output of the manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To messaging.

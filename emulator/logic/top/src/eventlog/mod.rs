@@ -1,10 +1,10 @@
 //! The event log of a node, and its replication: every member's log shows the events of all.
 //!
-//! Clauses: SVC-3. Facts: reference section 9 (ids and
-//! levels). What a member says while it is cut off stays in its own log: events are offered when
-//! they happen, not afterwards. Whether later generations still replicate is unsourced, so a
-//! property of the cluster, `EnableEventLogReplication`, switches it; it is on by default.
-//! Not done here: what is written where (shell), and notices without an event number.
+//! Clauses: SVC-3. Facts: reference section 9 (ids and levels). An event is replicated only at the
+//! time it happens, so one that a member logs while it is cut off stays in its own log. Whether
+//! later generations still replicate is unsourced, so the cluster property
+//! `EnableEventLogReplication` controls it; it is on by default. Not done here: writing log files
+//! (the shell does), and notices without an event ID.
 
 mod level;
 mod line;
@@ -27,7 +27,7 @@ pub use words::{Naming, notice_text};
 
 use crate::Context;
 
-/// Events that a node keeps, its own and others'; the oldest go first.
+/// The maximum number of events that a node keeps, from all nodes. The oldest are dropped first.
 pub const EVENTS_MAX: usize = 512;
 
 /// The event-log replication manager of one node.
@@ -96,7 +96,7 @@ impl Manager for EventLog {
                 from,
                 message: Message::Offer { record },
             } => {
-                // Nobody speaks for another node.
+                // A member may only send its own events.
                 if record.node == from && from != cx.me {
                     self.keep(record, out);
                 }

@@ -1,10 +1,10 @@
-//! What things are called in the cluster database, for the words of events.
+//! Looks up the names of objects in the cluster database, for the texts of events.
 
 use base::{DiskId, GroupId, NetworkId, NodeId, ResourceId};
 
 use super::Naming;
 
-/// Names as the cluster database has them.
+/// A [`Naming`] that reads the cluster database.
 pub(super) struct FromDatabase<'a>(pub(super) &'a middle::Facts);
 
 impl Naming for FromDatabase<'_> {

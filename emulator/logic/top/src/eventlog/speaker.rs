@@ -1,14 +1,13 @@
-//! Who says what in the cluster log, and how loud.
+//! Assigns each notice its component and level in the cluster log.
 //!
-//! Facts: reference sections 6.2, 9 and 13 (tags). Which component says what is sourced for the
-//! rows of a lost route, of quorum and of resources; elsewhere it follows from the managers'
-//! duties.
+//! Facts: reference sections 6.2, 9 and 13 (tags). The component is sourced for the rows about lost
+//! routes, quorum and resources; elsewhere it is inferred from the managers' duties.
 
 use base::{Diagnostic, EntryResult, Feature, Generation, Notice, ServiceEvent};
 
 use super::{Level, level};
 
-/// The word between time and component.
+/// The level of a row, which is printed between the time and the component.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ClusterLogLevel {
     /// DBG
@@ -22,7 +21,7 @@ pub enum ClusterLogLevel {
 }
 
 impl ClusterLogLevel {
-    /// The word as the log has it, without padding.
+    /// Returns the level as the log prints it, without padding.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -39,7 +38,7 @@ impl ClusterLogLevel {
 pub enum Component {
     /// The service as a whole.
     Core,
-    /// The members.
+    /// Cluster members.
     Node,
     /// Votes and witness.
     Quorum,
@@ -84,8 +83,8 @@ pub enum Component {
 }
 
 impl Component {
-    /// The tag in brackets; none for resource DLLs up to 2003, whose rows begin with the type and
-    /// name of the resource.
+    /// Returns the tag that is printed in brackets. Up to 2003 resource DLLs have none: their rows
+    /// begin with the type and name of the resource.
     #[must_use]
     pub fn tag(self, generation: Generation) -> Option<&'static str> {
         if !generation.has(Feature::LogLevels) {
@@ -116,7 +115,8 @@ impl Component {
         })
     }
 
-    /// Of the tags up to 2003 only these but LM are sourced, so each component has the nearest.
+    /// Returns the tag up to 2003. These tags, except LM, are the only sourced ones, so each
+    /// component gets the closest.
     fn short_tag(self) -> Option<&'static str> {
         Some(match self {
             Self::Core | Self::Cs => "EP",
@@ -141,8 +141,8 @@ impl Component {
     }
 }
 
-/// Who writes a notice into the cluster log, and how loud. What is an event as well is as loud as
-/// the event.
+/// Returns the component and level of a notice in the cluster log. A notice that is also an event
+/// gets the event's level.
 #[must_use]
 pub fn speaker(notice: &Notice) -> (Component, ClusterLogLevel) {
     let (component, own) = spoken(notice);
@@ -267,7 +267,7 @@ fn spoken(notice: &Notice) -> (Component, ClusterLogLevel) {
     }
 }
 
-/// Which component an event of the service comes from.
+/// Returns the component that logs an event of the service.
 fn of_service(event: ServiceEvent) -> Component {
     match event {
         ServiceEvent::ConnectivityIncomplete

@@ -1,34 +1,34 @@
-//! What a notice says, in words: for event logs, cluster logs and timelines alike.
+//! The texts of notices, shared by event logs, cluster logs and timelines.
 //!
-//! Every notice has its words here and nowhere else. Who knows what nodes, groups and disks are
-//! called is an argument. The words are this project's own.
+//! Every notice has its text here and nowhere else. The caller supplies the names of nodes, groups
+//! and disks through [`Naming`]. The texts are this project's own.
 
 use base::{
     Diagnostic, DiskId, EntryResult, GroupId, NetworkId, NodeId, NodeSet, Notice, Placement,
     ResourceId, StateChangeCause, VolumeFault, WitnessVerdict, code, name_event_text,
 };
 
-/// What things are called that notices have numbers for.
+/// Maps the IDs in notices to names.
 pub trait Naming {
-    /// A node's name.
+    /// Returns a node's name.
     fn node(&self, id: NodeId) -> String;
-    /// A network's name.
+    /// Returns a network's name.
     fn network(&self, id: NetworkId) -> String;
-    /// A disk's name.
+    /// Returns a disk's name.
     fn disk(&self, id: DiskId) -> String;
-    /// A group's name.
+    /// Returns a group's name.
     fn group(&self, id: GroupId) -> String;
-    /// A resource's name, with that of its group.
+    /// Returns a resource's name, with that of its group.
     fn resource(&self, id: ResourceId) -> String;
 
-    /// The names of several nodes.
+    /// Returns the names of several nodes, separated by commas.
     fn nodes(&self, ids: NodeSet) -> String {
         let names: Vec<String> = ids.iter().map(|id| self.node(id)).collect();
         names.join(", ")
     }
 }
 
-/// What a node said.
+/// Returns the text of a notice.
 #[must_use]
 pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
     let node = |id: &NodeId| names.node(*id);
@@ -368,7 +368,7 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
     }
 }
 
-/// Why a node was chosen, and from what.
+/// Describes why a node was chosen, and from which candidates.
 fn placement_text(placement: &Placement, names: &dyn Naming) -> String {
     let Placement {
         possible,

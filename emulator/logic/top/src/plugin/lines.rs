@@ -1,4 +1,4 @@
-//! Lines of the protocol, as types.
+//! The messages of the plug-in protocol, and their JSON lines.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,13 +9,13 @@ use super::{LINE_BYTES_MAX, VERSION};
 use crate::rcm::{EntryPoint, EntryResult, VirtualServer};
 use crate::restype::ResourceSpec;
 
-/// What the host tells the program.
+/// A message from the host to the plug-in.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "say", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum ToPlugIn {
-    /// First line: which protocol this is.
+    /// The first line, with the protocol version.
     Hello { protocol: u32 },
-    /// An entry point. Answered by one `answer` with the same number.
+    /// A call of an entry point. Answered by one `answer` with the same `call` number.
     Call {
         call: u64,
         entry: String,
@@ -38,11 +38,11 @@ pub enum ToPlugIn {
     },
 }
 
-/// What the program tells the host.
+/// A message from the plug-in to the host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "say", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum FromPlugIn {
-    /// First line: the version that it speaks, and what people call its type.
+    /// The first line, with the plug-in's protocol version and the name of its resource type.
     Hello { protocol: u32, r#type: String },
     /// An entry point returned: `ok`, `pending`, `watched` or an error number.
     Answer {
@@ -55,39 +55,39 @@ pub enum FromPlugIn {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         output: Option<String>,
     },
-    /// A pending Online or Offline still works (no `result`), or has ended.
+    /// A pending Online or Offline is still in progress (no `result` or `error`), or has ended.
     Status {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         result: Option<ResultKeyword>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         error: Option<u32>,
     },
-    /// The resource noticed its own failure; only after `watched`.
+    /// The resource has detected its own failure; only after `watched`.
     Failed,
     /// A line for the node's log.
     Log { text: String },
 }
 
-/// How something went well.
+/// The result of a call that did not fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ResultKeyword {
-    /// Done, or yes.
+    /// The call succeeded, or the health check passed.
     Ok,
-    /// Under way; `status` ends it.
+    /// The operation is in progress; a `status` reports its end.
     Pending,
-    /// Online, and failures will be told by `failed`.
+    /// The resource is online, and will report a failure with `failed`.
     Watched,
 }
 
-/// Why a line is not understood.
+/// The reason why a line is rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PlugInError {
-    /// It is longer than any line may be.
+    /// The line is longer than the limit.
     TooLong { bytes: usize },
-    /// It is no object of the protocol.
+    /// The line is not a valid message of the protocol.
     NotUnderstood { why: String },
-    /// It speaks another version.
+    /// The plug-in uses another protocol version.
     Version { protocol: u32 },
 }
 
@@ -109,17 +109,17 @@ impl fmt::Display for PlugInError {
 
 impl std::error::Error for PlugInError {}
 
-/// A line for the program, without its end.
+/// Serializes a message for the plug-in, without a line ending.
 #[must_use]
 pub fn render(message: &ToPlugIn) -> String {
-    // Texts and numbers always have a form in JSON.
+    // Serializing strings and numbers cannot fail.
     serde_json::to_string(message).unwrap_or_default()
 }
 
-/// Reads a line of the program.
+/// Parses a line from the plug-in.
 ///
 /// # Errors
-/// A [`PlugInError`] in words for whoever wrote the program.
+/// A [`PlugInError`], whose text is meant for the plug-in's author.
 pub fn parse(line: &str) -> Result<FromPlugIn, PlugInError> {
     let line = line.trim();
     if line.len() > LINE_BYTES_MAX {
@@ -138,7 +138,7 @@ pub fn parse(line: &str) -> Result<FromPlugIn, PlugInError> {
 }
 
 impl ToPlugIn {
-    /// The line for a change of a virtual server.
+    /// Creates the message for a change of a virtual server.
     #[must_use]
     pub fn virtual_server(server: &VirtualServer) -> Self {
         Self::VirtualServer {
@@ -148,7 +148,7 @@ impl ToPlugIn {
         }
     }
 
-    /// The line for an entry point.
+    /// Creates the message that calls an entry point.
     #[must_use]
     pub fn call(call: u64, entry: &EntryPoint) -> Self {
         let (resource, properties) = match entry {
@@ -177,8 +177,8 @@ impl ToPlugIn {
 }
 
 impl FromPlugIn {
-    /// How an answer or a status ended; nothing for a status that only says "still working" and
-    /// for lines that end nothing.
+    /// Returns the result in an `answer` or `status`; `None` for a progress report and for other
+    /// messages.
     #[must_use]
     pub fn result(&self) -> Option<EntryResult> {
         let (Self::Answer { result, error, .. } | Self::Status { result, error }) = self else {
@@ -193,7 +193,7 @@ impl FromPlugIn {
         }
     }
 
-    /// The output of a control code, if the answer has one.
+    /// Returns the output of a control code, if the answer has one.
     #[must_use]
     pub fn output(&self) -> Option<Vec<u8>> {
         match self {
@@ -211,7 +211,7 @@ fn properties(spec: &ResourceSpec) -> Vec<(String, String)> {
     hosted.map(|it| it.named.clone()).unwrap_or_default()
 }
 
-/// The entry point in the words of the protocol.
+/// Returns the protocol's keyword for an entry point.
 fn keyword(entry: &EntryPoint) -> &'static str {
     match entry {
         EntryPoint::Open(_) => "open",

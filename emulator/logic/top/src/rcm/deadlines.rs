@@ -1,5 +1,5 @@
-//! What is due next among many timers: one entry per group and resource, ordered by time, so that
-//! a poll costs a few tree operations and never a scan.
+//! The index of all timers: one entry per group and resource, ordered by time, so that a poll costs
+//! a few tree operations and never a scan.
 
 use std::collections::BTreeSet;
 
@@ -10,11 +10,11 @@ base::timers! {
     pub(crate) enum NodeTimer {
         /// The leader places groups that wait for a preferred owner.
         Placement,
-        /// This node has been without quorum for as long as the others wait for it.
+        /// This node has been without quorum for so long that it must terminate its resources.
         SelfFence,
-        /// The wait between an eviction and an addition is over.
+        /// AddEvictDelay has passed since the last eviction.
         Additions,
-        /// A stop has lasted for as long as it may.
+        /// The timeout of a graceful stop expires.
         Stop,
         /// A proposal that met a full queue is sent again.
         Proposal,
@@ -23,10 +23,10 @@ base::timers! {
     }
 }
 
-/// Whose timer it is.
+/// The owner of a timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Due {
-    /// One of this node.
+    /// A timer of this node.
     Node(NodeTimer),
     /// A group's own timers.
     Group(GroupId),
@@ -34,8 +34,8 @@ pub(crate) enum Due {
     Resource(ResourceId),
 }
 
-/// The ordered index. Each group and resource keeps the time it is entered under
-/// ([`Timestamp::NEVER`]: not at all).
+/// The ordered index. Each group and resource stores the time of its own entry, or
+/// [`Timestamp::NEVER`] if it has none.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Deadlines {
     entries: BTreeSet<(Timestamp, Due)>,
@@ -50,7 +50,7 @@ impl Deadlines {
         self.node.set(timer, armed);
     }
 
-    /// When a timer of this node fires, if it is armed.
+    /// Returns when a timer of this node fires, if it is armed.
     pub(crate) fn get(&self, timer: NodeTimer) -> Option<Timestamp> {
         self.node.get(timer)
     }
@@ -70,12 +70,12 @@ impl Deadlines {
         *armed = at;
     }
 
-    /// The earliest entry.
+    /// Returns the earliest entry.
     pub(crate) fn first(&self) -> Option<(Timestamp, Due)> {
         self.entries.first().copied()
     }
 
-    /// How many groups and resources have an entry.
+    /// Returns how many groups and resources have an entry.
     pub(crate) fn len(&self) -> usize {
         let of_records = self
             .entries

@@ -1,4 +1,4 @@
-//! What is always true of this manager between two calls.
+//! The invariants that hold for this manager between calls.
 
 use base::{ResourceState, Timestamp};
 

@@ -1,4 +1,4 @@
-//! What the resource control manager hears, says, tells its peers and asks of resource hosts.
+//! The inputs, outputs and peer messages of resource control, and its protocol with resource hosts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,13 +20,13 @@ use crate::restype::{Checkpoint, CheckpointKey, NameReport, ResourceSpec};
 /// 1.4). A host carries out one at a time per resource, except that Terminate may overtake another.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EntryPoint {
-    /// Make the instance; leave the entity offline.
+    /// Create the instance, and leave the resource offline.
     Open(ResourceSpec),
     /// Bring it online. May end as `Pending`.
     Online(ResourceSpec),
     /// Take it offline gracefully. May end as `Pending`.
     Offline,
-    /// End it at once.
+    /// Stop it immediately.
     Terminate,
     /// The quick check.
     LooksAlive,
@@ -34,19 +34,19 @@ pub enum EntryPoint {
     IsAlive,
     /// Remove the instance.
     Close,
-    /// Fight for the resource as the quorum resource; types that can be a witness only.
+    /// Arbitrate for the resource as the quorum resource; only for types that can be a witness.
     Arbitrate,
-    /// Stop defending what Arbitrate won.
+    /// Release the resource that Arbitrate acquired.
     Release,
     /// A control code for the resource. `Failure { code: 1 }` (ERROR_INVALID_FUNCTION) asks the
     /// cluster service for its default handling.
     ResourceControl { code: u32, input: Vec<u8> },
-    /// A control code for the type of the resource, called where one of its resources lives.
+    /// A control code for the resource's type, called in the host of one of its resources.
     ResourceTypeControl { code: u32, input: Vec<u8> },
 }
 
 impl EntryPoint {
-    /// Which entry point it is.
+    /// Returns which entry point this is.
     #[must_use]
     pub fn name(&self) -> EntryName {
         match self {
@@ -65,7 +65,7 @@ impl EntryPoint {
     }
 }
 
-/// What rcm asks of a resource host process.
+/// A command from rcm to a resource host process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostCommand {
     /// Start the process. Answered by `Started`.
@@ -78,8 +78,8 @@ pub enum HostCommand {
         resource: ResourceId,
         entry: EntryPoint,
     },
-    /// Put the content of a resource's checkpoints in place, over whatever is there, and watch
-    /// them from now on until its Offline or Terminate. Answered by `Restored`.
+    /// Restore a resource's checkpoints, overwriting the local content, and watch them until its
+    /// Offline or Terminate. Answered by `Restored`.
     Restore {
         resource: ResourceId,
         checkpoints: Vec<Checkpoint>,
@@ -97,11 +97,11 @@ pub struct VirtualServer {
     pub name: String,
     /// Name of the node where it is, or was last.
     pub node: String,
-    /// What happened.
+    /// The kind of change.
     pub change: ServerChange,
 }
 
-/// What a resource host process reports.
+/// A report from a resource host process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostReport {
     /// The process runs.
@@ -112,15 +112,15 @@ pub enum HostReport {
         resource: ResourceId,
         result: EntryResult,
     },
-    /// A control code was carried out, with what it answers. Ends the call as `Returned` does.
+    /// A control code was carried out, with its output. Ends the call as `Returned` does.
     Controlled {
         call: CallId,
         resource: ResourceId,
         output: Vec<u8>,
     },
-    /// The event handle that Online gave was signalled: the resource noticed its own failure.
+    /// The event handle that Online returned was signalled: the resource detected its own failure.
     Signalled { resource: ResourceId },
-    /// A resource DLL asks the cluster. Answered by `DllReply` with the same ticket.
+    /// A request of a resource DLL. Answered by `DllReply` with the same ticket.
     DllRequest {
         resource: ResourceId,
         ticket: u32,
@@ -132,17 +132,17 @@ pub enum HostReport {
         level: u32,
         text: String,
     },
-    /// What became of a network name in the directory.
+    /// The result of a network name's registration in the directory.
     Name {
         resource: ResourceId,
         report: Box<NameReport>,
     },
-    /// The checkpoints are in place, except those that could not be put there.
+    /// The checkpoints are restored, except those in `failed`.
     Restored {
         resource: ResourceId,
         failed: Vec<CheckpointKey>,
     },
-    /// A watched checkpoint has changed. Before Offline returns, whatever has changed is reported.
+    /// A watched checkpoint has changed. All changes are reported before Offline returns.
     Saved {
         resource: ResourceId,
         key: CheckpointKey,
@@ -157,11 +157,11 @@ pub enum HostReport {
     Exited,
 }
 
-/// What travels between resource control managers, within one view.
+/// A message between resource control managers, within one view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// To the node that a request is about or that owns its group: carry it out. It came in at
-    /// the sender. Answered by `Reply`.
+    /// A command that the sender has received, forwarded to the node that has to carry it out.
+    /// Answered by `Reply`.
     Command {
         request: RequestId,
         command: AdminCommand,
@@ -176,28 +176,28 @@ pub enum Message {
     ClaimCoreGroup,
 }
 
-/// What the resource control manager hears.
+/// An input of the resource control manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From gum: the view is quorate and open; `formed` when nobody was active before. Groups of
+    /// From gum: the view is quorate and open; `formed` if no node was active before. Groups of
     /// nodes outside the view are orphaned.
     Opened { formed: bool },
     /// From membership: this active node looks for a view with quorum; the rest of the cluster may
     /// go on without it.
     Undecided,
-    /// From netft: this node has stood still for so long.
+    /// From netft: this node was suspended for the duration `after`.
     Resumed { after: std::time::Duration },
     /// From netft: no route to this node is left.
     PeerLost { peer: NodeId },
     /// From membership: a new view is being agreed on; proposals fail until `Opened`.
     Closed,
-    /// From membership: the service of this node ends, because the cluster goes on without it.
+    /// From membership: the service of `node` ends, because the cluster goes on without it.
     Ended { node: NodeId },
-    /// From quorum: what the current view has of it.
+    /// From quorum: the quorum state of the current view.
     Quorum { state: QuorumState },
     /// From database: an update was applied; hive and object table facts already show it.
     Applied { update: Update },
-    /// From gum: the lock is here for the change that was claimed; `Propose` says what it is.
+    /// From gum: this node holds the lock that `Claim` requested; `Propose` must follow.
     Locked { ticket: gum::Ticket },
     /// From gum: a proposal of ours ended.
     Done {
@@ -206,13 +206,13 @@ pub enum Input {
     },
     /// From a resource host of this node.
     Host { host: HostId, report: HostReport },
-    /// From the shell: the faults of entry points that no resource host can play.
+    /// From the shell: the injected faults of entry points that resource hosts cannot emulate.
     Faults(EntryScripts),
     /// From the checkpoint manager: a resource's checkpoints are in place.
     Restored { resource: ResourceId },
     /// From clusdisk.
     Disk { report: clusdisk::DiskReport },
-    /// From csvfs: what a program read or wrote ended.
+    /// From csvfs: a program's read or write has ended.
     VolumeIo {
         ticket: u64,
         result: csvfs::IoResult,
@@ -226,14 +226,14 @@ pub enum Input {
     },
     /// From another member.
     Message { from: NodeId, message: Message },
-    /// From the node: the service is to stop. Groups move away, or go offline where nobody can
-    /// take them; ends in `Stopped`.
+    /// From the node: stop the service gracefully. Groups move away, or go offline if no node can
+    /// take them. Answered by `Stopped`.
     Stop,
-    /// From netft: an interface of this node changed (flag of the IP Address resource).
+    /// From netft: an interface of this node went up or down, which affects IP Address resources.
     Interface { network: NetworkId, up: bool },
 }
 
-/// What the resource control manager says.
+/// An output of the resource control manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To gum.
@@ -241,11 +241,11 @@ pub enum Output {
         ticket: gum::Ticket,
         changes: Vec<Change>,
     },
-    /// To gum: the lock is wanted for a change that depends on everything before it.
+    /// To gum: request the lock, for a change that must be validated after all earlier updates.
     Claim { ticket: gum::Ticket },
     /// To the shell.
     Host { host: HostId, command: HostCommand },
-    /// To the checkpoint manager: bring these to the node before the resource comes online.
+    /// To the checkpoint manager: restore these checkpoints before the resource comes online.
     Restore {
         resource: ResourceId,
         host: HostId,
@@ -258,7 +258,7 @@ pub enum Output {
     },
     /// To partmgr: the disks that belong to the cluster, after any change.
     Disks { disks: BTreeSet<DiskId> },
-    /// To csvfs: what the cluster makes of its shared volumes, after any change.
+    /// To csvfs: the owner, state and flags of each shared volume, after any change.
     Roles {
         roles: BTreeMap<DiskId, csvfs::Role>,
     },
@@ -333,7 +333,7 @@ wire::codec!(enum HostReport {
 });
 
 impl Message {
-    /// The object that a command is about, if its owner carries it out.
+    /// Returns the object that a command is about, if the object's owner carries it out.
     #[must_use]
     pub fn object(&self) -> Option<Object> {
         let Self::Command { command, .. } = self else {

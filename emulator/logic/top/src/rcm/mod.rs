@@ -6,8 +6,8 @@
 //!
 //! Every node runs the groups that the object table gives it and reports their settled states by
 //! global updates. An owner decides where its own group goes, because it has to take it offline
-//! first anyway; the view's leader decides for groups without a living owner. While a view is being
-//! agreed on nothing is decided or proposed, and what runs goes on running.
+//! first anyway; the view's leader decides for groups without a living owner. During a regroup
+//! nothing is decided or proposed, and running resources stay online.
 //!
 //! [`Rcm`] only routes inputs to the parts that own the state. Each part calls only those after it:
 //!
@@ -20,7 +20,7 @@
 //!
 //! Commands are validated by functions in `requests` that only read these parts.
 //!
-//! Absent: who is isolated or quarantined (`middle::resilience`).
+//! Not done here: isolating and quarantining nodes (`middle::resilience`).
 
 mod config;
 mod deadlines;

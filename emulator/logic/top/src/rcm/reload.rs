@@ -1,5 +1,4 @@
-//! Taking a changed database over: groups and resources are read anew where an update or a new
-//! replica touched them.
+//! Updates the records of groups and resources after the cluster database has changed.
 
 use std::collections::BTreeMap;
 
@@ -58,8 +57,8 @@ impl Supervisor {
         self.remount(turn, disk_uses);
     }
 
-    /// A disk with another use is released and taken again, because the volume is marked as shared
-    /// when it is mounted, and the witness replica is opened when it is reserved.
+    /// Releases and reacquires each disk whose use has changed, because a volume is marked as
+    /// shared when it is mounted, and the witness replica is opened when the disk is reserved.
     fn remount(&mut self, turn: &mut Turn<'_, '_>, before: &BTreeMap<ResourceId, [bool; 2]>) {
         let now = self
             .resources
@@ -76,7 +75,7 @@ impl Supervisor {
         }
     }
 
-    /// A deleted resource is terminated and its instance closed; nothing waits for the answers.
+    /// Terminates a deleted resource and closes its instance, without waiting for the answers.
     fn end_deleted(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         if !self
             .resources
@@ -104,7 +103,8 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// A resource that comes from another group of this node keeps running.
+    /// Adds a resource's record, or refreshes it. One from another group of this node keeps
+    /// running.
     pub(crate) fn adopt_resource(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -118,7 +118,8 @@ impl Resources {
         }
     }
 
-    /// For each disk resource of this node, whether it is a shared volume and the witness.
+    /// Returns for each disk resource of this node whether it is a shared volume, and whether it is
+    /// the witness.
     pub(crate) fn disk_uses(
         &self,
         model: &Model,

@@ -1,7 +1,8 @@
 //! Proposals to the global update manager: settled states, owners and administrators' changes.
 //!
-//! One proposal is under way at a time; what comes up meanwhile goes into the next one with its
-//! newest state. A state that the object table already shows is never proposed.
+//! Only one proposal is outstanding at a time. Changes that arise meanwhile go into the next one,
+//! with the newest state of each resource. A state that the object table already shows is never
+//! proposed.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -31,19 +32,19 @@ use crate::rcm::requests::tasks::accept;
 use crate::rcm::resources::Resources;
 use crate::rcm::supervisor::Supervisor;
 
-/// How soon a proposal that met a full queue is sent again.
+/// The retry delay of a proposal that met a full queue.
 const BUSY_WAIT: Duration = Duration::from_millis(100);
 
-/// What follows when a proposal was carried out.
+/// The action that follows a proposal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Then {
-    /// The applied update says it all.
+    /// None: applying the update is enough.
     Nothing,
-    /// Orphaned groups were placed.
+    /// Orphaned groups were placed; any remaining ones are placed next.
     Placed,
-    /// A resource DLL learns that its write is committed.
+    /// A resource DLL gets the reply to its write.
     Reply { caller: Caller, reply: Reply },
-    /// An administrator's command is validated once the cluster's lock is here.
+    /// An administrator's command is validated once this node holds the global update lock.
     Validate {
         origin: Origin,
         command: AdminCommand,
@@ -57,7 +58,7 @@ pub(crate) enum Then {
     Confirm { origin: Origin },
 }
 
-/// Changes that belong together.
+/// Changes that are committed together, with the action that follows.
 #[derive(Clone, Debug)]
 struct Item {
     changes: Vec<Change>,
@@ -70,7 +71,7 @@ impl Item {
     }
 }
 
-/// Everything that was not yet agreed on by the cluster.
+/// The proposal queue: all changes of this manager that are not yet committed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Report {
     queue: VecDeque<Item>,
@@ -78,21 +79,23 @@ pub(crate) struct Report {
     /// The commands of the last proposal, if its outcome is unknown until the next view opens.
     undecided: Vec<(Origin, AdminCommand)>,
     tickets: u64,
-    /// What the object table shows, or will once the outstanding proposal is applied.
+    /// The resource states that the object table shows, or will once the outstanding proposal is
+    /// applied.
     reported: BTreeMap<ResourceId, ResourceState>,
-    /// Resources whose state may differ from it.
+    /// The resources whose state may differ from `reported`.
     touched: BTreeSet<ResourceId>,
-    /// No proposal before.
+    /// The earliest time for the next proposal.
     pub(crate) not_before: Timestamp,
 }
 
 impl Report {
-    /// A resource's state may have changed.
+    /// Records that a resource's state may have changed.
     pub(crate) fn touch(&mut self, id: ResourceId) {
         self.touched.insert(id);
     }
 
-    /// The group changed hands: all its resources count as offline.
+    /// Records that the object table shows a resource as Offline, because its group has a new
+    /// owner.
     pub(crate) fn assume_offline(&mut self, id: ResourceId) {
         self.reported.insert(id, ResourceState::Offline);
         self.touched.insert(id);
@@ -103,7 +106,7 @@ impl Report {
         self.queue.push_back(Item { changes, then });
     }
 
-    /// Drops what was to be said of the owner of a group that is gone.
+    /// Drops the queued owner changes of a deleted group.
     pub(crate) fn forget_owner(&mut self, deleted: GroupId) {
         let is_its = |change: &Change| match change {
             Change::State(StateChange::GroupOwner { group, .. }) => *group == deleted,
@@ -114,12 +117,12 @@ impl Report {
         }
     }
 
-    /// Whether nothing more may be queued.
+    /// Returns whether the queue is full.
     pub(crate) fn is_full(&self) -> bool {
         self.queue.len() >= PROPOSALS_MAX
     }
 
-    /// Whether a placement of orphans is on its way.
+    /// Returns whether a placement of orphans is queued or outstanding.
     pub(crate) fn is_placing(&self) -> bool {
         let sent = self.outstanding.iter().flat_map(|(_, items)| items);
         self.queue
@@ -128,13 +131,13 @@ impl Report {
             .any(|item| item.then == Then::Placed)
     }
 
-    /// Whether a change of groups or resources was validated and is being committed.
+    /// Returns whether a change of groups or resources was validated and is being committed.
     pub(crate) fn is_changing_objects(&self) -> bool {
         let mut sent = self.outstanding.iter().flat_map(|(_, items)| items);
         sent.any(|it| matches!(&it.then, Then::Act { command, .. } if command.changes_objects()))
     }
 
-    /// Whether anything waits to be sent.
+    /// Returns whether nothing waits to be sent.
     fn is_idle(&self) -> bool {
         self.queue.is_empty() && self.touched.is_empty()
     }
@@ -154,8 +157,8 @@ impl Report {
 }
 
 impl Admin {
-    /// The cluster's lock is here, and with it all that was agreed on before: the command that it
-    /// was wanted for is validated now. The lock is given back with an answer in any case.
+    /// Validates the command that waited for the global update lock; all earlier updates are
+    /// applied by then. Always answers with `Propose`, even an empty one, which releases the lock.
     pub(crate) fn locked(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -177,7 +180,7 @@ impl Admin {
                 accept(turn, supervisor, origin, &command);
                 Vec::new()
             }
-            // What this node had not heard when it was asked: the owner is another one by now.
+            // The owner has changed since the request arrived, so the command is routed again.
             (Err(_), Origin::Client { node, request })
                 if node == turn.me()
                     && handler(turn, &supervisor.groups, &command).is_ok_and(|it| it != node) =>
@@ -206,7 +209,7 @@ impl Admin {
 }
 
 impl Supervisor {
-    /// Sends what has come up, unless a proposal is under way or no view is open.
+    /// Proposes the queued changes, unless a proposal is outstanding or no view is open.
     pub(crate) fn flush(&self, turn: &mut Turn<'_, '_>) {
         let waits = turn.report.outstanding.is_some() || turn.now() < turn.report.not_before;
         if !self.groups.open || turn.report.is_idle() || waits {
@@ -240,7 +243,8 @@ impl Supervisor {
         }
     }
 
-    /// Settled states of owned groups that the object table does not show yet.
+    /// Returns up to `room` changes for the settled resource states of this node's groups that the
+    /// object table does not show yet.
     fn changed_states(&self, turn: &mut Turn<'_, '_>, room: usize) -> Vec<Change> {
         let mut changes = Vec::new();
         for id in std::mem::take(&mut turn.report.touched) {
@@ -272,7 +276,7 @@ impl Supervisor {
         changes
     }
 
-    /// A proposal ended.
+    /// Handles the result of a proposal.
     pub(crate) fn proposal_done(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -302,13 +306,13 @@ impl Supervisor {
     fn carried_out(&mut self, turn: &mut Turn<'_, '_>, item: Item) {
         let changes_settings = item.changes.iter().any(is_setting);
         match item.then {
-            // One that is to be validated has become one that takes effect, or was refused.
+            // `locked` has turned a `Validate` into an `Act` already, or refused the command.
             Then::Nothing | Then::Validate { .. } => {}
             Then::Reply { caller, reply } => caller.reply(turn, reply),
             Then::Placed => self.groups.place_orphans(turn),
             Then::Confirm { origin } => answer_done(turn, origin),
-            // A member that agrees to one more update has applied this one. Until then the others
-            // have to assume that it goes by the timers before.
+            // A barrier update ensures that every member has applied the new settings. Until then
+            // the others have to assume that a member still uses the old timeouts.
             Then::Act {
                 origin,
                 command: AdminCommand::SetProperty { .. },
@@ -316,7 +320,7 @@ impl Supervisor {
                 let barrier = Change::State(StateChange::Barrier);
                 turn.report.push(vec![barrier], Then::Confirm { origin });
             }
-            // The node's vote was handed over first; now the node itself goes.
+            // The first update handed over the node's vote; the second removes the node.
             Then::Act { origin, command } if is_half_evicted(turn, &command) => {
                 turn.report
                     .push(Vec::new(), Then::Validate { origin, command });
@@ -332,7 +336,8 @@ impl Supervisor {
         }
     }
 
-    /// Nothing of these items happens, or nobody knows; commands are answered accordingly.
+    /// Answers the requests of items that were not committed (`definite`), or whose outcome is
+    /// unknown.
     fn end_items(&mut self, turn: &mut Turn<'_, '_>, items: Vec<Item>, definite: bool) {
         for item in items {
             if let Then::Reply { caller, .. } = item.then {
@@ -359,20 +364,20 @@ impl Supervisor {
         self.drop_unsent(turn);
     }
 
-    /// Drops what was not sent when the view closes.
+    /// Drops the queued items, and fails their requests.
     fn drop_unsent(&mut self, turn: &mut Turn<'_, '_>) {
         let items = std::mem::take(&mut turn.report.queue).into();
         self.end_items(turn, items, true);
     }
 
-    /// A view opened: the object table is the truth, and whatever was under way has ended.
+    /// Ends all proposals of the old view when a new one opens, and rereads the object table.
     pub(crate) fn restart_report(&mut self, turn: &mut Turn<'_, '_>) {
         self.drop_unsent(turn);
         if let Some((_, items)) = turn.report.outstanding.take() {
             self.end_items(turn, items, false);
         }
-        // The regroup may have completed an update. The database must not then say that a role is
-        // online, or a node drained, while nothing makes it so.
+        // The regroup may have committed the update of a command. The command must then take
+        // effect, or the database would show a role as online or a node as drained that is not.
         for (origin, command) in std::mem::take(&mut turn.report.undecided) {
             let is_ours = handler(turn, &self.groups, &command).is_ok_and(|it| it == turn.me());
             if is_ours && tasks::is_committed(turn, origin) {
@@ -385,8 +390,9 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// The object table has taken a state. If it is not from this node, which runs the resource,
-    /// it came with a change of group or from the owner before that, and may need correcting.
+    /// Records a resource state that the object table has taken. If this node runs the resource but
+    /// did not report the state, it came with a change of group or from the previous owner, and may
+    /// need correcting.
     pub(crate) fn state_applied(
         &self,
         turn: &mut Turn<'_, '_>,
@@ -395,7 +401,7 @@ impl Resources {
         state: ResourceState,
     ) {
         if let Some(record) = self.records.get(&id) {
-            // No report equals a pending state, so one follows that has the right group.
+            // Pending states are never reported, so this forces a new report with the right group.
             let shown = match record.group == group {
                 true => state,
                 false => ResourceState::OnlinePending,
@@ -407,7 +413,7 @@ impl Resources {
 
     fn send_again(&self, turn: &mut Turn<'_, '_>, items: Vec<Item>) {
         for mut item in items.into_iter().rev() {
-            // States are looked up anew, everything else is sent as it was.
+            // Resource states are collected afresh; all other changes are resent unchanged.
             item.changes.retain(|change| !is_state(change));
             if !item.changes.is_empty() || item.waits_for_lock() {
                 turn.report.queue.push_front(item);

@@ -1,4 +1,4 @@
-//! Ending the service gracefully: groups move away, or go offline where nobody can take them.
+//! Stops the service gracefully: groups move away, or go offline if no node can take them.
 //!
 //! Facts: reference section 3 (DrainOnShutdown, ShutdownTimeoutInMinutes) and section 1.3 (state
 //! change reason shutdown).
@@ -17,11 +17,11 @@ enum State {
     Running,
     /// Groups are leaving or going offline.
     Stopping,
-    /// Nothing runs here any more, or the time for that is over.
+    /// Nothing runs here any more, or the shutdown timeout has expired.
     Stopped,
 }
 
-/// Which services are stopping: this node's, and those of other members.
+/// The shutdown state of this node's service and of other members.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Shutdown {
     state: State,
@@ -30,8 +30,8 @@ pub(crate) struct Shutdown {
 }
 
 impl Shutdown {
-    /// The members that get no group any more: if they stop together, they would pass their groups
-    /// to each other for ever.
+    /// Returns the members that are stopping. They get no more groups, or members that stop
+    /// together would pass their groups to each other for ever.
     pub(crate) fn stopping_members(&self) -> NodeSet {
         self.members
     }
@@ -46,7 +46,7 @@ impl Shutdown {
 }
 
 impl Supervisor {
-    /// The service is to stop.
+    /// Begins a graceful stop: sends all groups away.
     pub(crate) fn stop(&mut self, turn: &mut Turn<'_, '_>) {
         if self.groups.is_stopping() {
             return;
@@ -63,8 +63,7 @@ impl Supervisor {
         self.resources.changed = true;
     }
 
-    /// Says once that nothing runs here any more: every group is gone, or is offline and cannot be
-    /// given to anybody.
+    /// Ends the stop once every group has left, or is offline and cannot be handed over.
     pub(crate) fn stop_if_done(&mut self, turn: &mut Turn<'_, '_>) {
         if self.groups.shutdown.state != State::Stopping {
             return;
@@ -80,13 +79,14 @@ impl Supervisor {
 }
 
 impl Groups {
-    /// Whether this node was told to stop gracefully.
+    /// Returns whether this node has been asked to stop gracefully.
     #[must_use]
     pub(crate) fn is_stopping(&self) -> bool {
         self.shutdown.state != State::Running
     }
 
-    /// Also when the stop has lasted for as long as it may: what still runs ends with the service.
+    /// Reports `Stopped`. After the shutdown timeout, resources that still run end with the
+    /// service.
     pub(crate) fn end_stop(&mut self, turn: &mut Turn<'_, '_>) {
         self.shutdown.state = State::Stopped;
         turn.deadlines.set(NodeTimer::Stop, None);

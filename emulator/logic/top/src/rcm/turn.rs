@@ -24,27 +24,27 @@ pub(crate) struct Turn<'t, 'c> {
 }
 
 impl<'c> Turn<'_, 'c> {
-    /// The monotonic time of the call.
+    /// Returns the monotonic time of the call.
     pub(crate) fn now(&self) -> Timestamp {
         self.cx.now.mono
     }
 
-    /// This node.
+    /// Returns this node's ID.
     pub(crate) fn me(&self) -> NodeId {
         self.cx.me
     }
 
-    /// Facts of the middle tier.
+    /// Returns the facts of the middle tier.
     pub(crate) fn middle(&self) -> &'c middle::Facts {
         self.cx.middle
     }
 
-    /// Says something.
+    /// Adds an output to the outbox.
     pub(crate) fn emit(&mut self, output: Output) {
         self.out.push(output);
     }
 
-    /// Says something to the event log.
+    /// Logs a notice.
     pub(crate) fn notice(&mut self, notice: Notice) {
         self.out.push(Output::Notice(notice));
     }

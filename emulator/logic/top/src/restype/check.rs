@@ -1,27 +1,27 @@
-//! What LooksAlive and IsAlive of a resource check: what its descriptor says, but for addresses,
-//! names and shares, whose checks depend on the release and on their settings.
+//! Selects the checks behind a resource's LooksAlive and IsAlive. They come from the type's
+//! descriptor, except for addresses, names and shares, where they depend on release and settings.
 //!
-//! Facts: reference section 2 (one row per type and era), clauses DISK-1 to SHARE-4. The flag of a
-//! failed interface and the disk's reservation are assessed in `rcm`, not in hosts. NAME-2 to
-//! ADDR-5 give the checks of addresses to network names and the other way round; the vendor's KB
-//! 914458 counts, and `SwapNameAndAddressChecks` of a cluster of 2003 follows them.
+//! Facts: reference section 2 (one row per type and era), clauses DISK-1 to SHARE-4. `rcm`, not the
+//! host, checks for a failed interface and the disk's reservation. NAME-2 to ADDR-5 swap the checks
+//! of addresses and network names. The default follows the vendor's KB 914458 instead; a cluster of
+//! 2003 follows the clauses if `SwapNameAndAddressChecks` is set.
 
 use base::{Feature, Generation};
 
 use super::{Check, ResourceKind, ResourceParameters};
 
-/// What the two health checks of a resource look at; all of a list must hold.
+/// The checks behind a resource's two health checks. All checks of a list must pass.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Checks {
-    /// The quick one.
+    /// The checks of LooksAlive.
     pub looks_alive: Vec<Check>,
-    /// The thorough one.
+    /// The checks of IsAlive.
     pub is_alive: Vec<Check>,
 }
 
 impl Checks {
-    /// The checks of a resource. `netbios`: its address has a NetBT device; `swapped` as the
-    /// cluster's policy has it.
+    /// Returns the checks of a resource. `netbios` is true if its address has a NetBT device,
+    /// `swapped` if the cluster has `SwapNameAndAddressChecks` set.
     #[must_use]
     pub fn of(
         parameters: &ResourceParameters,
@@ -54,8 +54,9 @@ impl Checks {
     }
 }
 
-/// Whether an address has a NetBT device, by its EnableNetBIOS: 0 no, 1 yes, 2 as the adapter has
-/// it. Documented as 1 where nobody has set it, and off in practice from 2016 on (KB 4556018).
+/// Returns whether an address has a NetBT device, by its EnableNetBIOS: 0 no, 1 yes, 2 the
+/// adapter's setting. The documented default is 1, but it is off in practice from 2016 on (KB
+/// 4556018).
 #[must_use]
 pub fn binds_netbios(enabled: Option<u32>, generation: Generation) -> bool {
     match enabled {
@@ -65,7 +66,8 @@ pub fn binds_netbios(enabled: Option<u32>, generation: Generation) -> bool {
     }
 }
 
-/// IsAlive of a share without a user limit opens its first file; with one it looks at the path.
+/// Returns the checks of a share in 2003. IsAlive opens its first file or, if the share has a user
+/// limit, only checks the path.
 fn share_of_2003(parameters: &ResourceParameters) -> Checks {
     let limited = matches!(
         parameters,

@@ -1,8 +1,8 @@
-//! What a resource keeps outside its disks and takes along: registry keys and key containers.
+//! Checkpoints: the registry keys and key containers that follow a resource from node to node.
 //!
 //! Facts: reference section 7 (registry checkpoint rules, crypto checkpoints).
 
-/// Where it is kept on a node.
+/// The kind of a checkpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum CheckpointKind {
     /// A key of the node's registry with all below it.
@@ -12,7 +12,7 @@ pub enum CheckpointKind {
 }
 
 impl CheckpointKind {
-    /// The word under which it stands in the cluster database.
+    /// Returns the name of its subkey in the cluster database.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -22,7 +22,7 @@ impl CheckpointKind {
     }
 }
 
-/// One of them, by its name on the node.
+/// The kind and name of a checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CheckpointKey {
     /// Whether it is a registry key or a key container.
@@ -31,13 +31,12 @@ pub struct CheckpointKey {
     pub name: String,
 }
 
-/// One of them with what the cluster has of it; `None`: nothing was saved yet. What the bytes mean
-/// is the host's affair.
+/// A checkpoint with its saved content, which only the resource host interprets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checkpoint {
     /// The registry key or key container that was saved.
     pub key: CheckpointKey,
-    /// Its content.
+    /// Its content; `None` if nothing has been saved yet.
     pub data: Option<Vec<u8>>,
 }
 

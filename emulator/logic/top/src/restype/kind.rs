@@ -6,8 +6,8 @@ use base::{DiskId, NetworkId};
 
 use super::{Check, Checks, Hosted, NameReport, NameSettings, ResourceKind, Runner};
 
-/// Private properties of a resource (reference section 2.1). What providers contribute when a
-/// resource comes online (see [`super::at_online`]) is empty in the cluster database.
+/// Private properties of a resource (reference section 2.1). The fields that are filled in from
+/// providers at Online (see [`super::at_online`]) are empty in the cluster database.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ResourceParameters {
     /// Physical Disk. Run by clusdisk, not by a host. `shared`: it carries a cluster shared volume
@@ -40,18 +40,18 @@ pub enum ResourceParameters {
     Ipv6Address { network: NetworkId, address: String },
     /// Distributed Network Name: Name; every node publishes its own addresses under it.
     DistributedNetworkName { name: String },
-    /// A type that only its descriptor and its host know.
+    /// Any other type, whose parameters only its descriptor and its host interpret.
     Hosted(Hosted),
 }
 
 impl ResourceParameters {
-    /// A resource of this type with its defaults; for types without a variant of their own.
+    /// Creates the default parameters of a type without a variant of its own.
     #[must_use]
     pub fn hosted_of(kind: ResourceKind) -> Self {
         Self::Hosted(Hosted::new(kind.label()))
     }
 
-    /// The parameters of a type without a variant of its own.
+    /// Returns the parameters of a type without a variant of its own.
     #[must_use]
     pub fn hosted(&self) -> Option<&Hosted> {
         match self {
@@ -60,45 +60,45 @@ impl ResourceParameters {
         }
     }
 
-    /// The name of its type, built in or registered.
+    /// Returns the name of its type, built in or registered.
     #[must_use]
     pub fn type_name(&self) -> &str {
         let hosted = self.hosted();
         hosted.map_or_else(|| self.kind().label(), |it| it.type_name.as_str())
     }
 
-    /// What runs the resource.
+    /// Returns the kind of component that runs the resource.
     #[must_use]
     pub fn runner(&self) -> Runner {
         let hosted = self.hosted();
         hosted.map_or_else(|| self.kind().runner(), Hosted::runner)
     }
 
-    /// Whether the resource is a program that speaks the plug-in protocol.
+    /// Returns whether the resource is a program that uses the plug-in protocol.
     #[must_use]
     pub fn is_plug_in(&self) -> bool {
         matches!(self.runner(), Runner::PlugIn { .. })
     }
 
-    /// The resource DLL that runs it, if that is its plug-in.
+    /// Returns the resource DLL that runs it, if there is one.
     #[must_use]
     pub fn dll(&self) -> Option<Dll<'_>> {
         Dll::of_program(self.hosted()?.value(Hosted::PROGRAM))
     }
 
-    /// The service of its node that the resource stands for.
+    /// Returns the name of the node's service that the resource controls.
     #[must_use]
     pub fn service(&self) -> Option<&str> {
         self.hosted()?.service()
     }
 
-    /// Whether it publishes the addresses of all its providers (RegisterAllProvidersIP).
+    /// Returns whether it publishes the addresses of all its providers (RegisterAllProvidersIP).
     #[must_use]
     pub fn publishes_all(&self) -> bool {
         matches!(self, Self::NetworkName { settings, .. } if settings.all_providers)
     }
 
-    /// The disk of a Physical Disk resource.
+    /// Returns the disk of a Physical Disk resource.
     #[must_use]
     pub fn disk(&self) -> Option<DiskId> {
         match self {
@@ -107,7 +107,7 @@ impl ResourceParameters {
         }
     }
 
-    /// The disk of a cluster shared volume.
+    /// Returns the disk of a cluster shared volume.
     #[must_use]
     pub fn shared_disk(&self) -> Option<DiskId> {
         match self {
@@ -116,7 +116,7 @@ impl ResourceParameters {
         }
     }
 
-    /// The type that has these properties.
+    /// Returns the resource type.
     #[must_use]
     pub fn kind(&self) -> ResourceKind {
         match self {
@@ -134,29 +134,28 @@ impl ResourceParameters {
     }
 }
 
-/// Where a share is offered and where its contents stand: what its providers that are online
-/// contribute.
+/// The addresses and the disk of a share, filled in from its online providers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SharePlace {
     /// The addresses of its network name.
     pub addresses: Vec<String>,
-    /// The clustered disk that Path is on; absent: a disk of the node's own.
+    /// The clustered disk that Path is on; `None` for a local disk.
     pub disk: Option<DiskId>,
 }
 
-/// What a resource is, as its host needs to know it.
+/// The description of a resource that its host gets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResourceSpec {
     /// The resource's name.
     pub name: String,
-    /// Type-specific parameters, with what its providers contribute.
+    /// Type-specific parameters, completed from its providers.
     pub parameters: ResourceParameters,
-    /// What its health checks look at.
+    /// Its health checks.
     pub checks: Checks,
 }
 
 impl ResourceSpec {
-    /// What a network name reports when a check finds it no longer registered on its node (event
+    /// Returns the report for a network name that a check finds unregistered on its node (event
     /// 1215, which 2003 does not have).
     #[must_use]
     pub fn lost_registration(&self) -> Option<NameReport> {

@@ -1,4 +1,4 @@
-//! What the cluster service tells the host of a resource: its parameters and health checks.
+//! The data that the cluster service passes to a resource's host: parameters and health checks.
 //!
 //! Facts: reference sections 2 and 2.1. The types themselves are declared in [`base::restype`].
 
@@ -13,9 +13,9 @@ pub use checkpoint::{Checkpoint, CheckpointKey, CheckpointKind};
 pub use kind::{ResourceParameters, ResourceSpec, SharePlace};
 pub use name::{NEVER_TRIED, NameAccount, NameEvent, NameReport, NameSettings, RESOURCE_DELETE};
 
-/// What Online hands to the host: the stored properties completed by the online `providers`,
-/// nearest first. A network name gets the addresses it may publish; a file server and a share get
-/// the network name they are reached under, a share its addresses and disk as well.
+/// Returns the parameters that Online passes to the host: the stored ones, completed from the
+/// online `providers` (nearest first). A network name gets the addresses that it may publish; a
+/// file server and a share get their network name, and a share its addresses and disk as well.
 #[must_use]
 pub fn at_online(
     stored: &ResourceParameters,
@@ -37,7 +37,7 @@ pub fn at_online(
     completed
 }
 
-/// The address that a resource stands for, if it does.
+/// Returns the address of an IP Address or IPv6 Address resource.
 pub(crate) fn address(provider: &ResourceParameters) -> Option<String> {
     match provider {
         ResourceParameters::IpAddress { address, .. }

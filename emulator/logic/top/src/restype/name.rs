@@ -1,8 +1,7 @@
-//! What a Network Name resource keeps and reports: its settings, its computer object, and what
-//! became of it in the directory.
+//! The settings of a Network Name resource, its computer object, and its registration results.
 //!
-//! Facts: reference sections 2.1 (private properties) and 9 (events). What ResourceData holds is
-//! this project's own form: Windows Server keeps the password encrypted.
+//! Facts: reference sections 2.1 (private properties) and 9 (events). The format of ResourceData is
+//! this project's own: Windows Server keeps the password encrypted.
 
 use base::WallTime;
 use wire::Codec;
@@ -14,13 +13,13 @@ pub const RESOURCE_DELETE: u32 = 0x0150_0006;
 /// StatusDNS, StatusNetBIOS and StatusKerberos before anything was tried.
 pub const NEVER_TRIED: u32 = u32::MAX;
 
-/// How a network name is registered: its private properties by their documented names
-/// (reference section 2.1).
+/// The registration settings of a network name: its documented private properties (reference
+/// section 2.1).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NameSettings {
     /// HostRecordTTL (seconds).
     pub host_record_ttl: u32,
-    /// PublishPTRRecords: the addresses get the name as well.
+    /// PublishPTRRecords: reverse records are registered as well.
     pub publish_ptr: bool,
     /// RegisterAllProvidersIP: the addresses of all providers are published, online or not.
     pub all_providers: bool,
@@ -40,12 +39,12 @@ pub struct NameSettings {
     pub alternatives: Vec<String>,
     /// It is a distributed network name: its addresses are those of the nodes, not of its group.
     pub distributed: bool,
-    /// The name's computer object, as far as there is one.
+    /// The name's computer object, if it has one.
     pub account: NameAccount,
 }
 
 impl NameSettings {
-    /// HostRecordTTL where nothing else is said.
+    /// The default HostRecordTTL.
     pub const TTL_SECONDS: u32 = base::restype::HOST_RECORD_TTL_SECONDS;
 }
 
@@ -66,8 +65,8 @@ impl Default for NameSettings {
     }
 }
 
-/// What the cluster database keeps of a name's computer object, so that every owner finds it and
-/// can log on as it.
+/// The data of a name's computer object in the cluster database, with which every owner can find it
+/// and log on as it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NameAccount {
     /// ObjectGUID: 32 hexadecimal digits in storage order; empty without an object.
@@ -81,7 +80,7 @@ pub struct NameAccount {
 }
 
 impl NameAccount {
-    /// ResourceData: eight octets of time, then the password.
+    /// Encodes ResourceData: eight octets of time, then the password.
     #[must_use]
     pub fn resource_data(&self) -> Vec<u8> {
         let mut data = self.changed.0.to_be_bytes().to_vec();
@@ -89,7 +88,7 @@ impl NameAccount {
         data
     }
 
-    /// Reads ResourceData; anything else leaves the name without a password.
+    /// Decodes ResourceData. Data that is too short is ignored.
     pub fn read_resource_data(&mut self, data: &[u8]) {
         let Some((changed, password)) = data.split_first_chunk() else {
             return;
@@ -102,13 +101,13 @@ impl NameAccount {
 /// A documented event of the system log about a network name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NameEvent {
-    /// Its number (reference section 9).
+    /// The event ID (reference section 9).
     pub number: u16,
-    /// The Win32 status that it names.
+    /// The Win32 status in the event.
     pub status: u32,
 }
 
-/// What became of a network name in the directory.
+/// The results of a network name's registration in the directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NameReport {
     /// StatusDNS, where a registration was tried.
@@ -119,9 +118,9 @@ pub struct NameReport {
     pub kerberos: Option<u32>,
     /// LastDNSUpdateTime, where the registration succeeded.
     pub updated: Option<WallTime>,
-    /// What is to be kept of the computer object from now on, where that has changed.
+    /// The new data of the computer object, if it has changed.
     pub account: Option<NameAccount>,
-    /// What the event log is told.
+    /// The events to log.
     pub events: Vec<NameEvent>,
 }
 
@@ -129,7 +128,7 @@ pub struct NameReport {
 const NOT_REGISTERED: u16 = 1215;
 
 impl NameReport {
-    /// The name is no longer registered on its node.
+    /// Creates the report that the name has lost its registration on its node.
     #[must_use]
     pub fn lost_registration() -> Self {
         Self {
@@ -141,19 +140,20 @@ impl NameReport {
         }
     }
 
-    /// The report as the answer to [`RESOURCE_DELETE`].
+    /// Encodes the report as the output of [`RESOURCE_DELETE`].
     #[must_use]
     pub fn answer(&self) -> Vec<u8> {
         self.to_bytes()
     }
 
-    /// Reads the answer to [`RESOURCE_DELETE`]; hosts that do not know names answer nothing.
+    /// Decodes the output of [`RESOURCE_DELETE`]. A host without network names returns none, which
+    /// gives an empty report.
     #[must_use]
     pub fn of_answer(answer: &[u8]) -> Self {
         Self::from_bytes(answer).unwrap_or_default()
     }
 
-    /// Whether it says nothing that the cluster would have to know.
+    /// Returns whether the report is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()

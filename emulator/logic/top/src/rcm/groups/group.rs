@@ -1,12 +1,13 @@
-//! The record of a group that this node owns, and what its dependency tree lets happen next.
+//! The record of a group that this node owns, and the starting and stopping of its resources in
+//! dependency order.
 //!
-//! Facts: RCM-10, RCM-11, reference section 3.2: providers online first, dependents
-//! offline first, an OR list holds while one of its providers is online; section 1.2: dependents
-//! of a failed resource go offline and come back with it.
+//! Facts: RCM-10, RCM-11, reference section 3.2: providers online first, dependents offline first,
+//! an OR list holds while one of its providers is online; section 1.2: dependents of a failed
+//! resource go offline and come back with it.
 //!
-//! After every call each group that changed is looked at once more ("settled"): whatever may start
-//! or stop now, does. A resource is *ready* while its group runs, it is wanted and not held back by
-//! a failure, and every item of its dependencies has a ready provider that is online.
+//! At the end of every call, each changed group is *settled*: every resource that may start or stop
+//! does so. A resource is *ready* while its group may run here, it is wanted and not held back by a
+//! failure, and every item of its dependencies has a ready provider that is online.
 
 use std::collections::BTreeSet;
 
@@ -36,66 +37,66 @@ base::timers! {
         LostOwner,
         /// A failback window opens.
         Failback,
-        /// The groups that start first are online for long enough, or were waited for long enough.
+        /// The delay after the provider groups came online, or the timeout of the wait for them, is
+        /// over. Also wakes a group that waits for room.
         Dependencies,
-        /// A migration has copied memory, or has waited for its resource for too long.
+        /// A migration has finished copying memory, or its resource has not answered in time.
         Migration,
     }
 }
 
-/// A group on its way off this node.
+/// A group's move away from this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Leaving {
-    /// Where it goes; `None`: nowhere, it only goes offline because the service stops.
+    /// The target; `None` if the group only goes offline because the service stops.
     pub to: Option<NodeId>,
     /// Why it leaves, as the event log reports it.
     pub cause: StateChangeCause,
-    /// By which rules.
+    /// The flags of the move.
     pub rules: MoveRules,
     /// The new owner was proposed and the proposal has not failed.
     pub proposed: bool,
 }
 
-/// One group that this node owns, or has just lost and still terminates.
+/// A group that this node owns, or has just lost and is still terminating.
 #[derive(Clone, Debug)]
 pub(crate) struct Group {
     /// Its resources, providers first.
     pub order: Vec<ResourceId>,
-    /// Why it is here.
+    /// Why it came to this node.
     pub arrived: StateChangeCause,
-    /// By which rules it came here.
+    /// The flags of the move that brought it here.
     pub arrival: Arrival,
-    /// It is on its way off this node.
+    /// Its move away from this node, if one is under way.
     pub leaving: Option<Leaving>,
-    /// Its virtual machine is about to leave, and still runs.
+    /// The migration of its virtual machine, while that still runs here.
     pub migration: Option<Migrating>,
-    /// Its queued move has failed, and the other members are being told.
+    /// Its queued move has failed, and the update that removes it is not yet applied.
     pub is_unqueuing: bool,
-    /// Another node owns it: everything is terminated, then it is forgotten.
+    /// Another node owns it: its resources are terminated, then the record is removed.
     pub foreign: bool,
-    /// A resource has used up its restarts; the group goes elsewhere as soon as that can be
-    /// decided.
+    /// A resource has used up its restarts; the group fails over as soon as the view is open.
     pub failover_wanted: bool,
-    /// Somebody outside the view may still run it: see `fence`.
+    /// A node outside the view may still run it: see `fence`.
     pub awaits_lost_owner: bool,
     /// When it came here.
     pub since: Timestamp,
-    /// A resource of it was started here.
+    /// One of its resources has been started here.
     pub started: bool,
-    /// An administrator has to bring it online: its cold-start setting says so.
+    /// Its ColdStartSetting keeps it offline until an administrator brings it online.
     pub cold: bool,
-    /// Why nothing of it starts, although it is wanted.
+    /// The reason why it does not start although it is wanted.
     pub hold: Option<Hold>,
-    /// What it lacks resources for, and the group that makes room.
+    /// Set while one of its resources cannot start for lack of system resources.
     pub lacking: Option<Lacking>,
-    /// It makes room for this group.
+    /// The group that has preempted this one.
     pub preempted_by: Option<GroupId>,
-    /// Since when all groups that start first are online.
+    /// Since when all its provider groups are online.
     pub providers_since: Option<Timestamp>,
-    /// The derived state that was last told.
+    /// The group state that was last logged.
     pub state: GroupState,
     pub timers: Timers<Timer, { Timer::COUNT }>,
-    /// The time it is entered under in the deadlines.
+    /// The time of its entry in the deadline index.
     pub armed: Timestamp,
 }
 
@@ -124,17 +125,17 @@ impl Group {
         }
     }
 
-    /// Why its resources change state now.
+    /// Returns the cause to log for the state changes of its resources.
     pub(crate) fn cause(&self) -> StateChangeCause {
         self.leaving.map_or(self.arrived, |leaving| leaving.cause)
     }
 
-    /// Whether resources may run here.
+    /// Returns whether its resources may run here.
     pub(crate) fn runs(&self) -> bool {
         self.leaving.is_none() && !self.foreign
     }
 
-    /// Whether no move of it is under way.
+    /// Returns whether no move or migration of the group is under way.
     pub(crate) fn stays(&self) -> bool {
         self.runs() && self.migration.is_none()
     }
@@ -143,7 +144,7 @@ impl Group {
         self.timers.set(timer, at);
     }
 
-    /// The earliest timer that is due.
+    /// Removes and returns the earliest timer that is due.
     pub(crate) fn pop_due(&mut self, now: Timestamp) -> Option<Timer> {
         self.timers.pop_due(now)
     }
@@ -171,7 +172,7 @@ impl Supervisor {
         self.groups.arm_group(turn, id);
     }
 
-    /// Looks at every group that changed until nothing more follows.
+    /// Settles every changed group, in start order, until no more changes follow.
     pub(crate) fn settle(&mut self, turn: &mut Turn<'_, '_>) {
         if !self.groups.unsettled.is_empty() {
             self.resources.networks.learn_networks(turn);
@@ -218,7 +219,7 @@ impl Supervisor {
         }
     }
 
-    /// Resources that are ready, see the module head.
+    /// Returns the group's resources that are ready, as the module head defines it.
     pub(crate) fn ready(
         &self,
         model: &Model,
@@ -265,7 +266,7 @@ impl Supervisor {
         {
             return;
         }
-        // What leant on it before it failed goes down first.
+        // Dependents that were online before this resource failed must go offline first.
         let falling = self
             .groups
             .dependents(turn.model, group, id)
@@ -317,8 +318,8 @@ impl Supervisor {
         }
     }
 
-    /// A failed resource counts as offline once nobody wants it here any more and all that leant on
-    /// it is down.
+    /// Returns whether a failed resource may become Offline: it is not wanted here, and it and its
+    /// dependents are down.
     fn may_forget_failure(&self, model: &Model, group: GroupId, id: ResourceId) -> bool {
         let down = |id| {
             self.resources
@@ -335,7 +336,7 @@ impl Supervisor {
         down(id) && !(runs && wanted) && self.groups.dependents(model, group, id).all(down)
     }
 
-    /// Whether a dependent that is not down yet needs this resource to be online.
+    /// Returns whether a dependent that is not down yet needs this resource to be online.
     fn has_running_dependent(
         &self,
         model: &Model,
@@ -355,7 +356,8 @@ impl Supervisor {
         })
     }
 
-    /// Another node owns the group: whatever runs here ends at once, in no order.
+    /// Terminates all resources at once, ignoring dependencies, because another node owns the
+    /// group.
     fn terminate_all(&mut self, turn: &mut Turn<'_, '_>, order: &[ResourceId]) {
         for id in order {
             match self.resources.state_of(*id) {
@@ -398,7 +400,7 @@ impl Supervisor {
         }
     }
 
-    /// Whether all of a group is offline here, calls in flight included.
+    /// Returns whether all resources of a group are offline here, with no call in flight.
     pub(crate) fn is_group_down(&self, id: GroupId) -> bool {
         self.groups.records.get(&id).is_none_or(|group| {
             group
@@ -411,8 +413,8 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// Whether every item of a resource's dependencies has a ready provider online, other than
-    /// `without`.
+    /// Returns whether every item of a resource's dependencies has a ready provider online, other
+    /// than `without`.
     fn has_online_providers(
         &self,
         model: &Model,
@@ -431,7 +433,7 @@ impl Resources {
             .is_none_or(|settings| settings.dependencies.satisfied(carries))
     }
 
-    /// Providers of a resource that are online, nearest first.
+    /// Returns the online providers of a resource, nearest first.
     pub(crate) fn online_providers(&self, model: &Model, id: ResourceId) -> Vec<ResourceId> {
         let is_online = |it| self.state_of(it) == ResourceState::Online;
         model.providers_of(id, is_online)
@@ -439,7 +441,7 @@ impl Resources {
 }
 
 impl Groups {
-    /// Brings the deadlines in step with a group's timers.
+    /// Updates the deadline index from a group's timers.
     pub(crate) fn arm_group(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         if let Some(group) = self.records.get_mut(&id) {
             let at = group.timers.deadline();
@@ -447,7 +449,7 @@ impl Groups {
         }
     }
 
-    /// Resources that name this one among their dependencies.
+    /// Returns the resources that depend directly on this one.
     pub(crate) fn dependents(
         &self,
         model: &Model,

@@ -1,9 +1,9 @@
-//! What keeps a whole group from starting although it is wanted: its cold-start setting, a group
-//! that it avoids on the same node, groups that have to start first.
+//! Holds, which keep a wanted group from starting: its cold-start setting, anti-affinity with a
+//! group on the same node, preemption, and provider groups that have to start first.
 //!
 //! Facts: reference section 3 (ColdStartSetting, ClusterEnforcedAntiAffinity,
-//! GroupDependencyTimeout, the bits of StatusInformation). A hold only ever keeps a group from
-//! starting; nothing that runs is taken offline by it.
+//! GroupDependencyTimeout, the bits of StatusInformation). Only preemption takes a running group
+//! offline.
 
 use std::collections::BTreeSet;
 
@@ -23,20 +23,20 @@ use crate::rcm::resources::Resources;
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
-/// Why nothing of a group starts.
+/// The reason why a group does not start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Hold {
     /// Its cold-start setting; an administrator's Online ends it.
     ColdStart,
-    /// A group that it avoids runs on this node, and anti-affinity is enforced.
+    /// A group of the same anti-affinity class runs on this node, and anti-affinity is enforced.
     AntiAffinity { with: GroupId },
-    /// It makes room for this group, which has a higher priority.
+    /// The group `by`, which has a higher priority, has preempted it.
     Preempted { by: GroupId },
-    /// This group has to be online first.
+    /// The group `on` has to be online first.
     Dependency { on: GroupId },
 }
 
-/// Whether other groups on the same node keep it offline.
+/// Returns whether the hold is caused by another group on the same node.
 fn is_by_others(hold: Option<Hold>) -> bool {
     matches!(
         hold,
@@ -45,7 +45,7 @@ fn is_by_others(hold: Option<Hold>) -> bool {
 }
 
 impl Supervisor {
-    /// Finds out whether a group is held back, and says so once.
+    /// Updates a group's hold, and logs it when it changes.
     pub(crate) fn update_hold(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let hold = self.hold(turn, id);
         let Some(group) = self.groups.records.get_mut(&id) else {
@@ -89,8 +89,8 @@ impl Supervisor {
             .or_else(|| self.groups.waits_for(turn, id))
     }
 
-    /// A group on this node that this one avoids and that comes before it: because it runs
-    /// already, or because it is placed first.
+    /// Returns a group on this node that excludes this one by enforced anti-affinity, because it is
+    /// active already or comes earlier in the start order.
     fn conflict(&self, model: &Model, id: GroupId) -> Option<GroupId> {
         let beside = self
             .groups
@@ -117,10 +117,10 @@ impl Supervisor {
             .map(|(other, _)| *other)
     }
 
-    /// Bits of a group's StatusInformation that this node knows as its owner (reference section 3):
+    /// Returns the bits of a group's StatusInformation that its owner knows (reference section 3):
     /// 1 locked, 2 preempted, 4 queued for move, 8 lacking resources, 0x10 waiting to start, 0x40
-    /// anti-affinity conflict, 0x80 network failure (2012 R2 and later), 0x1000 waiting for groups
-    /// that start first.
+    /// anti-affinity conflict, 0x80 network failure (2012 R2 and later), 0x1000 waiting for
+    /// provider groups.
     pub(crate) fn group_status(&self, turn: &Turn<'_, '_>, id: GroupId) -> u32 {
         let locked = turn.model.groups.get(&id).is_some_and(|it| it.locked);
         let hold = self.groups.records.get(&id).and_then(|group| group.hold);
@@ -149,7 +149,7 @@ impl Supervisor {
             | held
     }
 
-    /// Groups that are kept offline here by one that they avoid go to a node that is free.
+    /// Moves the groups that anti-affinity or preemption keeps offline here to other nodes.
     pub(crate) fn spread_conflicts(&mut self, turn: &mut Turn<'_, '_>) {
         let held = |(id, group): (&GroupId, &Group)| {
             let conflict = is_by_others(group.hold);
@@ -168,7 +168,7 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// Whether something of it runs or is on its way.
+    /// Returns whether any resource of the group is online or pending.
     pub(crate) fn is_active(&self, group: &Group) -> bool {
         let idle = |state| matches!(state, ResourceState::Offline | ResourceState::Failed);
         group.order.iter().any(|id| !idle(self.state_of(*id)))
@@ -176,7 +176,7 @@ impl Resources {
 }
 
 impl Groups {
-    /// A virtual machine cannot start before its shared volume is online.
+    /// Returns a hold if the shared volume of the group's virtual machine is not online.
     fn waits_for_volume(&self, turn: &Turn<'_, '_>, id: GroupId) -> Option<Hold> {
         let (volume, on) = self.volumes.volume_of(turn.model, id)?;
         let row = turn.middle().objects.resources.get(&volume);
@@ -184,7 +184,8 @@ impl Groups {
         (!is_online).then_some(Hold::Dependency { on })
     }
 
-    /// The first group that this one still has to wait for.
+    /// Returns a hold while a provider group is not online or its delay has not passed, at most
+    /// until GroupDependencyTimeout.
     fn waits_for(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> Option<Hold> {
         let settings = turn.model.groups.get(&id)?;
         let group = self.records.get(&id)?;
@@ -218,7 +219,7 @@ impl Groups {
         }
     }
 
-    /// Remembers since when all that a group waits for is online.
+    /// Records and returns since when all provider groups are online; `None` clears the time.
     fn all_online(&mut self, id: GroupId, since: Option<Timestamp>) -> Timestamp {
         let now = since.unwrap_or_default();
         match (self.records.get_mut(&id), since) {
@@ -238,7 +239,7 @@ impl Groups {
         }
     }
 
-    /// A group's states changed: those that wait for it look again.
+    /// Marks the groups that wait for one of `providers` for settling.
     pub(crate) fn wake_dependents(&mut self, model: &Model, providers: &BTreeSet<GroupId>) {
         if providers.is_empty() {
             return;
@@ -253,7 +254,7 @@ impl Groups {
         self.unsettled.extend(waiting);
     }
 
-    /// The cluster has just formed and this node got the group: its cold-start setting counts.
+    /// Applies the ColdStartSetting of a group that this node has just taken.
     pub(crate) fn note_cold_start(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let setting = turn.model.groups.get(&id).map(|it| it.cold_start);
         let Some(group) = self.records.get_mut(&id) else {
@@ -273,13 +274,13 @@ impl Groups {
         }
     }
 
-    /// A group changed its state or left: those that it kept offline look again.
+    /// Marks the groups that other groups keep offline for settling, after a group has changed its
+    /// state or left.
     pub(crate) fn wake_conflicts(&mut self) {
         self.wake_contended(|group| is_by_others(group.hold) || group.lacking.is_some());
     }
 
-    /// Looks again at those groups that `wanted` picks of the ones that are held by others, lack
-    /// room or were preempted.
+    /// Marks the contended groups that `wanted` selects for settling.
     pub(crate) fn wake_contended(&mut self, wanted: impl Fn(&Group) -> bool) {
         let is_wanted = |id: &&GroupId| self.records.get(id).is_some_and(&wanted);
         self.unsettled
@@ -287,7 +288,7 @@ impl Groups {
     }
 }
 
-/// Whether the object table shows a group online.
+/// Returns whether the object table shows a group online.
 fn is_group_online(turn: &Turn<'_, '_>, id: GroupId) -> bool {
     shown_state(turn, id) == GroupState::Online
 }

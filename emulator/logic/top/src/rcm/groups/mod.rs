@@ -1,4 +1,5 @@
-//! A group on the node that owns it: what may start or stop next, and what holds it back.
+//! Groups on the node that owns them: the order in which their resources start and stop, and the
+//! holds that delay a start.
 
 pub(super) mod group;
 pub(super) mod hold;
@@ -28,7 +29,8 @@ pub(crate) struct Groups {
     pub records: BTreeMap<GroupId, Group>,
     /// The groups that have changed, and are settled before the call ends.
     pub unsettled: BTreeSet<GroupId>,
-    /// The groups that were held by others or lacked room since they came; nearly always none.
+    /// The groups that have been held by other groups or lacked room since they came here. Nearly
+    /// always empty.
     pub contended: BTreeSet<GroupId>,
     /// Whether the view is open, so that decisions and proposals may be made.
     pub open: bool,

@@ -1,4 +1,4 @@
-//! What an administrator's Online and Offline leave in the cluster database, so that they last.
+//! Builds the database changes that persist an administrator's Online and Offline.
 //!
 //! Facts: reference sections 1.1 and 3 (PersistentState of a resource falls back to its group's;
 //! the value is removed when the resource comes online again).
@@ -10,7 +10,7 @@ use crate::rcm::model::{ColdStart, GroupSettings, Model, ResourceSettings};
 
 const NAME: &str = "PersistentState";
 
-/// The group is kept online or offline, and all of its resources with it.
+/// Returns the changes that keep a group and all its resources online or offline.
 pub(crate) fn group(hive: &Hive, model: &Model, group: GroupId, online: bool) -> Vec<Change> {
     let key = GroupSettings::key(group);
     let own = set(hive, key, online);
@@ -19,13 +19,14 @@ pub(crate) fn group(hive: &Hive, model: &Model, group: GroupId, online: bool) ->
     own.into_iter().chain(resources).chain(allowed).collect()
 }
 
-/// An administrator's Online makes "do not start" an "allowed until the next cold start".
+/// Returns the change of ColdStartSetting from `DoNotStart` to `Allowed` that an administrator's
+/// Online makes.
 fn allow(model: &Model, group: GroupId) -> Option<Change> {
     let settings = model.groups.get(&group)?;
     (settings.cold_start == ColdStart::DoNotStart).then(|| cold_start(group, ColdStart::Allowed))
 }
 
-/// Sets ColdStartSetting.
+/// Returns the change that sets ColdStartSetting.
 pub(crate) fn cold_start(group: GroupId, setting: ColdStart) -> Change {
     Change::Hive(HiveChange::Set {
         key: GroupSettings::key(group),
@@ -34,7 +35,8 @@ pub(crate) fn cold_start(group: GroupId, setting: ColdStart) -> Change {
     })
 }
 
-/// The resources are kept online. Where the group starts anyway their own value goes.
+/// Returns the changes that keep resources online. If a resource's group is kept online, the
+/// resource's own value is removed instead.
 pub(crate) fn online(hive: &Hive, model: &Model, resources: &[ResourceId]) -> Vec<Change> {
     let starts = |id: &ResourceId| {
         let group = model.resources.get(id).map(|settings| settings.group);
@@ -54,7 +56,7 @@ pub(crate) fn online(hive: &Hive, model: &Model, resources: &[ResourceId]) -> Ve
         .collect()
 }
 
-/// The resource is kept offline.
+/// Returns the change that keeps a resource offline.
 pub(crate) fn offline(hive: &Hive, resource: ResourceId) -> Vec<Change> {
     let key = ResourceSettings::key(resource);
     set(hive, key, false).into_iter().collect()

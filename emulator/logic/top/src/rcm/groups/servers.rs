@@ -1,9 +1,9 @@
-//! Virtual servers as every member knows them: told when one comes, goes or changes.
+//! Notifies the log and the plug-ins of every member when a virtual server comes, goes or changes.
 //!
-//! Clauses: PLUG-3: a product of another vendor tells its service on each physical node
-//! about changes of a virtual server. A virtual server is a network name with its group; the object
-//! table and the cluster database say on every member where it is and what it is made of. Plug-ins
-//! get it through their hosts (docs/protocol/resource-plug-in.md).
+//! Clauses: PLUG-3: a product of another vendor notifies its service on each physical node of
+//! changes of a virtual server. A virtual server is a network name with its group. Every member
+//! derives its node and resources from the object table and the cluster database. Plug-ins are
+//! notified through their hosts (docs/protocol/resource-plug-in.md).
 
 use std::collections::BTreeSet;
 
@@ -16,17 +16,17 @@ use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceKind, ResourceParameters};
 
-/// A virtual server that is online, as it was last told.
+/// An online virtual server, as it was last reported.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Server {
     name: String,
     node: NodeId,
-    /// What its group is made of.
+    /// The parameters of its group's resources.
     parts: Vec<ResourceParameters>,
 }
 
 impl Supervisor {
-    /// An update may have changed virtual servers.
+    /// Reviews the virtual servers of the groups whose owner or resource states an update changes.
     pub(crate) fn servers_touched(&mut self, turn: &mut Turn<'_, '_>, update: &Update) {
         let group = |change: &Change| match change {
             Change::State(
@@ -40,7 +40,7 @@ impl Supervisor {
         }
     }
 
-    /// Compares all virtual servers with what was last told.
+    /// Reviews the open plug-ins, and reports every virtual server that has changed.
     pub(crate) fn review_servers(&mut self, turn: &mut Turn<'_, '_>) {
         self.resources.review_plug_ins(turn);
         let groups: Vec<GroupId> = turn.model.groups.keys().copied().collect();

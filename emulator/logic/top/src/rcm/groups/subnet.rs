@@ -1,5 +1,5 @@
-//! Addresses of several subnets: of the alternatives that a name depends on, only those run here
-//! whose network this node is on.
+//! Multi-subnet groups: of the addresses in a name's OR dependency, only those on this node's
+//! networks come online.
 //!
 //! Facts: reference section 9, event 1045 ("no matching interface for an IP resource (normal across
 //! subnets)"). That such an address stays Offline and does not count for the state of its group is
@@ -19,7 +19,7 @@ use crate::restype;
 /// The interfaces of this node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Networks {
-    /// The networks that it is on; empty until the settings are known.
+    /// The networks that this node is on; empty until the settings are known.
     attached: Vec<NetworkId>,
     down: BTreeSet<NetworkId>,
 }
@@ -33,18 +33,19 @@ impl Networks {
         !up && self.down.insert(network)
     }
 
-    /// Whether it is an address on a network whose interface is down here.
+    /// Returns whether the resource is an address on a network whose interface is down here.
     pub(crate) fn interface_is_down(&self, model: &Model, id: ResourceId) -> bool {
         let down = &self.down;
         !down.is_empty() && network_of(model, id).is_some_and(|network| down.contains(&network))
     }
 
-    /// Learns which networks this node is on.
+    /// Reads from the settings which networks this node is on.
     pub(crate) fn learn_networks(&mut self, turn: &Turn<'_, '_>) {
         self.attached = networks_of(&turn.middle().settings, turn.me());
     }
 
-    /// Whether a resource is one of several addresses and its network is not here.
+    /// Returns whether the resource is an address in an OR list, on a network that this node is not
+    /// on.
     pub(crate) fn is_elsewhere(&self, model: &Model, id: ResourceId) -> bool {
         is_elsewhere(model, id, |network| {
             self.attached.is_empty() || self.attached.contains(&network)
@@ -52,8 +53,8 @@ impl Networks {
     }
 }
 
-/// Whether it is an address on a network that clients may not use (2008 and later; reference
-/// section 13).
+/// Returns whether the resource is an address on a network that clients may not use (2008 and
+/// later; reference section 13).
 pub(crate) fn is_not_for_clients(turn: &Turn<'_, '_>, id: ResourceId) -> bool {
     let settings = &turn.middle().settings;
     let network = network_of(turn.model, id).and_then(|it| settings.networks.get(&it));
@@ -61,7 +62,8 @@ pub(crate) fn is_not_for_clients(turn: &Turn<'_, '_>, id: ResourceId) -> bool {
         && network.is_some_and(|it| it.role != NetworkRole::ClusterAndClient)
 }
 
-/// The addresses that may come and go while a name stays online and publishes those that run.
+/// Returns the provider addresses of a name that has an OR dependency and publishes only its online
+/// addresses. Empty for other names.
 pub(crate) fn alternatives(model: &Model, name: ResourceId) -> Vec<String> {
     let resources = &model.resources;
     let name = resources
@@ -74,8 +76,8 @@ pub(crate) fn alternatives(model: &Model, name: ResourceId) -> Vec<String> {
         .collect()
 }
 
-/// The state of a group as the object table shows it, without addresses that are not for the
-/// networks of its owner.
+/// Returns a group's state according to the object table, ignoring the addresses of subnets that
+/// its owner is not on.
 pub(crate) fn shown_state(turn: &Turn<'_, '_>, group: GroupId) -> GroupState {
     let facts = turn.middle();
     let owner = facts.objects.groups.get(&group).map(|row| row.owner);
@@ -96,8 +98,8 @@ fn networks_of(settings: &Settings, node: NodeId) -> Vec<NetworkId> {
     known.flat_map(|it| it.interfaces.keys().copied()).collect()
 }
 
-/// Whether a resource is one of several addresses that a name may do with, of a network that
-/// `is_on` says no to.
+/// Returns whether the resource is an address in an OR list, on a network for which `is_on` is
+/// false.
 #[must_use]
 pub fn is_elsewhere(model: &Model, id: ResourceId, is_on: impl Fn(NetworkId) -> bool) -> bool {
     let Some(settings) = model.resources.get(&id) else {

@@ -16,30 +16,32 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 /// Properties of the cluster as a whole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClusterPolicy {
-    /// ClusterEnforcedAntiaffinity (2012 and later): a group stays offline rather than share a
-    /// node with one that it avoids. Default 0.
+    /// ClusterEnforcedAntiaffinity (2012 and later): a group stays offline rather than share a node
+    /// with one of the same anti-affinity class. Default 0.
     pub enforced_anti_affinity: bool,
     /// DisableGroupPreferredOwnerRandomization (2003 to 2008 R2): node order instead of a random
     /// node. Default 0.
     pub in_node_order: bool,
-    /// ClusterGroupWaitDelay, where it was set; else the default of the generation.
+    /// ClusterGroupWaitDelay; `None` means the default of the generation.
     pub group_wait_delay: Option<Duration>,
-    /// GroupDependencyTimeout: 600 s.
+    /// GroupDependencyTimeout. Default 600 s.
     pub group_dependency_timeout: Duration,
-    /// MinimumPreemptorPriority: groups below it preempt nobody. 1.
+    /// MinimumPreemptorPriority: groups below this priority never preempt. Default 1.
     pub minimum_preemptor_priority: u32,
-    /// MinimumNeverPreemptPriority: groups from here on are never preempted. 3000.
+    /// MinimumNeverPreemptPriority: groups of at least this priority are never preempted. Default
+    /// 3000.
     pub minimum_never_preempt_priority: u32,
-    /// DrainOnShutdown (2012 R2 and later): groups move away when the service is stopped. 1.
+    /// DrainOnShutdown (2012 R2 and later): groups move away when the service stops. Default 1.
     pub drain_on_shutdown: bool,
-    /// ShutdownTimeoutInMinutes (2008 R2 and later): how long a stop may take. 20 min.
+    /// ShutdownTimeoutInMinutes (2008 R2 and later): how long a stop may take. Default 20 min.
     pub shutdown_timeout: Option<Duration>,
-    /// AddEvictDelay (2008 R2 and later): how long after an eviction a node is added. 60 s.
+    /// AddEvictDelay (2008 R2 and later): how long adding a node waits after an eviction. Default
+    /// 60 s.
     pub add_evict_delay: Duration,
-    /// EnableResourceDllDeadlockDetection: whether anybody watches calls of entry points at all.
-    /// From 2008 on somebody always does; before, only where this is set.
+    /// EnableResourceDllDeadlockDetection: whether calls of entry points have a timeout. Always
+    /// true from 2008 on; before that only if it is set.
     pub deadlock_detection: bool,
-    /// ResourceDllDeadlockTimeout (2003): 240 s; from 2008 on each resource has its own.
+    /// ResourceDllDeadlockTimeout (2003). Default 240 s. From 2008 on each resource has its own.
     pub resource_dll_deadlock_timeout: Option<Duration>,
     /// Whether a signalled event handle is verified by IsAlive before the resource fails.
     pub verify_signalled_failures: bool,
@@ -54,7 +56,7 @@ impl Default for ClusterPolicy {
 }
 
 impl ClusterPolicy {
-    /// The documented defaults.
+    /// Returns the documented defaults.
     #[must_use]
     pub fn of(generation: Generation) -> Self {
         let of_2003 = !generation.has(Feature::DeadlockDetection);
@@ -127,7 +129,7 @@ impl ClusterPolicy {
         policy
     }
 
-    /// Writes what differs from the defaults of the hive's generation.
+    /// Writes the properties that differ from the defaults of the hive's generation.
     pub fn write(&self, hive: &mut Hive) {
         let default = Self::of(super::generation(hive));
         let mut set = |name: &str, value: u32, differs: bool| {

@@ -14,7 +14,7 @@ const INHERIT: u32 = u32::MAX;
 /// Priority: order of starting and of placing (2012 and later).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum Priority {
-    /// 0: placed, but not brought online by itself.
+    /// 0: the group gets an owner, but is not brought online automatically.
     NoAutoStart,
     /// 1000
     Low,
@@ -26,7 +26,7 @@ pub enum Priority {
 }
 
 impl Priority {
-    /// The number of the Priority property.
+    /// Returns the value of the Priority property.
     #[must_use]
     pub fn number(self) -> u32 {
         match self {
@@ -73,7 +73,7 @@ pub enum ColdStart {
 }
 
 impl ColdStart {
-    /// The number of the property.
+    /// Returns the value of the property.
     #[must_use]
     pub fn number(self) -> u32 {
         match self {
@@ -97,7 +97,7 @@ impl ColdStart {
 pub struct GroupDependency {
     /// The provider.
     pub group: GroupId,
-    /// Pause between its being online and the start.
+    /// The delay between the provider coming online and the dependent's start.
     pub delay: Duration,
 }
 
@@ -107,11 +107,11 @@ pub struct GroupDependency {
 pub struct GroupSettings {
     /// Name.
     pub name: String,
-    /// Its resources, in the order in which they were made.
+    /// Its resources, in the order of their creation.
     pub resources: Vec<ResourceId>,
     /// Preferred owners, best first; empty: none set.
     pub preferred_owners: Vec<NodeId>,
-    /// AntiAffinityClassNames: groups that share a word avoid each other's nodes.
+    /// AntiAffinityClassNames: groups that share a class name are placed on different nodes.
     pub anti_affinity: Vec<String>,
     /// Priority.
     pub priority: Priority,
@@ -131,12 +131,12 @@ pub struct GroupSettings {
     pub default_owner: Option<NodeId>,
     /// LockedFromMoving: an administrator's move is refused.
     pub locked: bool,
-    /// Groups that start first.
+    /// The provider groups, which start first.
     pub after: Vec<GroupDependency>,
 }
 
 impl GroupSettings {
-    /// A group that starts with the cluster, with the defaults of its generation.
+    /// Creates a group that starts with the cluster, with the defaults of its generation.
     #[must_use]
     pub fn new(name: impl Into<String>, defaults: &Defaults) -> Self {
         Self {
@@ -156,13 +156,13 @@ impl GroupSettings {
         }
     }
 
-    /// The key of a group.
+    /// Returns the key of a group.
     #[must_use]
     pub fn key(group: GroupId) -> String {
         format!("Groups\\{group}")
     }
 
-    /// Reads a group; what is missing keeps the generation's default.
+    /// Reads a group; missing values get the generation's defaults.
     #[must_use]
     pub fn read(hive: &Hive, group: GroupId, defaults: &Defaults) -> Self {
         let key = Self::key(group);

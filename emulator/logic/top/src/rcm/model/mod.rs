@@ -1,7 +1,7 @@
-//! What the cluster database says about groups, resources and resource types, in typed form.
+//! The groups, resources and resource types of the cluster database, in typed form.
 //!
 //! Facts: reference sections 1.1, 2.1, 3 and 7. Group 0 is the core group: cluster IP address,
-//! cluster name and the witness. Nothing here changes at run time; states live elsewhere.
+//! cluster name and the witness. The model has only configuration; states are kept elsewhere.
 
 mod cluster;
 mod group;
@@ -63,7 +63,7 @@ pub enum ModelError {
         resource: ResourceId,
         error: tree::DependencyError,
     },
-    /// A dependency crosses groups or names nothing.
+    /// The provider is in another group, or does not exist.
     ForeignDependency {
         resource: ResourceId,
         provider: ResourceId,
@@ -73,17 +73,17 @@ pub enum ModelError {
         resource: ResourceId,
         required: &'static [ResourceKind],
     },
-    /// Its type may be in a group once only (reference section 2.1, Print Spooler).
+    /// A group has two resources of a type that allows one (reference section 2.1, Print Spooler).
     SecondOfGroup {
         resource: ResourceId,
         kind: ResourceKind,
     },
-    /// The resources of a group wait for each other.
+    /// The dependencies of a group's resources have a cycle.
     Cycle {
         group: GroupId,
         error: tree::DependencyError,
     },
-    /// A group is to start after one that does not exist, or that waits for it.
+    /// A group depends on a group that does not exist, or on a cycle of groups.
     StartOrder { group: GroupId },
     /// A group and a resource disagree on whether one is in the other.
     Membership {
@@ -132,15 +132,14 @@ impl fmt::Display for ModelError {
 impl std::error::Error for ModelError {}
 
 impl Model {
-    /// What people call a group; its number where the model does not have it.
+    /// Returns a group's name, or its ID if the model does not have it.
     #[must_use]
     pub fn group_name(&self, id: GroupId) -> String {
         let settings = self.groups.get(&id);
         settings.map_or_else(|| id.to_string(), |settings| settings.name.clone())
     }
 
-    /// What people call a resource, as `group/resource`; its number where the model does not have
-    /// it.
+    /// Returns a resource's name as `group/resource`, or its ID if the model does not have it.
     #[must_use]
     pub fn resource_name(&self, id: ResourceId) -> String {
         let Some(settings) = self.resources.get(&id) else {
@@ -192,7 +191,7 @@ impl Model {
         }
     }
 
-    /// Checks what holds between groups and resources.
+    /// Checks the memberships and dependencies of all groups and resources.
     ///
     /// # Errors
     /// The first rule that is broken.
@@ -215,7 +214,7 @@ impl Model {
         self.validate_start_order()
     }
 
-    /// Groups that start one after the other exist and do not wait for each other in a circle.
+    /// Checks that all provider groups exist, and that group dependencies have no cycle.
     fn validate_start_order(&self) -> Result<(), ModelError> {
         let providers = |it: &GroupSettings| it.after.iter().map(|it| it.group).collect();
         let known = base::startable(self.groups.iter().map(|(id, it)| (*id, providers(it))));
@@ -268,7 +267,7 @@ impl Model {
         }
     }
 
-    /// The resources of a group, providers before their dependents.
+    /// Returns the resources of a group, providers before their dependents.
     ///
     /// # Errors
     /// [`ModelError::Cycle`].
@@ -280,8 +279,8 @@ impl Model {
         tree::providers_first(&tree).map_err(|error| ModelError::Cycle { group, error })
     }
 
-    /// What a resource depends on, directly or through others, nearest first; only by way of
-    /// providers that `counts` accepts.
+    /// Returns the direct and indirect providers of a resource, nearest first, following only those
+    /// that `counts` accepts.
     #[must_use]
     pub fn providers_of(
         &self,
@@ -311,8 +310,8 @@ impl Model {
         settings.kind() == ResourceKind::PhysicalDisk || settings.dependencies.0.iter().any(fenced)
     }
 
-    /// Returns whether a resource is meant to be online, by its own PersistentState or else by its
-    /// group's. One that the model does not have is not.
+    /// Returns whether a resource should be online, by its own PersistentState or else by its
+    /// group's. False for an unknown resource.
     #[must_use]
     pub fn is_kept_online(&self, id: ResourceId) -> bool {
         self.resources.get(&id).is_some_and(|settings| {
@@ -321,7 +320,7 @@ impl Model {
         })
     }
 
-    /// The resources of a group.
+    /// Returns the resources of a group.
     pub fn of_group(
         &self,
         group: GroupId,
@@ -333,8 +332,8 @@ impl Model {
             .filter_map(|id| self.resources.get(id).map(|settings| (*id, settings)))
     }
 
-    /// Nodes of `all` that may own a group: those that are possible owners of all its resources
-    /// (reference section 3.1).
+    /// Returns the nodes of `all` that are possible owners of all resources of a group (reference
+    /// section 3.1).
     #[must_use]
     pub fn possible_owners(&self, group: GroupId, all: NodeSet) -> NodeSet {
         self.of_group(group)
@@ -342,8 +341,8 @@ impl Model {
             .fold(all, NodeSet::intersection)
     }
 
-    /// Sorts groups in the order in which they start and are placed: the core group, then high to
-    /// low priority, then by number.
+    /// Returns the sort key for starting and placing groups: the core group first, then high to low
+    /// priority, then by ID.
     #[must_use]
     pub fn start_order(&self, group: GroupId) -> (bool, Reverse<Priority>, GroupId) {
         let settings = self.groups.get(&group);
@@ -353,8 +352,8 @@ impl Model {
         (group != CORE_GROUP, Reverse(priority), group)
     }
 
-    /// Longest call of an entry point of a resource; `None`: nobody watches (reference section
-    /// 1.5, deadlock detection of 2003).
+    /// Returns the timeout of a resource's entry point calls; `None` if deadlock detection is off
+    /// (2003; reference section 1.5).
     #[must_use]
     pub fn deadlock_timeout(&self, settings: &ResourceSettings) -> Option<Duration> {
         let of_all = self.cluster.resource_dll_deadlock_timeout;
@@ -362,7 +361,7 @@ impl Model {
         Some(timeout).filter(|_| self.cluster.deadlock_detection)
     }
 
-    /// Whether two groups avoid each other's nodes.
+    /// Returns whether two different groups share an anti-affinity class.
     #[must_use]
     pub fn avoid_each_other(&self, one: GroupId, other: GroupId) -> bool {
         let classes = |id| {
@@ -372,8 +371,8 @@ impl Model {
         one != other && classes(one).iter().any(|it| classes(other).contains(it))
     }
 
-    /// LooksAlive and IsAlive intervals of a resource: its own, or its type's, or the
-    /// generation's (reference section 1.1: a resource's own interval beats its type's).
+    /// Returns the LooksAlive and IsAlive intervals of a resource: its own, else its type's, else
+    /// the generation's (reference section 1.1).
     #[must_use]
     pub fn intervals(&self, settings: &ResourceSettings, defaults: &Defaults) -> TypeSettings {
         let inherited = self
@@ -393,7 +392,7 @@ impl Model {
     }
 }
 
-/// The generation whose defaults hold.
+/// Returns the generation whose defaults apply.
 fn generation(hive: &Hive) -> Generation {
     hive.text("", "Generation")
         .and_then(|word| word.parse().ok())

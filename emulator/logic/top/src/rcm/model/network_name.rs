@@ -1,5 +1,5 @@
-//! Private properties of a Network Name resource in the cluster database (reference
-//! section 2.1): what its host is told, and what it reports back.
+//! Private properties of a Network Name resource in the cluster database (reference section 2.1):
+//! the settings that its host gets, and the statuses that the host reports.
 
 use middle::database::{Change, Hive, HiveChange, Value};
 
@@ -21,15 +21,14 @@ const FILETIME_EPOCH: u64 = 11_644_473_600_000;
 /// FILETIME counts steps of 100 nanoseconds.
 const STEPS_PER_MILLI: u64 = 10_000;
 
-/// What the resource is called in the network: DnsName, which administrators may change, is the one
-/// that counts.
+/// Returns the network name: DnsName, which administrators may change, or else Name.
 pub(super) fn label(hive: &Hive, key: &str) -> String {
     let text = |name| hive.text(key, name).filter(|it| !it.is_empty());
     let label = text(DNS_NAME).or_else(|| text("Name"));
     label.unwrap_or_default().to_owned()
 }
 
-/// What stands below a resource's `Parameters` key; what is missing has its default.
+/// Reads the settings below a resource's `Parameters` key; missing values get their defaults.
 pub(in crate::rcm) fn read(hive: &Hive, key: &str) -> NameSettings {
     let is_set = |name| hive.dword(key, name).is_some_and(|value| value != 0);
     NameSettings {
@@ -61,7 +60,7 @@ fn account(hive: &Hive, key: &str) -> NameAccount {
     account
 }
 
-/// The name, and what differs from the default.
+/// Returns the values to store: the name, and the settings that differ from the defaults.
 pub(super) fn values(name: &str, settings: &NameSettings) -> Vec<(&'static str, Value)> {
     let usual = NameSettings::default();
     let dword = |name, is: bool| is.then_some((name, Value::Dword(1)));
@@ -93,7 +92,7 @@ fn account_values(account: &NameAccount) -> [(&'static str, Value); 3] {
     ]
 }
 
-/// What of a report the database does not show yet, below the resource's key.
+/// Returns the changes that store a report's new values below the resource's key.
 pub(in crate::rcm) fn reported(hive: &Hive, key: &str, report: &NameReport) -> Vec<Change> {
     let key = format!("{key}\\Parameters");
     let status = |name, status: Option<u32>| Some((name, Value::Dword(status?)));

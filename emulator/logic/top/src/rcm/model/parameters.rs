@@ -16,7 +16,7 @@ const UNLIMITED: u32 = u32::MAX;
 /// Whether a disk carries a cluster shared volume; where Windows Server keeps that is unsourced.
 const SHARED: &str = "IsClusterSharedVolume";
 
-/// Reads the properties below a resource's key; what is missing has its default.
+/// Reads the properties below a resource's key; missing values get their defaults.
 pub(super) fn read(hive: &Hive, key: &str, type_name: &str) -> ResourceParameters {
     let key = format!("{key}\\Parameters");
     let text = |name| hive.text(&key, name).unwrap_or_default().to_owned();

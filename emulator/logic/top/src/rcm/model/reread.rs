@@ -1,4 +1,4 @@
-//! Reading the model again after an update, which mostly touches one group or resource of many.
+//! Updates the model incrementally, because most updates touch only one group or resource.
 
 use base::{GroupId, NodeId, ResourceId};
 use middle::database::{Hive, Value};
@@ -7,8 +7,8 @@ use super::{ClusterPolicy, GroupSettings, Model, ModelError, ResourceSettings, g
 
 const DEFAULT_OWNER: &str = "DefaultOwner";
 
-/// The DefaultOwner of the groups that differ, if nothing else does. Every move changes it, and it
-/// cannot make a model invalid.
+/// Returns the changed DefaultOwner values, or `None` if anything else has changed too. Every move
+/// changes this value, and it cannot make a model invalid.
 pub(crate) fn default_owners(before: &Hive, hive: &Hive) -> Option<Vec<(GroupId, NodeId)>> {
     let is_other = |it: &(&str, &Value)| it.0 != DEFAULT_OWNER;
     let owner = |key: &str| {
@@ -22,14 +22,14 @@ pub(crate) fn default_owners(before: &Hive, hive: &Hive) -> Option<Vec<(GroupId,
     hive.touched_since(before)?.into_iter().map(owner).collect()
 }
 
-/// Whether the model is read from this key.
+/// Returns whether the model is read from this key.
 pub(crate) fn is_model_key(key: &str) -> bool {
     let root = key.split('\\').next();
     matches!(root, Some("" | "Groups" | "Resources" | "ResourceTypes"))
 }
 
 impl Model {
-    /// Takes over what [`default_owners`] has found.
+    /// Applies the result of [`default_owners`].
     pub(crate) fn set_default_owners(&mut self, owners: Vec<(GroupId, NodeId)>) {
         for (id, owner) in owners {
             if let Some(group) = self.groups.get_mut(&id) {
@@ -38,7 +38,7 @@ impl Model {
         }
     }
 
-    /// What [`Self::read`] makes of `hive`, given that this model was read from `before`.
+    /// Returns the same as [`Self::read`] for `hive`, given that this model was read from `before`.
     ///
     /// # Errors
     /// As [`Self::read`].
@@ -47,7 +47,8 @@ impl Model {
             .map_or_else(|| Self::read(hive), Ok)
     }
 
-    /// Nothing where keys have come or gone, or the whole hive has to be read for another reason.
+    /// Rereads only the changed keys. Returns `None` if the whole hive has to be read, for example
+    /// because keys were added or deleted.
     fn updated(&self, before: &Hive, hive: &Hive) -> Option<Self> {
         if generation(before) != generation(hive) {
             return None;
@@ -65,7 +66,8 @@ impl Model {
         Some(model)
     }
 
-    /// Nothing where more than one object may follow from the key, or it makes no sense.
+    /// Rereads the object of one key. Returns `None` if the key may affect several objects or is
+    /// invalid.
     fn reread_key(&mut self, hive: &Hive, key: &str) -> Option<()> {
         if key.is_empty() {
             self.cluster = ClusterPolicy::read(hive, generation(hive));

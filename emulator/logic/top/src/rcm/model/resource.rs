@@ -15,7 +15,7 @@ use crate::restype::{CheckpointKey, CheckpointKind, ResourceKind, ResourceParame
 
 const NEVER: u32 = u32::MAX;
 
-/// RestartAction: what follows when a resource fails.
+/// RestartAction: the reaction to a resource's failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum RestartAction {
     /// 0: it stays failed.
@@ -34,7 +34,7 @@ pub struct ResourceSettings {
     pub name: String,
     /// The group that it is in.
     pub group: GroupId,
-    /// What it depends on; same group only.
+    /// Its providers, which must be in the same group.
     pub dependencies: Dependencies,
     /// Type and private properties (`Type` and the `Parameters` subkey).
     pub parameters: ResourceParameters,
@@ -62,12 +62,12 @@ pub struct ResourceSettings {
     pub separate_monitor: bool,
     /// PersistentState; `None`: the group's applies.
     pub persistent_state: Option<bool>,
-    /// What it takes along from node to node.
+    /// The checkpoints that follow it from node to node.
     pub checkpoints: Vec<CheckpointKey>,
 }
 
 impl ResourceSettings {
-    /// A resource without dependencies, with the defaults of its generation.
+    /// Creates a resource without dependencies, with the defaults of its generation.
     #[must_use]
     pub fn new(
         name: impl Into<String>,
@@ -96,7 +96,7 @@ impl ResourceSettings {
         }
     }
 
-    /// A resource of which nothing but its type is known; the rest is set before it is used.
+    /// Creates a resource of a type with empty parameters, which the caller has to fill in.
     #[must_use]
     pub fn bare(
         name: impl Into<String>,
@@ -108,25 +108,25 @@ impl ResourceSettings {
         Self::new(name, group, parameters, defaults)
     }
 
-    /// Its type.
+    /// Returns its type.
     #[must_use]
     pub fn kind(&self) -> ResourceKind {
         self.parameters.kind()
     }
 
-    /// The name of its type, built in or registered.
+    /// Returns the name of its type, built in or registered.
     #[must_use]
     pub fn type_name(&self) -> &str {
         self.parameters.type_name()
     }
 
-    /// The key of a resource.
+    /// Returns the key of a resource.
     #[must_use]
     pub fn key(resource: ResourceId) -> String {
         format!("Resources\\{resource}")
     }
 
-    /// Reads a resource; what is missing keeps the generation's default.
+    /// Reads a resource; missing values get the generation's defaults.
     ///
     /// # Errors
     /// When the type is unknown or the dependency expression is not understood.
@@ -241,7 +241,7 @@ impl ResourceSettings {
         parameters::write(hive, &key, &self.parameters);
     }
 
-    /// Writes what is not inherited from the type.
+    /// Writes the timeouts that differ from the type's.
     fn write_timeouts(&self, hive: &mut Hive, key: &str) {
         let defaults = super::generation(hive).defaults();
         let inherited = TypeSettings::read(hive, self.type_name(), &defaults);
@@ -282,7 +282,7 @@ fn read_option(hive: &Hive, key: &str, name: &str, span: &mut Option<Duration>) 
 }
 
 fn millis(span: Duration) -> u32 {
-    // One less than the mark for "inherit" and "never".
+    // Capped below 0xFFFFFFFF, which means "inherit" or "never".
     u32::try_from(span.as_millis())
         .unwrap_or(NEVER)
         .min(NEVER - 1)

@@ -7,7 +7,7 @@ use std::fmt;
 
 use base::ResourceId;
 
-/// What a resource depends on: every item must be satisfied, and an item is satisfied while at
+/// The dependencies of a resource: every item must be satisfied, and an item is satisfied while at
 /// least one of its resources is online.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Dependencies(pub Vec<Vec<ResourceId>>);
@@ -20,7 +20,7 @@ pub enum DependencyError {
         text: String,
         expected: &'static str,
     },
-    /// These resources wait for each other.
+    /// The dependencies of these resources have a cycle.
     Cycle { resources: Vec<ResourceId> },
 }
 
@@ -57,12 +57,12 @@ impl Dependencies {
             .map(Self)
     }
 
-    /// Whether every item has a resource for which `up` holds.
+    /// Returns whether every item has a resource for which `up` holds.
     pub fn satisfied(&self, up: impl Fn(ResourceId) -> bool) -> bool {
         self.0.iter().all(|item| item.iter().any(|id| up(*id)))
     }
 
-    /// Every resource that is named.
+    /// Returns all resources in the expression.
     pub fn providers(&self) -> impl Iterator<Item = ResourceId> + '_ {
         self.0.iter().flatten().copied()
     }
@@ -238,7 +238,7 @@ mod tests {
         fn providers_always_come_before_their_dependents(
             needs in prop::collection::vec(prop::collection::vec(0_u16..30, 0..4), 1..30),
         ) {
-            // Every resource leans only on lower numbers, so there is no cycle.
+            // Every resource depends only on lower numbers, so there is no cycle.
             let tree: BTreeMap<ResourceId, Dependencies> = (0_u16..)
                 .zip(needs)
                 .map(|(i, providers)| {

@@ -12,18 +12,18 @@ use super::{DEADLOCK_TIMEOUT, Model, PENDING_TIMEOUT};
 use crate::restype::{Hosted, ResourceKind};
 
 const MAXIMUM_MONITORS: &str = "MaximumMonitors";
-/// Only registered types have it stored.
+/// Stored only for registered types.
 const DLL_NAME: &str = "DllName";
 pub(crate) const DISPLAY_NAME: &str = "DisplayName";
 
 /// A type that an administrator has registered.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Registration {
-    /// Its name for people.
+    /// The display name.
     pub display_name: String,
     /// DllName, as it is shown. A DLL that is loaded is also the `program`.
     pub dll: String,
-    /// The command line of the plug-in that runs its resources; without one they are models.
+    /// The command line of the plug-in that runs its resources; without one they are simulated.
     pub program: Option<String>,
 }
 
@@ -59,13 +59,13 @@ pub struct TypeSettings {
     pub pending_timeout: Duration,
     /// DeadlockTimeout.
     pub deadlock_timeout: Duration,
-    /// MaximumMonitors (2016 and later): how many hosts of their own its resources get because they
-    /// hung. Without a limit where nobody has set one; the documented default is unsourced.
+    /// MaximumMonitors (2016 and later): how many of its resources may get a separate host after a
+    /// hang. Unlimited unless set; the default is unsourced.
     pub maximum_monitors: u32,
 }
 
 impl TypeSettings {
-    /// What holds for a type of which nothing was set.
+    /// Returns the default timing of a type.
     #[must_use]
     pub fn of(defaults: &Defaults) -> Self {
         Self {
@@ -113,13 +113,14 @@ impl TypeSettings {
 }
 
 impl Model {
-    /// The names of all types: the built-in ones, then the registered ones.
+    /// Returns the names of all types: the built-in ones, then the registered ones.
     pub fn type_names(&self) -> impl Iterator<Item = &str> {
         let built_in = ResourceKind::ALL.iter().map(|kind| kind.label());
         built_in.chain(self.registered.keys().map(String::as_str))
     }
 
-    /// The names that a cluster of this release lists: its own types, and any that is in use.
+    /// Returns the types that a cluster of this release lists: those of the release, any that is in
+    /// use, and the registered ones.
     pub fn listed_types(&self, generation: Generation) -> impl Iterator<Item = &str> {
         let is_used = |kind| self.resources.values().any(|it| it.kind() == kind);
         let kinds = ResourceKind::ALL.iter();
@@ -128,7 +129,7 @@ impl Model {
         built_in.chain(self.registered.keys().map(String::as_str))
     }
 
-    /// The stored spelling of a type's name; case does not count.
+    /// Returns the stored spelling of a type's name, ignoring case.
     #[must_use]
     pub fn type_named(&self, name: &str) -> Option<&str> {
         self.type_names().find(|it| it.eq_ignore_ascii_case(name))
@@ -145,7 +146,7 @@ impl Model {
     }
 }
 
-/// The key of a type.
+/// Returns the key of a type.
 pub(crate) fn key(name: &str) -> String {
     format!("ResourceTypes\\{name}")
 }

@@ -1,10 +1,8 @@
-//! Moves by rules of their own: past a lock, back again if they fail, or beside groups that a group
-//! avoids.
+//! Move flags: ignore the lock, return on failure, or ignore anti-affinity.
 //!
-//! Facts: reference section 3.1 (flags 1, 2 and 32 of a move). The owner that gives the group away
-//! says so in the same update that names the next one. A group that does not come online where it
-//! was moved to goes back at its first failure, before any restart, or as soon as it is clear that
-//! it cannot start there; that is how flag 2 is read here.
+//! Facts: reference section 3.1 (flags 1, 2 and 32 of a move). The old owner puts the flags into
+//! the update that names the new owner. Our reading of flag 2: a group returns at its first failure
+//! on the target, before any restart, or as soon as it is clear that it cannot start there.
 
 use base::{Feature, GroupId, GroupState, NodeId, StateChangeCause};
 use middle::database::Change;
@@ -21,17 +19,17 @@ use crate::rcm::requests::validate::refuse_locked;
 use crate::rcm::requests::validate::validate_target;
 use crate::rcm::turn::Turn;
 
-/// By which rules a group came to its owner.
+/// The flags of the move that brought a group to its owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) struct Arrival {
-    /// Where it goes back to if it does not come online.
+    /// The node that it returns to if it does not come online.
     pub back: Option<NodeId>,
-    /// It may run beside groups that it avoids.
+    /// Whether it ignores anti-affinity on this node.
     pub beside: bool,
 }
 
 impl Arrival {
-    /// Once the group is online, its move has succeeded.
+    /// Cancels the return once the group is online, because the move has then succeeded.
     pub(crate) fn settle(&mut self, state: GroupState) {
         if state == GroupState::Online {
             self.back = None;
@@ -58,7 +56,7 @@ impl Groups {
         validate_target(turn, self, group, to)
     }
 
-    /// A group has just begun to leave: the rules of its move.
+    /// Sets the flags of a move that has just begun.
     pub(crate) fn move_by(&mut self, group: GroupId, rules: MoveRules) {
         let record = self.records.get_mut(&group);
         if let Some(leaving) = record.and_then(|record| record.leaving.as_mut()) {
@@ -66,7 +64,7 @@ impl Groups {
         }
     }
 
-    /// What the next owner has to know of the rules of a move.
+    /// Returns the change that passes the flags of a move to the next owner, if it needs them.
     pub(crate) fn move_rule_changes(&self, turn: &Turn<'_, '_>, group: GroupId) -> Vec<Change> {
         let leaving = self.records.get(&group).and_then(|it| it.leaving);
         let rules = leaving.map(|it| it.rules).unwrap_or_default();
@@ -80,7 +78,7 @@ impl Groups {
         })]
     }
 
-    /// A group that cannot start here goes back as if it had failed.
+    /// Sends a group that cannot start here back to its source, if its move asked for that.
     pub(crate) fn return_if_blocked(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let may_return = |it: &&Group| it.arrival.back.is_some() && it.runs() && self.open;
         let Some(group) = self.records.get(&id).filter(may_return) else {
@@ -96,7 +94,8 @@ impl Groups {
         }
     }
 
-    /// A group did not come online. True if the group goes back where it was moved from.
+    /// Sends a group that did not come online back to its source, if its move asked for that.
+    /// Returns whether it leaves.
     pub(crate) fn revert_failed_move(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> bool {
         let record = self.records.get_mut(&id);
         let Some(back) = record.and_then(|record| record.arrival.back.take()) else {

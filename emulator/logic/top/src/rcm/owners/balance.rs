@@ -1,7 +1,7 @@
-//! Evening out load: virtual machines by free memory, shared volumes by their number.
+//! Load balancing: virtual machines by free memory, shared volumes by their number per node.
 //!
 //! Facts: reference section 16. Windows asks each node for its free memory; here a lab's `memory`
-//! of nodes and resources is in the cluster database, so that every member can work it out.
+//! of nodes and resources is in the cluster database, so that every member can compute it.
 
 use std::collections::BTreeMap;
 
@@ -24,16 +24,17 @@ pub const MEMORY_VALUE: &str = "LabMemoryBytes";
 
 type Scores = BTreeMap<NodeId, i64>;
 
-/// What the leader has decided within one round of placements.
+/// The leader's decisions within one round of placements.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Planned {
     pub(super) owners: BTreeMap<GroupId, NodeId>,
-    /// What these leave free, from the first machine on: summing it for each would be quadratic.
+    /// The free memory after these placements. Cached from the first virtual machine on, because
+    /// recomputing it for each would be quadratic.
     free_memory: Option<Scores>,
 }
 
 impl Groups {
-    /// A group without a living owner is to go to this node.
+    /// Records the owner that was chosen for an orphaned group.
     pub(super) fn plan(&mut self, turn: &Turn<'_, '_>, group: GroupId, owner: NodeId) {
         self.planned.owners.insert(group, owner);
         self.planned.free_memory = match self.planned.free_memory.take() {
@@ -45,7 +46,7 @@ impl Groups {
         };
     }
 
-    /// The nodes that lack the memory for a group, and what is evened out when it is placed.
+    /// Returns the nodes that lack the memory for a group, and the load scores for placing it.
     pub(super) fn load(
         &self,
         turn: &Turn<'_, '_>,
@@ -59,7 +60,8 @@ impl Groups {
         if !is_of_machines(turn.model, group) {
             return (NodeSet::EMPTY, None);
         }
-        // At a cold start a machine goes to its preferred or last owner, whatever runs there.
+        // At a cold start a virtual machine goes to its preferred or last owner, regardless of
+        // load.
         let has_home =
             |it: &GroupSettings| it.default_owner.is_some() || !it.preferred_owners.is_empty();
         if reason.owner().is_none() && turn.model.groups.get(&group).is_some_and(has_home) {
@@ -69,13 +71,13 @@ impl Groups {
         let full = free.iter().filter(|(_, free)| **free < needed);
         let full: NodeSet = full.map(|(node, _)| *node).collect();
         match reason {
-            // A new machine starts on the leader as long as that has room.
+            // A new virtual machine starts on the leader as long as that has the memory.
             Reason::Start { leader } if !full.contains(leader) => (NodeSet::EMPTY, None),
             _ => (full, Some((free, PlacementRule::FreeMemory))),
         }
     }
 
-    /// Where a group is, or is about to be as far as this node knows.
+    /// Returns a group's planned owner, else the target of its move, else its owner.
     pub(super) fn destination(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeId> {
         let target = |it: &Group| it.leaving.map_or(it.migration.map(|it| it.to), |it| it.to);
         let leaving = self.records.get(&group).and_then(target);
@@ -88,7 +90,7 @@ impl Groups {
             .or(owner)
     }
 
-    /// Of the nodes whose memory is known.
+    /// Returns the free memory of each member whose total memory is known.
     fn free_memory(&self, turn: &Turn<'_, '_>) -> Scores {
         if let Some(free) = &self.planned.free_memory {
             return free.clone();
@@ -103,7 +105,8 @@ impl Groups {
         free
     }
 
-    /// Counts the resources of a group against its node, unless they are kept offline or failed.
+    /// Subtracts the memory of a group's resources from its node, unless they are kept offline or
+    /// have failed.
     fn take_memory(&self, turn: &Turn<'_, '_>, group: GroupId, free: &mut Scores) {
         let Some(free) = self
             .destination(turn, group)
@@ -121,7 +124,7 @@ impl Groups {
         }
     }
 
-    /// For each member the number of volumes that it coordinates, negated.
+    /// Returns for each member the number of volumes that it coordinates, negated.
     fn volume_scores(&self, turn: &Turn<'_, '_>) -> Scores {
         let mut scores: Scores = members(turn).iter().map(|node| (node, 0)).collect();
         let owners = volumes(turn)
@@ -133,8 +136,8 @@ impl Groups {
         scores
     }
 
-    /// Nodes have joined: volumes move to them until the numbers at a site differ by one at most.
-    /// Every member works out the same moves and makes those of its own volumes.
+    /// Moves volumes after nodes have joined, until the counts within a site differ by at most one.
+    /// Every member computes the same moves and starts those of its own volumes.
     pub(crate) fn balance_volumes(&mut self, turn: &mut Turn<'_, '_>) {
         if members(turn).is_subset(self.members) {
             return;
@@ -152,7 +155,8 @@ impl Groups {
         }
     }
 
-    /// A volume with preferred owners, or one that is locked, stays where it was put.
+    /// Returns the source and target of a move that improves the balance. A volume that has
+    /// preferred owners or is locked does not move.
     fn better_coordinator(
         &self,
         turn: &Turn<'_, '_>,

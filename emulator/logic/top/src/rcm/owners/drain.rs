@@ -1,4 +1,4 @@
-//! Draining a paused node: its groups move away, and how that ended is known.
+//! Drains a paused node: moves its groups away, and tracks the status of the drain.
 //!
 //! Facts: reference section 1.3 (NodeDrainStatus; bits 4, 8 and 16 of a node's StatusInformation)
 //! and section 9 (events 1137 and 1677); the cmdlet reference on Resume-ClusterNode -Failback.
@@ -22,19 +22,19 @@ use crate::rcm::turn::Turn;
 /// NodeDrainStatus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum DrainStatus {
-    /// 0: nobody asked for it.
+    /// 0: no drain was requested.
     #[default]
     NotInitiated,
-    /// 1: groups are on their way; `failed` when one of them could not go.
+    /// 1: groups are moving; `failed` if one of them could not.
     InProgress { failed: bool },
-    /// 2: nothing is owned here any more.
+    /// 2: this node owns no group any more.
     Completed,
-    /// 3: something had to stay.
+    /// 3: at least one group had to stay.
     Failed,
 }
 
 impl DrainStatus {
-    /// The number of the property.
+    /// Returns the value of the property.
     #[must_use]
     pub fn number(self) -> u32 {
         match self {
@@ -45,7 +45,7 @@ impl DrainStatus {
         }
     }
 
-    /// The bits of a node's StatusInformation: 4 in progress, 8 completed, 16 failed.
+    /// Returns the bits of a node's StatusInformation: 4 in progress, 8 completed, 16 failed.
     #[must_use]
     pub fn status_bits(self) -> u32 {
         match self {
@@ -57,8 +57,8 @@ impl DrainStatus {
     }
 }
 
-/// The value that marks a group as drained from a node. One for each node, so that the updates of
-/// two nodes never overwrite each other.
+/// Returns the name of the value that marks a group as drained from a node. Each node has its own,
+/// so that the updates of two nodes never overwrite each other.
 pub(crate) fn drained_from(node: NodeId) -> String {
     format!("DrainedFrom{node}")
 }
@@ -82,8 +82,8 @@ impl Supervisor {
         }
     }
 
-    /// A group whose owner chose this node before it was paused moves on. The core group stays: it
-    /// may have followed the witness.
+    /// Moves a group on that was sent here before this node was paused. The core group stays,
+    /// because it may have followed the witness.
     pub(crate) fn drain_late_arrival(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
         if group == CORE_GROUP {
             return;
@@ -98,7 +98,7 @@ impl Supervisor {
 }
 
 impl Groups {
-    /// The update that pauses this node, and for a drain marks the groups that it owns.
+    /// Returns the update that pauses this node and, for a drain, marks the groups that it owns.
     pub(crate) fn pause_changes(
         &self,
         turn: &Turn<'_, '_>,
@@ -107,7 +107,7 @@ impl Groups {
         let (node, mut changes) = (turn.me(), Vec::new());
         if !turn.middle().objects.paused.contains(node) {
             refuse_degraded(turn)?;
-            // Marks outlast a restart of the whole cluster, which ends all pauses.
+            // Old marks survive a restart of the whole cluster, which ends all pauses: remove them.
             changes.extend(drained(turn).map(|it| unmark(it, node)));
             changes.push(Change::State(StateChange::NodePaused {
                 node,
@@ -119,7 +119,8 @@ impl Groups {
         Ok(changes)
     }
 
-    /// The update that resumes this node. Failback queues moves, which the owners carry out.
+    /// Returns the update that resumes this node. Failback queues moves, which the owners carry
+    /// out.
     pub(crate) fn resume_changes(
         &self,
         turn: &Turn<'_, '_>,
@@ -160,15 +161,15 @@ impl Groups {
         (drains && turn.middle().hive.dword(&key, &name).is_none()).then(|| mark(group, turn.me()))
     }
 
-    /// A drain lasts as long as the pause. The table says so, not the command: a regroup may
-    /// complete the update that resumes this node.
+    /// Resets the drain status once this node is not paused. This follows the object table and not
+    /// the command, because a regroup may complete the update that resumes the node.
     pub(crate) fn end_drain_if_resumed(&mut self, turn: &Turn<'_, '_>) {
         if !turn.middle().objects.paused.contains(turn.me()) {
             self.drain = DrainStatus::NotInitiated;
         }
     }
 
-    /// A group cannot leave (event 1137).
+    /// Records and logs that a group cannot leave during a drain (event 1137).
     pub(crate) fn drain_failed(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
         if let DrainStatus::InProgress { failed } = &mut self.drain {
             *failed = true;
@@ -176,7 +177,7 @@ impl Groups {
         }
     }
 
-    /// Every group has gone, or stays for good.
+    /// Ends the drain once no group is moving any more.
     pub(crate) fn end_drain_if_done(&mut self, turn: &mut Turn<'_, '_>) {
         let DrainStatus::InProgress { failed } = self.drain else {
             return;
@@ -200,14 +201,15 @@ fn drained<'a>(turn: &'a Turn<'_, '_>) -> impl Iterator<Item = GroupId> + 'a {
     groups.filter(move |it| hive.dword(&GroupSettings::key(*it), &name).is_some())
 }
 
-/// The change by which all members learn whether a virtual disk lacks copies.
+/// Returns the change that records whether a virtual disk is degraded.
 pub(crate) fn space_degraded(degraded: bool) -> Change {
     let (key, name) = (String::new(), SPACE_DEGRADED.to_owned());
     let value = Value::Dword(degraded.into());
     Change::Hive(HiveChange::Set { key, name, value })
 }
 
-/// The node may hold the last current copy of a virtual disk (reference section 16).
+/// Refuses a pause while a virtual disk is degraded, because the node may hold its last current
+/// copy (reference section 16).
 fn refuse_degraded(turn: &Turn<'_, '_>) -> Result<(), Refusal> {
     if turn.middle().hive.dword("", SPACE_DEGRADED) != Some(1) {
         return Ok(());

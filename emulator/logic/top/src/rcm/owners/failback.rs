@@ -1,7 +1,7 @@
-//! Going home: a group returns to a better preferred owner that joins, at once or in its window.
+//! Failback: a group returns to a more preferred owner that joins, at once or in its window.
 //!
 //! Facts: reference section 3 (AutoFailbackType, FailbackWindowStart and End, failback procedure).
-//! An administrator's move away is respected until a preferred owner joins anew.
+//! After an administrator's move, a group does not fail back until a preferred owner joins again.
 
 use std::time::Duration;
 
@@ -17,11 +17,12 @@ use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
 const HOUR_MILLIS: u64 = 3_600_000;
-/// How soon a failback that fell into a regroup is looked at again.
+/// The retry delay of a failback that was due during a regroup.
 const RECHECK: Duration = Duration::from_secs(1);
 
 impl Supervisor {
-    /// A view opened: groups whose better preferred owner has just joined go home.
+    /// Starts or schedules the failback of groups whose more preferred owner has joined in this
+    /// view.
     pub(crate) fn fail_back_on_join(&mut self, turn: &mut Turn<'_, '_>) {
         let joined = members(turn).difference(self.groups.members);
         let groups: Vec<GroupId> = self.groups.records.keys().copied().collect();
@@ -45,7 +46,7 @@ impl Supervisor {
         }
     }
 
-    /// The failback window has opened.
+    /// Handles the opening of a group's failback window.
     pub(crate) fn failback_due(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         if self.groups.open {
             self.fail_back(turn, id);
@@ -78,7 +79,7 @@ impl Supervisor {
 }
 
 impl Groups {
-    /// The best preferred owner that is up, if it is better than this node.
+    /// Returns the best available preferred owner, if it ranks above this node.
     fn home(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeId> {
         let settings = turn
             .model
@@ -90,7 +91,7 @@ impl Groups {
     }
 }
 
-/// How long until a group's policy allows failback; nothing if it never does.
+/// Returns how long until a group's policy allows failback; `None` if it never does.
 pub(crate) fn until_failback(turn: &Turn<'_, '_>, id: GroupId) -> Option<Duration> {
     match turn.model.groups.get(&id)?.failback {
         Failback::Never => None,
@@ -101,8 +102,8 @@ pub(crate) fn until_failback(turn: &Turn<'_, '_>, id: GroupId) -> Option<Duratio
     }
 }
 
-/// How long until the window opens; zero inside it. The window may wrap around midnight, and equal
-/// hours are the whole day.
+/// Returns how long until the window opens; zero inside it. The window may wrap around midnight,
+/// and equal hours mean the whole day.
 fn until_window(wall: WallTime, from_hour: u8, to_hour: u8) -> Duration {
     let hour = wall.hour_of_day();
     let inside = match from_hour.cmp(&to_hour) {

@@ -1,4 +1,4 @@
-//! What follows a failure: restart here, failover, or giving up.
+//! Handles a resource's failure: restart on this node, failover, or giving up.
 //!
 //! Facts: reference sections 1.1, 1.2 (failure ladder) and 3 (FailoverThreshold, counting rule).
 
@@ -17,8 +17,8 @@ use crate::rcm::resources::resource::Timer;
 use crate::rcm::storage::witness::witness_resource;
 use crate::rcm::turn::Turn;
 
-/// Even without a restart delay (before 2012) time passes between a failure and the restart, so
-/// that a resource that fails at once cannot hold the clock.
+/// The minimum delay before a restart, also without RestartDelay (before 2012). Without it a
+/// resource that fails at once would restart for ever at the same instant.
 const RESTART_DELAY_MIN: Duration = Duration::from_millis(1);
 
 impl Resources {
@@ -37,8 +37,8 @@ impl Resources {
         if !record.wanted || !groups.records.get(&group).is_some_and(Group::runs) {
             return;
         }
-        // The one retry after giving up failed as well: it stays failed. A witness is tried again
-        // and again.
+        // The one retry after giving up has failed too, so the resource stays failed. Only a
+        // witness is retried indefinitely.
         if std::mem::take(&mut record.last_try) {
             if witness_resource(turn) == Some(id) {
                 self.give_up(turn, id);
@@ -85,8 +85,8 @@ impl Resources {
         }
     }
 
-    /// Whether everything that names a resource goes on with an alternative that is online: then
-    /// the group does not move because of it (reference section 13).
+    /// Returns whether the resource has dependents, and other online providers satisfy them all.
+    /// Its failure then does not move the group (reference section 13).
     fn has_alternative(&self, model: &Model, groups: &Groups, id: ResourceId) -> bool {
         let Some(group) = self.records.get(&id).map(|record| record.group) else {
             return false;
@@ -99,8 +99,8 @@ impl Resources {
         settings.peek().is_some() && settings.all(|it| it.dependencies.satisfied(other))
     }
 
-    /// Sends a group elsewhere because a resource of it failed for good, if its limit allows. While
-    /// no view is open this waits for the next one.
+    /// Fails a group over after a resource has used up its restarts, if FailoverThreshold allows.
+    /// If no view is open, the failover waits for the next one.
     pub(crate) fn fail_over(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: GroupId) {
         let wanted = groups
             .records
@@ -124,7 +124,7 @@ impl Resources {
         }
     }
 
-    /// The group stays where it is; what failed in it for good is retried once, later.
+    /// Cancels a group's failover, and schedules one later retry of its failed resources.
     fn give_group_up(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: GroupId) {
         let Some(group) = groups.records.get_mut(&id) else {
             return;
@@ -136,7 +136,7 @@ impl Resources {
                 record.state == ResourceState::Failed
                     && record.held
                     && !record.timers.is_set(Timer::Restart)
-                    // One that was given up before keeps the time of its own retry.
+                    // A resource that was given up earlier keeps its retry time.
                     && !record.timers.is_set(Timer::Retry)
             });
             if given_up {
@@ -145,8 +145,8 @@ impl Resources {
         }
     }
 
-    /// What is left is the retry period; from 2012 on a witness has WitnessRestartInterval instead
-    /// (reference sections 4.3 and 13).
+    /// Schedules a retry after RetryPeriodOnFailure; from 2012 on a witness uses
+    /// WitnessRestartInterval instead (reference sections 4.3 and 13).
     fn give_up(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let has_interval = turn
             .middle()
@@ -165,7 +165,7 @@ impl Resources {
         }
     }
 
-    /// A restart delay or a retry period is over.
+    /// Lets a failed resource start again, after its restart delay or retry period.
     pub(crate) fn allow_start(&mut self, groups: &mut Groups, id: ResourceId, last_try: bool) {
         if let Some(record) = self.records.get_mut(&id) {
             record.held = false;

@@ -25,21 +25,22 @@ use crate::rcm::resources::state::Cause;
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
-/// How long the witness may be on its way from one member to another.
+/// The time allowed for handing the witness over from one member to another.
 const HANDOVER: Duration = Duration::from_secs(1);
 
-/// Whether this node has fenced itself, and how much of its time for that is used up.
+/// Whether this node has fenced itself, and how much of the fencing timeout pauses have used up.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SelfFence {
     is_active: bool,
-    /// How long the latest pauses of this node lasted together. The others' wait went on meanwhile.
+    /// The total duration of this node's recent pauses, which the other nodes count in their wait.
     paused_for: Duration,
-    /// Until when a loss that is detected may have begun before those pauses ended.
+    /// The time until which a detected loss may have begun before those pauses ended.
     pause_counts_until: Timestamp,
 }
 
 impl SelfFence {
-    /// Whether nothing may run in hosts, because the cluster may be going on without this node.
+    /// Returns whether nothing may run in hosts, because the cluster may be going on without this
+    /// node.
     pub(crate) fn is_active(&self) -> bool {
         self.is_active
     }
@@ -54,9 +55,9 @@ impl SelfFence {
 }
 
 impl Supervisor {
-    /// Ends at once whatever of a group runs in hosts. Disks and the witness stay: the target and
-    /// the share say whose they are. So do virtual machines where the others leave them to a lost
-    /// node for a while; whoever starts them then takes their files.
+    /// Terminates the resources of a group that run in hosts. Disks and the witness stay, because
+    /// their reservation or lock decides who owns them. Virtual machines stay too if the cluster
+    /// isolates lost nodes; the node that starts them later takes over their files.
     pub(crate) fn terminate_hosted(&mut self, turn: &mut Turn<'_, '_>, order: &[ResourceId]) {
         let isolates = turn.middle().settings.resiliency.isolates();
         for id in order.iter().rev() {
@@ -72,7 +73,8 @@ impl Supervisor {
                         .transition(turn, &mut self.groups, *id, Cause::OfflineBegun);
                     self.terminate_soon(turn, *id);
                 }
-                // A Terminate from before would otherwise have until the deadlock timeout.
+                // A Terminate that is in flight already would otherwise have the full deadlock
+                // timeout.
                 _ if hosted && resource.terminating.is_some() => {
                     self.resources.shorten_call_timeouts(turn, *id)
                 }
@@ -89,8 +91,8 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// Others count on the end of what runs here: a call that hangs must not outlast the time that
-    /// a service may take to end.
+    /// Shortens the timeouts of a resource's calls, so that a hung call cannot keep it running past
+    /// the deadline that the other nodes rely on.
     fn shorten_call_timeouts(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let by = turn.now() + turn.middle().settings.regroup.halt / 2;
         if let Some(resource) = self.records.get_mut(&id) {
@@ -113,7 +115,7 @@ impl Groups {
         self.lift_self_fence(turn);
     }
 
-    /// A group has come here: it waits if a lost node may still run it.
+    /// Makes a group that has just arrived wait, if a lost node may still run it.
     pub(crate) fn await_lost_owner(
         &self,
         turn: &mut Turn<'_, '_>,
@@ -137,7 +139,7 @@ impl Groups {
         }
     }
 
-    /// A node announces that its service ends: nobody waits longer for it than that takes.
+    /// Handles a node's announcement that its service ends, which caps the wait for that node.
     pub(crate) fn ended(&mut self, turn: &mut Turn<'_, '_>, node: NodeId) {
         let by = turn.now() + turn.middle().settings.regroup.halt;
         self.lost.announces_end(node, by);
@@ -155,7 +157,8 @@ impl Groups {
         }
     }
 
-    /// The wait for a lost owner may have become shorter.
+    /// Resets the timers of the groups that wait for a lost owner, as the wait may have become
+    /// shorter.
     pub(crate) fn rearm_waiting_groups(&mut self, turn: &mut Turn<'_, '_>) {
         let waiting = self
             .records
@@ -171,7 +174,7 @@ impl Groups {
         }
     }
 
-    /// Whether a resource has to wait for the lost owner of its group.
+    /// Returns whether a resource has to wait for the lost owner of its group.
     pub(crate) fn awaits_lost_owner(&self, model: &Model, group: GroupId, id: ResourceId) -> bool {
         let waits = self
             .records
@@ -180,8 +183,8 @@ impl Groups {
         waits && !model.is_fenced_by_disk(id)
     }
 
-    /// The lost owner has certainly stopped. A node between two views may be the lost one itself,
-    /// so it starts nothing.
+    /// Ends a group's wait for its lost owner. Between two views the wait is extended instead,
+    /// because this node may be the one that is cut off.
     pub(crate) fn lost_owner_stopped(&mut self, turn: &Turn<'_, '_>, id: GroupId) {
         let Some(group) = self.records.get_mut(&id) else {
             return;
@@ -197,7 +200,7 @@ impl Groups {
         }
     }
 
-    /// This node has left its view and looks for one with quorum.
+    /// Starts the self-fence timer, because this node has left its view and seeks one with quorum.
     pub(crate) fn undecided(&mut self, turn: &mut Turn<'_, '_>) {
         let (settings, now) = (&turn.middle().settings, turn.now());
         self.lost.regroup_began(settings);
@@ -206,20 +209,20 @@ impl Groups {
         turn.deadlines.set(NodeTimer::SelfFence, Some(now + left));
     }
 
-    /// This node was paused for this long, and detects lost peers that much later.
+    /// Accounts for a pause of this node, which delays its detection of lost peers by `after`.
     pub(crate) fn resumed(&mut self, turn: &mut Turn<'_, '_>, after: Duration) {
         let (fence, now) = (&mut self.self_fence, turn.now());
         fence.paused_for = fence.recent_pause(now) + after;
         fence.pause_counts_until = now + turn.middle().settings.detection_by(turn.me());
-        // Messages that waited during the pause may have begun the search for quorum already.
+        // Messages that were queued during the pause may have started the timer already.
         let at = turn.deadlines.get(NodeTimer::SelfFence);
         turn.deadlines
             .set(NodeTimer::SelfFence, at.map(|at| (at - after).max(now)));
     }
 
-    /// A peer cannot be reached any more. If the rest are too few, the others count on it that
-    /// nothing runs here from now on. During a regroup the last one that was needed may be a node
-    /// that wanted to join.
+    /// Fences this node at once if, without `peer`, it reaches too few nodes for quorum; the other
+    /// nodes rely on that. During a regroup the loss of a joining node counts too, because its vote
+    /// may have been needed.
     pub(crate) fn peer_lost(&mut self, turn: &Turn<'_, '_>, peer: NodeId) {
         let (facts, reachable) = (turn.middle(), turn.cx.bottom.reachable);
         let counts = facts.members().contains(peer) || self.lost.is_regrouping();
@@ -228,8 +231,9 @@ impl Groups {
         }
     }
 
-    /// The open view may have lost its quorum with the witness, or has it back. During a regroup
-    /// the quorum of the old view proves nothing: others may have gone on without this node.
+    /// Starts the self-fence timer when the open view loses the witness that it needs, and lifts
+    /// the fence when quorum is back. During a regroup the old view's quorum is ignored, because
+    /// the others may have gone on without this node.
     pub(crate) fn quorum_changed(&mut self, turn: &mut Turn<'_, '_>, state: QuorumState) {
         let is_due =
             turn.deadlines.get(NodeTimer::SelfFence).is_some() || self.self_fence.is_active;
@@ -250,7 +254,7 @@ impl Groups {
         self.unsettled.extend(self.records.keys().copied());
     }
 
-    /// Quorum is certain.
+    /// Stops the self-fence timer and lets resources start again, once quorum is certain.
     pub(crate) fn lift_self_fence(&mut self, turn: &mut Turn<'_, '_>) {
         turn.deadlines.set(NodeTimer::SelfFence, None);
         if std::mem::take(&mut self.self_fence.is_active) {

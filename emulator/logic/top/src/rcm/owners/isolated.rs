@@ -15,13 +15,14 @@ use crate::rcm::model::Model;
 use crate::rcm::requests::commands::Refusal;
 use crate::rcm::turn::Turn;
 
-/// Bit of a group's StatusInformation: nobody monitors it.
+/// The Unmonitored bit of a group's StatusInformation.
 pub(crate) const UNMONITORED: u32 = 0x100;
-/// Bit of a resource's StatusInformation for the same.
+/// The Unmonitored bit of a resource's StatusInformation.
 pub(crate) const RESOURCE_UNMONITORED: u32 = 0x40;
 
 impl Groups {
-    /// Says which groups nobody monitors now, and which are monitored again or have failed over.
+    /// Logs the groups that have become unmonitored, and those that are monitored again or have
+    /// failed over.
     pub(crate) fn log_unmonitored(&mut self, turn: &mut Turn<'_, '_>) {
         let groups = turn.model.groups.keys().copied();
         let now: BTreeSet<GroupId> = groups.filter(|id| is_unmonitored(turn, *id)).collect();
@@ -35,11 +36,11 @@ impl Groups {
     }
 }
 
-/// Until when a group of virtual machines is left to its lost owner, if it is.
+/// Returns until when a group of virtual machines stays with its isolated owner, if it does.
 pub(crate) fn isolated_until(turn: &Turn<'_, '_>, group: GroupId) -> Option<Timestamp> {
     let facts = turn.middle();
     let owner = facts.objects.groups.get(&group)?.owner;
-    // The node is isolated for as long as the last of its groups waits for it.
+    // The node's isolation lasts as long as the longest resiliency period of its groups.
     let last = facts.isolated.get(&owner).copied()?;
     let early = longest_period(facts, owner).saturating_sub(period_of(facts, group));
     let until = last - early;
@@ -52,7 +53,7 @@ pub(super) fn is_of_machines(model: &Model, group: GroupId) -> bool {
     resources.any(|(_, settings)| settings.kind().is_machine())
 }
 
-/// Whether a group's virtual machines run on an isolated node.
+/// Returns whether a group's virtual machines run on an isolated node.
 pub(crate) fn is_unmonitored(turn: &Turn<'_, '_>, group: GroupId) -> bool {
     let objects = &turn.middle().objects;
     let owner = objects.groups.get(&group).map(|row| row.owner);
@@ -60,20 +61,20 @@ pub(crate) fn is_unmonitored(turn: &Turn<'_, '_>, group: GroupId) -> bool {
     isolated && is_of_machines(turn.model, group)
 }
 
-/// Whether a resource belongs to such a group.
+/// Returns whether a resource belongs to an unmonitored group.
 pub(crate) fn is_resource_unmonitored(turn: &Turn<'_, '_>, resource: ResourceId) -> bool {
     let settings = turn.model.resources.get(&resource);
     settings.is_some_and(|it| is_unmonitored(turn, it.group))
 }
 
-/// Why nothing can be asked of a group that nobody monitors.
+/// Returns the refusal of a command for an unmonitored group.
 pub(crate) fn unmonitored_refusal(model: &Model, group: GroupId) -> Refusal {
     let group = model.group_name(group);
     let reason = format!("the node that runs group {group} is isolated; wait or move nothing");
     Refusal(code::RESOURCE_NOT_MONITORED, reason)
 }
 
-/// Why a node that is no member cannot be asked.
+/// Returns the refusal of a command for a node that is not a member.
 pub(crate) fn absent(turn: &Turn<'_, '_>, node: NodeId) -> Refusal {
     let facts = turn.middle();
     let name = facts.settings.node_name(node);

@@ -1,8 +1,9 @@
-//! When a node outside the view has certainly stopped, and which groups wait for that (RCM-8).
+//! Computes by when a node outside the view has certainly stopped, and which groups have to wait
+//! for that (RCM-8).
 //!
-//! A lost node detects its loss as late as anybody, regroups, perhaps tries the witness, and stops
-//! for lack of votes. `fence` keeps that node to the same deadlines; docs/protocol/regroup.md has a
-//! table of them.
+//! In the worst case a lost node takes the full detection time, regroups, perhaps arbitrates for
+//! the witness, and then stops for lack of votes. `fence` makes that node keep the same deadlines;
+//! docs/protocol/regroup.md has a table of them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,32 +17,33 @@ use middle::settings::{Settings, Witness};
 use super::replaced::{Replaced, Version};
 use crate::api::HangPolicy;
 
-/// How much longer than its usual wait a working witness takes to be won or lost.
+/// The margin that is added to the usual arbitration time of a working witness.
 const WITNESS_SLACK: Duration = Duration::from_secs(1);
 
 /// For each node, the time by which it has certainly stopped.
 type StopTimes = BTreeMap<NodeId, Timestamp>;
 
-/// A node outside a view that opens.
+/// A node that is missing from a newly opened view.
 #[derive(Clone, Copy, Debug)]
 struct Lost {
     node: NodeId,
     /// All nodes outside the view.
     missing: NodeSet,
-    /// When a member may last have heard it.
+    /// The latest time at which a member may have received its heartbeat.
     heard: Timestamp,
     /// No member reaches it.
     is_silent: bool,
 }
 
-/// What this node knows of the nodes outside its view.
+/// The stop deadlines of the nodes outside this node's view.
 #[derive(Clone, Debug)]
 pub(crate) struct LostNodes {
     /// ArbitrationDelay of a witness share.
     share_delay: Duration,
     /// The nodes that were outside the view when it opened.
     stopped_by: StopTimes,
-    /// The same without the allowance for a hung witness holder, while that is made.
+    /// The same deadlines without the allowance for a hung witness holder; empty unless that
+    /// allowance applies.
     without_hang: StopTimes,
     /// The nodes that have just announced that their service ends.
     announced: StopTimes,
@@ -66,7 +68,7 @@ impl LostNodes {
         }
     }
 
-    /// An update was applied, after which the cluster has `settings`.
+    /// Records the cluster's `settings` after an update.
     pub(crate) fn update_applied(&mut self, settings: &Arc<Settings>, now: Timestamp) {
         self.replaced.update_applied(settings, now);
     }
@@ -77,18 +79,19 @@ impl LostNodes {
         nodes.map(|(node, by)| (*node, by.since(now))).collect()
     }
 
-    /// This node has left its open view.
+    /// Records that this node has left its open view.
     pub(crate) fn regroup_began(&mut self, settings: &Arc<Settings>) {
         self.last_settings = Some(Arc::clone(settings));
     }
 
-    /// Whether this node has left an open view and is in no other yet.
+    /// Returns whether this node has left an open view and is not in another yet.
     pub(crate) fn is_regrouping(&self) -> bool {
         self.last_settings.is_some()
     }
 
-    /// A view has opened; `before` are the members of the last one. An eviction changes nothing
-    /// about when a node stops. Returns whether a group may have less time to wait now.
+    /// Computes the stop deadlines for a new view; `before` are the members of the previous one. An
+    /// eviction does not change a node's deadline. Returns whether a group's wait may have become
+    /// shorter.
     pub(crate) fn view_opened(
         &mut self,
         facts: &Facts,
@@ -98,8 +101,8 @@ impl LostNodes {
     ) -> bool {
         let (settings, present) = (&facts.settings, facts.members());
         let configured = settings.configured();
-        // A node that joins knows of one that was just evicted only from the other members, or as
-        // the owner of its groups.
+        // A joining node learns of a node that was just evicted only from the other members'
+        // reports, or because it still owns groups.
         let reports = facts.reports();
         let unheard = reports.flat_map(|(_, report)| report.silent.keys().copied());
         let owners = facts.objects.groups.values().map(|row| row.owner);
@@ -126,7 +129,8 @@ impl LostNodes {
         let earlier = self.stopped_by.clone();
         self.stopped_by.retain(|node, by| may_run(*node, *by));
         for (node, estimate) in &estimates {
-            // Weights follow each view, but a node that was already away goes by older ones.
+            // Vote weights change with each view, but a node that was away already still uses the
+            // old ones.
             let known = earlier.get(node).filter(|_| !before.contains(*node));
             let by = *known.map_or(estimate, |known| estimate.max(known));
             let announced = self.announced.get(node).copied();
@@ -140,7 +144,7 @@ impl LostNodes {
             }
             return false;
         }
-        // No missing node can rely on a hung one any more.
+        // With at most one node missing, none can be running on the votes of another, hung node.
         let usual = std::mem::take(&mut self.without_hang);
         for (node, usual) in &usual {
             self.limit(
@@ -151,9 +155,9 @@ impl LostNodes {
         !usual.is_empty()
     }
 
-    /// A cluster that forms with the witness may have taken it from a node whose service hangs.
-    /// That node answers heartbeats until its watchdog acts, and its members go on for as long. A
-    /// node that joins meanwhile waits for the rest of that time.
+    /// Extends the deadlines by the rest of the hang timeout if the cluster formed with the
+    /// witness, which it may have taken from a node whose service hangs. That node answers
+    /// heartbeats until its watchdog acts, so the members of its view keep running until then.
     fn allow_for_a_hang(&mut self, facts: &Facts) {
         if let Some(age) = facts.formed_by_witness() {
             let timeout = HangPolicy::read(&facts.hive, facts.settings.generation).timeout;
@@ -164,7 +168,8 @@ impl LostNodes {
         }
     }
 
-    /// A node has announced that its service ends, and with it all that it runs, `by` this time.
+    /// Records a node's announcement that its service and resources will have stopped `by` this
+    /// time.
     pub(crate) fn announces_end(&mut self, node: NodeId, by: Timestamp) {
         self.announced.insert(node, by);
         self.limit(node, by);
@@ -180,8 +185,8 @@ impl LostNodes {
         }
     }
 
-    /// A group has another owner. It waits for its `previous` one if that is lost, and for every
-    /// lost node if this one does not know the previous owner.
+    /// Records which lost nodes a group with a new owner has to wait for: its `previous` owner if
+    /// that is lost, or every lost node if the previous owner is unknown.
     pub(crate) fn owner_changed(
         &mut self,
         now: Timestamp,
@@ -205,14 +210,16 @@ impl LostNodes {
         self.former_owners.remove(&group);
     }
 
-    /// The last node to stop that may still run a group, and when it certainly has.
+    /// Returns the lost node with the latest deadline that may still run a group, and that
+    /// deadline.
     pub(crate) fn awaited_by(&self, group: GroupId) -> Option<(NodeId, Timestamp)> {
         let owners = self.former_owners.get(&group)?.iter();
         let (node, until) = owners.max_by_key(|(_, until)| **until)?;
         Some((*node, *until))
     }
 
-    /// When one of the `missing` nodes has certainly stopped, whichever settings it goes by.
+    /// Returns the stop deadline of one of the `missing` nodes: the latest over all versions of the
+    /// settings that it may have.
     fn latest_estimate(
         &self,
         facts: &Facts,
@@ -233,7 +240,7 @@ impl LostNodes {
         estimates.max().unwrap_or(now)
     }
 
-    /// When a lost node has certainly stopped if it goes by this version of the settings.
+    /// Returns the stop deadline of a lost node that has this version of the settings.
     fn estimate(&self, now: Timestamp, lost: Lost, by: Version<'_>, formed: bool) -> Timestamp {
         let Lost { missing, heard, .. } = lost;
         let (settings, times) = (by.timers, by.timers.regroup);
@@ -245,15 +252,16 @@ impl LostNodes {
         let Some(arbitration) = self.arbitration_time(by.votes, missing, formed) else {
             return heard + regroup;
         };
-        // Its partition may be one vote short, or may have had the witness until a moment ago: then
-        // it notices that at its next check, or has to detect the loss of the holder first.
+        // Its partition may be one vote short, or may have held the witness until just now. In that
+        // case it detects the loss at its next check, or first has to detect the loss of the
+        // holder.
         let check = settings.disk_arbitration_interval * 2 + times.halt;
         let holder = if missing.len() > 1 { regroup } else { check };
         (heard + regroup + arbitration).max(now + holder)
     }
 
-    /// Whether the `missing` nodes cannot have quorum together, and know that as soon as they miss
-    /// the others. A node that has just joined does not know by which settings they count.
+    /// Returns whether the `missing` nodes cannot have quorum together, and so stop as soon as they
+    /// detect the loss. False on a node that has just joined, which does not know their settings.
     fn cannot_have_quorum(&self, settings: &Settings, missing: NodeSet) -> bool {
         let too_few = |settings: &Settings| {
             let known = missing.is_subset(settings.configured());
@@ -262,9 +270,9 @@ impl LostNodes {
         self.last_settings.as_deref().is_some_and(too_few) && too_few(settings)
     }
 
-    /// How long the `missing` nodes may arbitrate for the witness, if it could give them quorum by
-    /// the present votes or by those that they last heard of. A node that joins does not know
-    /// these.
+    /// Returns how long the `missing` nodes may arbitrate for the witness, if it could give them
+    /// quorum by the current votes or by the last ones that they received. A joining node does not
+    /// know the latter, and assumes that it could.
     fn arbitration_time(
         &self,
         settings: &Settings,
@@ -280,7 +288,7 @@ impl LostNodes {
             .max()
     }
 
-    /// How long a working witness takes to be won or lost.
+    /// Returns how long the arbitration for a working witness can take.
     pub(crate) fn witness_time(&self, settings: &Settings) -> Duration {
         match settings.witness {
             Witness::None => Duration::ZERO,
@@ -290,9 +298,9 @@ impl LostNodes {
     }
 }
 
-/// Whether `nodes` could have quorum with the witness: by the present votes, or by the configured
-/// ones, because weights may have been adjusted meanwhile. The vote of an evicted node is not known
-/// any more, and the nodes that are with it may still count it.
+/// Returns whether `nodes` could have quorum with the witness, by the current votes or by the
+/// configured ones, because weights may have been adjusted meanwhile. True if one of them was
+/// evicted: its vote is unknown here, and its partition may still count it.
 fn may_win_with_witness(settings: &Settings, nodes: NodeSet) -> bool {
     if settings.witness == Witness::None {
         return false;

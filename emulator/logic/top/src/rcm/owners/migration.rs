@@ -1,4 +1,4 @@
-//! Moves of virtual machines that their host has to agree to first.
+//! Migrations of virtual machines: moves that the resource has to approve first.
 //!
 //! Facts: reference section 16. During a live migration the group stays online while memory is
 //! copied. Then the virtual machine's resource is asked whether the target can take the guest: if
@@ -40,9 +40,9 @@ pub(crate) struct Migrating {
     machine: ResourceId,
     kind: Migration,
     cause: StateChangeCause,
-    /// Who waits for its end.
+    /// The client that waits for the result.
     origin: Origin,
-    /// The resource was asked, and has not answered.
+    /// Whether the resource has been asked to prepare the move, and has not answered yet.
     is_asked: bool,
 }
 
@@ -79,7 +79,7 @@ impl Supervisor {
         validate_move(turn, &self.groups, group, to)
     }
 
-    /// An administrator's migration; the answer follows.
+    /// Starts a migration that an administrator has requested. The reply may be sent later.
     pub(crate) fn migrate_for(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -102,7 +102,8 @@ impl Supervisor {
         }
     }
 
-    /// The cluster itself moves a group, for a drain or a failback: live where that is possible.
+    /// Starts a move that the cluster initiates, such as a drain or a failback, as a live migration
+    /// if possible.
     pub(crate) fn depart(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -129,7 +130,8 @@ impl Supervisor {
         );
     }
 
-    /// From 2012 on, priorities from MoveTypeThreshold of the resource type migrate live.
+    /// Returns the kind of migration for such a move: from 2012 on, live if the group's priority is
+    /// at least the MoveTypeThreshold of the resource type.
     fn default_migration(&self, turn: &Turn<'_, '_>, group: GroupId) -> Migration {
         let facts = turn.middle();
         let machine = self
@@ -149,7 +151,8 @@ impl Supervisor {
         }
     }
 
-    /// Memory is copied, or the resource has not answered in time.
+    /// Handles the migration timer: asks the resource to prepare the move once memory is copied, or
+    /// fails the migration if the resource has not answered in time.
     pub(crate) fn migration_due(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let Some(mut it) = self
             .groups
@@ -187,8 +190,8 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// A virtual machine whose host has no link on its protected network migrates live to a node
-    /// that has one, and stays while there is none. That IsAlive finds this is unsourced.
+    /// Live-migrates a virtual machine whose node has no link on its protected network to a node
+    /// that has one, if there is any. That this check is part of IsAlive is unsourced.
     pub(crate) fn check_protected_network(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -285,7 +288,7 @@ impl Resources {
         groups.await_migration(turn, group, migrating, copying);
     }
 
-    /// A virtual machine's resource has said whether it can move.
+    /// Handles the answer of a virtual machine's resource to the request to prepare a move.
     pub(crate) fn migration_answered(
         &self,
         turn: &mut Turn<'_, '_>,
@@ -318,7 +321,8 @@ impl Groups {
         }
     }
 
-    /// A group that fails over, or is lost, does not migrate any more.
+    /// Cancels the migration of a group that is leaving for another reason, or that this node has
+    /// lost.
     pub(crate) fn cancel_migration(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let group = self.records.get_mut(&id).filter(|it| !it.runs());
         if let Some(it) = group.and_then(|group| group.migration.take()) {
@@ -365,7 +369,7 @@ fn migration_failed(turn: &mut Turn<'_, '_>, id: GroupId, it: Migrating, code: u
     answer(turn, it.origin, reply);
 }
 
-/// What is left of a migration is the move of its group.
+/// Replies that the command is accepted, with the group's move as the remaining task.
 fn answer_moving(turn: &mut Turn<'_, '_>, origin: Origin, group: GroupId, to: NodeId) {
     let work = departure(turn, group, Some(to));
     answer_accepted(turn, origin, vec![work]);

@@ -1,4 +1,4 @@
-//! Which node runs a group: finding one, moving there, waiting until it may start.
+//! Group ownership: choosing a node, moving the group there, and waiting until it may start.
 
 pub(super) mod arrival;
 pub(super) mod balance;

@@ -23,11 +23,11 @@ use crate::rcm::owners::queue::unqueue_on_arrival;
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
-/// Most changes that the placement of one group makes.
+/// The maximum number of changes that placing one group makes.
 const CHANGES_OF_GROUP: usize = 3;
 
 impl Groups {
-    /// As the leader: finds owners for groups that never had one and for those of lost nodes.
+    /// On the leader, finds owners for groups that never had one and for those of lost nodes.
     pub(crate) fn place_orphans(&mut self, turn: &mut Turn<'_, '_>) {
         let view = turn.middle().view.as_ref();
         let leads = view.is_some_and(|view| view.leader() == turn.me());
@@ -45,7 +45,7 @@ impl Groups {
         let mut changes = Vec::new();
         let mut wake = None;
         for group in groups {
-            // The others follow when this update is through.
+            // The remaining groups are placed after this update is committed.
             if changes.len() + CHANGES_OF_GROUP > CHANGES_MAX {
                 break;
             }
@@ -95,8 +95,8 @@ impl Groups {
         }))
     }
 
-    /// The core group follows the witness, else the leader, among its possible owners (reference
-    /// section 3.1: it ignores the preferred list).
+    /// Chooses the core group's owner among its possible owners: the witness holder, else the
+    /// leader (reference section 3.1: the preferred owners are ignored).
     fn core_owner(&self, turn: &mut Turn<'_, '_>) -> Option<NodeId> {
         let view = turn.middle().view.as_ref();
         let holder = view.and_then(|view| view.witness_holder());
@@ -119,7 +119,7 @@ impl Groups {
         Some(log_choice(turn, CORE_GROUP, (node, placement)))
     }
 
-    /// Chooses a node for a group (reference section 3.1), which then goes there.
+    /// Chooses a node for a group and logs the choice (reference section 3.1).
     pub(crate) fn choose(
         &self,
         turn: &mut Turn<'_, '_>,
@@ -130,7 +130,7 @@ impl Groups {
         self.choose_among(turn, group, reason, available)
     }
 
-    /// As [`Self::choose`], among these.
+    /// As [`Self::choose`], among the `available` nodes.
     pub(crate) fn choose_among(
         &self,
         turn: &mut Turn<'_, '_>,
@@ -142,7 +142,7 @@ impl Groups {
         Some(log_choice(turn, group, choice))
     }
 
-    /// The node that a group would go to, and why; nothing follows from it.
+    /// Returns the node that a group would go to and why, without logging it.
     pub(crate) fn choice(
         &self,
         turn: &mut Turn<'_, '_>,
@@ -175,7 +175,7 @@ impl Groups {
         placement::choose(&question, turn.cx.rng)
     }
 
-    /// Possible owners of a group that are up, not paused and not known to stop.
+    /// Returns the possible owners of a group that are up, not paused and not known to be stopping.
     pub(crate) fn available(&self, turn: &Turn<'_, '_>, group: GroupId) -> NodeSet {
         let unfit = turn
             .middle()
@@ -189,7 +189,7 @@ impl Groups {
         turn.model.possible_owners(group, up)
     }
 
-    /// Nodes that own a group which shares an anti-affinity class with this one.
+    /// Returns the nodes that own a group which shares an anti-affinity class with this one.
     pub(crate) fn avoided(&self, turn: &Turn<'_, '_>, group: GroupId) -> NodeSet {
         if turn
             .model
@@ -212,8 +212,9 @@ impl Groups {
             .collect()
     }
 
-    /// At cluster start a group waits a while for its most preferred owner to join (2008 R2 and
-    /// later), or for a node of its preferred site; `wake` becomes the time when the wait is over.
+    /// Returns whether a group still waits, at cluster start, for its most preferred owner (2008 R2
+    /// and later) or a node of its preferred site to join. If so, sets `wake` to the end of the
+    /// wait.
     fn waits_for_preferred(
         &self,
         turn: &Turn<'_, '_>,
@@ -237,7 +238,7 @@ impl Groups {
     }
 }
 
-/// Why a group needs an owner, if it does.
+/// Returns why a group needs an owner, if it does.
 fn orphan(turn: &Turn<'_, '_>, group: GroupId) -> Option<(Reason, StateChangeCause)> {
     match turn.middle().objects.groups.get(&group) {
         None => {
@@ -252,7 +253,7 @@ fn orphan(turn: &Turn<'_, '_>, group: GroupId) -> Option<(Reason, StateChangeCau
     }
 }
 
-/// DefaultOwner follows every change of owner, where the generation keeps it.
+/// Returns the change that sets DefaultOwner to the new owner, if the generation has that property.
 pub(crate) fn default_owner(turn: &Turn<'_, '_>, group: GroupId, owner: NodeId) -> Option<Change> {
     let known = turn.model.groups.get(&group)?.default_owner;
     let differs = keeps_default_owner(turn) && known != Some(owner);
@@ -265,15 +266,15 @@ pub(crate) fn default_owner(turn: &Turn<'_, '_>, group: GroupId, owner: NodeId) 
     })
 }
 
-/// Whether a node is a member and a possible owner; an administrator may name a paused one.
+/// Returns whether a node is a member and a possible owner of a group, even if it is paused.
 pub(crate) fn can_host(turn: &Turn<'_, '_>, group: GroupId, node: NodeId) -> bool {
     turn.model
         .possible_owners(group, members(turn))
         .contains(node)
 }
 
-/// A lost node keeps its virtual machines for as long as it is isolated (reference section
-/// 6.3); `wake` becomes the time when that is over, if it comes before.
+/// Returns whether a group of virtual machines stays with its isolated owner (reference section
+/// 6.3). Moves `wake` forward to the end of the isolation, if that is earlier.
 fn waits_for_isolated(turn: &Turn<'_, '_>, group: GroupId, wake: &mut Option<Timestamp>) -> bool {
     let until = isolated_until(turn, group);
     let until = until.filter(|until| *until > turn.now());
@@ -281,8 +282,8 @@ fn waits_for_isolated(turn: &Turn<'_, '_>, group: GroupId, wake: &mut Option<Tim
     until.is_some()
 }
 
-/// Of the possible owners, up or not: the first preferred owner, else those at the preferred
-/// site.
+/// Returns the nodes that a group waits for at cluster start: its first preferred owner, else the
+/// nodes of its preferred site. Only possible owners count, whether up or down.
 fn first_choice(turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeSet> {
     let configured = turn.middle().settings.configured();
     let possible = turn.model.possible_owners(group, configured);
@@ -294,7 +295,7 @@ fn first_choice(turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeSet> {
         .find(|it| !it.is_empty())
 }
 
-/// Tells the log why a group goes where it goes.
+/// Logs which node was chosen for a group and why, and returns the node.
 pub(crate) fn log_choice(
     turn: &mut Turn<'_, '_>,
     group: GroupId,

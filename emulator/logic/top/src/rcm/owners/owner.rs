@@ -1,5 +1,4 @@
-//! Owning groups: taking them when an update says so, leaving them, and finding owners for those
-//! that have none.
+//! Takes groups when an update assigns them to this node, and hands them over to other nodes.
 //!
 //! Facts: RCM-7, RCM-8, reference sections 3 and 3.1. The object table decides who
 //! owns a group; an owner leaves a group only after everything in it is offline. The view's leader
@@ -30,7 +29,7 @@ use crate::rcm::turn::Turn;
 use crate::restype::ResourceKind;
 
 impl Supervisor {
-    /// Takes and gives up groups so that this node owns exactly those that the object table says.
+    /// Takes and gives up groups until this node owns exactly those that the object table gives it.
     pub(crate) fn sync_ownership(&mut self, turn: &mut Turn<'_, '_>, formed: bool) {
         if formed {
             self.groups.formed_at = Some(turn.now());
@@ -81,7 +80,7 @@ impl Supervisor {
         self.groups.witness.send_witness_state(turn);
     }
 
-    /// Acts on the changes of an update. `is_reconfigured` says that it has changed the model.
+    /// Acts on the changes of an update. `is_reconfigured` is true if it has changed the model.
     pub(crate) fn follow_update(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -107,7 +106,7 @@ impl Supervisor {
         self.groups.witness.send_witness_state(turn);
     }
 
-    /// One change of an update; whether groups may have to be placed anew for it.
+    /// Acts on one change of an update. Returns whether groups may have to be placed again.
     fn changed(&mut self, turn: &mut Turn<'_, '_>, change: &Change) -> bool {
         match change {
             Change::State(
@@ -174,7 +173,7 @@ impl Supervisor {
         false
     }
 
-    /// The object table names the owner of a group.
+    /// Takes, keeps or gives up a group according to its row in the object table.
     fn apply_owner(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, row: GroupRow) {
         let (previous, arrival) = self.groups.ownership.set_owner(group, row.owner);
         if previous != Some(row.owner) {
@@ -233,7 +232,7 @@ impl Supervisor {
         }
     }
 
-    /// Takes the next step of a group that goes away, once everything in it is offline.
+    /// Proposes the new owner of a leaving group, or forgets a lost one, once it is fully offline.
     pub(crate) fn leave_when_down(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let Some(group) = self.groups.records.get(&id) else {
             return;
@@ -296,8 +295,8 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// A group without automatic start comes online by a move, and else only by its administrator;
-    /// so does whatever a cluster finds that forms without its quorum disk.
+    /// Keeps a resource offline, unless its group was moved here, if the group's priority is
+    /// NoAutoStart or the cluster forms without its quorum disk (except its name and address).
     fn suppress_auto_start(
         &mut self,
         turn: &Turn<'_, '_>,
@@ -322,9 +321,9 @@ impl Resources {
 }
 
 impl Groups {
-    /// A failover because of a resource counts against the group's limit; one because of a lost
-    /// node does not (reference section 3: a group never fails by itself). The owner that gives the
-    /// group away counts, and the count goes with the group.
+    /// Returns the change that counts a failover against the group's limit. The old owner counts
+    /// it, and passes the count on with the group. Only failovers caused by a resource count, not
+    /// those caused by a lost node (reference section 3).
     fn count_failover(
         &self,
         turn: &Turn<'_, '_>,
@@ -342,8 +341,8 @@ impl Groups {
         Some(Change::State(StateChange::GroupFailovers { group, count }))
     }
 
-    /// Takes the counts over that the object table has and this node has not: it has just joined.
-    /// The core group has to follow the witness wherever it goes, so for it a joiner starts anew.
+    /// Copies the failover counts that this node lacks, after a join, from the object table. The
+    /// core group's is left out, because that group must always be able to follow the witness.
     fn learn_failovers(&mut self, turn: &Turn<'_, '_>) {
         let now = turn.now();
         let counts = turn.middle().objects.failovers.iter();
@@ -355,7 +354,7 @@ impl Groups {
         }
     }
 
-    /// A change of owner makes all resources of a group count as offline in the object table.
+    /// Records that a change of owner has reset a group's resources to Offline in the object table.
     fn count_offline(&self, turn: &mut Turn<'_, '_>, group: GroupId) {
         let order = self.records.get(&group).map(|group| group.order.clone());
         for resource in order.unwrap_or_default() {
@@ -363,7 +362,7 @@ impl Groups {
         }
     }
 
-    /// Another node owns the group now, or nobody: what still runs of it is terminated.
+    /// Marks a group as not owned by this node, so that its running resources are terminated.
     fn lose(&mut self, group: GroupId) {
         if let Some(known) = self.records.get_mut(&group) {
             known.foreign = true;
@@ -372,7 +371,7 @@ impl Groups {
         }
     }
 
-    /// The chosen node is gone meanwhile: another one, or the group stays.
+    /// Chooses another target after the first has become unavailable. Without one the group stays.
     fn leave_elsewhere(&mut self, turn: &mut Turn<'_, '_>, id: GroupId, cause: StateChangeCause) {
         let owner = turn.me();
         let to = self.choose(turn, id, Reason::BestPossible { owner });
@@ -422,7 +421,7 @@ impl Groups {
         turn.report.push(changes, Then::Nothing);
     }
 
-    /// Starts taking a group away: dependents go offline first, then `to` becomes the owner.
+    /// Starts moving a group away: its resources go offline, then `to` becomes the owner.
     pub(crate) fn leave(&mut self, id: GroupId, to: Option<NodeId>, cause: StateChangeCause) {
         if let Some(group) = self.records.get_mut(&id) {
             group.failover_wanted = false;
@@ -438,7 +437,7 @@ impl Groups {
         }
     }
 
-    /// The best other node for a group; says so if there is none.
+    /// Returns the best other node for a group, or logs that there is none.
     pub(crate) fn best_target(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> Option<NodeId> {
         let owner = turn.me();
         let to = self.choose(turn, id, Reason::BestPossible { owner });
@@ -449,8 +448,7 @@ impl Groups {
         to
     }
 
-    /// Proposals of the old view have ended one way or the other; what is still ours to give away
-    /// is proposed again.
+    /// Lets leaving groups propose their new owner again, after earlier proposals have ended.
     pub(crate) fn retry_leaving(&mut self) {
         for (id, group) in &mut self.records {
             group.is_unqueuing = false;
@@ -462,7 +460,7 @@ impl Groups {
     }
 }
 
-/// The groups of which an update reports the state of a resource.
+/// Returns the groups for which an update reports the state of a resource.
 fn reporting(update: &Update) -> BTreeSet<GroupId> {
     let group = |change: &Change| match change {
         Change::State(StateChange::Resource { group, .. }) => Some(*group),
@@ -471,7 +469,8 @@ fn reporting(update: &Update) -> BTreeSet<GroupId> {
     update.changes.iter().filter_map(group).collect()
 }
 
-/// Whether the view goes on without its quorum disk (FixQuorum of 2003; reference section 4.3).
+/// Returns whether the view runs without its quorum disk (FixQuorum of 2003; reference section
+/// 4.3).
 fn lacks_quorum_disk(turn: &Turn<'_, '_>) -> bool {
     let (settings, view) = (&turn.middle().settings, &turn.middle().view);
     let of_disk = settings.model == QuorumModel::DiskOnly;
@@ -479,13 +478,13 @@ fn lacks_quorum_disk(turn: &Turn<'_, '_>) -> bool {
     settings.generation.has(Feature::QuorumDevice) && of_disk && forced
 }
 
-/// Whether it is the cluster's own address or name.
+/// Returns whether a resource is the cluster's own address or name.
 fn is_of_cluster(settings: &ResourceSettings) -> bool {
     let reached = [ResourceKind::IpAddress, ResourceKind::NetworkName];
     settings.group == CORE_GROUP && reached.contains(&settings.kind())
 }
 
-/// Members of the current view.
+/// Returns the members of the current view.
 pub(crate) fn members(turn: &Turn<'_, '_>) -> NodeSet {
     turn.middle()
         .view

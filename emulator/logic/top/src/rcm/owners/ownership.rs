@@ -1,4 +1,4 @@
-//! What every member remembers of the owner of each group, also of groups that run elsewhere.
+//! Tracks the owner and the failovers of every group, including those on other nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,11 +10,11 @@ use crate::rcm::resources::policy::Window;
 /// Owners, failover counts, and what was last logged about them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ownership {
-    /// As last seen in the object table.
+    /// The owners as last seen in the object table.
     owners: BTreeMap<GroupId, NodeId>,
-    /// Failovers of each group because of its resources.
+    /// The failovers of each group that resource failures have caused.
     failovers: BTreeMap<GroupId, Window>,
-    /// The rules of moves whose new owner the same update names.
+    /// The flags of moves whose change of owner follows in the same update.
     arrivals: BTreeMap<GroupId, Arrival>,
     /// Groups that were logged as having no possible owner.
     unplaceable: BTreeSet<GroupId>,
@@ -27,19 +27,19 @@ impl Ownership {
         self.owners.get(&group).copied()
     }
 
-    /// Keeps the rules of a move for the change of owner that follows.
+    /// Stores the flags of a move for the change of owner that follows.
     pub(crate) fn expect(&mut self, group: GroupId, arrival: Arrival) {
         self.arrivals.insert(group, arrival);
     }
 
-    /// Records the owner. Returns the previous one, and the rules of the move.
+    /// Records the owner. Returns the previous one, and the flags of the move.
     pub(crate) fn set_owner(&mut self, group: GroupId, owner: NodeId) -> (Option<NodeId>, Arrival) {
         self.unplaceable.remove(&group);
         let arrival = self.arrivals.remove(&group).unwrap_or_default();
         (self.owners.insert(group, owner), arrival)
     }
 
-    /// The failovers of a group, if this node knows of any.
+    /// Returns the failovers of a group, if this node knows of any.
     pub(crate) fn failovers(&self, group: GroupId) -> Option<Window> {
         self.failovers.get(&group).copied()
     }
@@ -48,17 +48,17 @@ impl Ownership {
         self.failovers.insert(group, window);
     }
 
-    /// A cluster that forms starts without failovers.
+    /// Resets all failover counts, when the cluster forms.
     pub(crate) fn clear_failovers(&mut self) {
         self.failovers.clear();
     }
 
-    /// Records that nobody can own a group. Returns whether that is new.
+    /// Records that no node can own a group. Returns whether that is new.
     pub(crate) fn set_unplaceable(&mut self, group: GroupId) -> bool {
         self.unplaceable.insert(group)
     }
 
-    /// Records the groups that run on isolated nodes. Returns those of before.
+    /// Records the groups that run on isolated nodes. Returns the previous set.
     pub(crate) fn set_unmonitored(&mut self, groups: BTreeSet<GroupId>) -> BTreeSet<GroupId> {
         std::mem::replace(&mut self.unmonitored, groups)
     }

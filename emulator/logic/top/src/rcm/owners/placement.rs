@@ -1,20 +1,20 @@
-//! Choosing the node that a group goes to.
+//! Chooses the node that a group goes to.
 //!
 //! Facts: reference section 3.1 (every row) and AntiAffinityClassNames in section 3; for sites and
-//! load see `preferences`. That anti-affinity comes first, then memory, preferred owners, sites and
-//! load, is unsourced. Pure: who is up, who hosts what and the randomness are arguments. Does not
-//! decide whether a group may move.
+//! load see `preferences` and `balance`. The order of the rules (anti-affinity, memory, preferred
+//! owners, sites, load) is unsourced. The functions are pure: node states, current owners and
+//! randomness are arguments. They do not decide whether a group may move.
 
 use std::collections::BTreeMap;
 
 use base::{NodeId, NodeSet, Placement, PlacementRule, Rng};
 
-/// Why a node is wanted.
+/// The reason why a group needs a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reason {
     /// The cluster forms, led by this node.
     Start { leader: NodeId },
-    /// A resource of the group failed on its owner for good.
+    /// A resource of the group has used up its restarts on `owner`.
     ResourceFailed { owner: NodeId },
     /// The owner left the cluster.
     NodeFailed { owner: NodeId },
@@ -23,7 +23,7 @@ pub(crate) enum Reason {
 }
 
 impl Reason {
-    /// The node that the group leaves.
+    /// Returns the node that the group leaves.
     pub(crate) fn owner(self) -> Option<NodeId> {
         match self {
             Self::Start { .. } => None,
@@ -34,7 +34,7 @@ impl Reason {
     }
 }
 
-/// What is known of a group and the cluster at the moment of the choice.
+/// The inputs of the choice.
 #[derive(Clone, Debug)]
 pub(crate) struct Question<'a> {
     /// Why an owner is needed.
@@ -43,29 +43,40 @@ pub(crate) struct Question<'a> {
     pub preferred: &'a [NodeId],
     /// Possible owners that are up and not paused.
     pub available: NodeSet,
-    /// Nodes that host a group which this one avoids.
+    /// Nodes that own a group of the same anti-affinity class.
     pub avoided: NodeSet,
-    /// ClusterEnforcedAntiaffinity: an avoided node is no candidate while there is a choice not to
-    /// move at all.
+    /// ClusterEnforcedAntiaffinity: a group that can stay on its owner does not move to an avoided
+    /// node.
     pub enforced: bool,
     /// DisableGroupPreferredOwnerRandomization: node order instead of a random node.
     pub in_node_order: bool,
-    /// DefaultOwner, where the generation keeps it.
+    /// DefaultOwner, if the generation has it.
     pub default_owner: Option<NodeId>,
     /// Nodes that are known to lack the memory for the group.
     pub full: NodeSet,
-    /// The nodes of the sites to go to, best first.
+    /// The nodes of each favoured site, best site first.
     pub sites: Vec<(NodeSet, PlacementRule)>,
-    /// What is evened out between the nodes.
+    /// The load scores, if the group is load-balanced.
     pub balance: Option<Balance>,
 }
 
 /// A score for each node; the highest wins.
 pub(crate) type Balance = (BTreeMap<NodeId, i64>, PlacementRule);
 
-/// The node, if any can take the group, and why that one. Anti-affinity is soft: when every
-/// candidate is avoided, it is ignored. Where it is enforced the group rather stays where it is; a
-/// group without an owner still gets one, and stays offline there.
+/// Returns the node for a group and the reasons for the choice, or `None` if no node can take it.
+///
+/// The candidates are the available nodes other than the owner, without those that anti-affinity
+/// avoids. If all are avoided, anti-affinity is ignored, unless it is enforced and the group can
+/// stay on its owner. (An orphaned group then still gets a node, and stays offline there.)
+/// [`narrow`] and [`decide`] pick one candidate. After a failure, that is the next one after the
+/// owner in the list of preferred owners, which continues with all other nodes by ID and wraps
+/// around. At a start or a move, it is the first one in that list.
+///
+/// For example, a group with the preferred owners 1, 2, 3 runs on node 2, and node 2 fails. The
+/// group goes to node 3, the next in the list, although node 1 ranks higher. If node 3 owns a group
+/// of the same anti-affinity class, it goes to node 1 instead. If nodes 1 and 3 both own such a
+/// group, it goes to node 3 after all, and stays offline there if anti-affinity is enforced. Had
+/// only a resource failed on node 2, enforced anti-affinity would have kept the group on node 2.
 pub(crate) fn choose(question: &Question<'_>, rng: &mut Rng) -> Option<(NodeId, Placement)> {
     let (available, owner) = (question.available, question.reason.owner());
     let possible = owner.map_or(available, |owner| available.without(owner));
@@ -84,7 +95,7 @@ pub(crate) fn choose(question: &Question<'_>, rng: &mut Rng) -> Option<(NodeId, 
         possible,
         preferred: question.preferred.to_vec(),
         avoided: question.avoided,
-        // Where every node lacks it, memory rules out none.
+        // If every candidate lacks the memory, none was ruled out for that.
         full: match question.full.contains(node) {
             true => NodeSet::EMPTY,
             false => candidates.intersection(question.full),
@@ -97,7 +108,8 @@ pub(crate) fn choose(question: &Question<'_>, rng: &mut Rng) -> Option<(NodeId, 
     Some((node, placement))
 }
 
-/// The candidates that memory, sites and load favour, and the last rule that ruled any out.
+/// Narrows the candidates by memory and, unless a preferred owner is left, by sites and load. A
+/// rule that would leave none is skipped. Also returns the last rule that ruled any out.
 fn narrow(question: &Question<'_>, candidates: NodeSet) -> (NodeSet, Option<PlacementRule>) {
     let mut best = (candidates, None);
     let mut keep = |nodes: NodeSet, rule| {
@@ -123,7 +135,7 @@ fn narrow(question: &Question<'_>, candidates: NodeSet) -> (NodeSet, Option<Plac
     best
 }
 
-/// Those with the highest score; all of them if one has none.
+/// Returns the nodes with the highest score, or all of them if any has no score.
 fn highest(scores: &BTreeMap<NodeId, i64>, nodes: NodeSet) -> NodeSet {
     let known: Option<Vec<i64>> = nodes.iter().map(|it| scores.get(&it).copied()).collect();
     let top = known.and_then(|known| known.into_iter().max());
@@ -131,7 +143,8 @@ fn highest(scores: &BTreeMap<NodeId, i64>, nodes: NodeSet) -> NodeSet {
     nodes.iter().filter(is_top).collect()
 }
 
-/// Picks one of these nodes.
+/// Picks one candidate: by the preferred owners if there are any, else by DefaultOwner, the leader,
+/// node order or at random, depending on the reason.
 fn decide(
     question: &Question<'_>,
     candidates: NodeSet,
@@ -140,7 +153,7 @@ fn decide(
     use PlacementRule::{FirstByNumber, FirstPreferred, Leader, NextByNumber, NextPreferred};
     let by_list = |last: Option<NodeId>, rule| {
         let node = next_in(&in_order(question.preferred), last, candidates, false)?;
-        // Behind the preferred owners come all others by number.
+        // The list continues after the preferred owners with all other nodes by ID.
         let listed = question.preferred.contains(&node);
         Some((node, if listed { rule } else { NextByNumber }))
     };
@@ -174,7 +187,7 @@ fn decide(
     }
 }
 
-/// The first of `preferred` that is available and better than `owner`, for failback.
+/// Returns the first available node that ranks above `owner` in `preferred`, for failback.
 pub(crate) fn better(preferred: &[NodeId], owner: NodeId, available: NodeSet) -> Option<NodeId> {
     preferred
         .iter()
@@ -183,7 +196,7 @@ pub(crate) fn better(preferred: &[NodeId], owner: NodeId, available: NodeSet) ->
         .copied()
 }
 
-/// Preferred owners in order, then all other nodes by ascending id.
+/// Returns the preferred owners in order, then all other nodes by ascending ID.
 fn in_order(preferred: &[NodeId]) -> Vec<NodeId> {
     let others = NodeSet(u64::MAX)
         .iter()
@@ -191,8 +204,8 @@ fn in_order(preferred: &[NodeId]) -> Vec<NodeId> {
     preferred.iter().copied().chain(others).collect()
 }
 
-/// The first candidate of the list below `current` (or at it, if `inclusive`), wrapping to the
-/// top; from the top if there is no current one.
+/// Returns the first candidate in `list` after `current` (or at it, if `inclusive`), wrapping
+/// around. Without a `current` the search starts at the top.
 fn next_in(
     list: &[NodeId],
     current: Option<NodeId>,

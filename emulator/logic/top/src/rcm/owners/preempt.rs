@@ -3,9 +3,10 @@
 //!
 //! Facts: reference section 3 (Priority, MinimumPreemptorPriority, MinimumNeverPreemptPriority,
 //! bits 2 and 8 of StatusInformation) and section 9 (event 1251). A group lacks resources when
-//! Online of one of its resources says so by its error code. Who makes room is unsourced: here the
-//! group of the lowest priority on the same node, one at a time, the one that came last first. It
-//! goes to another node if there is one, else it waits until the other group is gone.
+//! Online of one of its resources fails with an out-of-resources error. The choice of the victim is
+//! unsourced: here it is the group of the lowest priority on the same node, one at a time, the
+//! latest arrival first. The victim moves to another node if there is one, or else waits until the
+//! preempting group is gone.
 
 use base::{Feature, GroupId, ResourceId, StateChangeCause, Timestamp, code};
 
@@ -21,7 +22,7 @@ use crate::rcm::resources::state::Cause;
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
-/// The node has no room for the resource.
+/// The errors which mean that the node lacks the memory or other system resources.
 const LACKING: [u32; 4] = [
     code::NOT_ENOUGH_MEMORY,
     code::OUT_OF_MEMORY,
@@ -29,26 +30,26 @@ const LACKING: [u32; 4] = [
     code::COMMITMENT_LIMIT,
 ];
 
-/// Whether an error number of Online says that there is no room.
+/// Returns whether an error of Online means that the node lacks system resources.
 pub(crate) fn is_out_of_resources(code: u32) -> bool {
     LACKING.contains(&code)
 }
 
-/// What a group lacks resources for.
+/// The state of a group that cannot start for lack of system resources.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Lacking {
     /// The resource that could not come online.
     pub resource: ResourceId,
-    /// The group that makes room; without one it waits until there is some.
+    /// The group that is preempted to make room; with `None` this group waits for room.
     pub from: Option<GroupId>,
-    /// When the group first lacked them.
+    /// When Online failed.
     pub since: Timestamp,
-    /// All members know that there was no room here.
+    /// Whether the update which records that this node has no room is no longer outstanding.
     pub told: bool,
 }
 
 impl Supervisor {
-    /// Whoever a group makes room for, as long as that one is here and wants it.
+    /// Returns the group that has preempted this one, as long as it is here and needs the room.
     pub(crate) fn preemptor(&mut self, id: GroupId) -> Option<GroupId> {
         let by = self.groups.records.get(&id)?.preempted_by?;
         let stays = self.groups.records.get(&by).is_some_and(|other| {
@@ -60,7 +61,7 @@ impl Supervisor {
         stays.then_some(by)
     }
 
-    /// Tries again what a group lacked resources for, once room was made.
+    /// Retries the resource that lacked system resources, once there may be room.
     pub(crate) fn retry_if_room(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let Some(lacking) = self.groups.records.get(&id).and_then(|it| it.lacking) else {
             return;
@@ -86,7 +87,7 @@ impl Supervisor {
         }
     }
 
-    /// A group that made room goes where there is some.
+    /// Moves a preempted group to another node once it is offline, and wakes the preempting group.
     pub(crate) fn send_preempted(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let Some(by) = self
             .groups
@@ -111,8 +112,9 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// Has a group of a lower priority make room for a resource whose Online failed for want of
-    /// resources, or has its group wait for room; false when that was not the reason.
+    /// Handles an Online that failed for lack of system resources: preempts a group of a lower
+    /// priority, or lets the resource's group wait for room. Returns false for other errors, and
+    /// before 2012.
     pub(crate) fn make_room(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -148,7 +150,7 @@ impl Resources {
         true
     }
 
-    /// The group that makes room for another one, if any may.
+    /// Returns the group to preempt for `group`, if any may be preempted.
     fn victim(&self, model: &Model, groups: &Groups, group: GroupId) -> Option<GroupId> {
         let priority = |id: &GroupId| {
             let settings = model.groups.get(id);
@@ -176,7 +178,7 @@ impl Resources {
 }
 
 impl Groups {
-    /// A group is gone: those that made room for it look again.
+    /// Marks the groups that `by` has preempted for settling, after it has left.
     pub(crate) fn wake_preempted(&mut self, by: GroupId) {
         self.wake_contended(|group| group.preempted_by == Some(by));
     }

@@ -1,4 +1,4 @@
-//! The sites that a group would rather be at (2016 and later).
+//! The site preferences of a group (2016 and later).
 //!
 //! Facts: reference section 16. A virtual machine goes to the site of its storage first. A failover
 //! or a drain stays inside the site next. Then, and at a cold start, the group's PreferredSite
@@ -10,8 +10,8 @@ use super::placement::Reason;
 use crate::rcm::model::GroupSettings;
 use crate::rcm::turn::Turn;
 
-/// The nodes of each site that counts for this choice, best first. `storage` coordinates the
-/// group's shared volume.
+/// Returns the nodes of each site that this choice favours, best site first. `storage` is the
+/// coordinator of the group's shared volume.
 pub(super) fn sites(
     turn: &Turn<'_, '_>,
     group: GroupId,
@@ -32,7 +32,7 @@ pub(super) fn sites(
     storage.into_iter().chain(same).chain(preferred).collect()
 }
 
-/// The nodes of the group's PreferredSite and of the cluster's, as far as they have one.
+/// Returns the nodes of the group's PreferredSite, then those of the cluster's, if these are set.
 pub(super) fn preferred_sites(
     turn: &Turn<'_, '_>,
     group: GroupId,

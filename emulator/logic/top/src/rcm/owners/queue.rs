@@ -1,11 +1,10 @@
-//! Moves that wait until their target can take the group (2012 and later).
+//! Queued moves, which wait until their target can take the group (2012 and later).
 //!
 //! Facts: reference section 3.1 (move flag 4), section 3 (bit 4 of StatusInformation) and section 9
-//! (error 5959, event 1155). What makes a target unfit is what keeps any group from it: it is down,
-//! paused, or hosts a group that this one must not meet. A queued move ends when the group goes
-//! elsewhere for another reason. All members know of it, so the next owner of a group whose node
-//! was lost still carries it out; it is not known to the cluster database, so it ends when the
-//! cluster does. That a lost node does not end it is unsourced.
+//! (error 5959, event 1155). A move waits while its target is down, paused, or ruled out by
+//! enforced anti-affinity. It is cancelled when the owner hands the group to another node. Queued
+//! moves are in the object table, so the next owner still carries one out after the loss of a node,
+//! which is unsourced. They are not in the cluster database, so they end when the cluster stops.
 
 use base::{Feature, GroupId, NodeId, Notice, StateChangeCause};
 use middle::database::Change;
@@ -22,7 +21,7 @@ use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
 impl Supervisor {
-    /// Something has changed that queued moves may have waited for.
+    /// Starts the queued moves of this node's groups whose targets have become available.
     pub(crate) fn try_queued_moves(&mut self, turn: &mut Turn<'_, '_>) {
         if !self.groups.open {
             return;
@@ -42,7 +41,7 @@ impl Supervisor {
 }
 
 impl Groups {
-    /// A move that may wait is refused only for what time does not repair.
+    /// Validates a move that may be queued. It is refused only for reasons that waiting cannot fix.
     pub(crate) fn validate_queued_move(
         &self,
         turn: &mut Turn<'_, '_>,
@@ -71,7 +70,7 @@ impl Groups {
         }
     }
 
-    /// Moves a group, or has the move wait.
+    /// Moves a group, or queues the move if the target is not available.
     pub(crate) fn queue_move(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -92,7 +91,7 @@ impl Groups {
         }
     }
 
-    /// The node that a move can go to now.
+    /// Returns the target of a move, if it can take the group at present.
     fn target(
         &self,
         turn: &mut Turn<'_, '_>,
@@ -111,7 +110,7 @@ impl Groups {
         }
     }
 
-    /// A migration has failed: a move that was queued is not tried again and again.
+    /// Cancels a group's queued move after a failed migration, so that it is not retried for ever.
     pub(super) fn give_up_queued_move(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
         let record = self.records.get_mut(&group);
         if let Some(record) = record.filter(|_| queued(turn, group).is_some()) {
@@ -122,7 +121,7 @@ impl Groups {
         }
     }
 
-    /// All members know that a group has no queued move.
+    /// Records that the cancellation of a group's queued move has been applied.
     pub(super) fn unqueued(&mut self, group: GroupId) {
         if let Some(record) = self.records.get_mut(&group) {
             record.is_unqueuing = false;
@@ -130,7 +129,8 @@ impl Groups {
     }
 }
 
-/// The owner gives a group away: what becomes of its queued move.
+/// Returns the change that ends a queued move when the group is handed to `owner`. Logs a failure
+/// if that is not the queued target.
 pub(crate) fn unqueue(turn: &mut Turn<'_, '_>, group: GroupId, owner: NodeId) -> Option<Change> {
     let wanted = queued(turn, group)?;
     if wanted.is_some_and(|to| to != owner) {
@@ -139,7 +139,7 @@ pub(crate) fn unqueue(turn: &mut Turn<'_, '_>, group: GroupId, owner: NodeId) ->
     Some(Change::State(StateChange::MoveUnqueued { group }))
 }
 
-/// The group of a lost node goes where it was to be moved to.
+/// Returns the change that ends an orphaned group's queued move, if `owner` is its target.
 pub(crate) fn unqueue_on_arrival(
     turn: &Turn<'_, '_>,
     group: GroupId,
@@ -149,7 +149,7 @@ pub(crate) fn unqueue_on_arrival(
     reached.then_some(Change::State(StateChange::MoveUnqueued { group }))
 }
 
-/// Where a group is to be moved as soon as that can be done.
+/// Returns the target of a group's queued move, if it has one; `Some(None)` means the best node.
 pub(crate) fn queued(turn: &Turn<'_, '_>, group: GroupId) -> Option<Option<NodeId>> {
     turn.middle().objects.queued.get(&group).copied()
 }

@@ -1,7 +1,8 @@
-//! The settings that updates have replaced, and that another member may still go by.
+//! The history of replaced settings, which another member may still be using.
 //!
-//! A lost node stops by its own copy of the settings. It lacks the last update if the commit did
-//! not reach it, and several if a majority commits without it (DatabaseReadWriteMode 1 or 2).
+//! A lost node times its stop by its own copy of the settings. It lacks the last update if the
+//! commit did not reach it, and several if a majority commits without it (DatabaseReadWriteMode 1
+//! or 2).
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -9,26 +10,26 @@ use std::sync::Arc;
 use base::{NodeId, Timestamp};
 use middle::settings::{ReadWriteMode, Settings};
 
-/// How many are kept. Only those of the last detection time count.
+/// The maximum number of old versions. Only those replaced within the last detection time matter.
 const KEPT_MAX: usize = 32;
 
-/// The settings by which a node may time its end, and those by which it may count votes.
+/// The settings from which a lost node may take its timeouts, and its vote counts.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Version<'a> {
     pub(super) timers: &'a Settings,
     pub(super) votes: &'a Settings,
 }
 
-/// The settings of the open view that some member may not have replaced yet.
+/// The versions of the settings in the open view that some member may still be using.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Replaced {
     present: Option<Arc<Settings>>,
-    /// Each with the time at which it was replaced here, oldest first.
+    /// The old versions, each with the time at which it was replaced here, oldest first.
     earlier: VecDeque<(Arc<Settings>, Timestamp)>,
 }
 
 impl Replaced {
-    /// A view has opened, so all members have these settings.
+    /// Starts a new history when a view opens, at which point all members have these settings.
     pub(super) fn new(settings: &Arc<Settings>) -> Self {
         Self {
             present: Some(Arc::clone(settings)),
@@ -36,12 +37,12 @@ impl Replaced {
         }
     }
 
-    /// An update was applied, after which the cluster has `settings`.
+    /// Records the cluster's `settings` after an update.
     pub(super) fn update_applied(&mut self, settings: &Arc<Settings>, now: Timestamp) {
         let Some(before) = self.present.replace(Arc::clone(settings)) else {
             return;
         };
-        // A member that agrees to an update has applied all before it.
+        // A member that acknowledges an update has applied all earlier ones.
         if needs_all_members(&before) {
             self.earlier.clear();
         }
@@ -53,10 +54,11 @@ impl Replaced {
         }
     }
 
-    /// Returns what a node may go by that was last `heard` at this time, `present` included.
+    /// Returns the versions that a node may be using, including `present`, given that its last
+    /// heartbeat arrived at `heard`.
     ///
-    /// A node that is still heard a detection time after an update has received it. One that has
-    /// agreed to an update counts the new votes as well as the old ones.
+    /// A node that still sends heartbeats one detection time after an update has received it. A
+    /// node that has acknowledged an update counts the new votes as well as the old ones.
     pub(super) fn versions<'a>(
         &'a self,
         present: &'a Settings,

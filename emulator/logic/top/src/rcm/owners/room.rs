@@ -1,10 +1,10 @@
-//! A group for which there is no room waits for it (2012 and later).
+//! Groups that wait because no node has the system resources for them (2012 and later).
 //!
-//! Facts: reference section 3 (bit 8 of StatusInformation, lacking resources: a state that lasts,
-//! and not a failure). What is tried meanwhile is unsourced: here every node that may own the
-//! group, in the order of a failover, which does not count as one; then the group waits where it is
-//! until something has ended on one of them. Which nodes had no room is known to all members, so
-//! the next owner goes on from there.
+//! Facts: reference section 3 (bit 8 of StatusInformation, lacking resources: a lasting state, and
+//! not a failure). The retries are unsourced: here the group tries every possible owner in failover
+//! order, without counting a failover, and then waits where it is until resources are freed on one
+//! of them. The object table has the nodes that had no room, so each new owner continues the
+//! search.
 
 use std::time::Duration;
 
@@ -18,12 +18,12 @@ use crate::rcm::groups::Groups;
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
-/// How long a group stays on a node, and waits there, before the next try: two groups that wait
-/// would else chase each other. Unsourced: a setting of this emulator.
+/// The minimum time on a node before the next try, so that two waiting groups do not move
+/// endlessly. Unsourced: a setting of this emulator.
 const PAUSE: Duration = Duration::from_secs(10);
 
 impl Groups {
-    /// All members know it.
+    /// Handles the update which records that `node` has no room for a group.
     pub(crate) fn no_room(&mut self, turn: &Turn<'_, '_>, group: GroupId, node: NodeId) {
         let record = self.records.get_mut(&group).filter(|_| node == turn.me());
         if let Some(lacking) = record.and_then(|record| record.lacking.as_mut()) {
@@ -31,21 +31,22 @@ impl Groups {
         }
     }
 
-    /// A view opened: whether the old one still heard of it shows in the object table.
+    /// Stops waiting for such updates when a view opens: the object table shows which were
+    /// committed.
     pub(crate) fn try_for_room_again(&mut self) {
         let records = self.records.values_mut();
         let lacking = records.filter_map(|record| record.lacking.as_mut());
         lacking.for_each(|lacking| lacking.told = true);
     }
 
-    /// Something may have ended somewhere.
+    /// Marks the groups that wait for room for settling, because an update may have freed some.
     pub(crate) fn wake_waiting_for_room(&mut self) {
         let waits = |lacking: Lacking| lacking.from.is_none();
         self.wake_contended(|record| record.lacking.is_some_and(waits));
     }
 
-    /// Whether a group that waits may be tried here once more. Where it is another node's turn it
-    /// goes there.
+    /// Returns whether a waiting group may be retried on this node. If this node is still full and
+    /// another may have room, starts the move there.
     pub(crate) fn may_retry_here(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -75,7 +76,7 @@ impl Groups {
     }
 }
 
-/// Tells all members that this node has no room for a group.
+/// Proposes the update which records that this node has no room for a group.
 pub(crate) fn propose_no_room(turn: &mut Turn<'_, '_>, group: GroupId) {
     let node = turn.me();
     let change = Change::State(StateChange::NoRoom { group, node });

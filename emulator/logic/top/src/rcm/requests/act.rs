@@ -1,4 +1,4 @@
-//! Carrying out an administrator's command at the node that it is for.
+//! Carries out an administrator's command on the responsible node.
 //!
 //! Facts: reference sections 1.1 (maintenance mode), 1.2 (FailClusterResource) and 3.1.
 
@@ -13,7 +13,7 @@ use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
 impl Supervisor {
-    /// A command takes effect.
+    /// Applies a validated command to this node's groups and resources.
     pub(crate) fn act(&mut self, turn: &mut Turn<'_, '_>, command: &AdminCommand) {
         match command {
             AdminCommand::MoveGroup { group, to } => self.groups.act_move(turn, *group, *to),
@@ -85,7 +85,7 @@ impl Supervisor {
             | AdminCommand::RemoveDependency { .. }
             | AdminCommand::AddPossibleOwner { .. }
             | AdminCommand::RemovePossibleOwner { .. } => {}
-            // Naming the witness also tries one again that failed or was left offline.
+            // Setting the witness also restarts a witness resource that has failed or is offline.
             AdminCommand::SetQuorum { .. } => {
                 if let Some(witness) = witness_resource(turn) {
                     self.set_wanted(witness, true);
@@ -141,7 +141,7 @@ impl Groups {
     }
 }
 
-/// A resource with everything that it depends on, itself first.
+/// Returns a resource followed by all its direct and indirect providers.
 pub(crate) fn with_providers(model: &Model, resource: ResourceId) -> Vec<ResourceId> {
     let (mut found, mut at) = (vec![resource], 0);
     while let Some(next) = found.get(at).copied() {

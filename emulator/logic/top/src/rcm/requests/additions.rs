@@ -1,8 +1,8 @@
-//! Nodes that are added soon after another one was evicted: the cluster waits first.
+//! Delays the addition of a node after another one was evicted.
 //!
 //! Facts: reference section 3 (AddEvictDelay, 60 seconds, 2008 R2 and later). Every member sees an
-//! eviction, so whichever is asked for the addition knows how long to wait; one that has joined
-//! since does not. The answer comes once the node is added.
+//! eviction, so any of them can apply the delay, except one that has joined since. The reply is
+//! sent once the node is added.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::rcm::requests::commands::refuse;
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
-/// Additions that wait, and since when.
+/// The delayed AddNode commands.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Additions {
     /// When the last node was evicted.
@@ -27,7 +27,7 @@ pub(crate) struct Additions {
 }
 
 impl Admin {
-    /// An update was applied: it may have taken a node out of the configuration.
+    /// Records the time if an update has evicted a node.
     pub(crate) fn note_eviction(&mut self, turn: &Turn<'_, '_>, update: &Update) {
         let evicts = |change: &Change| match change {
             Change::Hive(HiveChange::DeleteKey { key }) => {
@@ -41,7 +41,8 @@ impl Admin {
         }
     }
 
-    /// Keeps an addition back that comes too soon; gives back what can be carried out now.
+    /// Holds back an AddNode that comes too soon after an eviction. Returns the command if it can
+    /// be carried out at once.
     pub(crate) fn hold_addition(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -64,7 +65,7 @@ impl Admin {
         None
     }
 
-    /// The wait after an eviction is over.
+    /// Carries out the delayed additions when the delay is over.
     pub(crate) fn additions_due(&mut self, turn: &mut Turn<'_, '_>, supervisor: &mut Supervisor) {
         for (origin, command) in std::mem::take(&mut self.additions.waiting) {
             self.carry_out(turn, supervisor, origin, command);

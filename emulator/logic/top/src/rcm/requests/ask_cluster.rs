@@ -1,4 +1,4 @@
-//! Control codes of the cluster as a whole, which any member answers from what it knows.
+//! Control codes of the cluster as a whole, which any member answers locally.
 //!
 //! Facts: reference sections 4.3 (CHECK_VOTER_DOWN, CHECK_VOTER_EVICT) and 6.2 (the lock's owner
 //! can be asked for). Numbers and layouts are those of Windows Server's documentation: a voter is
@@ -23,13 +23,13 @@ const CHECK_VOTER_DOWN: u32 = 0x0700_0049;
 /// CLUSCTL_CLUSTER_GET_GUM_LOCK_OWNER
 const GET_GUM_LOCK_OWNER: u32 = 0x0700_02B9;
 
-/// Somebody who votes.
+/// A node or the witness, as the holder of a vote.
 enum Voter {
     Node(NodeId),
     Witness,
 }
 
-/// What a control code of the cluster answers.
+/// Returns the output of a control code of the cluster.
 pub(crate) fn ask_cluster(
     turn: &Turn<'_, '_>,
     code: u32,
@@ -75,7 +75,7 @@ fn voter(turn: &Turn<'_, '_>, input: &[u8]) -> Result<Voter, Refusal> {
     node.filter(known).map(Voter::Node).ok_or_else(unknown)
 }
 
-/// Whether the members that are up still have quorum without one voter.
+/// Returns whether the members that are up still have quorum without one voter.
 fn keeps_quorum(turn: &Turn<'_, '_>, voter: &Voter, evicted: bool) -> bool {
     let mut settings = (*turn.middle().settings).clone();
     let witness = witness_resource(turn);

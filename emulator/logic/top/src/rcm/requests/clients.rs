@@ -6,15 +6,15 @@ use base::{NodeId, RequestId};
 
 use crate::api::Task;
 
-/// Most requests that wait for an answer from another node.
+/// The maximum number of requests that wait for a reply from another node.
 const FORWARDED_MAX: usize = 1_024;
-/// Most tasks that clients wait for at one node.
+/// The maximum number of tasks that clients wait for at one node.
 const AWAITED_MAX: usize = 1_024;
 
 /// The open requests, in two bounded tables.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Clients {
-    /// Requests that were sent on, with the node that carries them out.
+    /// Forwarded requests, with the node that carries them out.
     forwarded: BTreeMap<RequestId, NodeId>,
     /// Requests that wait for the end of a task.
     awaited: BTreeMap<RequestId, Task>,
@@ -28,12 +28,13 @@ impl Clients {
         has_room
     }
 
-    /// A reply has come `from` a node. Returns whether a client waits for it.
+    /// Removes a forwarded request when its reply has come `from` a node. Returns whether a client
+    /// waits for it.
     pub(crate) fn replied(&mut self, request: RequestId, from: NodeId) -> bool {
         self.forwarded.get(&request) == Some(&from) && self.forwarded.remove(&request).is_some()
     }
 
-    /// Removes and returns the requests that were sent on.
+    /// Removes and returns the forwarded requests.
     pub(crate) fn take_forwarded(&mut self) -> BTreeMap<RequestId, NodeId> {
         std::mem::take(&mut self.forwarded)
     }

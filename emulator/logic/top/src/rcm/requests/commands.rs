@@ -33,16 +33,16 @@ use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::rcm::{Message, Output};
 
-/// Who waits for the answer to a command.
+/// The source of a command, which gets the reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
     /// A client at this node or at another member.
     Client { node: NodeId, request: RequestId },
-    /// Nobody: resource control has given the command to itself.
+    /// Resource control itself, which needs no reply.
     Internal,
 }
 
-/// A definite refusal.
+/// A refusal that certainly had no effect: the Windows error number and the reason.
 #[derive(Debug)]
 pub(crate) struct Refusal(pub u32, pub String);
 
@@ -57,7 +57,7 @@ impl From<Refusal> for AdminReply {
 }
 
 impl Admin {
-    /// A request came in at this node.
+    /// Handles a client's request: carries it out here, or forwards it to the responsible node.
     pub(crate) fn command(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -90,7 +90,7 @@ impl Admin {
         }
     }
 
-    /// A peer sent a command or answered one.
+    /// Handles a message from another member.
     pub(crate) fn message(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -115,7 +115,7 @@ impl Admin {
         }
     }
 
-    /// Validates a command and begins what it asks for.
+    /// Starts a command, unless it is delayed after an eviction or passed to a resource DLL.
     pub(crate) fn carry_out(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -134,7 +134,7 @@ impl Admin {
         }
     }
 
-    /// Members that were asked something and are gone: nobody knows how it ended.
+    /// Fails all forwarded requests after a change of view; their outcome is unknown.
     pub(crate) fn fail_forwarded_requests(&mut self, turn: &mut Turn<'_, '_>) {
         for (request, node) in self.clients.take_forwarded() {
             let name = turn.middle().settings.node_name(node);
@@ -149,7 +149,8 @@ impl Admin {
 }
 
 impl Supervisor {
-    /// As [`Self::carry_out`], for a command that waits for nobody else.
+    /// Starts a command: queues a write for validation under the lock, and validates any other
+    /// command at once.
     fn begin(&mut self, turn: &mut Turn<'_, '_>, origin: Origin, command: AdminCommand) {
         let (changes, then) = match command.writes() {
             true => (Vec::new(), Then::Validate { origin, command }),
@@ -234,7 +235,7 @@ impl Supervisor {
     }
 }
 
-/// The node that a command is for.
+/// Returns the node that has to carry out a command.
 pub(crate) fn handler(
     turn: &Turn<'_, '_>,
     groups: &Groups,
@@ -263,7 +264,7 @@ pub(crate) fn handler(
         | AdminCommand::ResumeNode { node, .. }
         | AdminCommand::FailOverReplica { to: node, .. }
         | AdminCommand::VolumeIo { at: node, .. } => live_member(turn, *node),
-        // What only the owner, or the node itself, knows.
+        // Only the owner, or the node itself, knows these status properties.
         AdminCommand::GetProperty {
             object: Object::Group { group },
             name,
@@ -309,7 +310,7 @@ pub(crate) fn handler(
                 owner => owner,
             }
         }
-        // Who owns the core group knows whether the witness is online.
+        // The owner of the core group knows whether the witness is online.
         AdminCommand::SetQuorum { .. } => owner_of(turn, CORE_GROUP),
         AdminCommand::AddNode { .. }
         | AdminCommand::AddDisk { .. }
@@ -383,7 +384,7 @@ pub(super) fn submit(turn: &mut Turn<'_, '_>, origin: Origin, changes: Vec<Chang
     turn.report.push(changes, then);
 }
 
-/// What a command changes, if this node is the one that it is for.
+/// Validates a command and returns its changes. Refuses it if another node is responsible.
 pub(crate) fn validate(
     turn: &mut Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -406,7 +407,7 @@ pub(crate) fn refuse(turn: &mut Turn<'_, '_>, origin: Origin, refusal: Refusal) 
     answer(turn, origin, refusal.into());
 }
 
-/// The cluster did not agree in time.
+/// Replies that the cluster has no quorum; `definite` if the command certainly had no effect.
 pub(crate) fn answer_no_quorum(turn: &mut Turn<'_, '_>, origin: Origin, definite: bool) {
     let Refusal(code, reason) = no_quorum();
     let reply = AdminReply::Refused {
@@ -426,7 +427,7 @@ fn no_quorum() -> Refusal {
     Refusal(code::NO_QUORUM, reason)
 }
 
-/// Answers a request where it came in.
+/// Sends a reply to the client, through the node that received its request.
 pub(crate) fn answer(turn: &mut Turn<'_, '_>, origin: Origin, reply: AdminReply) {
     let Origin::Client { node, request } = origin else {
         return;

@@ -1,6 +1,6 @@
-//! What an administrator changes of the cluster itself: new nodes and the quorum model.
+//! Validates changes of the cluster's own configuration: new nodes and the quorum model.
 //!
-//! Facts: reference section 4.1 (models). What a changed model means for the votes is quorum's.
+//! Facts: reference section 4.1 (models). The quorum manager recounts the votes after a change.
 
 use base::{Feature, NodeId, QuorumModel};
 use middle::database::{Change, Hive, HiveChange, Value};
@@ -24,7 +24,7 @@ use crate::rcm::storage::witness::witness_resource;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceParameters;
 
-/// A node is configured; it joins when its service starts.
+/// Returns the changes that add a node to the configuration. It joins when its service starts.
 pub(crate) fn validate_add(
     turn: &Turn<'_, '_>,
     node: NodeId,
@@ -42,15 +42,15 @@ pub(crate) fn validate_add(
     let mut hive = (*facts.hive).clone();
     settings.write(&mut hive, node);
     if facts.settings.dynamic_quorum {
-        // It votes once it is a member; a vote that nobody casts yet could be one too many.
+        // It gets its vote when it joins; a vote that cannot be cast yet could cost the quorum.
         hive.apply(&Vote::Node(node).set(false));
     }
     NodeSettings::mark_newcomer(&mut hive, node);
     Ok(facts.hive.changes_to(&hive).map(Change::Hive).collect())
 }
 
-/// Another witness, or another weight of the one there is. What the view must not lose by it
-/// is its quorum: the new witness votes once it is online.
+/// Returns the changes that set the witness or the quorum model. Refuses them if the view would
+/// lose quorum, given that a new witness votes only once it is online.
 pub(crate) fn validate_quorum(
     turn: &Turn<'_, '_>,
     (witness, endpoint): (Witness, u8),
@@ -58,7 +58,7 @@ pub(crate) fn validate_quorum(
 ) -> Result<Vec<Change>, Refusal> {
     let facts = turn.middle();
     let is_disk = matches!(witness, Witness::Disk(_));
-    // The quorum disk of 2003 is all the quorum there is.
+    // In 2003 a quorum disk always has the only vote.
     let disk_only = disk_only || is_disk && facts.settings.generation.has(Feature::QuorumDevice);
     if disk_only && !is_disk {
         let reason = "only a disk can count alone".to_owned();
@@ -81,14 +81,14 @@ pub(crate) fn validate_quorum(
     let kind = if disk_only { "No Majority" } else { "Majority" };
     draft.hive.set("Quorum", "Type", Value::Text(kind.into()));
     if !same {
-        // Its vote comes when dynamic quorum gives it one.
+        // A new witness has no vote until dynamic quorum gives it one.
         draft.hive.apply(&Vote::Witness.set(false));
         change_witness_resource(turn, &mut draft, witness)?;
     }
     let after = Settings::read(&draft.hive);
     let held = same && turn.middle().holds_witness();
     let tally = Configuration::of(&after).tally(members(turn), held);
-    // A ForceQuorum start holds whatever the votes are.
+    // After a ForceQuorum start the cluster runs regardless of the votes.
     if !tally.has_quorum() && !facts.settings.fix_quorum {
         let reason = if after.generation.has(Feature::MscsStartOptions) {
             "start the cluster service without its quorum disk first (`/fixquorum`)".to_owned()
@@ -102,9 +102,9 @@ pub(crate) fn validate_quorum(
     draft.finish(turn)
 }
 
-/// What has to go with a `change` of who votes so that the members keep quorum: nothing, or the
-/// votes that dynamic quorum gives them. Without quorum they could commit no further update,
-/// not even one that takes the change back.
+/// Returns the dynamic vote adjustments, if any, that must accompany a `change` of votes so that
+/// the members keep quorum; refuses the change if none suffice. Without quorum they could commit no
+/// further update, not even one that reverts the change.
 pub(crate) fn votes_after(
     turn: &Turn<'_, '_>,
     groups: &Groups,
@@ -128,8 +128,8 @@ pub(crate) fn votes_after(
     Ok(changed.changes_to(&adjusted).collect())
 }
 
-/// The old witness leaves the core group. A disk of Available Storage takes its place, or else
-/// a new resource; a disk that a role uses is refused.
+/// Replaces the witness resource of the core group with a disk from Available Storage or a new
+/// resource. A disk that a role uses is refused.
 fn change_witness_resource(
     turn: &Turn<'_, '_>,
     draft: &mut Draft,

@@ -1,4 +1,5 @@
-//! Control codes: a resource's own program answers first, the cluster service where it declines.
+//! Control codes of resources and types: the resource handles a code first, and the cluster service
+//! handles those that it declines.
 //!
 //! Facts: reference sections 1.3 (characteristics, classes), 1.4 (ERROR_INVALID_FUNCTION asks for
 //! default handling) and 1.5 (a control code that does not return is a deadlock as well). Numbers
@@ -38,18 +39,18 @@ const GET_RESOURCE_TYPE: u32 = 0x0100_002D;
 const GET_ID: u32 = 0x0100_0039;
 /// CLUSCTL_RESOURCE_TYPE_GET_ARB_TIMEOUT
 const GET_ARB_TIMEOUT: u32 = 0x0200_0015;
-/// Codes of types carry this object number in their top byte, codes of resources a one.
+/// The top byte of a type's control code is 2; that of a resource's is 1.
 pub(crate) const OF_TYPES: u32 = 0x0200_0000;
 
-/// A control code that somebody asked for.
+/// A control code that is waiting or in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Control {
     pub origin: Origin,
     pub code: u32,
     pub input: Vec<u8>,
-    /// The entry point was called.
+    /// Whether the entry point has been called.
     pub called: bool,
-    /// The command that it carries to a resource DLL.
+    /// The SetPrivate command that this control code passes to a resource DLL.
     pub command: Option<Box<AdminCommand>>,
 }
 
@@ -60,7 +61,7 @@ impl Control {
 }
 
 impl Resources {
-    /// Validates a control code before it is taken on.
+    /// Checks the size of the input, and that the resource has no other control code under way.
     pub(crate) fn validate_control(&self, id: ResourceId, input: &[u8]) -> Result<(), Refusal> {
         if input.len() > CONTROL_BYTES_MAX {
             let reason = format!("a control code takes at most {CONTROL_BYTES_MAX} bytes");
@@ -75,7 +76,7 @@ impl Resources {
         }
     }
 
-    /// Takes a control code on; the answer follows.
+    /// Queues a control code for a resource. The reply may be sent later.
     pub(crate) fn control(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -98,7 +99,8 @@ impl Resources {
                 record.control = Some(control);
                 self.call_next(turn, groups, id);
             }
-            // Nothing of it runs here: the cluster service answers what it can.
+            // The resource has no open instance here, so the cluster service's default handling
+            // applies.
             _ => answer_by_default(turn, id, &control),
         }
     }
@@ -134,7 +136,7 @@ impl Resources {
         self.call(turn, id, point);
     }
 
-    /// A control code was carried out by the resource's program.
+    /// Handles the output of a control code that the resource has carried out.
     pub(crate) fn control_returned(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -154,7 +156,7 @@ impl Resources {
         }
     }
 
-    /// The entry point for a control code has ended.
+    /// Handles the result of a control code: replies to the client, or continues a migration.
     pub(crate) fn controlled(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -189,7 +191,7 @@ impl Resources {
         }
     }
 
-    /// The host of a resource is gone, and with it a control code that it worked on.
+    /// Fails a resource's control code after its host has ended.
     pub(crate) fn control_lost(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -209,7 +211,8 @@ impl Resources {
 }
 
 impl Groups {
-    /// A resource of the type that runs on this node; its host answers for the type.
+    /// Returns a resource of the type, preferably one on this node, whose host can answer for the
+    /// type.
     pub(crate) fn of_type(&self, turn: &Turn<'_, '_>, label: &str) -> Option<ResourceId> {
         let here: NodeId = turn.me();
         turn.model
@@ -261,13 +264,13 @@ fn default_answer(model: &Model, id: ResourceId, code: u32) -> Option<Vec<u8>> {
 /// CLUSCTL_RESOURCE_TYPE_GET_ARB_TIMEOUT: documented default 60 s.
 const ARBITRATION_TIMEOUT_SECONDS: u32 = 60;
 
-/// CLUS_CHAR_*: quorum-capable 1, one per group 0x80.
+/// Returns the CLUS_CHAR_* flags: quorum-capable 1, one per group 0x80.
 fn characteristics(kind: ResourceKind) -> u32 {
     let quorum_capable = matches!(kind.runner(), Runner::Disk | Runner::Witness);
     u32::from(quorum_capable) | (u32::from(kind.descriptor().one_per_group) << 7)
 }
 
-/// The labels of the required types, each as a text; an empty list where nothing is required.
+/// Returns the names of the required provider types, each as null-terminated UTF-16.
 fn required(kind: ResourceKind) -> Vec<u8> {
     let labels = kind
         .descriptor()

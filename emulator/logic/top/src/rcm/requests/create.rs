@@ -1,8 +1,8 @@
-//! Making groups and resources while the cluster runs.
+//! Creates groups and resources while the cluster runs.
 //!
 //! Facts: MS-CMRP (results of ApiCreateGroup and ApiCreateResource); reference sections 1.1 and 3
-//! (PersistentState: false until somebody brings it online) and 3.2 (dependencies). Validated with
-//! the cluster's lock in hand, so numbers and names are taken once.
+//! (PersistentState: false until the first Online) and 3.2 (dependencies). Commands are validated
+//! under the global update lock, so no ID or name is assigned twice.
 
 use std::collections::BTreeMap;
 
@@ -23,10 +23,10 @@ use crate::rcm::requests::validate::refuse_moving;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceParameters, Runner};
 
-/// The value that keeps the last number that was given below a key.
+/// The value that stores the last ID assigned below a key.
 const LAST_NUMBER: &str = "LastNumber";
 
-/// A group that is offline, at this node if it may be there.
+/// Returns the changes that create an offline group, on this node if that is a possible owner.
 pub(crate) fn validate_new_group(
     turn: &Turn<'_, '_>,
     settings: &GroupSettings,
@@ -61,7 +61,7 @@ pub(crate) fn validate_new_group(
     draft.finish(turn)
 }
 
-/// A resource that is offline, in a group of this node.
+/// Returns the changes that create an offline resource in a group of this node.
 pub(crate) fn validate_new_resource(
     turn: &Turn<'_, '_>,
     groups: &Groups,
@@ -78,13 +78,13 @@ pub(crate) fn validate_new_resource(
     draft.finish(turn)
 }
 
-/// The resources of a group have different names.
+/// Refuses a resource name that is empty or already used in the group.
 pub(super) fn refuse_taken_name(model: &Model, group: GroupId, name: &str) -> Result<(), Refusal> {
     let names = model.of_group(group).map(|(_, it)| it.name.as_str());
     refuse_name(name, "a resource of that group", names, NEW)
 }
 
-/// A group or resource gets another name; the case of its own may change.
+/// Refuses a new name that is empty or taken. An object may change the case of its own name.
 pub(crate) fn refuse_rename(model: &Model, object: &Object, name: &str) -> Result<(), Refusal> {
     match object {
         Object::Group { group } if Some(*group) == available_storage_id(model) => {
@@ -106,7 +106,7 @@ pub(crate) fn refuse_rename(model: &Model, object: &Object, name: &str) -> Resul
     }
 }
 
-/// What a resource stands for has one user, and a witness is made by a change of the quorum.
+/// Claims the disk of a new resource. Refuses a witness resource, which only SetQuorum creates.
 fn claim(
     turn: &Turn<'_, '_>,
     draft: &mut Draft,
@@ -121,7 +121,8 @@ fn claim(
         .map_or(Ok(()), |disk| claim_disk(turn, draft, disk))
 }
 
-/// The changes that lead to this cluster database, if its groups and resources make sense.
+/// Returns the changes that lead to `hive`, if its groups and resources are valid and within the
+/// limits.
 pub(crate) fn changes_to(turn: &Turn<'_, '_>, hive: &Hive) -> Result<Vec<Change>, Refusal> {
     let model = Model::read(hive).map_err(|error| {
         let reason = error.to_string();
@@ -144,8 +145,8 @@ pub(crate) fn changes_to(turn: &Turn<'_, '_>, hive: &Hive) -> Result<Vec<Change>
     Ok(changes)
 }
 
-/// The next number below `Groups` or `Resources`. None is given twice: what had it before may still
-/// be on its way offline.
+/// Assigns the next ID below `Groups` or `Resources`. IDs are never reused, because a deleted
+/// object may still be going offline.
 pub(crate) fn next_number(hive: &mut Hive, kind: &str) -> Result<u16, Refusal> {
     let known = hive.subkeys(kind).filter_map(|key| key.parse().ok());
     let last = known.chain(hive.dword(kind, LAST_NUMBER)).max();
@@ -159,12 +160,12 @@ pub(crate) fn next_number(hive: &mut Hive, kind: &str) -> Result<u16, Refusal> {
     Ok(number)
 }
 
-/// What an empty and a taken name are refused with: CreateGroup and CreateResource, SetGroupName
-/// and SetResourceName.
+/// The error numbers for an empty name and a taken name: `NEW` for CreateGroup and CreateResource,
+/// `RENAMED` for SetGroupName and SetResourceName.
 const NEW: (u32, u32) = (code::INVALID_PARAMETER, code::OBJECT_ALREADY_EXISTS);
 const RENAMED: (u32, u32) = (code::INVALID_NAME, code::ALREADY_EXISTS);
 
-/// Names compare without case (reference section 15).
+/// Refuses a name that is empty or taken, ignoring case (reference section 15).
 fn refuse_name<'a>(
     name: &str,
     what: &str,
@@ -182,7 +183,8 @@ fn refuse_name<'a>(
     Ok(())
 }
 
-/// This node, or the first that may own such a group.
+/// Returns the owner of a new group with these resources: this node if possible, else the first
+/// available possible owner.
 fn first_owner(
     turn: &Turn<'_, '_>,
     resources: &BTreeMap<ResourceId, ResourceSettings>,

@@ -1,8 +1,8 @@
-//! Deleting groups and resources while the cluster runs, and putting resources into another group.
+//! Deletes groups and resources while the cluster runs, and moves resources between groups.
 //!
 //! Facts: MS-CMRP (results of ApiDeleteGroup, ApiDeleteResource, ApiChangeResourceGroup); reference
-//! section 3 (what the core group is for). Validated at the owner, who knows what runs, with the
-//! cluster's lock in hand.
+//! section 3 (the purpose of the core group). The owner validates these commands, because it knows
+//! the resource states, and does so under the global update lock.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +26,7 @@ use crate::rcm::turn::Turn;
 use crate::restype::ResourceKind;
 
 impl Supervisor {
-    /// A group was deleted: nothing is remembered of it.
+    /// Removes all state of a deleted group.
     pub(crate) fn group_deleted(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
         self.forget(turn, group);
         self.groups.ownership.group_deleted(group);
@@ -36,7 +36,7 @@ impl Supervisor {
     }
 }
 
-/// The group goes with all that names it; its disks stay in the cluster.
+/// Returns the changes that delete a group and all references to it. Its disks stay in the cluster.
 pub(crate) fn validate_deleted_group(
     turn: &Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -63,7 +63,7 @@ pub(crate) fn validate_deleted_group(
     draft.finish(turn)
 }
 
-/// The resource goes; nothing may lean on it.
+/// Returns the changes that delete a resource, which must have no dependents.
 pub(crate) fn validate_deleted_resource(
     turn: &Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -89,7 +89,7 @@ pub(crate) fn validate_deleted_resource(
     draft.finish(turn)
 }
 
-/// The resource goes into another group, with all that it leans on and that leans on it.
+/// Returns the changes that move a resource and its dependency tree into another group.
 pub(crate) fn validate_other_group(
     turn: &Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -118,7 +118,7 @@ pub(crate) fn validate_other_group(
     draft.finish(turn)
 }
 
-/// Moves a dependency tree to another group of this node; what is online stays online.
+/// Moves a dependency tree to another group of this node; online resources stay online.
 pub(super) fn change_group(
     turn: &Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -153,7 +153,7 @@ pub(super) fn change_group(
     Ok(())
 }
 
-/// A resource with all that it is tied to by dependencies, whichever way they point.
+/// Returns a resource with all that are connected to it by dependencies, in either direction.
 pub(super) fn connected(
     model: &Model,
     group: GroupId,
@@ -176,7 +176,7 @@ pub(super) fn connected(
     }
 }
 
-/// The cluster's name with its addresses, and its witness, stay.
+/// Refuses a core resource: the cluster name, its addresses, or the witness.
 fn refuse_core(turn: &Turn<'_, '_>, resource: ResourceId) -> Result<(), Refusal> {
     let mut core = turn.model.of_group(CORE_GROUP);
     let name = core.find(|(_, it)| it.kind() == ResourceKind::NetworkName);

@@ -1,10 +1,9 @@
-//! What a resource depends on, as administrators write it: `[name] and ([name] or [name])`.
+//! Dependency expressions as administrators write them: `[name] and ([name] or [name])`.
 //!
 //! Facts: reference section 3.2 (SetClusterResourceDependencyExpression): an item is one name or id
 //! in brackets or a list in parentheses, setting an expression replaces all dependencies, an empty
-//! one clears them; all are of the same group. The database has ids, so names are looked up on the
-//! way in and out. What the model forbids (circles, missing providers) is validated with the
-//! change.
+//! one clears them; all are of the same group. The database has ids, so names are translated in
+//! both directions. The model's rules (no cycles, required providers) are checked with the change.
 
 use base::{ResourceId, ResourceState};
 use middle::database::{Change, Value};
@@ -23,7 +22,7 @@ use crate::rcm::turn::Turn;
 /// of its own for it.
 pub(crate) const EXPRESSION: &str = "DependencyExpression";
 
-/// An expression with names as the database keeps it.
+/// Converts an expression with resource names to the stored form, which has IDs.
 pub(crate) fn expression_by_ids(
     model: &Model,
     of: ResourceId,
@@ -51,7 +50,7 @@ pub(crate) fn expression_by_ids(
     Ok(Value::Text(ids + rest))
 }
 
-/// One dependency more, or one less. A provider that stands among alternatives leaves them.
+/// Returns the changes that add or remove one dependency. A provider is also removed from OR lists.
 pub(crate) fn validate_dependency(
     turn: &Turn<'_, '_>,
     resources: &Resources,
@@ -94,7 +93,7 @@ pub(crate) fn validate_dependency(
     changes_to(turn, &hive)
 }
 
-/// What a resource depends on, by names.
+/// Returns a resource's dependency expression, with names.
 pub(crate) fn expression_by_names(model: &Model, of: ResourceId) -> Value {
     let settings = model.resources.get(&of);
     let items = settings.map_or(&[][..], |it| it.dependencies.0.as_slice());

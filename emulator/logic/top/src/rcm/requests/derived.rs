@@ -1,4 +1,4 @@
-//! Properties that nobody sets: worked out from what there is when somebody asks.
+//! Derived properties, which are computed from the cluster's state when they are read.
 //!
 //! Facts: reference sections 1.1 (StatusInformation of a resource), 3 (GroupType) and 4.1
 //! (QuorumType, QuorumTypeValue). Numbers are those of Windows Server's metadata (source RS).
@@ -19,9 +19,9 @@ use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceKind, ResourceParameters};
 
-/// Memory is missing for a resource.
+/// The StatusInformation bit of a resource that lacks memory.
 const LACKS_MEMORY: u32 = 0x8;
-/// The network of a resource does not work on its node (2012 R2 and later).
+/// The StatusInformation bit of a resource whose network is down on its node (2012 R2 and later).
 const NETWORK_FAILURE: u32 = 0x20;
 
 const CORE: u32 = 1;
@@ -29,7 +29,7 @@ const AVAILABLE_STORAGE: u32 = 2;
 const SHARED_VOLUME: u32 = 4;
 const UNKNOWN: u32 = 9_999;
 
-/// The value of a property that every member works out alike, if it is one.
+/// Returns the value of a derived property, or `None` if the property is not derived.
 pub(crate) fn derived(
     turn: &Turn<'_, '_>,
     resources: &Resources,
@@ -85,7 +85,7 @@ fn group_type(model: &Model, group: GroupId) -> u32 {
     }
 }
 
-/// StatusInformation of a resource of a group that this node owns.
+/// Returns the StatusInformation of a resource on this node.
 pub(crate) fn resource_status(turn: &Turn<'_, '_>, supervisor: &Supervisor, id: ResourceId) -> u32 {
     let group = supervisor
         .resources
@@ -115,14 +115,14 @@ fn quorum_type(settings: &Settings) -> &'static str {
     }
 }
 
-/// -1 unknown, 1 nodes, 2 file share witness, 3 storage, 4 none.
+/// Returns QuorumTypeValue: -1 unknown, 1 nodes, 2 file share witness, 3 storage, 4 none.
 fn quorum_type_value(settings: &Settings) -> u32 {
     match (settings.model, settings.witness) {
         (QuorumModel::DiskOnly, _) => 4,
         (_, Witness::None) => 1,
         (_, Witness::Share) => 2,
         (_, Witness::Disk(_)) => 3,
-        // The numbers are older than clouds.
+        // The documented values predate the cloud witness.
         (_, Witness::Cloud) => u32::MAX,
     }
 }

@@ -1,7 +1,7 @@
-//! Everything that a node knows of the cluster's objects, in one answer.
+//! Describes all of the cluster's objects in one reply.
 //!
-//! What several nodes know differently, the one that acts for an object knows best: a node of its
-//! own drain, an owner of its groups. Whoever asks them all puts the answers together.
+//! Some values are accurate only on one node: a node's drain status on that node, a group's status
+//! on its owner. A client that needs them all asks every member and merges the replies.
 
 use base::{NodeId, ResourceId};
 use middle::database::Value;
@@ -15,10 +15,11 @@ use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceParameters;
 
-/// The disk's own number, which Windows Server has among the private properties.
+/// The names of the disk signature, which Windows Server lists among the private properties.
 const SIGNATURES: [&str; 2] = ["DiskSignature", "Signature"];
 
-/// All objects, the cluster first; with `own`, those alone that this node acts for.
+/// Describes all objects, the cluster first; with `own`, only this node and its groups and
+/// resources.
 pub(crate) fn describe(turn: &Turn<'_, '_>, supervisor: &Supervisor, own: bool) -> Vec<Described> {
     let me = turn.me();
     let is_own = |entry: &Entry| match entry.object {
@@ -83,7 +84,7 @@ fn owners(turn: &Turn<'_, '_>, object: &Object) -> Vec<NodeId> {
     }
 }
 
-/// What of an address resource is worked out from the network that it is on.
+/// Returns the Network or SubnetMask property of an address resource, derived from its network.
 pub(crate) fn of_network(turn: &Turn<'_, '_>, resource: ResourceId, name: &str) -> Option<Value> {
     let settings = turn.model.resources.get(&resource)?;
     let (ResourceParameters::IpAddress { network, .. }
@@ -98,7 +99,7 @@ pub(crate) fn of_network(turn: &Turn<'_, '_>, resource: ResourceId, name: &str) 
     }))
 }
 
-/// The mask of a subnet in prefix notation.
+/// Returns the subnet mask of a subnet in prefix notation.
 fn mask(subnet: &str) -> Option<String> {
     let (_, length) = subnet.split_once('/')?;
     let length: u32 = length.parse().ok().filter(|length| *length <= 32)?;

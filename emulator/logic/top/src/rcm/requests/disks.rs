@@ -1,4 +1,4 @@
-//! What a clustered disk is used for: Available Storage and Cluster Shared Volumes.
+//! Adds disks to the cluster, and moves them between Available Storage and Cluster Shared Volumes.
 //!
 //! Source: the cmdlet reference on Add-ClusterDisk, Add- and Remove-ClusterSharedVolume. Available
 //! Storage is created when it is first needed, so a cluster that never uses it has no group to
@@ -31,7 +31,7 @@ use crate::restype::ResourceParameters;
 
 const SHARED: &str = "IsClusterSharedVolume";
 
-/// A new disk resource in Available Storage, which comes online.
+/// Returns the changes that add a disk to Available Storage and bring it online.
 pub(crate) fn add_disk(turn: &Turn<'_, '_>, disk: DiskId) -> Result<Vec<Change>, Refusal> {
     if let Some(user) = user_of(turn.model, disk) {
         return Err(in_use(turn.model, user));
@@ -45,7 +45,8 @@ pub(crate) fn add_disk(turn: &Turn<'_, '_>, disk: DiskId) -> Result<Vec<Change>,
     draft.finish(turn)
 }
 
-/// Available Storage is created on a node. Until then it is shown with the core group.
+/// Returns the changes that create Available Storage on a node. Until then it is shown on the core
+/// group's owner.
 pub(crate) fn place_available_storage(
     turn: &Turn<'_, '_>,
     to: Option<NodeId>,
@@ -64,7 +65,8 @@ pub(crate) fn place_available_storage(
     draft.finish(turn)
 }
 
-/// A resource goes to Available Storage, which is created on this node if need be.
+/// Returns the changes that move a resource to Available Storage, which is created on this node if
+/// needed.
 pub(crate) fn move_to_available_storage(
     turn: &Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -79,7 +81,8 @@ pub(crate) fn move_to_available_storage(
     draft.finish(turn)
 }
 
-/// A disk of Available Storage becomes a shared volume in a group of its own, on this node.
+/// Returns the changes that make a disk of Available Storage a shared volume, in its own group on
+/// this node.
 pub(crate) fn add_shared_volume(
     turn: &Turn<'_, '_>,
     groups: &Groups,
@@ -102,7 +105,8 @@ pub(crate) fn add_shared_volume(
     draft.finish(turn)
 }
 
-/// A shared volume returns to Available Storage; its group goes if nothing else is in it.
+/// Returns the changes that move a shared volume back to Available Storage, and delete its group if
+/// that is left empty.
 pub(crate) fn remove_shared_volume(
     turn: &Turn<'_, '_>,
     groups: &Groups,
@@ -124,8 +128,7 @@ pub(crate) fn remove_shared_volume(
     draft.finish(turn)
 }
 
-/// Resources lose their use: disks return to Available Storage where the release has that, and
-/// everything else is deleted.
+/// Deletes resources, except disks, which return to Available Storage if the release has that.
 pub(super) fn retire(
     turn: &Turn<'_, '_>,
     draft: &mut Draft,
@@ -161,7 +164,8 @@ fn return_disk(model: &Model, draft: &mut Draft, resource: ResourceId, to: Group
         .unset(&ResourceSettings::key(resource), MAINTENANCE);
 }
 
-/// A new resource takes its disk over from one that is offline in Available Storage.
+/// Frees a disk for a new resource by deleting its offline resource in Available Storage. Refuses a
+/// disk that is in use.
 pub(super) fn claim_disk(
     turn: &Turn<'_, '_>,
     draft: &mut Draft,
@@ -179,7 +183,7 @@ pub(super) fn claim_disk(
     Ok(())
 }
 
-/// The resource of a disk that nobody has named.
+/// Returns a disk resource with the default name.
 pub(super) fn new_disk(turn: &Turn<'_, '_>, disk: DiskId, group: GroupId) -> ResourceSettings {
     let name = format!("Cluster Disk {}", u32::from(disk.0) + 1);
     let shared = false;
@@ -187,13 +191,14 @@ pub(super) fn new_disk(turn: &Turn<'_, '_>, disk: DiskId, group: GroupId) -> Res
     ResourceSettings::new(name, group, parameters, turn.defaults)
 }
 
-/// The resource that stands for a disk.
+/// Returns the resource of a disk.
 pub(super) fn user_of(model: &Model, disk: DiskId) -> Option<ResourceId> {
     let mut resources = model.resources.keys().copied();
     resources.find(|id| disk_of(model, *id) == Some(disk))
 }
 
-/// Whether a resource is a plain disk in Available Storage that nothing depends on.
+/// Returns whether a resource is in Available Storage, is not a shared volume, and has no
+/// dependents or providers.
 pub(super) fn is_available(model: &Model, id: ResourceId) -> bool {
     model.resources.get(&id).is_some_and(|it| {
         let is_plain = it.parameters.shared_disk().is_none();
@@ -214,7 +219,7 @@ pub(super) fn available_storage_id(model: &Model) -> Option<GroupId> {
     found.map(|(id, _)| *id)
 }
 
-/// Available Storage, created on `owner` if it does not exist.
+/// Returns the ID of Available Storage, and creates that group on `owner` if it does not exist.
 fn available_storage(
     turn: &Turn<'_, '_>,
     draft: &mut Draft,
@@ -234,7 +239,8 @@ fn disk_of(model: &Model, id: ResourceId) -> Option<DiskId> {
     model.resources.get(&id)?.parameters.disk()
 }
 
-/// A disk without dependents or providers, in a group that is not moving.
+/// Returns a resource's settings, if it is a disk without dependents or providers in a group that
+/// is not moving.
 fn lone_disk<'m>(
     model: &'m Model,
     groups: &Groups,

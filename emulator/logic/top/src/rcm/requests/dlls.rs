@@ -24,7 +24,7 @@ const SET_PRIVATE_PROPERTIES: u32 = 0x0140_0086;
 /// ERROR_RESOURCE_PROPERTIES_STORED: they take effect at the next Online.
 const PROPERTIES_STORED: u32 = 5024;
 
-/// A request that waits for its reply.
+/// A DLL's request that waits for its reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Caller {
     pub host: HostId,
@@ -40,7 +40,8 @@ impl Caller {
 }
 
 impl Resources {
-    /// Hands a private property to the DLL of its resource, if that is open here; whether it did.
+    /// Passes a SetPrivate command to the resource's DLL, if that is open here. Returns whether it
+    /// has handled the command.
     pub(super) fn offer_to_dll(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -106,7 +107,7 @@ pub(super) fn is_dll(model: &Model, id: ResourceId) -> bool {
     settings.is_some_and(|it| it.parameters.dll().is_some())
 }
 
-/// The DLL has stored the property, refused it, or left it to the cluster service.
+/// Handles a DLL's result for SetPrivate: stored, refused, or left to the cluster service.
 pub(super) fn dll_has_set(
     turn: &mut Turn<'_, '_>,
     origin: Origin,

@@ -1,5 +1,5 @@
-//! A change of groups and resources in the making: steps on a copy of the cluster database, which
-//! are committed in one update or not at all.
+//! Drafts a change of groups and resources on a copy of the cluster database, so that it is
+//! committed in one update or not at all.
 
 use base::{Feature, GroupId, NodeId, ResourceId, ResourceState, StateChangeCause};
 use middle::database::{Change, Hive, HiveChange, Value};
@@ -12,7 +12,7 @@ use crate::rcm::turn::Turn;
 
 const CONTAINS: &str = "Contains";
 
-/// The database as it is going to be, and what that means for the object table.
+/// The changed copy of the database, and the matching changes of the object table.
 pub(super) struct Draft {
     pub hive: Hive,
     states: Vec<StateChange>,
@@ -26,7 +26,7 @@ impl Draft {
         }
     }
 
-    /// The update, if the groups and resources that result are valid.
+    /// Returns the update, if the resulting groups and resources are valid.
     pub(super) fn finish(self, turn: &Turn<'_, '_>) -> Result<Vec<Change>, Refusal> {
         let mut changes = super::create::changes_to(turn, &self.hive)?;
         changes.extend(self.states.into_iter().map(Change::State));
@@ -51,7 +51,7 @@ impl Draft {
         Ok(group)
     }
 
-    /// Deletes a group that is empty by now, and its place in the start order of others.
+    /// Deletes an emptied group, and the dependencies of other groups on it.
     pub(super) fn delete_group(&mut self, turn: &Turn<'_, '_>, group: GroupId) {
         let key = GroupSettings::key(group);
         self.hive.apply(&HiveChange::DeleteKey { key });
@@ -109,8 +109,8 @@ impl Draft {
         });
     }
 
-    /// As `move_resource`, for a disk that gets another use: it is remounted, depends on nothing
-    /// any more, and is renamed if the group has its name already.
+    /// As `move_resource`, for a disk that gets another use: it is remounted, loses its
+    /// dependencies, and is renamed if its name is taken in the group.
     pub(super) fn reassign_disk(&mut self, disk: ResourceId, group: GroupId, online: bool) {
         let key = ResourceSettings::key(disk);
         let name = self.hive.text(&key, "Name").unwrap_or_default();
@@ -121,7 +121,7 @@ impl Draft {
         self.move_resource(disk, group, online, ResourceState::Offline);
     }
 
-    /// This name, with a number if the group has it already.
+    /// Returns `name`, with a number appended if it is taken in the group.
     pub(super) fn free_resource_name(&self, group: GroupId, name: &str) -> String {
         let name_of = |id| self.hive.text(&format!("Resources\\{id}"), "Name");
         free_name(name, self.members(group).iter().filter_map(name_of))
@@ -151,7 +151,7 @@ impl Draft {
     }
 }
 
-/// `name`, or else the first of `name (2)`, `name (3)` and so on that is not taken.
+/// Returns `name`, or else the first of `name (2)`, `name (3)` and so on that is not taken.
 pub(super) fn free_name<'a>(name: &str, taken: impl Iterator<Item = &'a str>) -> String {
     let taken: Vec<&str> = taken.collect();
     let numbered = (2..taken.len() + 2).map(|number| format!("{name} ({number})"));

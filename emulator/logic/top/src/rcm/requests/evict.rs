@@ -1,10 +1,10 @@
-//! Evicting a node.
+//! Evicts a node.
 //!
-//! Facts: reference sections 4.3 (evict) and 9 (event 1011). That an evicted member ends is
-//! membership's to see. A node that has quorum alone, or without which the others have none, is
-//! evicted in two updates: its vote goes first. The first update marks the node, so that the next
-//! view completes an eviction that a regroup has interrupted, or rolls it back if no member could
-//! take the vote.
+//! Facts: reference sections 4.3 (evict) and 9 (event 1011). The membership manager stops the
+//! evicted member. A node that has quorum alone, or without which the others have none, is evicted
+//! in two updates, of which the first hands over its vote. The first update also marks the node, so
+//! that the next view completes an eviction that a regroup has interrupted, or rolls it back if no
+//! member could take the vote.
 
 use base::{NodeId, NodeSet};
 use middle::database::{Change, Hive, HiveChange, Value};
@@ -22,10 +22,10 @@ use crate::rcm::owners::owner::members;
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
-/// The value of a node between the two updates of its eviction.
+/// The value that marks a node between the two updates of its eviction.
 const EVICTING: &str = "Evicting";
 
-/// A view has opened: evictions that are half done are completed or rolled back.
+/// Completes or rolls back half-done evictions when a view opens.
 pub(crate) fn resume_evictions(turn: &mut Turn<'_, '_>) {
     let nodes = turn.middle().settings.nodes.keys().copied();
     for node in Vec::from_iter(nodes.filter(|it| is_being_evicted(turn, *it))) {
@@ -36,7 +36,7 @@ pub(crate) fn resume_evictions(turn: &mut Turn<'_, '_>) {
             turn.report
                 .push(Vec::new(), Then::Validate { origin, command });
         } else if heir.is_none() && members(turn).first() == Some(me) {
-            // Quorum gives the vote back, as it does to any node that joins.
+            // The quorum manager restores the vote, as it does for any node that joins.
             let (key, name) = (NodeSettings::key(node), EVICTING.to_owned());
             let unmark = Change::Hive(HiveChange::Unset { key, name });
             turn.report.push(vec![unmark], Then::Nothing);
@@ -44,7 +44,7 @@ pub(crate) fn resume_evictions(turn: &mut Turn<'_, '_>) {
     }
 }
 
-/// The member that a node is evicted at: any but the node itself, which ends.
+/// Returns the member that carries out an eviction: any but the evicted node itself.
 pub(crate) fn evicting_member(turn: &Turn<'_, '_>, node: NodeId) -> Result<NodeId, Refusal> {
     let others = members(turn).without(node);
     if others.contains(turn.me()) {
@@ -56,8 +56,9 @@ pub(crate) fn evicting_member(turn: &Turn<'_, '_>, node: NodeId) -> Result<NodeI
     })
 }
 
-/// Everything that names the node goes: its key, its place among owners, its pause. Its vote is
-/// with the members that stay, and is so before where the node could go on without them.
+/// Returns the changes that remove a node: its key, its entries in owner lists, and its pause. Its
+/// vote passes to the remaining members. If that has to happen first, only that first update is
+/// returned.
 pub(crate) fn validate_evict(
     turn: &Turn<'_, '_>,
     groups: &Groups,
@@ -121,22 +122,22 @@ fn forget_owner(hive: &mut Hive, node: NodeId) {
     }
 }
 
-/// Whether the first of the two updates of a node's eviction is committed.
+/// Returns whether the first of the two updates of a node's eviction is committed.
 pub(crate) fn is_being_evicted(turn: &Turn<'_, '_>, node: NodeId) -> bool {
     let hive = &turn.middle().hive;
     hive.dword(&NodeSettings::key(node), EVICTING).is_some()
 }
 
-/// The members that can take over the vote of a node.
+/// Returns the members that can take over the vote of a node.
 fn vote_recipients(turn: &Turn<'_, '_>, node: NodeId) -> NodeSet {
     let newcomers = turn.middle().settings.newcomers;
     members(turn).without(node).difference(newcomers)
 }
 
-/// What has to be agreed on before a member is evicted that has quorum alone, or without which the
-/// others have none, both with the witness: its vote goes to the others, as if its service stopped.
-/// Where they were lost while they hear of the eviction, that member would carry it out, end, and
-/// leave a cluster behind that nobody forms.
+/// Returns the first update of a two-step eviction, which hands the node's vote to the others as if
+/// its service stopped. It is needed if, counting the witness, the node has quorum alone or the
+/// others have none without it. Otherwise, if the others were lost during the eviction, the node
+/// would commit it and stop, and the remaining nodes could not form a cluster.
 fn votes_before_eviction(
     turn: &Turn<'_, '_>,
     node: NodeId,
@@ -151,7 +152,8 @@ fn votes_before_eviction(
     if known || facts.settings.fix_quorum || !(has_quorum_alone || is_needed) {
         return None;
     }
-    // It has no vote any more, which the last of two would else keep beside the witness.
+    // Marking it as a newcomer removes its vote, which it would otherwise keep as one of the last
+    // two nodes beside the witness.
     let mut hive = (*facts.hive).clone();
     NodeSettings::mark_newcomer(&mut hive, node);
     hive.set(&NodeSettings::key(node), EVICTING, Value::Dword(1));

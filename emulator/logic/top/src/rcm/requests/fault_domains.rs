@@ -7,13 +7,13 @@ use super::commands::Refusal;
 use crate::api::fault_domains::{FaultDomain, FaultDomainChange, FaultDomains};
 use crate::rcm::turn::Turn;
 
-/// All fault domains with their numbers; none in a release without them.
+/// Returns all fault domains with their numbers; none in a release without them.
 pub(super) fn list(turn: &Turn<'_, '_>) -> Vec<(u32, FaultDomain)> {
     let tree = read(turn).into_iter();
     tree.flat_map(|it| it.domains).collect()
 }
 
-/// The update that changes the tree.
+/// Returns the update that changes the tree.
 pub(super) fn change(
     turn: &Turn<'_, '_>,
     change: &FaultDomainChange,

@@ -1,4 +1,4 @@
-//! What administrators and programs ask for: validated, agreed on, carried out, answered.
+//! Requests of administrators and programs: validates, commits, carries out and answers them.
 
 pub(super) mod act;
 pub(super) mod additions;
@@ -40,7 +40,7 @@ pub(crate) struct Admin {
     pub additions: additions::Additions,
 }
 
-/// Refuses a request for something that the cluster's release does not have.
+/// Refuses a request that needs a feature which the cluster's release does not have.
 fn require(turn: &Turn<'_, '_>, feature: Feature, what: &str) -> Result<(), Refusal> {
     let release = turn.middle().settings.generation;
     if release.has(feature) {

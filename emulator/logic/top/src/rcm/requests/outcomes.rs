@@ -1,5 +1,5 @@
-//! How tasks end. Only the owner of a group knows whether anything of it is still under way, so the
-//! owner answers.
+//! Determines the outcomes of tasks. Only a group's owner knows whether the group is still
+//! changing, so the owner answers.
 //!
 //! A task fails at the first failure of a resource that it needs, whatever restarts and failovers
 //! follow; only the return of a move with `returns` is waited for. The error numbers are our
@@ -21,10 +21,10 @@ use crate::rcm::owners::queue::queued;
 use crate::rcm::requests::evict::is_being_evicted;
 use crate::rcm::turn::Turn;
 
-/// Most groups that the reason of a failed drain names.
+/// The maximum number of groups that the error of a failed drain names.
 const NAMED_MAX: usize = 5;
 
-/// A task that has not failed.
+/// The state of a task that has not failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Progress {
     UnderWay,
@@ -46,7 +46,7 @@ use Progress::{Succeeded, UnderWay};
 type Outcome = Result<Progress, Refusal>;
 
 impl Admin {
-    /// A client waits for a task at this node.
+    /// Registers a client that waits for a task at this node.
     pub(crate) fn await_task(&mut self, turn: &mut Turn<'_, '_>, request: RequestId, task: Task) {
         if !self.clients.wait(request, task) {
             let reason = "too many clients wait for operations at this node".to_owned();
@@ -55,7 +55,7 @@ impl Admin {
         }
     }
 
-    /// Answers the clients whose tasks have ended. Between two views nothing ends.
+    /// Answers the clients whose tasks have ended. No task ends while the view is closed.
     pub(crate) fn end_tasks(&mut self, turn: &mut Turn<'_, '_>, supervisor: &Supervisor) {
         if !supervisor.groups.open {
             return;
@@ -98,7 +98,8 @@ fn outcome(turn: &Turn<'_, '_>, supervisor: &Supervisor, task: Task) -> Outcome 
     }
 }
 
-/// The record of a group that this node owns; none while the group is getting an owner.
+/// Returns the record of a group that this node owns, `None` while the group is getting an owner,
+/// or a refusal if another node owns it or none can.
 fn owned<'g>(
     turn: &Turn<'_, '_>,
     groups: &'g Groups,
@@ -169,7 +170,8 @@ fn move_outcome(
     })
 }
 
-/// A group that is leaving this node is followed to its next owner, unless it fails over.
+/// Returns the outcome for a group that is leaving this node: failed for a failover, otherwise
+/// still under way.
 fn departure_outcome(
     turn: &Turn<'_, '_>,
     resources: &Resources,
@@ -218,7 +220,8 @@ fn stop_outcome(turn: &Turn<'_, '_>, resources: &Resources, ids: &[ResourceId]) 
     }
 }
 
-/// The resources of a group that no administrator keeps offline, directly or by a provider.
+/// Returns the resources of a group that should be online: those that are wanted, and whose
+/// providers are too.
 fn meant_to_run(model: &Model, resources: &Resources, group: &Group) -> Vec<ResourceId> {
     let mut meant = BTreeSet::new();
     for id in group.order.iter().filter(|_| !group.cold) {
@@ -231,7 +234,7 @@ fn meant_to_run(model: &Model, resources: &Resources, group: &Group) -> Vec<Reso
     meant.into_iter().collect()
 }
 
-/// Whether these resources of a group that runs here have come online.
+/// Returns the outcome of starting these resources of a group on this node.
 fn start_outcome(
     turn: &Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -273,7 +276,7 @@ fn start_outcome(
     )
 }
 
-/// What it means for a task that a whole group cannot start, if that is so.
+/// Returns the outcome of a task if the whole group is held back or lacks resources.
 fn hold_outcome(
     turn: &Turn<'_, '_>,
     groups: &Groups,
@@ -311,7 +314,8 @@ fn hold_outcome(
     Some(Err(Refusal(code, reason)))
 }
 
-/// Whether the shared volume of a group's virtual machine is down, and not just on its way.
+/// Returns whether the shared volume of a group's virtual machine is down, and not just starting or
+/// moving.
 pub(crate) fn has_lost_volume(turn: &Turn<'_, '_>, groups: &Groups, group: GroupId) -> bool {
     groups
         .volumes
@@ -324,7 +328,7 @@ pub(crate) fn has_lost_volume(turn: &Turn<'_, '_>, groups: &Groups, group: Group
         })
 }
 
-/// The first of these resources that has failed and is not being started again.
+/// Returns the error for the first of these resources that has failed and is not being restarted.
 fn failure(turn: &Turn<'_, '_>, resources: &Resources, ids: &[ResourceId]) -> Option<Refusal> {
     let has_failed = |id: &&ResourceId| {
         let record = resources.records.get(id);
@@ -335,7 +339,7 @@ fn failure(turn: &Turn<'_, '_>, resources: &Resources, ids: &[ResourceId]) -> Op
     Some(Refusal(code::RESOURCE_FAILED, reason))
 }
 
-/// Whether a resource has this state and the other members know it.
+/// Returns whether a resource has this state both here and in the object table.
 fn is_reported(
     turn: &Turn<'_, '_>,
     resources: &Resources,
@@ -360,7 +364,7 @@ fn drain_outcome(turn: &Turn<'_, '_>, groups: &Groups, node: NodeId) -> Outcome 
             Err(Refusal(code::INVALID_STATE, reason))
         }
         DrainStatus::Completed | DrainStatus::Failed => {
-            // The core group comes last: it is not what an administrator looks for.
+            // The core group is named last, because administrators care more about their roles.
             let mut group_ids: Vec<GroupId> = groups.records.keys().copied().collect();
             group_ids.sort_by_key(|it| *it == CORE_GROUP);
             let named = group_ids.iter().take(NAMED_MAX);

@@ -1,9 +1,8 @@
-//! Changing which nodes may own a resource while the cluster runs.
+//! Changes the possible owners of a resource while the cluster runs.
 //!
-//! Facts: MS-CMRP (results of ApiAddResourceNode and
-//! ApiRemoveResourceNode). When exactly a removal is refused with ERROR_INVALID_STATE is not
-//! documented there; here it is where the resource runs on that node, so that nothing runs where it
-//! must not.
+//! Facts: MS-CMRP (results of ApiAddResourceNode and ApiRemoveResourceNode). It does not specify
+//! when a removal is refused with ERROR_INVALID_STATE; here that happens if the resource runs on
+//! the node, so that a resource only ever runs on a possible owner.
 
 use base::{NodeId, ResourceId, ResourceState};
 use middle::database::{Change, Value};
@@ -15,7 +14,7 @@ use crate::rcm::requests::create::changes_to;
 use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 
-/// One possible owner more, or one less. Without a list of its own every node may own it.
+/// Returns the changes that add or remove a possible owner. Without a list, every node is one.
 pub(crate) fn validate_possible_owner(
     turn: &Turn<'_, '_>,
     resources: &Resources,

@@ -1,7 +1,7 @@
-//! Private properties: read and set by name, and made where administrators want one of their own.
+//! Reads, sets, creates and deletes private properties.
 //!
-//! Facts: reference section 2.1 (names); the cmdlet reference on Set-ClusterParameter (what is not
-//! there yet has to be created). How many an object may have is our limit.
+//! Facts: reference section 2.1 (names); the cmdlet reference on Set-ClusterParameter (a new
+//! property has to be created explicitly). The maximum number per object is our limit.
 
 use middle::database::{Change, HiveChange, Value};
 
@@ -17,7 +17,7 @@ use crate::rcm::requests::properties::validate_known;
 use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 
-/// All private properties of an object with their values.
+/// Returns all private properties of an object with their values.
 pub(crate) fn private_values(
     turn: &Turn<'_, '_>,
     resources: &Resources,
@@ -38,7 +38,7 @@ pub(crate) fn private_values(
     values
 }
 
-/// A private property is set, forgotten or made.
+/// Returns the changes that set, delete or create a private property.
 pub(crate) fn validate_private(
     turn: &Turn<'_, '_>,
     groups: &Groups,
@@ -70,7 +70,7 @@ pub(crate) fn validate_private(
     }
 }
 
-/// A private property that is in no table: administrators make and delete it.
+/// As [`validate_private`], for a user-defined property, which the type does not declare.
 fn validate_named(
     turn: &Turn<'_, '_>,
     object: &Object,
@@ -104,7 +104,7 @@ fn validate_named(
     })])
 }
 
-/// The key of an object's private properties.
+/// Returns the key of an object's private properties.
 pub(crate) fn private_key(object: &Object) -> String {
     match object.key() {
         key if key.is_empty() => private::SUBKEY.to_owned(),

@@ -1,4 +1,4 @@
-//! Properties of objects: read, validated, set; and the list of all objects.
+//! Reads, validates and sets the properties of objects, and lists all objects.
 //!
 //! Clauses: OM-1 to OM-6, TM-3 (network and interface requests), SEC-4 (the level can be
 //! changed). Facts: reference sections 1.3, 3, 4.2, 6.1 and 7.
@@ -39,7 +39,7 @@ use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceParameters;
 
-/// The value of a property, or why there is none.
+/// Returns the value of a property, or why there is none.
 pub(crate) fn property_value(
     turn: &Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -90,7 +90,7 @@ pub(crate) fn property_value(
     Ok(property.value(&turn.middle().hive, &key, generation))
 }
 
-/// The signature that the partition manager has read.
+/// Returns the disk signature that the partition manager has read.
 fn signature(turn: &Turn<'_, '_>, resource: ResourceId, name: &str) -> Result<Value, Refusal> {
     let settings = turn.model.resources.get(&resource);
     let looks = &turn.cx.bottom.looks;
@@ -105,7 +105,7 @@ fn signature(turn: &Turn<'_, '_>, resource: ResourceId, name: &str) -> Result<Va
     Ok(Value::Dword(table.signature))
 }
 
-/// The property of this name, and the key that it stands under.
+/// Returns the common or private property of this name, and the key that it is stored under.
 fn known_property(
     turn: &Turn<'_, '_>,
     object: &Object,
@@ -186,7 +186,7 @@ pub(crate) fn validate_property(
     validate_known(turn, groups, object, known, value)
 }
 
-/// Why the cluster database would make no sense with a change, if so.
+/// Returns why a change would make the cluster database inconsistent, if it would.
 fn contradiction(
     turn: &Turn<'_, '_>,
     hive: &Hive,
@@ -208,7 +208,7 @@ fn contradiction(
         .then(|| "RetryPeriodOnFailure is at least RestartPeriod".to_owned())
 }
 
-/// A value for a property that is known, with the key that it stands under.
+/// Returns the changes that set a declared property, which is stored under `key`.
 pub(crate) fn validate_known(
     turn: &Turn<'_, '_>,
     groups: &Groups,
@@ -253,7 +253,8 @@ pub(crate) fn validate_known(
     Ok(changes.into_iter().map(Change::Hive).collect())
 }
 
-/// All properties of an object with their values; what only another node knows as it was set.
+/// Returns all properties of an object with their values. Those that only the owner knows, such as
+/// StatusInformation, have their stored or default value.
 pub(crate) fn properties_of(
     turn: &Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -262,7 +263,7 @@ pub(crate) fn properties_of(
     let facts = turn.middle();
     let generation = facts.settings.generation;
     let mut values = object.values(&facts.hive, generation);
-    // A name that both have means the common one.
+    // If a common and a private property have the same name, the common one is listed.
     let is_new = |(name, _): &(String, Value)| object.property(name, generation).is_none();
     let private = private_values(turn, &supervisor.resources, object).into_iter();
     values.extend(private.filter(is_new));
@@ -281,7 +282,7 @@ pub(crate) fn properties_of(
     values
 }
 
-/// Everything that the object manager knows, kind by kind.
+/// Lists all objects, grouped by kind.
 pub(crate) fn objects(turn: &Turn<'_, '_>) -> Vec<Entry> {
     let facts = turn.middle();
     let settings = &facts.settings;
@@ -369,7 +370,7 @@ fn groups_and_resources(turn: &Turn<'_, '_>) -> Vec<Entry> {
     entries
 }
 
-/// The number of a network that an administrator names.
+/// Returns the ID of the network of this name.
 fn network(turn: &Turn<'_, '_>, name: &str) -> Result<Value, Refusal> {
     let networks = &turn.middle().settings.networks;
     let found = networks
@@ -412,9 +413,9 @@ fn of_interface(turn: &Turn<'_, '_>, node: NodeId, network: NetworkId, name: &st
     }
 }
 
-/// What else changes with a property of a network: a metric that somebody sets is no automatic one
-/// any more, and an automatic one follows the role. The cluster's last network cannot be taken from
-/// it (event 1569 is what Windows Server has for that).
+/// Returns the changes that follow from setting a network's property: setting Metric turns
+/// AutoMetric off, and an automatic metric follows the role. Refuses to disable the cluster's last
+/// network (event 1569 in Windows Server), and a name that is empty or taken.
 fn dependent_changes(
     turn: &Turn<'_, '_>,
     network: NetworkId,

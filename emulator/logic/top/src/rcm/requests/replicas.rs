@@ -22,7 +22,7 @@ use crate::rcm::resources::Resources;
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
-/// The replica on this node is to become the primary.
+/// Returns the changes that make the replica on this node the primary.
 pub(super) fn validate_replica_failover(
     turn: &Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -49,7 +49,7 @@ fn is_primary(resources: &Resources, resource: ResourceId) -> bool {
     resources.state_of(resource) == ResourceState::Online
 }
 
-/// A planned failover needs a primary that is online, and a synchronized target.
+/// Refuses a planned failover unless the primary is online and the target is synchronized.
 fn refuse_planned(
     turn: &Turn<'_, '_>,
     resources: &Resources,
@@ -74,7 +74,7 @@ fn refuse_planned(
     Err(Refusal(code::INVALID_STATE, reason))
 }
 
-/// This node becomes a possible owner, and the group's owner is to hand it over.
+/// Returns the changes that make this node a possible owner and queue the group's move here.
 fn bring_here(turn: &Turn<'_, '_>, groups: &Groups, group: GroupId, id: ResourceId) -> Vec<Change> {
     let to = Some(turn.me());
     let possible = turn.model.resources.get(&id);
@@ -85,7 +85,7 @@ fn bring_here(turn: &Turn<'_, '_>, groups: &Groups, group: GroupId, id: Resource
     owners.into_iter().chain(queue).collect()
 }
 
-/// A replica is no longer suspended.
+/// Returns the change that resumes a suspended replica.
 pub(super) fn validate_resumed_replica(
     turn: &Turn<'_, '_>,
     resource: ResourceId,
@@ -96,7 +96,8 @@ pub(super) fn validate_resumed_replica(
     Ok(vec![record.stored(resource)])
 }
 
-/// Only the owner may write the record: a primary that was replaced must not go on alone.
+/// Returns the changes that store a primary's report. Only the owner may write the record, so that
+/// a replaced primary cannot continue on its own.
 pub(super) fn validate_replica_report(
     turn: &Turn<'_, '_>,
     resource: ResourceId,
@@ -121,7 +122,7 @@ pub(super) fn validate_replica_report(
     Ok(changes)
 }
 
-/// The group and the record of an availability group that has a replica on `node`.
+/// Returns the group and the record of an availability group that has a replica on `node`.
 fn replica_record(
     turn: &Turn<'_, '_>,
     resource: ResourceId,
@@ -145,7 +146,7 @@ fn replica_record(
     Ok((group, record))
 }
 
-/// A failover to `me` has ended; a forced one suspends all other replicas.
+/// Records that a failover to `me` has ended. A forced one suspends all other replicas.
 fn take_over(record: &mut ReplicaRecord, me: NodeId, replicas: NodeSet) {
     if record.target.take_if(|it| *it == me).is_some() && record.is_forced {
         record.suspended = replicas;
@@ -153,7 +154,8 @@ fn take_over(record: &mut ReplicaRecord, me: NodeId, replicas: NodeSet) {
     record.suspended.remove(me);
 }
 
-/// SQL Server rewrites the owners after each failover. The `target` of the next one stays possible.
+/// Returns the changes of the preferred and possible owners that SQL Server makes after each
+/// failover. The `target` of the next failover stays a possible owner.
 fn owners(
     turn: &Turn<'_, '_>,
     (group, resource): (GroupId, ResourceId),

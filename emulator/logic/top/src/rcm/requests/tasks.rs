@@ -1,4 +1,4 @@
-//! Accepting a command: the tasks that are left of it, and requests that come a second time.
+//! Determines the tasks that remain of an accepted command, and detects repeated requests.
 
 use base::{GroupId, NodeId, ResourceId, ResourceState};
 use middle::database::Change;
@@ -76,8 +76,8 @@ fn work_of(turn: &Turn<'_, '_>, supervisor: &Supervisor, command: &AdminCommand)
     }
 }
 
-/// A drain includes the start of each group on its next owner. A group that had failed before
-/// only has to leave.
+/// Returns the tasks of a drain, which include the start of each group on its next owner. A group
+/// that had failed before only has to leave.
 fn drain_work(turn: &Turn<'_, '_>, supervisor: &Supervisor, to: Option<NodeId>) -> Vec<Work> {
     let has_failed = |id: &ResourceId| supervisor.resources.state_of(*id) == ResourceState::Failed;
     let groups = supervisor.groups.records.iter();
@@ -87,13 +87,13 @@ fn drain_work(turn: &Turn<'_, '_>, supervisor: &Supervisor, to: Option<NodeId>) 
     [Work::Drain { node }].into_iter().chain(moves).collect()
 }
 
-/// The move of a group away from this node.
+/// Returns the task of moving a group away from this node.
 pub(crate) fn departure(turn: &Turn<'_, '_>, group: GroupId, to: Option<NodeId>) -> Work {
     let from = Some(turn.me());
     Work::MoveGroup { group, from, to }
 }
 
-/// The move of a group to a node, from wherever it is.
+/// Returns the task of moving a group to a node, from any owner.
 fn arrival(group: GroupId, to: NodeId) -> Work {
     let (from, to) = (None, Some(to));
     Work::MoveGroup { group, from, to }
@@ -138,7 +138,7 @@ pub(crate) fn is_committed(turn: &Turn<'_, '_>, origin: Origin) -> bool {
 /// refused. Other commands are simply carried out again.
 pub(crate) fn is_repeated(turn: &Turn<'_, '_>, origin: Origin, command: &AdminCommand) -> bool {
     let is_done = match command {
-        // It may take two updates.
+        // An eviction may take two updates, so a committed one does not prove that it is done.
         AdminCommand::EvictNode { node } => !turn.middle().settings.nodes.contains_key(node),
         _ => command.changes_objects(),
     };

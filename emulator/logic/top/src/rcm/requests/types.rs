@@ -32,7 +32,7 @@ pub(crate) fn register_type(
         return Err(Refusal(code::INVALID_PARAMETER, reason));
     }
     let mut hive = (*turn.middle().hive).clone();
-    // A property that was set while an earlier type of this name was removed may be left.
+    // Clear any property that was set while an earlier type of this name was being removed.
     let key = types::key(name);
     hive.apply(&HiveChange::DeleteKey { key });
     registration.write(&mut hive, name);

@@ -1,5 +1,5 @@
-//! Validating an administrator's command at the node that carries it out: refused, or the changes
-//! that the cluster has to agree on first.
+//! Validates an administrator's command on the node that carries it out. The result is a refusal,
+//! or the changes that have to be committed first.
 //!
 //! Facts: reference sections 1.1 (maintenance mode), 1.3, 3, 7 and 9 (error numbers).
 
@@ -49,8 +49,7 @@ use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceKind;
 
-/// What has to be agreed on by the cluster before a command takes effect; nothing where it
-/// takes effect here and now.
+/// Returns the changes to commit before a command takes effect; none if it can take effect at once.
 pub(crate) fn changes_for(
     turn: &mut Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -153,7 +152,8 @@ pub(crate) fn changes_for(
         AdminCommand::GetProperty { .. }
         | AdminCommand::ListProperties { .. }
         | AdminCommand::Describe { .. } => {
-            // A read that a majority has to agree to is one after an update of nothing.
+            // In majority-read mode, a read follows an empty update that a majority has to
+            // acknowledge.
             let mode = turn.middle().settings.read_write_mode;
             let by_majority = mode == ReadWriteMode::MajorityReadWrite;
             let barrier = by_majority.then_some(Change::State(StateChange::Barrier));
@@ -283,7 +283,7 @@ pub(crate) fn refuse_locked(model: &Model, group: GroupId) -> Result<(), Refusal
     if locked { Err(refusal()) } else { Ok(()) }
 }
 
-/// Whether a group can go to this node now, or to any.
+/// Checks that a group can move to `to` at present or, without a target, to any other node.
 pub(crate) fn validate_target(
     turn: &mut Turn<'_, '_>,
     groups: &Groups,
@@ -310,7 +310,7 @@ pub(crate) fn validate_target(
     Ok(vec![])
 }
 
-/// A node takes a group only while it is a member and not paused.
+/// Refuses a node that is not a member or is paused, and so cannot take a group.
 pub(super) fn refuse_absent(turn: &Turn<'_, '_>, node: NodeId) -> Result<(), Refusal> {
     live_member(turn, node)?;
     if turn.middle().objects.paused.contains(node) {
@@ -339,8 +339,8 @@ fn validate_failing(
     }
 }
 
-/// Maintenance mode is for disks that are online, and never for the witness (reference section
-/// 1.1).
+/// Checks that the resource is an online disk other than the witness, as maintenance mode requires
+/// (reference section 1.1).
 fn validate_maintenance(
     turn: &Turn<'_, '_>,
     resources: &Resources,

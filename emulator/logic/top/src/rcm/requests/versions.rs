@@ -1,11 +1,10 @@
-//! Releases that meet in one cluster: what each node runs, and the functional level that they work
-//! at together.
+//! Mixed-version clusters: the release of each node, and the cluster's functional level.
 //!
 //! Facts: the vendor's pages on ClusterFunctionalLevel, NodeHighestVersion, Version Compatibility
 //! and Update-ClusterFunctionalLevel; reference section 9 (events 1548 and 1594). A cluster behaves
 //! like the release that its functional level names; only an administrator raises it, once every
-//! node runs the next one. Which node logs the events is unsourced. Who may join is the host
-//! manager's to validate.
+//! node runs the next one. Which node logs the events is unsourced. The host manager validates the
+//! version of a joining node.
 
 use base::{Generation, NodeId, Notice, ServiceEvent};
 use middle::database::{Change, HiveChange, Update, Value};
@@ -19,11 +18,11 @@ use crate::rcm::turn::Turn;
 
 /// The value of the cluster database that names the functional level.
 const LEVEL: &str = "Generation";
-/// Properties of the cluster that its newer nodes know before the level is theirs.
+/// Cluster properties that a newer node reports even before the functional level is raised.
 const OF_CLUSTER: [&str; 2] = ["ClusterFunctionalLevel", "ClusterUpgradeVersion"];
 
-/// This node is a member: the cluster learns which release it runs, if that is news. Where
-/// others run another one, it says so once in its incarnation.
+/// Records this node's release in the database, if it has changed. Logs once per incarnation if
+/// other nodes run a different one.
 pub(crate) fn propose_version(turn: &mut Turn<'_, '_>, groups: &Groups) {
     let (me, facts) = (turn.me(), turn.middle());
     let nodes = &facts.settings.nodes;
@@ -42,14 +41,15 @@ pub(crate) fn propose_version(turn: &mut Turn<'_, '_>, groups: &Groups) {
     }
 }
 
-/// The functional level rises to the release that all nodes run, be they up or down.
+/// Returns the change that raises the functional level to the release that all nodes run, including
+/// those that are down.
 pub(crate) fn validate_level(turn: &Turn<'_, '_>) -> Result<Vec<Change>, Refusal> {
     let settings = &turn.middle().settings;
     let level = settings.generation;
     let behind = settings.nodes.values().filter(|it| it.version <= level);
     let behind: Vec<&str> = behind.map(|it| it.name.as_str()).collect();
     if behind.len() == settings.nodes.len() {
-        // Every node runs what the level names: there is nothing to raise.
+        // No node is newer than the level, so there is nothing to raise.
         return Ok(Vec::new());
     }
     if !behind.is_empty() {
@@ -71,7 +71,7 @@ pub(crate) fn validate_level(turn: &Turn<'_, '_>) -> Result<Vec<Change>, Refusal
     Ok(next.map(change).into_iter().collect())
 }
 
-/// Every member says that the functional level was raised.
+/// Logs, on every member, an update that raises the functional level.
 pub(crate) fn log_raised_level(turn: &mut Turn<'_, '_>, update: &Update) {
     let raises = |change: &Change| match change {
         Change::Hive(HiveChange::Set { key, name, .. }) => key.is_empty() && name == LEVEL,
@@ -83,7 +83,7 @@ pub(crate) fn log_raised_level(turn: &mut Turn<'_, '_>, update: &Update) {
     }
 }
 
-/// The generation whose table has a property of an object.
+/// Returns the generation in whose table a property of an object is looked up.
 pub(crate) fn table_of(turn: &Turn<'_, '_>, object: &Object, name: &str) -> Generation {
     let facts = turn.middle();
     let own = |it: &&str| it.eq_ignore_ascii_case(name);
@@ -93,7 +93,7 @@ pub(crate) fn table_of(turn: &Turn<'_, '_>, object: &Object, name: &str) -> Gene
     }
 }
 
-/// A server that could never join at functional level `level` is not added. The error number is
+/// Refuses to add a server that could never join at functional level `level`. The error number is
 /// inferred from its description in the vendor's list of system error codes.
 pub(super) fn refuse_incompatible(node: &NodeSettings, level: Generation) -> Result<(), Refusal> {
     if node.version.fits(level) {
@@ -106,7 +106,7 @@ pub(super) fn refuse_incompatible(node: &NodeSettings, level: Generation) -> Res
     Err(Refusal(code::INCOMPATIBLE_VERSIONS, reason))
 }
 
-/// A property that tells of versions, worked out from the releases.
+/// Returns a version property, derived from the functional level or the node's release.
 pub(crate) fn property(turn: &Turn<'_, '_>, object: &Object, name: &str) -> Option<Value> {
     let settings = &turn.middle().settings;
     let level = settings.generation;

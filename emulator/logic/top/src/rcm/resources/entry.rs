@@ -1,10 +1,9 @@
-//! Calling entry points: one at a time per resource, Terminate excepted, whoever runs it.
+//! Calls the entry points of resources: one at a time per resource, except for Terminate.
 //!
 //! Facts: reference sections 1.1 (PendingTimeout bounds the gap between status reports and ends in
-//! Terminate), 1.2, 1.4 and 13 (a call that does not return is assessed by DeadlockTimeout alone;
-//! PendingTimeout counts from its answer "pending"). A Physical Disk is brought online by
-//! arbitration and taken offline by giving its reservation back; a File Share Witness likewise by
-//! its lock.
+//! Terminate), 1.2, 1.4 and 13 (only DeadlockTimeout applies to a call that does not return;
+//! PendingTimeout counts from the result "pending"). A Physical Disk comes online by arbitration
+//! and goes offline by releasing its reservation; a File Share Witness does so with its lock.
 
 use base::{CallId, EntryName, NetworkId, Notice, ResourceEvent, ResourceId, ResourceState};
 
@@ -46,7 +45,7 @@ impl Resources {
         self.arm_resource(turn, id);
     }
 
-    /// Calls the next entry point of a resource, if one is wanted and none is in the way.
+    /// Calls the next entry point of a resource, if one is due and no other call blocks it.
     pub(crate) fn call_next(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -113,7 +112,7 @@ impl Resources {
         };
         let record = self.hosts.entry(host).or_default();
         if record.standby.opening.is_some() {
-            // Online follows when that Open has returned.
+            // Online follows when the standby Open has returned.
         } else if record.opened.insert(id) {
             self.call(turn, id, EntryPoint::Open(spec));
         } else if self.restore(turn, id, host) {
@@ -123,8 +122,7 @@ impl Resources {
         }
     }
 
-    /// Has the resource's checkpoints brought to this node before it comes online; whether that is
-    /// still to be waited for.
+    /// Requests the restore of a resource's checkpoints. Returns whether Online must wait for it.
     fn restore(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, host: base::HostId) -> bool {
         let keys = turn
             .model
@@ -147,7 +145,7 @@ impl Resources {
         record.checkpoints == Restoring::Asked
     }
 
-    /// The checkpoints of a resource are in place.
+    /// Continues bringing a resource online after its checkpoints are restored.
     pub(crate) fn restored(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -162,8 +160,8 @@ impl Resources {
         }
     }
 
-    /// What Online hands to the host: the settings completed by the providers that are online, or,
-    /// for a name with RegisterAllProvidersIP, by all that it depends on.
+    /// Returns the specification that Open and Online pass to the host: the settings, completed
+    /// from the online providers, or from all direct ones for a name with RegisterAllProvidersIP.
     pub(crate) fn spec(&self, turn: &Turn<'_, '_>, id: ResourceId) -> Option<ResourceSpec> {
         let settings = turn.model.resources.get(&id)?;
         let shown = match settings.parameters.publishes_all() {
@@ -254,7 +252,7 @@ impl Resources {
         CallId(self.calls)
     }
 
-    /// Ends a resource at once, as soon as its host lets us.
+    /// Terminates a resource, at once or as soon as its Open has returned.
     pub(crate) fn terminate(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -312,7 +310,7 @@ impl Resources {
         self.arm_resource(turn, id);
     }
 
-    /// Terminate is over: the resource is down.
+    /// Handles the end of Terminate: the resource is down.
     pub(crate) fn terminated(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -332,7 +330,7 @@ impl Resources {
         }
     }
 
-    /// An entry point returned. Answers to calls that are no longer in flight are ignored.
+    /// Handles the result of an entry point. Results of calls that are not in flight are ignored.
     pub(crate) fn returned(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -368,14 +366,14 @@ impl Resources {
             EntryName::ResourceControl | EntryName::ResourceTypeControl => {
                 self.controlled(turn, groups, id, result, Vec::new());
             }
-            // Nobody waits for these here.
+            // These results need no handling here.
             EntryName::Close | EntryName::Terminate | EntryName::Arbitrate | EntryName::Release => {
             }
         }
         self.call_ended(turn, groups, id);
     }
 
-    /// A call that came back late may be all that a move or a restart waited for.
+    /// Continues after a call. A move or restart of the group may have waited only for this call.
     pub(crate) fn call_ended(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -412,13 +410,13 @@ impl Resources {
         }
     }
 
-    /// A resource fails and is terminated (reference section 1.2).
+    /// Marks a resource as failed and terminates it (reference section 1.2).
     pub(crate) fn fail(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
         self.mark_failed(turn, groups, id);
         self.terminate(turn, groups, id);
     }
 
-    /// A resource fails although nothing of it runs any more; its policy decides what follows.
+    /// Marks a resource as failed without terminating it, and applies its restart policy.
     pub(crate) fn mark_failed(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -436,7 +434,7 @@ impl Resources {
     }
 }
 
-/// Whether a resource is an address with a NetBT device.
+/// Returns whether a resource is an address with a NetBT device.
 fn has_netbios(turn: &Turn<'_, '_>, id: ResourceId) -> bool {
     let kind = turn.model.resources.get(&id).map(ResourceSettings::kind);
     let facts = turn.middle();
@@ -446,7 +444,7 @@ fn has_netbios(turn: &Turn<'_, '_>, id: ResourceId) -> bool {
     kind == Some(ResourceKind::IpAddress) && binds
 }
 
-/// The network of an address resource.
+/// Returns the network of an address resource.
 pub(crate) fn network_of(model: &Model, id: ResourceId) -> Option<NetworkId> {
     match model.resources.get(&id)?.parameters {
         ResourceParameters::IpAddress { network, .. }
@@ -455,7 +453,7 @@ pub(crate) fn network_of(model: &Model, id: ResourceId) -> Option<NetworkId> {
     }
 }
 
-/// Tells the log of a call, unless it is one of the many that only look.
+/// Logs the call of an entry point, unless it is a health check.
 pub(crate) fn log_call(
     turn: &mut Turn<'_, '_>,
     resource: ResourceId,

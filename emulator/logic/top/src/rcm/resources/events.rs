@@ -1,7 +1,7 @@
-//! What resources have to report to the event log beyond their states.
+//! Logs the type-specific events of resources.
 //!
 //! Facts: reference sections 1.5 (1265), 2 (1054, 1055, 1077, 1585 to 1587), 9 (1039 to 1045, 1205,
-//! 1563, 1564). Event 1049 is told where its number is known.
+//! 1563, 1564). Event 1049 is logged if Online fails with the error for an address in use.
 
 use base::{Feature, GroupId, Notice, ResourceEvent, ResourceId, ServiceEvent, code};
 use middle::settings::Witness;
@@ -14,7 +14,7 @@ use crate::rcm::turn::Turn;
 use crate::restype::{ResourceKind, Runner};
 
 impl Resources {
-    /// A group came to this node: which of its addresses cannot run here.
+    /// Logs the addresses of a newly arrived group that are on subnets which this node is not on.
     pub(crate) fn log_foreign_addresses(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -30,7 +30,7 @@ impl Resources {
         }
     }
 
-    /// A call did not return in time: whether it was a control code of the type.
+    /// Logs an event if the call that has timed out was a control code of the resource type.
     pub(crate) fn log_type_control_timeout(&self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let Some(record) = self.records.get(&id) else {
             return;
@@ -58,7 +58,7 @@ fn kind_of(model: &Model, id: ResourceId) -> Option<ResourceKind> {
     model.resources.get(&id).map(|it| it.kind())
 }
 
-/// Online failed with this error.
+/// Logs the type's event for an Online that failed with the error `code`.
 pub(crate) fn log_failed_online(turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) {
     match kind_of(turn.model, id) {
         _ if code == code::ADDRESS_IN_USE => turn.notice(Notice::AddressInUse { resource: id }),
@@ -86,7 +86,7 @@ pub(crate) fn log_failed_online(turn: &mut Turn<'_, '_>, id: ResourceId, code: u
     }
 }
 
-/// The health of a resource that was online is gone; `code` is what its host says.
+/// Logs the type's event for a failed health check; `code` is the error from the host.
 pub(crate) fn log_unhealthy(turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) {
     match kind_of(turn.model, id) {
         Some(ResourceKind::FileShare) if code == code::SHARE_NOT_FOUND => {
@@ -111,7 +111,7 @@ pub(crate) fn log_unhealthy(turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) 
     }
 }
 
-/// A resource stays failed, and so its group is not wholly online.
+/// Logs that a group is not completely online, because a resource stays failed.
 pub(crate) fn log_incomplete(turn: &mut Turn<'_, '_>, group: GroupId) {
     turn.notice(Notice::GroupIncomplete { group });
 }

@@ -1,5 +1,6 @@
-//! Faults of entry points that no resource host can play, alike on every backend: calls of disks
-//! and witnesses, which run here, and I/O that is stuck in a driver and keeps its host from ending.
+//! Injected faults of entry points that resource hosts cannot emulate, and that work alike on every
+//! backend: faults in the calls of disks and witnesses, which run in this manager, and I/O that is
+//! stuck in a driver and keeps its host from ending.
 //!
 //! Facts: reference section 1.5 (a host that cannot be ended stops the machine with bug check 0x9E,
 //! after 1,200 s in published dumps). That this time follows DeadlockTimeout is unsourced.
@@ -14,7 +15,7 @@ use crate::rcm::groups::Groups;
 use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 
-/// How many deadlock timeouts a host may take to end.
+/// The time that a host may take to end, as a multiple of the deadlock timeout.
 const WATCHDOG_TIMEOUTS: u32 = 4;
 
 /// The faults in force on this node.
@@ -30,19 +31,19 @@ impl Faults {
         self.scripts.get(&(id, entry)).copied().unwrap_or_default()
     }
 
-    /// Stuck I/O holds every entry point of a resource, Terminate among them.
+    /// Returns whether a resource has stuck I/O, which blocks all its entry points, even Terminate.
     pub(crate) fn is_stuck(&self, id: ResourceId) -> bool {
         self.of(id, EntryName::Terminate).stuck
     }
 
-    /// Whether a host is being ended, and waits for stuck I/O.
+    /// Returns whether a host is being ended, and waits for stuck I/O.
     pub(crate) fn is_blocked(&self, place: Place) -> bool {
         self.blocking.values().any(|it| it.0 == place)
     }
 }
 
 impl Resources {
-    /// Whatever only a healed fault held goes on.
+    /// Replaces the faults in force, and resumes the calls that a healed fault had blocked.
     pub(crate) fn faults_changed(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -61,7 +62,8 @@ impl Resources {
         }
     }
 
-    /// Whether a stuck call of a resource keeps its host from ending. That starts the watchdog.
+    /// Returns whether a stuck call of a resource keeps its host from ending, and if so starts the
+    /// watchdog.
     pub(crate) fn blocks_host(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) -> bool {
         let stuck = self.records.get(&id).filter(|_| self.faults.is_stuck(id));
         let Some(resource) = stuck.filter(|it| it.call.or(it.terminating).is_some()) else {
@@ -138,7 +140,7 @@ impl Resources {
             return;
         };
         resource.forget_call();
-        // The resource may have been told to go offline during a health check.
+        // The resource may have begun to go offline during a health check.
         let is_wanted = resource.state == ResourceState::Online || resource.phase == Phase::Called;
         self.await_status(turn, turn.now(), id);
         if is_wanted {

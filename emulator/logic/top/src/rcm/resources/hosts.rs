@@ -22,17 +22,17 @@ use crate::rcm::turn::Turn;
 use crate::rcm::{EntryPoint, HostCommand, HostReport, Output};
 use crate::restype::ResourceSpec;
 
-/// What a host process does.
+/// The state of a host process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) enum HostState {
-    /// It does not run.
+    /// It is not running.
     #[default]
     Stopped,
     /// It was asked to start.
     Starting,
-    /// It takes calls.
+    /// It accepts calls.
     Running,
-    /// It was asked to die.
+    /// It is being killed.
     Dying,
 }
 
@@ -40,13 +40,13 @@ pub(crate) enum HostState {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Host {
     pub state: HostState,
-    /// Instances that were made in this incarnation of the process.
+    /// The resources that are open in this run of the process.
     pub opened: BTreeSet<ResourceId>,
-    /// Scripts of which it runs nothing any more, because a call of theirs has not returned.
+    /// The scripts that it refuses to run, because one of their calls has timed out.
     pub refused: BTreeSet<ResourceId>,
-    /// Network names that were deleted and clean up in the directory once the process runs.
+    /// Deleted network names, whose directory entries are cleaned up once the process runs.
     pub deleted: Vec<(ResourceId, ResourceSpec)>,
-    /// Calls that have them do so.
+    /// The clean-up calls in flight.
     pub cleaning: BTreeSet<CallId>,
     pub standby: Standby,
 }
@@ -55,7 +55,7 @@ pub(crate) struct Host {
 pub(crate) type Hosts = BTreeMap<HostId, Host>;
 
 impl Resources {
-    /// Whether a host takes calls; starts it if it does not run.
+    /// Returns whether a host accepts calls, and starts it if it is stopped.
     pub(crate) fn host_runs(&mut self, turn: &mut Turn<'_, '_>, host: HostId) -> bool {
         let record = self.hosts.entry(host).or_default();
         if record.state == HostState::Stopped {
@@ -136,8 +136,8 @@ impl Resources {
         }
     }
 
-    /// A process ended: whatever it ran ended with it, and the restart policy applies to each.
-    /// One with stuck I/O is gone only when that completes.
+    /// Handles the end of a host process: its resources have ended too, and the restart policy
+    /// applies to each. A host with stuck I/O counts as ended only when that completes.
     pub(crate) fn host_exited(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -161,7 +161,8 @@ impl Resources {
         }
     }
 
-    /// A resource that only waited for a killed host to go starts the next one.
+    /// Handles the loss of a resource's host. A resource that was only waiting for a killed host to
+    /// end starts a new one instead of failing.
     fn resource_lost_host(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -203,7 +204,8 @@ impl Resources {
         }
     }
 
-    /// An entry point did not return in time (event 1230).
+    /// Handles an entry point that did not return in time (event 1230), normally by killing its
+    /// host.
     pub(crate) fn call_timed_out(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -248,8 +250,8 @@ impl Resources {
         self.await_status(turn, turn.now(), id);
     }
 
-    /// Whether a resource that hung may get a host of its own: MaximumMonitors of its type is how
-    /// many may.
+    /// Returns whether a resource that hung may get its own host, within its type's
+    /// MaximumMonitors.
     fn may_isolate(&self, model: &Model, id: ResourceId) -> bool {
         let kind = |id: &ResourceId| model.resources.get(id).map(|it| it.type_name());
         let has_own = self.records.iter().filter(|(_, it)| it.isolated);
@@ -270,7 +272,7 @@ impl Resources {
         }
     }
 
-    /// A process that never came up is killed, so that the next attempt starts another.
+    /// Kills a host that has not finished starting, so that the next attempt starts a new one.
     pub(crate) fn kill_if_starting(&mut self, turn: &mut Turn<'_, '_>, host: HostId) {
         let is_starting =
             |it: &Host| it.state == HostState::Starting || it.standby.opening.is_some();

@@ -1,9 +1,9 @@
-//! What becomes of network names in the directory: into the event log, and into the cluster
+//! Handles the directory results of network names: logs them, and stores them in the cluster
 //! database, where the next owner finds the computer object and its password.
 //!
 //! Facts: reference sections 2.1 and 9. Deliberately not done here: deciding whether a failure
-//! keeps a name offline, which its host has done when it answers Online. A report that cannot be
-//! agreed on is lost; the next time the name comes online repairs what follows from that.
+//! keeps a name offline, which its host does when it answers Online. A report that cannot be
+//! committed is lost; the name's next Online repairs the consequences.
 
 use base::{HostId, Notice, ResourceId};
 use middle::settings::NetworkRole;
@@ -17,7 +17,7 @@ use crate::rcm::{EntryPoint, HostCommand, HostReport, Output};
 use crate::restype::{NameReport, RESOURCE_DELETE, ResourceKind, ResourceParameters};
 
 impl Resources {
-    /// A network name's host tells what became of it.
+    /// Logs the events of a network name's report, and proposes its changed values.
     pub(crate) fn name_reported(
         &self,
         turn: &mut Turn<'_, '_>,
@@ -35,8 +35,8 @@ impl Resources {
         }
     }
 
-    /// Network names of this node that are not in the next model clean up in the directory, each at
-    /// the host that it is for. A host that ends before that leaves everything as it is.
+    /// Starts the directory clean-up of this node's network names that are not in the `next` model,
+    /// each in its own host. If the host ends first, the directory stays unchanged.
     pub(crate) fn delete_names(&mut self, turn: &mut Turn<'_, '_>, next: &Model) {
         let is_name = |id: &ResourceId| {
             let known = turn.model.resources.get(id);
@@ -65,8 +65,8 @@ impl Resources {
         }
     }
 
-    /// Calls what cleans up after the names that were deleted, of instances that are made for that
-    /// where they have never run here.
+    /// Sends CLUSCTL_RESOURCE_DELETE for each deleted name of a host, after an Open if the name has
+    /// no instance there.
     pub(crate) fn clean_up_names(&mut self, turn: &mut Turn<'_, '_>, host: HostId) {
         let record = self.hosts.entry(host).or_default();
         for (resource, spec) in std::mem::take(&mut record.deleted) {
@@ -92,7 +92,7 @@ impl Resources {
         }
     }
 
-    /// Whether a report ends a call that cleans up.
+    /// Returns whether a report ends a clean-up call, and forgets that call.
     pub(crate) fn ends_cleaning(&mut self, host: HostId, report: &HostReport) -> bool {
         let (HostReport::Returned { call, .. } | HostReport::Controlled { call, .. }) = report
         else {
@@ -103,8 +103,8 @@ impl Resources {
     }
 }
 
-/// A distributed network name as its host registers it: with the address of every node on each
-/// network that clients use (reference section 16). Other resources stay as they are.
+/// Converts a distributed network name to a network name with the address of every node on each
+/// client network (reference section 16). Other parameters are returned unchanged.
 pub(crate) fn with_node_addresses(
     turn: &Turn<'_, '_>,
     id: ResourceId,
@@ -128,7 +128,7 @@ pub(crate) fn with_node_addresses(
     }
 }
 
-/// A network name that was deleted has done what it could.
+/// Logs the events of a deleted network name's clean-up.
 pub(crate) fn name_cleaned_up(turn: &mut Turn<'_, '_>, resource: ResourceId, answer: &[u8]) {
     log_name_events(turn, resource, &NameReport::of_answer(answer));
 }

@@ -1,4 +1,4 @@
-//! Resources on their way online or offline: what their workers report, and silence.
+//! Pending resources: their status reports, and the pending timeout.
 //!
 //! Facts: reference sections 1.1 (PendingTimeout bounds the gap between status reports and ends in
 //! Terminate; it is never longer than DeadlockTimeout) and 13 (it counts from the answer
@@ -18,7 +18,7 @@ use crate::rcm::resources::events::log_failed_online;
 use crate::rcm::turn::Turn;
 
 impl Resources {
-    /// SetResourceStatus: a pending resource still works, or has finished.
+    /// Handles SetResourceStatus, by which a pending resource reports progress or its result.
     pub(crate) fn status(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -52,7 +52,7 @@ impl Resources {
         }
     }
 
-    /// Online or Offline came to a result, by returning or by its worker.
+    /// Handles the result of Online or Offline, from the call itself or from a later status report.
     pub(crate) fn handle_progress(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -63,7 +63,7 @@ impl Resources {
         let Some(resource) = self.records.get_mut(&id) else {
             return;
         };
-        // What was begun and then overtaken by Terminate ends silently.
+        // The result of an operation that Terminate has overtaken is ignored.
         let overtaken = resource.terminate || resource.terminating.is_some();
         if resource.phase == Phase::Begin || overtaken {
             return;
@@ -93,7 +93,7 @@ impl Resources {
         }
     }
 
-    /// A pending resource said nothing for too long.
+    /// Handles a pending resource that has sent no status report within the pending timeout.
     pub(crate) fn pending_timed_out(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -120,7 +120,7 @@ impl Resources {
         match self.state_of(id) {
             ResourceState::OnlinePending => self.fail(turn, groups, id),
             ResourceState::OfflinePending => {
-                // Terminate ends it; if that hangs as well, its own deadlock timer does.
+                // Terminate the resource; if that hangs too, its deadlock timeout applies.
                 if let Some(resource) = self.records.get_mut(&id) {
                     resource.set(Timer::Pending, turn.now() + timeout);
                     if resource.terminating.is_none() {
@@ -132,7 +132,7 @@ impl Resources {
         }
     }
 
-    /// Whatever is pending may be silent for so long from here on.
+    /// Starts the pending timer of a pending resource, unless it is running already.
     pub(crate) fn await_status(&mut self, turn: &Turn<'_, '_>, now: Timestamp, id: ResourceId) {
         let timeout = pending_timeout(turn, id);
         if let Some(resource) = self.records.get_mut(&id)
@@ -144,7 +144,7 @@ impl Resources {
     }
 }
 
-/// The pending timeout, bounded by the deadlock timeout (reference section 1.1).
+/// Returns the pending timeout, capped by the deadlock timeout (reference section 1.1).
 pub(crate) fn pending_timeout(turn: &Turn<'_, '_>, id: ResourceId) -> Duration {
     turn.model
         .resources
@@ -157,7 +157,7 @@ pub(crate) fn pending_timeout(turn: &Turn<'_, '_>, id: ResourceId) -> Duration {
         })
 }
 
-/// What a pending resource was last called for.
+/// Returns the entry point that belongs to a pending state.
 fn pending_entry(state: ResourceState) -> EntryName {
     match state {
         ResourceState::OfflinePending => EntryName::Offline,

@@ -1,4 +1,4 @@
-//! Counting failures: the restart ladder of a resource and the failover limit of a group.
+//! Counts failures, for the restart policy of a resource and the failover limit of a group.
 //!
 //! Facts: reference sections 1.1 (RestartThreshold, RestartPeriod), 1.2 (failure ladder), 3
 //! (FailoverThreshold) and 13 (counters are compared at the next failure, no timer clears them).
@@ -9,7 +9,7 @@ use base::Timestamp;
 
 use crate::rcm::model::{ResourceSettings, RestartAction};
 
-/// Events within a window that starts with the first of them.
+/// A count of events within a time window that starts with the first of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) struct Window {
     start: Timestamp,
@@ -17,8 +17,7 @@ pub(crate) struct Window {
 }
 
 impl Window {
-    /// Counts one more event and answers how many there are in the window now; a window that is
-    /// over starts anew.
+    /// Counts an event and returns the new count. If the window has expired, a new one starts.
     pub(crate) fn add(&mut self, now: Timestamp, period: Duration) -> u32 {
         if self.count == 0 || now.since(self.start) > period {
             *self = Self {
@@ -30,7 +29,7 @@ impl Window {
         self.count
     }
 
-    /// A window that began `age` before `now` with `count` events so far.
+    /// Creates a window that began `age` before `now`, with `count` events so far.
     pub(crate) fn resumed(now: Timestamp, count: u32, age: Duration) -> Self {
         let start = now
             .0
@@ -41,12 +40,12 @@ impl Window {
         }
     }
 
-    /// How long ago it began.
+    /// Returns how long ago the window began.
     pub(crate) fn age(&self, now: Timestamp) -> Duration {
         now.since(self.start)
     }
 
-    /// Events in the window at `now`.
+    /// Returns the number of events, or 0 if the window has expired.
     pub(crate) fn count(&self, now: Timestamp, period: Duration) -> u32 {
         if now.since(self.start) > period {
             0
@@ -56,20 +55,21 @@ impl Window {
     }
 }
 
-/// What follows a resource's failure.
+/// The reaction to a resource's failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
     /// It stays failed.
     Stay,
     /// It is started again on this node.
     Restart { attempt: u32, delay: Duration },
-    /// Its restarts are used up; nothing but the retry period follows.
+    /// Its restarts are used up; it is only retried after RetryPeriodOnFailure.
     GiveUp,
-    /// Its restarts are used up, and the group is to go elsewhere.
+    /// Its restarts are used up, and the group fails over.
     FailOver,
 }
 
-/// Counts a failure and returns what follows: the (threshold + 1)-th inside the window escalates.
+/// Counts a failure and returns the reaction. It escalates once the count in the window exceeds
+/// RestartThreshold.
 pub(crate) fn on_failure(
     settings: &ResourceSettings,
     window: &mut Window,

@@ -1,10 +1,10 @@
-//! LooksAlive and IsAlive: when they are asked and what an answer means.
+//! Schedules LooksAlive and IsAlive, and handles their results.
 //!
-//! Facts: reference sections 1.1, 1.2 and 2. A false LooksAlive only brings IsAlive forward; a
-//! false IsAlive fails and terminates the resource; the same interval runs again from the moment of
-//! the question; leaving Online cancels both. A poll touches its resource and
-//! the deadlines and nothing else. An IP address whose interface was declared failed says no by
-//! itself: at its next LooksAlive up to 2012, within the event from 2012 R2 on (section 13).
+//! Facts: reference sections 1.1, 1.2 and 2. A failed LooksAlive only triggers IsAlive; a failed
+//! IsAlive fails and terminates the resource; each interval is counted from the start of the
+//! previous call; leaving Online cancels both. A poll changes only its resource and the deadlines.
+//! An IP address whose interface was declared failed fails without a call to its host: at its next
+//! LooksAlive up to 2012, immediately from 2012 R2 on (section 13).
 
 use base::{EntryName, Feature, NetworkId, Notice, ResourceId, ResourceState};
 
@@ -20,7 +20,7 @@ use crate::rcm::{EntryPoint, EntryResult};
 use crate::restype::ResourceKind;
 
 impl Resources {
-    /// A poll timer ended. The question waits while another call is in flight.
+    /// Handles an expired poll timer. The check waits while another call is in flight.
     pub(crate) fn poll_due(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -37,8 +37,8 @@ impl Resources {
         }
     }
 
-    /// Asks the poll that is due, the quick one first; but only once, or one that takes longer than
-    /// its interval would never let IsAlive be asked.
+    /// Runs the check that is due. LooksAlive goes before IsAlive, but only once, so that a
+    /// LooksAlive that takes longer than its interval cannot starve IsAlive.
     pub(crate) fn poll_next(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -94,7 +94,7 @@ impl Resources {
             is_alive_interval,
             ..
         } = resource.intervals;
-        // The next one is counted from this question; leaving Online cancels it.
+        // The next check is timed from the start of this one; leaving Online cancels it.
         match entry {
             EntryName::IsAlive => resource.set(Timer::IsAlive, now + is_alive_interval),
             _ => resource.set(Timer::LooksAlive, now + looks_alive_interval),
@@ -109,8 +109,8 @@ impl Resources {
         }
     }
 
-    /// Whether the flag of a failed interface answers a health check: those of an address, or of a
-    /// name where the two have each other's checks.
+    /// Returns whether a failed interface makes a resource's health checks fail: those of an
+    /// address, or of its name if SwapNameAndAddressChecks is set.
     fn is_cut_off(&self, model: &Model, id: ResourceId) -> bool {
         if !model.cluster.swapped_checks {
             return self.networks.interface_is_down(model, id);
@@ -121,7 +121,7 @@ impl Resources {
             && addresses.any(|it| self.networks.interface_is_down(model, it))
     }
 
-    /// A health check that needs no call has this result.
+    /// Completes a health check that needs no call to a host, with the result `alive`.
     pub(crate) fn answer_at_once(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -140,7 +140,7 @@ impl Resources {
         self.call_next(turn, groups, id);
     }
 
-    /// A poll was answered.
+    /// Handles the result of a health check.
     pub(crate) fn answered(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -154,7 +154,7 @@ impl Resources {
         }
         match (entry, result) {
             (entry, EntryResult::Success | EntryResult::Watched) => {
-                // The quick look finds a share that cannot be read.
+                // Only IsAlive clears the flag, because LooksAlive passes for an unreadable share.
                 if let Some(resource) = self.records.get_mut(&id) {
                     resource.unreadable &= entry != EntryName::IsAlive;
                 }
@@ -179,7 +179,7 @@ impl Resources {
         }
     }
 
-    /// IsAlive is asked at once; nothing else follows from a false LooksAlive.
+    /// Logs a failed LooksAlive and calls IsAlive at once.
     fn looks_alive_failed(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
         if let Some(resource) = self.records.get_mut(&id) {
             resource.polls.is_alive = false;
@@ -190,7 +190,7 @@ impl Resources {
         self.ask_is_alive(turn, groups, id, true);
     }
 
-    /// Online gave an event handle: LooksAlive is not asked while this lasts.
+    /// Stops polling LooksAlive, because Online has returned an event handle.
     pub(crate) fn watch(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         if let Some(resource) = self.records.get_mut(&id) {
             resource.watched = true;
@@ -199,8 +199,8 @@ impl Resources {
         }
     }
 
-    /// The event handle of a resource was signalled. Documents disagree on what follows (conflict
-    /// C1): IsAlive verifies it, or it is terminated at once; a property of the cluster chooses.
+    /// Handles a signalled event handle. The sources disagree (conflict C1) on whether IsAlive
+    /// verifies the failure or the resource is terminated at once, so a cluster property chooses.
     pub(crate) fn signalled(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -226,7 +226,7 @@ impl Resources {
         self.records.get(&id).is_some_and(|it| it.maintenance)
     }
 
-    /// An interface of this node changed.
+    /// Records an interface's state. From 2012 R2 on, fails its online addresses when it goes down.
     pub(crate) fn interface_changed(
         &mut self,
         turn: &mut Turn<'_, '_>,

@@ -1,7 +1,7 @@
-//! The record of one resource that this node runs or would run, and its state changes.
+//! The record of a resource on this node, and its state changes.
 //!
 //! Facts: reference sections 1.1 (pending timeout), 1.4 (at most one entry point at a time, except
-//! Terminate) and 1.5. What calls what, and when, is in `entry`.
+//! Terminate) and 1.5. `entry` calls the entry points.
 
 use std::time::Duration;
 
@@ -44,7 +44,7 @@ base::timers! {
     }
 }
 
-/// Who runs it on this node.
+/// The component that runs a resource on this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
     Host(HostId),
@@ -52,7 +52,7 @@ pub(crate) enum Place {
     Share,
 }
 
-/// How far a pending state has come.
+/// The progress of a pending state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) enum Phase {
     /// The entry point was not called yet: its host starts, or another call is in flight.
@@ -73,15 +73,15 @@ pub(crate) struct Call {
     pub since: Timestamp,
 }
 
-/// How far the checkpoints of a resource are that comes online.
+/// The progress of restoring a resource's checkpoints before Online.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) enum Restoring {
-    /// Nobody was asked.
+    /// The restore has not been requested yet.
     #[default]
     Wanted,
-    /// The checkpoint manager was asked.
+    /// The checkpoint manager is restoring them.
     Asked,
-    /// They are in place.
+    /// They are restored.
     Done,
 }
 
@@ -90,7 +90,7 @@ pub(crate) enum Restoring {
 pub(crate) struct PollsDue {
     pub looks_alive: bool,
     pub is_alive: bool,
-    /// IsAlive has let a LooksAlive go first already.
+    /// Whether the due IsAlive has waited for one LooksAlive already.
     pub has_waited: bool,
 }
 
@@ -99,16 +99,17 @@ pub(crate) struct PollsDue {
 pub(crate) struct Resource {
     pub group: GroupId,
     pub state: ResourceState,
-    /// It is to run while its group runs (persistent state, administrator).
+    /// It should be online while its group runs, by PersistentState or an administrator's command.
     pub wanted: bool,
-    /// It failed and may not be started until a timer or an administrator lets it.
+    /// It has failed or lacks room, and may not start until a timer or an administrator releases
+    /// it.
     pub held: bool,
-    /// The retry after giving up is under way: one more failure ends it.
+    /// The one retry after giving up is under way; if that fails, the resource stays failed.
     pub last_try: bool,
     pub phase: Phase,
     /// The call in flight, unless it is Terminate.
     pub call: Option<Call>,
-    /// Terminate is to be called as soon as it may.
+    /// Terminate is to be called as soon as possible.
     pub terminate: bool,
     /// The call of Terminate in flight.
     pub terminating: Option<Call>,
@@ -120,34 +121,34 @@ pub(crate) struct Resource {
     pub polls: PollsDue,
     /// Online gave an event handle: LooksAlive is never asked (reference section 1.2).
     pub watched: bool,
-    /// It is a share that cannot be read, and another one of its file server can.
+    /// It is an unreadable share, tolerated because another share of its file server is readable.
     pub unreadable: bool,
     /// It is a virtual machine, and the loss of its protected network has been logged.
     pub disconnected: bool,
-    /// Maintenance mode: what the health checks answer is ignored (reference section 1.1).
+    /// Maintenance mode: the results of health checks are ignored (reference section 1.1).
     pub maintenance: bool,
-    /// How far the checkpoints are that precede Online.
+    /// The progress of the checkpoint restore that precedes Online.
     pub checkpoints: Restoring,
     /// A control code that waits for its turn or for its answer.
     pub control: Option<Control>,
     pub failures: Window,
     pub intervals: TypeSettings,
-    /// Longest call of an entry point; `None`: nobody watches (2003 without deadlock detection).
+    /// The timeout of an entry point call; `None` in 2003 without deadlock detection.
     pub deadlock_timeout: Option<Duration>,
     pub timers: Timers<Timer, { Timer::COUNT }>,
-    /// The time it is entered under in the deadlines.
+    /// The time of its entry in the deadline index.
     pub armed: Timestamp,
 }
 
 impl Resource {
-    /// Whether nothing of it runs and nothing is on its way.
+    /// Returns whether it is Offline or Failed, with no Terminate due or in flight.
     pub(crate) fn is_down(&self) -> bool {
         matches!(self.state, ResourceState::Offline | ResourceState::Failed)
             && !self.terminate
             && self.terminating.is_none()
     }
 
-    /// Down, not failed, and no call is left in its host.
+    /// Returns whether it is Offline, with no call due or in flight.
     pub(crate) fn is_settled_offline(&self) -> bool {
         self.state == ResourceState::Offline && self.is_down() && self.call.is_none()
     }
@@ -160,7 +161,7 @@ impl Resource {
         self.timers.clear(timer);
     }
 
-    /// Calls under way have to return by `at`, or their host is killed.
+    /// Moves the timeouts of the calls in flight forward to `at`, if that is earlier.
     pub(crate) fn hasten_calls(&mut self, at: Timestamp) {
         if self.call.is_some() {
             self.timers.hasten(Timer::Call, at);
@@ -170,12 +171,12 @@ impl Resource {
         }
     }
 
-    /// The earliest timer that is due.
+    /// Removes and returns the earliest timer that is due.
     pub(crate) fn pop_due(&mut self, now: Timestamp) -> Option<Timer> {
         self.timers.pop_due(now)
     }
 
-    /// The call in flight is not waited for any longer.
+    /// Stops waiting for the call in flight.
     pub(crate) fn forget_call(&mut self) {
         self.call = None;
         self.is_delayed = false;
@@ -183,7 +184,7 @@ impl Resource {
         self.clear(Timer::Delay);
     }
 
-    /// Forgets whatever was in flight: it ended with its host.
+    /// Forgets all calls in flight, after the host has ended.
     pub(crate) fn forget_calls(&mut self) {
         self.forget_call();
         self.checkpoints = Restoring::default();
@@ -193,7 +194,7 @@ impl Resource {
     }
 }
 
-/// The host that is a resource's own.
+/// Returns the ID of a resource's separate host.
 pub(crate) fn own_host(resource: ResourceId) -> HostId {
     HostId(resource.0.saturating_add(1))
 }
@@ -218,7 +219,7 @@ fn place(resource: ResourceId, settings: &ResourceSettings, isolated: bool) -> P
 }
 
 impl Resources {
-    /// Makes the record of a resource of `group`, offline.
+    /// Creates the record of a resource of `group`, in the state Offline.
     pub(crate) fn add_resource(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, id: ResourceId) {
         let model = turn.model;
         let Some(settings) = model.resources.get(&id) else {
@@ -255,7 +256,7 @@ impl Resources {
         self.publish_state(id);
     }
 
-    /// Takes new settings over. A change of the monitor applies when the resource is next down.
+    /// Updates a record from the model. A change of SeparateMonitor applies at the next Online.
     pub(crate) fn refresh_resource(&mut self, turn: &Turn<'_, '_>, id: ResourceId) {
         let model = turn.model;
         let (Some(resource), Some(settings)) =
@@ -268,8 +269,8 @@ impl Resources {
         resource.deadlock_timeout = longest_call(model, settings);
     }
 
-    /// Decides anew where a resource runs, before it comes online; an instance in another host is
-    /// closed.
+    /// Assigns a resource its host before it comes online, and closes its instance in a previous
+    /// host.
     pub(crate) fn place_resource(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let (Some(resource), Some(settings)) =
             (self.records.get_mut(&id), turn.model.resources.get(&id))
@@ -290,7 +291,7 @@ impl Resources {
         }
     }
 
-    /// Takes a resource's record away.
+    /// Removes a resource's record.
     pub(crate) fn remove_resource(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         if let Some(mut resource) = self.records.remove(&id) {
             turn.deadlines
@@ -299,7 +300,7 @@ impl Resources {
         }
     }
 
-    /// Brings the deadlines in step with a resource's timers.
+    /// Updates the deadline index from a resource's timers.
     pub(crate) fn arm_resource(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         if let Some(resource) = self.records.get_mut(&id) {
             let at = resource.timers.deadline();
@@ -371,7 +372,8 @@ impl Resources {
         }
     }
 
-    /// What a change of state entails: a report, a new snapshot and another look at the group.
+    /// Follows up a state change: updates the deadline, reports and publishes the state, and marks
+    /// the group for settling.
     fn note_change(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -400,7 +402,8 @@ impl Resources {
             .and_then(|resource| groups.records.get(&resource.group));
         match (cause, group) {
             (Cause::Broke, _) => StateChangeCause::Failover,
-            // Why a group once came says nothing about a resource that goes offline in it.
+            // The cause of the group's arrival does not apply to a resource that goes offline
+            // later.
             (Cause::OfflineBegun | Cause::WentOffline, Some(group)) if group.leaving.is_none() => {
                 StateChangeCause::Unknown
             }

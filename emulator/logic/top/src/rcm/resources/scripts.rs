@@ -1,9 +1,8 @@
-//! Generic scripts that hang: their host goes on without them and runs nothing of them any more.
+//! Hung generic scripts: the host keeps running, and refuses all further calls of the script.
 //!
 //! Facts: reference section 2 (a script that hangs: event 1232, then everything is refused, 1233;
-//! 2008 and later). How long a call of a script may take is unsourced: here as long as a pending
-//! resource may be silent, and never longer than any other call. Only the end of the host makes the
-//! script run again on its node.
+//! 2008 and later). The timeout of a script's call is unsourced: here it is PendingTimeout, capped
+//! by DeadlockTimeout. The script can run on that node again only after its host has restarted.
 
 use std::time::Duration;
 
@@ -16,7 +15,7 @@ use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 
 impl Resources {
-    /// The call of a resource lasts too long. If it is a script, it is given up; whether it is one.
+    /// Abandons a resource whose call has timed out, if it is a script. Returns whether it did.
     pub(crate) fn give_up_script(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -39,7 +38,7 @@ impl Resources {
         if !is_script || !times_out {
             return false;
         }
-        // The host lets go of it, without what has not returned.
+        // Close the instance without waiting for the hung call.
         self.close(turn, id, host);
         self.hosts.entry(host).or_default().refused.insert(id);
         let event = ResourceEvent::ScriptTimedOut;
@@ -51,7 +50,7 @@ impl Resources {
         true
     }
 
-    /// Whether a host runs nothing of a resource any more. Then it does not come online.
+    /// Fails a script that its host refuses to run. Returns whether it did.
     pub(crate) fn refuses_script(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -76,7 +75,7 @@ impl Resources {
     }
 }
 
-/// The longest call of an entry point of a resource; absent where nobody watches.
+/// Returns the timeout of a resource's entry point calls; `None` without deadlock detection.
 pub(crate) fn longest_call(model: &Model, settings: &ResourceSettings) -> Option<Duration> {
     let longest = model.deadlock_timeout(settings);
     match settings.kind().is_script() {

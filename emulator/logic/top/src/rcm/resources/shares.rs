@@ -1,8 +1,8 @@
-//! The shares of a file server, which it checks as a whole.
+//! Checks the shares of a file server as a whole.
 //!
-//! From 2008 on a share that cannot be read is told, and tolerated while another share of the same
-//! file server can be read; so published logs of real clusters have it. Shares are of one file
-//! server if they are reached under the same network name.
+//! From 2008 on an unreadable share is logged, but tolerated while another share of the same file
+//! server is readable, as published logs of real clusters show. Shares belong to the same file
+//! server if they depend on the same network name.
 
 use base::{Feature, Notice, ResourceId, ResourceState};
 
@@ -14,8 +14,8 @@ use crate::rcm::turn::Turn;
 use crate::restype::ResourceKind;
 
 impl Resources {
-    /// IsAlive of a resource said no: whether that is tolerated. It is told once, until the share
-    /// can be read again.
+    /// Returns whether a resource's failed IsAlive is tolerated. Logs that once, until the share is
+    /// readable again.
     pub(crate) fn tolerates_share_failure(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -40,7 +40,7 @@ impl Resources {
         true
     }
 
-    /// Another share of the same file server that can be read.
+    /// Returns another share of the same file server that is readable.
     fn other_readable_share(
         &self,
         model: &Model,
@@ -59,7 +59,7 @@ impl Resources {
             .find(|it| self.server_of(model, *it) == Some(server))
     }
 
-    /// The network name that a share is reached under.
+    /// Returns the network name that a share depends on.
     fn server_of(&self, model: &Model, id: ResourceId) -> Option<ResourceId> {
         let kind = |id: &ResourceId| model.resources.get(id).map(|it| it.kind());
         if kind(&id) != Some(ResourceKind::FileShare) {

@@ -1,5 +1,5 @@
-//! Plug-ins and resource DLLs are open on every possible owner, so that each hears of virtual
-//! servers.
+//! Keeps plug-ins and resource DLLs open on every possible owner, so that each is notified of
+//! virtual servers.
 //!
 //! Clauses: PLUG-3. A host that ends is started again by the next view, change of configuration or
 //! notification. An Open that fails is repeated only when the resource is to come online here.
@@ -16,7 +16,7 @@ use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 use crate::rcm::{EntryPoint, EntryResult, HostCommand, Output, VirtualServer};
 
-/// What the host of a plug-in does before its resource comes online.
+/// The state of a plug-in's host before its resource comes online.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Standby {
     /// The call of Open that has not returned.
@@ -45,7 +45,7 @@ impl Resources {
         }
     }
 
-    /// Tells every plug-in that this node may own.
+    /// Notifies every plug-in that this node may own of a change of a virtual server.
     pub(crate) fn notify_plug_ins(&mut self, turn: &mut Turn<'_, '_>, server: &VirtualServer) {
         for id in self.plug_ins.clone() {
             let unsent = &mut self.hosts.entry(own_host(id)).or_default().standby.unsent;
@@ -57,21 +57,21 @@ impl Resources {
         }
     }
 
-    /// A host has started, which may be that of a plug-in.
+    /// Opens the plug-in of a host that has just started, if the host has one.
     pub(crate) fn stand_by_in(&mut self, turn: &mut Turn<'_, '_>, host: HostId) {
         if let Some(id) = self.plug_ins.iter().find(|it| own_host(**it) == host) {
             self.stand_by(turn, *id);
         }
     }
 
-    /// Whether a call is the Open that a host stands by with.
+    /// Returns whether a call is a host's standby Open.
     pub(crate) fn is_standby_open(&self, host: HostId, call: CallId) -> bool {
         self.hosts
             .get(&host)
             .is_some_and(|it| it.standby.opening == Some(call))
     }
 
-    /// That Open has returned; an Online may have waited for it.
+    /// Handles the result of a standby Open, which an Online may have waited for.
     pub(crate) fn standby_opened(
         &mut self,
         turn: &mut Turn<'_, '_>,

@@ -4,22 +4,23 @@
 
 use base::ResourceState;
 
-/// What happened to a resource.
+/// The cause of a state transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Cause {
-    /// It is to come online; its entry points follow.
+    /// The resource begins to come online.
     OnlineBegun,
-    /// Online ended well.
+    /// Online has succeeded.
     CameOnline,
-    /// It is to go offline, gracefully or by Terminate.
+    /// The resource begins to go offline, gracefully or by Terminate.
     OfflineBegun,
     /// It is down: Offline ended, Terminate ended, or its host is gone.
     WentOffline,
-    /// Online failed, IsAlive said no, its host died, or somebody called it inoperable.
+    /// Online or IsAlive has failed, the host has died, or an administrator has failed the
+    /// resource.
     Broke,
 }
 
-/// The state that follows, if the table has that edge. A pair that is missing is a bug of the
+/// Returns the next state, or `None` if the table has no such transition, which is a bug of the
 /// caller.
 pub(crate) fn next(state: ResourceState, cause: Cause) -> Option<ResourceState> {
     use ResourceState::{Failed, Offline, OfflinePending, Online, OnlinePending};

@@ -60,7 +60,7 @@ impl Resources {
         let is_healthy = match (self.faults.of(id, entry).is_healthy, place) {
             (Some(answer), _) => answer,
             (None, Place::Disk(disk)) if entry == EntryName::IsAlive => {
-                // The answer carries no call: it is matched by the entry point in flight.
+                // The report has no call ID, so it is matched with the IsAlive in flight.
                 self.begin_call(turn, id, entry);
                 let request = clusdisk::Request::Check;
                 return turn.emit(Output::Disk { disk, request });
@@ -74,7 +74,7 @@ impl Resources {
         self.answer_at_once(turn, groups, id, entry, is_healthy);
     }
 
-    /// A call took too long. There is no process to kill: it is not waited for any longer.
+    /// Abandons a device's call that has timed out; there is no host process to kill.
     pub(crate) fn abandon_device_call(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -92,12 +92,13 @@ impl Resources {
         }
     }
 
-    /// Whether a fault holds a call, so that no report of the device is its answer.
+    /// Returns whether a fault delays a resource's call, so that no report of the device can be its
+    /// result.
     fn is_delayed(&self, id: ResourceId) -> bool {
         self.records.get(&id).is_some_and(|it| it.is_delayed)
     }
 
-    /// A disk or the share finished what it was asked for.
+    /// Handles the result of Online or Offline of a disk or witness share.
     fn device_finished(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -109,7 +110,7 @@ impl Resources {
         self.call_next(turn, groups, id);
     }
 
-    /// The cluster disk driver reports on a disk that a resource here may stand for.
+    /// Handles a report of the cluster disk driver, if the disk has a resource on this node.
     pub(crate) fn disk_report(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -122,7 +123,7 @@ impl Resources {
         match &report.report {
             clusdisk::Report::Lost => self.disk_lost(turn, groups, id),
             _ if self.is_delayed(id) => {}
-            // The reservation is had; the disk is online once its volume can be used.
+            // The reservation is held; the disk is online once its volume is mounted.
             clusdisk::Report::Held if self.state_of(id) == ResourceState::OnlinePending => {
                 let (disk, request) = (report.disk, mount(turn, id));
                 turn.emit(Output::Disk { disk, request });
@@ -145,7 +146,7 @@ impl Resources {
         }
     }
 
-    /// Ownership was lost unexpectedly (event 1038): no poll is waited for.
+    /// Fails a disk whose reservation was lost (event 1038), without waiting for a health check.
     fn disk_lost(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
         let state = self.state_of(id);
         if matches!(state, ResourceState::Online | ResourceState::OnlinePending) {
@@ -166,7 +167,7 @@ impl Resources {
         }
     }
 
-    /// The root of the volume was listed, for Online or for IsAlive, or could not be.
+    /// Handles the result of listing the volume's root, for Online or for IsAlive.
     fn disk_checked(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -187,7 +188,8 @@ impl Resources {
         }
     }
 
-    /// The resource of a witness disk follows the reports of the disk, like any other.
+    /// Handles an event of the witness manager. The resource of a witness disk otherwise follows
+    /// the disk driver's reports, like any disk.
     pub(crate) fn witness_event(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -233,7 +235,7 @@ impl Resources {
     }
 }
 
-/// Gets the device of a resource for this node.
+/// Requests the reservation of a disk, or the lock of the witness share.
 fn acquire(turn: &mut Turn<'_, '_>, place: Place) {
     let request = clusdisk::Request::Arbitrate { for_quorum: false };
     ask(
@@ -246,7 +248,7 @@ fn acquire(turn: &mut Turn<'_, '_>, place: Place) {
     );
 }
 
-/// Gives the device of a resource back.
+/// Releases the reservation of a disk, or the lock of the witness share.
 pub(crate) fn release(turn: &mut Turn<'_, '_>, place: Place) {
     ask(
         turn,
@@ -262,7 +264,7 @@ fn ask(turn: &mut Turn<'_, '_>, place: Place, request: clusdisk::Request, input:
         Place::Disk(disk) if witness != Witness::Disk(disk) => {
             turn.emit(Output::Disk { disk, request })
         }
-        // It has been replaced, and the witness manager has released it.
+        // The share is not the witness any more, and the witness manager has released it.
         Place::Share if !witness.is_file() => {}
         _ => turn.emit(Output::Witness(input)),
     }

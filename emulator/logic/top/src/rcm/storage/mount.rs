@@ -1,8 +1,8 @@
-//! Whether the volume of a disk is checked before it is mounted.
+//! Decides whether the volume of a disk is checked before it is mounted.
 //!
 //! Facts: reference section 2.1. In 2003 SkipChkdsk and ConditionalMount decide, since 2008
-//! DiskRunChkDsk. What its value 3, a check that repairs nothing, does with a corrupt volume is
-//! unsourced: here it is mounted as it is.
+//! DiskRunChkDsk. The effect of its value 3, a check without repair, on a corrupt volume is
+//! unsourced: here the volume is mounted as it is.
 
 use base::{Feature, ResourceId};
 use bottom::clusdisk::{Repair, Request};
@@ -11,7 +11,7 @@ use crate::api::private;
 use crate::rcm::model::ResourceSettings;
 use crate::rcm::turn::Turn;
 
-/// What the cluster disk driver is asked for when a disk comes online.
+/// Returns the mount request for a disk that comes online.
 pub(crate) fn mount(turn: &Turn<'_, '_>, id: ResourceId) -> Request {
     let facts = turn.middle();
     let key = format!("{}\\{}", ResourceSettings::key(id), private::SUBKEY);

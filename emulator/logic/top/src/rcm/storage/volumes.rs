@@ -1,4 +1,4 @@
-//! Cluster shared volumes: what csvfs has to know of them, and what programs read and write there.
+//! Cluster shared volumes: sends their owners and states to csvfs, and passes on programs' I/O.
 //!
 //! Clauses: BOT-4. A shared volume is a
 //! Physical Disk resource; its owner is the coordinator. Reads and writes of programs come in as
@@ -25,25 +25,25 @@ use crate::rcm::requests::commands::{Origin, Refusal, answer};
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
-/// Reads and writes of programs that are under way at once.
+/// The maximum number of concurrent reads and writes.
 const REQUESTS_MAX: usize = 64;
-/// Whether an administrator has everything go through the coordinator; our name.
+/// The value by which an administrator redirects all I/O through the coordinator; our name.
 pub(crate) const REDIRECTED: &str = "RedirectedAccess";
-/// Whether the volume is in maintenance mode; our name for where that is kept.
+/// The value that stores a volume's maintenance mode; our name.
 pub(crate) const MAINTENANCE: &str = "MaintenanceMode";
 
-/// What is known of shared volumes.
+/// The shared volumes, and the I/O requests in flight.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Volumes {
     /// Resources that are disks of shared volumes.
     disks: Vec<(ResourceId, DiskId)>,
-    /// The hive that the flags in `told` were read from, unless `disks` were read since.
+    /// The hive that the flags in `told` were read from; `None` after `disks` has been reread.
     flags_source: Option<Arc<Hive>>,
-    /// As last told.
+    /// The roles that were last sent to csvfs.
     told: BTreeMap<DiskId, Role>,
     requests: BTreeMap<u64, Origin>,
     tickets: u64,
-    /// Disks of the cluster as last told.
+    /// The cluster's disks that were last sent to the partition manager.
     known: BTreeSet<DiskId>,
 }
 
@@ -61,7 +61,8 @@ impl Volumes {
         known.map(|(_, disk)| *disk)
     }
 
-    /// The resource and the group of the shared volume that a group's virtual machine is on.
+    /// Returns the resource and the group of the shared volume that a group's virtual machine is
+    /// on.
     pub(crate) fn volume_of(&self, model: &Model, group: GroupId) -> Option<(ResourceId, GroupId)> {
         let mut resources = model.of_group(group);
         let wanted = resources.find_map(|(_, it)| it.parameters.hosted()?.volume())?;
@@ -70,7 +71,7 @@ impl Volumes {
         (of != group).then_some((*id, of))
     }
 
-    /// Tells the partition manager which disks belong to the cluster, if that has changed.
+    /// Sends the set of the cluster's disks to the partition manager, if it has changed.
     pub(crate) fn send_cluster_disks(&mut self, turn: &mut Turn<'_, '_>) {
         let disk = |settings: &ResourceSettings| settings.parameters.disk();
         let disks: BTreeSet<DiskId> = turn.model.resources.values().filter_map(disk).collect();
@@ -80,8 +81,8 @@ impl Volumes {
         }
     }
 
-    /// What the cluster agrees on before maintenance mode of a shared volume changes: every member
-    /// has to stop using it.
+    /// Returns the change that sets a shared volume's maintenance mode. It needs a global update,
+    /// because every member has to stop using the volume.
     pub(crate) fn maintenance_changes(
         &self,
         turn: &Turn<'_, '_>,
@@ -97,7 +98,7 @@ impl Volumes {
         vec![Change::Hive(HiveChange::Set { key, name, value })]
     }
 
-    /// Validates a program's read or write before it is taken on.
+    /// Validates a program's read or write.
     pub(crate) fn validate_volume_io(
         &self,
         model: &Model,
@@ -124,7 +125,7 @@ impl Volumes {
         }
     }
 
-    /// A program on this node reads or writes; the answer follows.
+    /// Passes a program's read or write to csvfs. The reply is sent later.
     pub(crate) fn volume_io(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -144,7 +145,7 @@ impl Volumes {
         turn.emit(Output::VolumeIo { ticket, disk, io });
     }
 
-    /// A program's read or write has ended.
+    /// Replies to a program's read or write that has ended.
     pub(crate) fn volume_io_done(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -173,7 +174,7 @@ impl Volumes {
 }
 
 impl Supervisor {
-    /// Tells csvfs what the cluster makes of its volumes, if that has changed.
+    /// Sends the owner, state and flags of each shared volume to csvfs, if any has changed.
     pub(crate) fn send_volume_roles(&mut self, turn: &mut Turn<'_, '_>) {
         if self.groups.volumes.disks.is_empty() && self.groups.volumes.told.is_empty() {
             return;
@@ -228,7 +229,7 @@ impl Supervisor {
 }
 
 impl Groups {
-    /// Maintenance mode ends when the disk is no longer online.
+    /// Ends the maintenance mode of a shared volume whose disk has gone offline or failed.
     pub(crate) fn end_maintenance(&self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let changes = self.volumes.maintenance_changes(turn, id, false);
         if !changes.is_empty() {
@@ -237,7 +238,7 @@ impl Groups {
     }
 }
 
-/// Whether a shared volume is redirected, and whether it is in maintenance mode.
+/// Returns whether a shared volume is redirected, and whether it is in maintenance mode.
 fn read_flags(hive: &Hive, id: ResourceId) -> [bool; 2] {
     let key = ResourceSettings::key(id);
     [REDIRECTED, MAINTENANCE].map(|name| hive.dword(&key, name).unwrap_or(0) != 0)

@@ -1,5 +1,5 @@
-//! The witness resource of the core group: whether it is in service, and that the group follows the
-//! node that holds the witness (QRM-3 to QRM-5, DM-9).
+//! Tracks whether the witness resource is in service, and moves the core group to the node that
+//! holds the witness (QRM-3 to QRM-5, DM-9).
 
 use base::{Feature, NodeId, NodeSet, QuorumModel, ResourceId, ResourceState};
 use middle::settings::Witness;
@@ -12,7 +12,7 @@ use crate::rcm::turn::Turn;
 use crate::rcm::{Message, Output};
 use crate::restype::{ResourceKind, ResourceParameters};
 
-/// What this node knows of the witness resource.
+/// The state of the witness resource, as seen by this node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct WitnessResource {
     /// The resource, while it has failed or is kept offline.
@@ -22,14 +22,14 @@ pub(crate) struct WitnessResource {
 }
 
 impl WitnessResource {
-    /// Whether it is neither failed nor kept offline.
+    /// Returns whether the resource is neither failed nor kept offline.
     pub(crate) fn serves(&self) -> bool {
         self.out_of_service.is_none()
     }
 
-    /// Tells quorum when the witness resource has failed or is kept offline, and when it is online
-    /// again: in between the witness has no vote (reference section 13). One that changes hands
-    /// keeps it.
+    /// Notifies the quorum manager when the witness resource fails or is kept offline, and when it
+    /// is online again. In between the witness has no vote (reference section 13). It keeps its
+    /// vote during a move.
     pub(crate) fn send_witness_state(&mut self, turn: &mut Turn<'_, '_>) {
         let resource = witness_resource(turn);
         let rows = &turn.middle().objects.resources;
@@ -53,8 +53,8 @@ impl WitnessResource {
 }
 
 impl Groups {
-    /// The core group follows the witness (reference section 3.1): a node that holds it for the
-    /// view while another member owns the core group has the group moved here.
+    /// Asks the core group's owner to move that group here, if this node holds the witness for the
+    /// view (reference section 3.1).
     pub(crate) fn claim_core_group(&self, turn: &mut Turn<'_, '_>) {
         let others = members(turn).without(turn.me());
         if let Some(owner) = turn.middle().objects.core_owner()
@@ -86,8 +86,8 @@ impl Groups {
         }
     }
 
-    /// Whether a resource that goes offline is a quorum disk on its way to another node. The update
-    /// that moves it is written there first, so it stays reserved until then.
+    /// Keeps the reservation of a quorum disk that goes offline for a move, because the update that
+    /// moves it has to be written to it first. Returns whether it does.
     pub(crate) fn retain_quorum_disk(&self, turn: &mut Turn<'_, '_>, id: ResourceId) -> bool {
         let leaving = self
             .records
@@ -104,14 +104,14 @@ impl Groups {
     }
 }
 
-/// The resource of the core group that stands for the witness.
+/// Returns the core group's resource for the configured witness.
 pub(crate) fn witness_resource(turn: &Turn<'_, '_>) -> Option<ResourceId> {
     witness_in(turn.model, turn.middle().settings.witness)
 }
 
-/// Whether the witness share is no resource of its own but a property of one that stays online: in
-/// 2003, where it is asked when its vote is needed and counts if it can be reached (reference
-/// section 13).
+/// Returns whether the witness share is used on demand, as in 2003. There it is a property of a
+/// resource that stays online; it is contacted when its vote is needed, and counts if it is
+/// reachable (reference section 13).
 pub(crate) fn is_asked_on_demand(turn: &Turn<'_, '_>) -> bool {
     turn.middle()
         .settings
@@ -119,7 +119,7 @@ pub(crate) fn is_asked_on_demand(turn: &Turn<'_, '_>) -> bool {
         .has(Feature::OnDemandWitness)
 }
 
-/// The resource of the core group that stands for a witness.
+/// Returns the core group's resource for a witness.
 #[must_use]
 pub fn witness_in(model: &Model, witness: Witness) -> Option<ResourceId> {
     let is_witness = |parameters: &ResourceParameters| match witness {

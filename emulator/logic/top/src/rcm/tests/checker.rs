@@ -1,4 +1,4 @@
-//! Checks every state change that a node tells: allowed edges, dependency order, one owner.
+//! Checks every state change that a node logs: allowed transitions, dependency order, one owner.
 
 use std::collections::BTreeMap;
 
@@ -7,13 +7,13 @@ use base::{NodeId, ResourceId};
 
 use crate::rcm::model::Model;
 
-/// States of all resources on all nodes, as their notices tell.
+/// The states of all resources on all nodes, according to their notices.
 #[derive(Default)]
 pub(super) struct Checker {
     states: BTreeMap<(NodeId, ResourceId), ResourceState>,
 }
 
-/// A rule that was broken, in words.
+/// The description of a broken rule.
 pub(super) type Violation = String;
 
 /// The edges that the state table may have, written down a second time.
@@ -34,12 +34,12 @@ impl Checker {
         self.states.get(&(node, id)).copied().unwrap_or_default()
     }
 
-    /// A node ended: nothing of it runs.
+    /// Forgets the resources of a node that has ended.
     pub(super) fn forget(&mut self, node: NodeId) {
         self.states.retain(|(owner, _), _| *owner != node);
     }
 
-    /// Takes in one state change; `owned` if the object table gives the group to this node.
+    /// Checks one state change; `owned` if the object table gives the group to this node.
     pub(super) fn see(
         &mut self,
         model: &Model,
@@ -65,7 +65,7 @@ impl Checker {
         Ok(())
     }
 
-    /// Providers first, and nobody else runs it.
+    /// Checks that the providers are online first, and that no other node runs the resource.
     fn check_start(&self, model: &Model, node: NodeId, id: ResourceId) -> Result<(), Violation> {
         let needs = &model.resources[&id].dependencies;
         if !needs.satisfied(|provider| self.state(node, provider) == Online) {
@@ -81,7 +81,7 @@ impl Checker {
         }
     }
 
-    /// Dependents first: nobody online may lean on it alone.
+    /// Checks that no online dependent has this resource as its only online provider.
     fn check_stop(&self, model: &Model, node: NodeId, id: ResourceId) -> Result<(), Violation> {
         let up = |provider| self.state(node, provider) == Online;
         let leaning = model.resources.iter().find(|(other, settings)| {

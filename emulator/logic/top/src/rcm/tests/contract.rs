@@ -129,7 +129,7 @@ fn a_control_code_that_never_returns_costs_the_host_and_is_answered() {
         script.control = Some(Answer::Returned(EntryResult::Pending));
         script.is_alive_hangs = true;
     });
-    // The hang of IsAlive takes the host away while the code waits for its turn.
+    // The hung IsAlive gets the host killed while the control code is still queued.
     world.run(seconds(61));
     let request = base::RequestId(9_000);
     let command = control(app, 0x0100_0029);

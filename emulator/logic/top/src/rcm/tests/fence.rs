@@ -1,4 +1,5 @@
-//! The wait before a group starts that another node may still be running, and that node's side.
+//! Tests the wait before a group starts that a lost node may still run, and that node's
+//! self-fencing.
 
 use base::{Generation, GroupState, QuorumState, ResourceId, ResourceState, StateChangeCause};
 
@@ -74,7 +75,7 @@ fn a_cluster_that_forms_without_all_nodes_waits_for_the_missing_ones_to_have_sto
     world.run(seconds(30));
     let first = |id| world.reached(id, ResourceState::OnlinePending)[0].since(formed_at);
     assert_eq!(first(disk).as_secs(), 0);
-    // It was started a second before it formed.
+    // The node was started a second before it formed the cluster.
     assert_eq!(first(app), seconds(28));
 }
 
@@ -121,7 +122,7 @@ fn a_node_that_finds_no_quorum_in_time_ends_what_its_hosts_run_until_it_has_it()
     assert_eq!(world.group_state(group), GroupState::Online);
 }
 
-/// A node by itself with a program, and what it hears of its quorum.
+/// Builds a single node with a program, to which tests send quorum states.
 fn alone() -> (World, ResourceId, fn(QuorumState) -> Input) {
     let mut build = build();
     let group = build.group();

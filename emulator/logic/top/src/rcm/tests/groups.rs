@@ -1,4 +1,4 @@
-//! Starting, moving, losing and going home.
+//! Tests the start, move, failover and failback of groups.
 
 use base::{Generation, GroupState, Notice, ResourceId, ResourceState, StateChangeCause};
 
@@ -249,7 +249,7 @@ fn a_node_that_learns_that_another_owns_its_group_terminates_it_at_once() {
     let one = build.app(group, "");
     build.app(group, &format!("[{one}]"));
     let mut world = World::formed(2, build);
-    // The change of owner went past this node: it was in no view.
+    // This node missed the change of owner, because it was in no view.
     world.checks = false;
     world.objects.groups.get_mut(&group).unwrap().owner = node(2);
     world.install(&[1, 2], false);

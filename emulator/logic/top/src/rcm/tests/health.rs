@@ -63,7 +63,7 @@ fn a_false_looks_alive_asks_is_alive_at_once_and_does_nothing_else() {
     assert_eq!(world.state(app), ResourceState::Online);
     let told = |n: &Notice| matches!(n, Notice::LooksAliveFailed { .. });
     assert_eq!(world.count(told), 1);
-    // IsAlive said yes: its own interval starts anew from there.
+    // IsAlive has passed, and its interval restarts from that call.
     world.script(app, |script| script.looks_alive = true);
     world.run(seconds(61));
     assert_eq!(
@@ -194,7 +194,7 @@ fn an_online_that_never_returns_is_checked_by_the_deadlock_timeout() {
         assert!(world.reached(app, ResourceState::Failed).is_empty());
         world.run(seconds(2));
         assert_eq!(world.reached(app, ResourceState::Failed).len(), 1);
-        // Up to 2003 nobody watches calls, so silence is all that ends one.
+        // Up to 2003 calls have no deadlock timeout, so only the pending timeout ends one.
         let told = world.count(|n| {
             matches!(n, Notice::EntryPointTimedOut { resource, entry: EntryName::Online, waited }
                 if *resource == app && *waited == seconds(300))
@@ -206,7 +206,7 @@ fn an_online_that_never_returns_is_checked_by_the_deadlock_timeout() {
     }
 }
 
-/// Two shares under one network name, and what becomes of them when the first cannot be read.
+/// Runs two shares under one network name, of which the first becomes unreadable.
 fn unreadable_share(generation: Generation) -> (World, [ResourceId; 2]) {
     let mut build = Build::new(generation);
     let group = build.group();

@@ -1,4 +1,4 @@
-//! Sentences about the manager's behaviour, tried in a small world.
+//! Tests of the manager's behaviour, in a small simulated cluster.
 
 mod checker;
 mod contract;

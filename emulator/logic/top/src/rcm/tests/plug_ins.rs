@@ -1,4 +1,4 @@
-//! Plug-ins on the nodes that do not own them, and what resource DLLs write.
+//! Tests plug-ins on the nodes that do not own them, and the writes of resource DLLs.
 
 use base::{Generation, HostId, ResourceId, ResourceState};
 use middle::database::Value;

@@ -1,4 +1,5 @@
-//! Cold start, start order, enforced anti-affinity, maintenance, drains, counters that travel.
+//! Cold start, start order, enforced anti-affinity, maintenance, drains, and failover counts that
+//! follow a group.
 
 use std::time::Duration;
 

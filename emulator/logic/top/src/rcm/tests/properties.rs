@@ -13,7 +13,7 @@ use crate::rcm::Input;
 
 const RESOURCES: u16 = 6;
 
-/// One thing that happens, and how long after the one before.
+/// A random event, and its delay after the previous one.
 #[derive(Clone, Debug)]
 enum Act {
     Move(u8),
@@ -56,7 +56,7 @@ fn act() -> impl Strategy<Value = Act> {
     ]
 }
 
-/// A group whose resources lean on lower numbers, some of them on one of two.
+/// Builds a group whose resources depend on lower IDs, some through an OR list of two.
 fn leaning(build: &mut Build, group: GroupId, tree: &[(u16, u16, bool)]) {
     for (i, (a, b, or)) in (0_u16..RESOURCES).zip(tree) {
         let (a, b) = (a % (i + 1), b % (i + 1));

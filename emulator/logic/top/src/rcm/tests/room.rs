@@ -1,4 +1,4 @@
-//! Who makes room for whom, and moves that wait.
+//! Tests preemption and queued moves.
 
 use base::{Generation, GroupId, Notice, ResourceId, ResourceState, StateChangeCause};
 

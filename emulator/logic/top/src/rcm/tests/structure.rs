@@ -1,4 +1,4 @@
-//! Groups and resources that are made, deleted and put elsewhere while the cluster runs.
+//! Groups and resources that are created, deleted and regrouped while the cluster runs.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ fn refused(reply: &AdminReply) -> Option<u32> {
     }
 }
 
-/// Nodes with a group of two applications, the upper on the lower.
+/// Builds nodes with a group of two applications, of which the upper depends on the lower.
 pub(super) fn fixture(nodes: u8) -> (World, GroupId, ResourceId, ResourceId) {
     let mut build = Build::new(Generation::V2022);
     let group = build.group();

@@ -25,7 +25,7 @@ struct Case {
     avoided: Vec<u8>,
     enforced: bool,
     in_node_order: bool,
-    /// Where the group was last, where the generation remembers that.
+    /// The group's DefaultOwner, if the generation has that property.
     last: Option<u8>,
 }
 
@@ -156,7 +156,7 @@ fn reasons(count: u8) -> Vec<Reason> {
     each.collect()
 }
 
-/// All cases of so many nodes: who is preferred, who is up, who is avoided, and why.
+/// Returns all cases for a number of nodes: preferred, available and avoided nodes, and the reason.
 fn cases(count: u8) -> Vec<Case> {
     cases_with(count, &variants(count))
 }
@@ -281,8 +281,8 @@ fn four_nodes_are_decided_as_the_reference_says_where_nobody_is_avoided() {
     }
 }
 
-/// What people should read: everything without avoided nodes; with one, only what all nodes and
-/// no preferred owners, or all of them, make of it.
+/// Selects the cases of the golden table. Without an avoided node: nearly all. With one: those with
+/// at least two available nodes, and either all nodes or none preferred.
 fn is_for_people(case: &Case) -> bool {
     match (case.avoided.len(), case.preferred.len()) {
         (0, preferred) => preferred != 1 && (!case.in_node_order || preferred == 0),

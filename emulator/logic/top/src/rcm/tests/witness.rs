@@ -1,4 +1,4 @@
-//! The witness between quorum and the core group.
+//! Tests the hand-over of the witness between the quorum manager and the core group.
 
 use base::{GroupId, ResourceState};
 
@@ -8,7 +8,7 @@ use crate::rcm::{Input, Message};
 
 const CORE: GroupId = GroupId(0);
 
-/// A failed witness resource at node 1, and the witness held by nobody.
+/// Builds a cluster whose witness resource has failed on node 1, so that no node holds the witness.
 fn without_hold(count: u8) -> (World, base::ResourceId) {
     let (mut world, witness) = World::with_witness(count);
     assert_eq!(world.owner(CORE), Some(1));

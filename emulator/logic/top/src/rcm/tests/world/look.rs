@@ -1,4 +1,4 @@
-//! What tests look at in the small world.
+//! Queries of the test world's state.
 
 use base::{GroupId, GroupState, Notice, ResourceId, ResourceState, StateChangeCause, Timestamp};
 
@@ -12,7 +12,7 @@ impl World {
             .map(|row| row.owner.number())
     }
 
-    /// The node that runs a resource and its state there; offline if nobody knows it.
+    /// Returns the node that runs a resource and its state there; offline if no node has it.
     pub(crate) fn state(&self, id: ResourceId) -> ResourceState {
         let group = self.model.resources[&id].group;
         let owner = self.objects.groups.get(&group).map(|row| row.owner);
@@ -52,7 +52,7 @@ impl World {
         &self.hive
     }
 
-    /// When a notice was told, newest last.
+    /// Returns the times at which a notice was logged, newest last.
     pub(crate) fn times(&self, wanted: impl Fn(&Notice) -> bool) -> Vec<Timestamp> {
         let found = self.log.iter().filter(|(_, _, notice)| wanted(notice));
         found.map(|(at, _, _)| *at).collect()

@@ -1,4 +1,4 @@
-//! Nodes that die and views that follow in the small world.
+//! Node failures and view changes in the test world.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ impl World {
     /// A node dies, and the others agree on a view without it after detection and regroup.
     pub(crate) fn lose(&mut self, number: u8) {
         self.kill(number);
-        // Without the lost node no update is agreed to any more.
+        // Without the lost node no update can be committed.
         self.close();
         self.run(seconds(15));
         let rest: Vec<u8> = self

@@ -1,5 +1,5 @@
-//! A small world around several managers: gum echoes proposals back, hosts follow a script, disks
-//! have one holder. Virtual time; nothing random but what a test draws.
+//! A test world around several managers: gum echoes proposals back, hosts follow a script, disks
+//! have one holder. Time is virtual, and only the tests add randomness.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -35,7 +35,7 @@ pub(crate) use crate::testing::node;
 
 enum Event {
     Input(NodeId, Input),
-    /// Unless the host process was replaced meanwhile.
+    /// A host's report, which is dropped if the host process was replaced meanwhile.
     Host(NodeId, HostId, u64, HostReport),
     Commit(NodeId, Ticket, Vec<Change>, u64),
     Disk(NodeId, DiskId, clusdisk::Report),
@@ -70,12 +70,12 @@ pub(crate) struct World {
     pub(crate) scripts: BTreeMap<ResourceId, Script>,
     /// Scripts that hold on one node only.
     pub(crate) local: BTreeMap<(NodeId, ResourceId), Script>,
-    /// What csvfs was told.
+    /// The outputs to csvfs.
     pub(crate) roles: Vec<(NodeId, BTreeMap<DiskId, csvfs::Role>)>,
     /// On this node there is no room for the first resource while the second one runs.
     pub(crate) crowded: Option<(ResourceId, NodeId, ResourceId)>,
     pub(crate) disk_requests: Vec<(NodeId, clusdisk::Request)>,
-    /// What quorum was told of the witness resource, by all members.
+    /// The witness states that all members have sent to the quorum manager.
     pub(crate) witness_serves: Vec<(NodeId, bool)>,
     pub(crate) disk_ok: bool,
     pub(crate) arbitration_fails: bool,
@@ -121,7 +121,7 @@ pub(crate) fn millis(count: u64) -> Duration {
 }
 
 impl World {
-    /// A world of `count` nodes that have not met.
+    /// Creates a world of `count` nodes that have not formed a cluster yet.
     pub(crate) fn new(generation: Generation, count: u8, build: Build) -> Self {
         let mut hive = middle::database::Hive::default();
         let mut settings = Settings::blank(generation);
@@ -178,7 +178,7 @@ impl World {
         world
     }
 
-    /// The usual world: 2022, everybody forms the cluster and settles.
+    /// Creates the usual world: release 2022, with all nodes in a settled cluster.
     pub(crate) fn formed(count: u8, build: Build) -> Self {
         let mut world = Self::new(Generation::V2022, count, build);
         let all: Vec<u8> = (1..=count).collect();
@@ -410,7 +410,7 @@ impl World {
         }
         if in_hive {
             let model = Model::read(&self.hive).expect("groups and resources make sense");
-            // Of what is gone the last messages are still to come.
+            // A deleted resource may still log its last state changes.
             self.model.groups = model.groups;
             for (id, settings) in &model.resources {
                 self.model.resources.insert(*id, settings.clone());
@@ -443,8 +443,8 @@ impl World {
         self.tell(me, Input::Done { ticket, result });
     }
 
-    /// An administrator asks at a node and does not wait for tasks; the answer must come within a
-    /// second.
+    /// Sends an administrator's command to a node, without waiting for tasks. The reply must come
+    /// within a second.
     pub(crate) fn admin(&mut self, number: u8, command: AdminCommand) -> AdminReply {
         let request = RequestId(u64::try_from(self.replies.len()).expect("few") + 1_000);
         self.tell(node(number), Input::Command { request, command });

@@ -1,4 +1,4 @@
-//! How hosts behave in the small world: what they answer to entry points, and when.
+//! The scripts of hosts in the test world: the results and delays of entry points.
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
-//! What managers ask of hosts and disks in the small world: hosts follow a script, disks have one
-//! holder.
+//! The hosts and disks of the test world: hosts follow a script, and each disk has one holder.
 
 use std::time::Duration;
 
@@ -113,7 +112,7 @@ impl World {
         })
     }
 
-    /// The host process of a node dies by itself.
+    /// Crashes a host process of a node.
     pub(crate) fn crash_host(&mut self, number: u8, host: u16) {
         let me = node(number);
         let live = self.running_nodes.get_mut(&me).expect("a live node");
