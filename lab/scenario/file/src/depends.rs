@@ -142,7 +142,9 @@ fn tokens(text: &str) -> Result<Vec<Token>, Problem> {
             let mut parts = name.split(char::is_whitespace);
             let sign = parts.find(|part| !part.contains(char::is_alphanumeric));
             if let Some(sign) = sign.filter(|_| first != '[') {
-                return Err(bad(format!("`{sign}` joins nothing")));
+                return Err(bad(format!(
+                    "`{sign}` is not an operator; use `and` or `or`"
+                )));
             }
             if !crate::template::is_object_name(name) {
                 return Err(bad(format!("`{name}` cannot be the name of a resource")));

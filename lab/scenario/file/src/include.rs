@@ -69,7 +69,7 @@ pub(crate) fn merge_includes(
     let whole = layers::finished(includer.with_included(root, &file));
     let included = !includer.source.included().is_empty();
     if included && whole.weight() > VALUES_MAX {
-        let message = format!("the files together stand for more than {VALUES_MAX} values");
+        let message = format!("the files together expand to more than {VALUES_MAX} values");
         sink.error(Rule::TooManyValues, Span::default(), message);
     }
     (!sink.has_errors()).then_some(whole)
@@ -104,7 +104,7 @@ impl Includer<'_> {
             .partition(|(key, _)| key.text == INCLUDE);
         *entries = rest;
         if let Some((key, _)) = named.get(1) {
-            let message = "`include` stands twice in this mapping";
+            let message = "`include` appears twice in this mapping";
             self.sink.error(Rule::DuplicateKey, key.span, message);
         }
         let Some((key, list)) = named.into_iter().next() else {
@@ -198,7 +198,7 @@ impl Includer<'_> {
                     _ => format!("cannot read `{name}`: {error}"),
                 };
                 let report = Diagnostic::error(Rule::Unreadable, *span, why);
-                let hint = "paths start in the folder of the file that they stand in";
+                let hint = "a path is relative to the folder of the file that contains it";
                 self.sink.report(report.hint(hint));
                 None
             }

@@ -105,7 +105,7 @@ impl Checked {
             );
             let span = self.source.line_from(machine.position);
             Diagnostic::warning(Rule::BadNumber, span, message)
-                .hint("it gets as many as there are; `cpu` is the most that a machine may use")
+                .hint("it gets all available processors; `cpu` is only an upper limit")
         });
         let mut warnings: Vec<Diagnostic> = warnings.collect();
         // Warn once for all machines of a range.

@@ -82,7 +82,10 @@ impl Settings {
         match &root.value {
             Value::Map(_) => self.collect(&[], root.span, root),
             _ => {
-                let what = format!("settings are a mapping, and this is {}", root.describe());
+                let what = format!(
+                    "settings must be a mapping, but this is {}",
+                    root.describe()
+                );
                 self.sink.error(Rule::WrongType, root.span, what);
             }
         }
@@ -136,7 +139,7 @@ impl Settings {
         let what = format!("`{key}` is not known here");
         let hint = match nearest(key, known.iter().copied()) {
             Some(near) => format!("did you mean `{near}`?"),
-            None => format!("known are {}", known.join(", ")),
+            None => format!("known keys: {}", known.join(", ")),
         };
         let problem = Diagnostic::error(Rule::UnknownKey, setting.span, what);
         self.sink.report(problem.hint(hint));

@@ -171,12 +171,12 @@ fn check(name: &str, bytes: &[u8]) -> (Checked, Option<RealCluster>) {
 fn resolve(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Option<RealCluster> {
     let nodes = &file.nodes.as_ref()?.entries;
     if nodes.is_empty() && !file.broken {
-        let message = "a cluster has at least one node";
+        let message = "a cluster needs at least one node";
         decoder.sink.error(Rule::BadValue, file.span, message);
     }
     let speed = file.speed.as_ref();
     if let Some(speed) = speed.filter(|it| !(1..=100).contains(&it.value.0)) {
-        let message = "the speed is 1 to 100";
+        let message = "the speed must be 1 to 100";
         decoder.sink.error(Rule::BadValue, speed.span, message);
     }
     let may = may(file, decoder);
@@ -238,7 +238,7 @@ fn may(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Vec<May> {
 fn timeout(given: Option<&At<Duration>>, decoder: &mut Decoder<'_>) -> Duration {
     let is_wrong = |it: &&At<Duration>| !(5..=86_400).contains(&it.value.as_secs());
     if let Some(wrong) = given.filter(is_wrong) {
-        let message = "the timeout is 5s to 24h";
+        let message = "the timeout must be 5s to 24h";
         decoder.sink.error(Rule::BadValue, wrong.span, message);
     }
     given.map_or(RealCluster::TIMEOUT, |it| it.value)

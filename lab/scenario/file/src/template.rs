@@ -69,7 +69,7 @@ pub(crate) fn as_version_reads<'t>(
     let Some(plain) = without_zeros(word).filter(|_| decoder.drops_zeros) else {
         return Cow::Borrowed(word);
     };
-    let message = format!("`{word}` stands for `{plain}`, without leading zeros");
+    let message = format!("`{word}` is read as `{plain}`, without leading zeros");
     let warning = Diagnostic::warning(Rule::BadRange, span, message);
     decoder.sink.report(warning.hint("`lab: 3` keeps them"));
     Cow::Owned(plain)
@@ -243,7 +243,7 @@ fn parse_range(text: &str) -> Result<Option<Range<'_>>, (Rule, String)> {
         ));
     }
     if last - first >= RANGE_NAMES_MAX {
-        let message = format!("`{text}` stands for more than {RANGE_NAMES_MAX} names");
+        let message = format!("`{text}` expands to more than {RANGE_NAMES_MAX} names");
         return Err((Rule::RangeTooWide, message));
     }
     Ok(Some(Range {

@@ -165,7 +165,7 @@ fn mismatch(spec: &VariableSpec, value: &str) -> Option<String> {
         .map(|word| word.value.0.as_str())
         .collect();
     if !allowed.is_empty() && !allowed.contains(&value) {
-        return Some(format!("`{value}` is none of {}", allowed.join(", ")));
+        return Some(format!("`{value}` is not one of {}", allowed.join(", ")));
     }
     out_of_bounds(spec, value)
 }

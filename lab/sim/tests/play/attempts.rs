@@ -67,9 +67,9 @@ fn a_request_is_checked_as_far_as_the_file_tells() {
     for (step, cause) in [
         (sent.replace("via: n2", "via: n9"), "n9"),
         (sent.replace("node: n2", "node: n2, drain: true"), "`drain`"),
-        (sent.replace("pause-node", "pause"), "no operation"),
+        (sent.replace("pause-node", "pause"), "not an operation"),
         (format!("{sent}, try: true, fails: true"), "excludes"),
-        ("run: 1s, try: true".to_owned(), "`try` goes with"),
+        ("run: 1s, try: true".to_owned(), "`try` needs"),
     ] {
         let problems = verdict(&step).unwrap_err();
         assert!(problems.contains(cause), "{problems}");

@@ -121,12 +121,12 @@ fn mistakes_get_what_to_write() {
             "votes: 1, NodeWeight: 0",
             "`votes`, which is set already",
         ),
-        ("cluster", r"witness: \\FS01", "names no share"),
-        ("cluster", r"witness: \\192.0.2.1\w", "in no network"),
+        ("cluster", r"witness: \\FS01", "not a valid share path"),
+        ("cluster", r"witness: \\192.0.2.1\w", "not in any network"),
         (
             "cluster",
             r"witness: \\N1.corp.example\w",
-            "lives on member `n1`",
+            "hosted on member `n1`",
         ),
     ];
     let steps = [
@@ -193,7 +193,7 @@ fn a_key_in_the_wrong_place_or_after_a_comma_gets_where_it_belongs() {
         ("role", "anti-affinity: a, b", "`anti-affinity: [a, b]`"),
         ("resource", "pending: 3m", "`policy.pending`"),
         ("role", "preferred: n1", "`owners.preferred`"),
-        ("cluster", "scenario: []", "a section of the file"),
+        ("cluster", "scenario: []", "a top-level section"),
         ("role", "witness: none", "`cluster.witness`"),
         ("resource", "data: x", "(\"known here"),
     ];
@@ -281,7 +281,7 @@ scenario:
         ("cluster", share),
     ];
     let (_, found) = checked(&(text(&entries) + rest));
-    assert!(found.contains("this fault spares it"), "{found}");
+    assert!(found.contains("this fault does not affect it"), "{found}");
 }
 
 #[test]
@@ -323,7 +323,7 @@ fn ranges_keep_their_zeros_from_version_3_and_warn_before() {
     assert_eq!(lab(&new).cluster.members, ["n08", "n09", "n10"]);
     let (old, found) = checked(&new.replace("lab: 3", "lab: 2"));
     assert_eq!(old.unwrap().cluster.members, ["n8", "n9", "n10"]);
-    assert!(found.contains("`n[08-10]` stands for `n[8-10]`"), "{found}");
+    assert!(found.contains("`n[08-10]` is read as `n[8-10]`"), "{found}");
     let by_name = new
         .replace("lab: 3", "lab: 2")
         .replace("members: 'n[08-10]'", "members: n08");

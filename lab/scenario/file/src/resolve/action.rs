@@ -31,11 +31,11 @@ pub(super) fn action(
     }
     let stray = spec.act.entries.first().map(|(_, it)| it.span);
     if let Some(stray) = stray.or(ending::first_key(spec)) {
-        let message = "this goes with `do`, which is missing";
+        let message = "this key needs a `do` in the same step";
         let problem = Diagnostic::error(Rule::BadStep, stray, message);
-        decoder.sink.report(
-            problem.hint("what is broken or expected stands inside `fault: { }` or `expect: { }`"),
-        );
+        decoder.sink.report(problem.hint(
+            "put the keys of a fault inside `fault: { }`, those of a check inside `expect: { }`",
+        ));
     }
     None
 }
@@ -375,8 +375,8 @@ forms! {
             let of_cluster = || Some(Action::Operation(set(Kind::Cluster, None)));
             let action = owners.next().unwrap_or_else(of_cluster)?;
             if owners.next().is_some() {
-                let message = "a property has one owner: a role, a resource, a type, nodes, \
-                               networks or the cluster";
+                let message = "name only one of `role`, `resource`, `type`, `node` and \
+                               `network`, or none for a cluster property";
                 decoder.sink.error(Rule::BadStep, rest.keyword_span(), message);
             }
             Some(action)
@@ -451,7 +451,7 @@ fn parse_bool(at: &At<AnyScalar>, decoder: &mut Decoder<'_>) -> Option<bool> {
         _ => None,
     };
     if truth.is_none() {
-        let message = format!("`value` is true or false here, not `{}`", at.value.0);
+        let message = format!("`value` must be true or false here, not `{}`", at.value.0);
         decoder.sink.error(Rule::BadStep, at.span, message);
     }
     truth
@@ -462,7 +462,7 @@ fn page(property: Option<&At<AnyScalar>>, decoder: &mut Decoder<'_>) -> Option<u
     let Some(at) = property else { return Some(0) };
     let page = at.value.0.parse().ok();
     if page.is_none() {
-        let message = "`property` is the number of a page here";
+        let message = "`property` must be a page number here";
         decoder.sink.error(Rule::BadStep, at.span, message);
     }
     page

@@ -128,7 +128,7 @@ pub(crate) fn check_inside(
     let why = if network.subnet.contains(address.value) {
         "is the network's own first or last address"
     } else {
-        "does not lie in it"
+        "is outside that subnet"
     };
     let message = format!(
         "network `{}` is {range}, {} {why}",
@@ -162,7 +162,7 @@ pub(crate) fn client_network<'n>(
                 )
             })
             .collect();
-        let message = format!("{} lies in no network of the lab", address.value);
+        let message = format!("{} is not in any network of the lab", address.value);
         decoder.sink.report(
             Diagnostic::error(Rule::ForeignAddress, address.span, message)
                 .hint(format!("networks: {}", known.join(", "))),

@@ -46,7 +46,7 @@ fn goal(ask: &AskSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -> 
             return Some(Answer::Task(Box::new(goal)));
         }
     }
-    let message = "the answer of a task is an expectation with `within` and without `always`";
+    let message = "the answer of a task must be an expectation with `within` and without `always`";
     let problem = Diagnostic::error(Rule::BadStep, ask.span, message);
     let example = "for example `answer: { group: web, is: online, within: 2m }`";
     decoder.sink.report(problem.hint(example));
@@ -62,12 +62,12 @@ fn answer(
         AnswerSpec::Holds(spec) => {
             let holds = expectation::resolve(spec, selecting, decoder)?;
             if holds.timing != crate::model::Timing::default() {
-                let message = "an answer is graded when its step is over";
-                decoder
-                    .sink
-                    .report(Diagnostic::error(Rule::BadTiming, spec.span, message).hint(
-                        "leave `within`, `for` and `always` to the expectations of the step",
-                    ));
+                let message =
+                    "an answer cannot have its own timing: it is graded when its step ends";
+                decoder.sink.report(
+                    Diagnostic::error(Rule::BadTiming, spec.span, message)
+                        .hint("move `within`, `for` and `always` to the step's `expect`"),
+                );
             }
             Some(Answer::Holds(holds.claim))
         }

@@ -28,8 +28,8 @@ pub(super) fn check_reachable(steps: &[Step], outer: &[BackendKind], decoder: &m
         left.retain(|backend| step.backends.includes(backend.label()));
         if left.is_empty() {
             let span = decoder.source.line_from(step.position);
-            let problem = Diagnostic::error(Rule::BadStep, span, "no backend would play this step");
-            let hint = "its `backends` and those of the steps around it need one in common";
+            let problem = Diagnostic::error(Rule::BadStep, span, "no backend would run this step");
+            let hint = "its `backends` must share at least one with those of the enclosing steps";
             decoder.sink.report(problem.hint(hint));
         } else {
             check_reachable(step.kind.inner(), &left, decoder);

@@ -78,7 +78,7 @@ pub(crate) fn resolve(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder:
 fn protection(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Option<Protection> {
     let given = spec.security.as_ref()?.intra_cluster.as_ref()?;
     if given.value != Protection::Sign {
-        let name = "another value than `sign`";
+        let name = "a value other than `sign`";
         since(Generation::V2012, name, given.span, lab, decoder);
     }
     Some(given.value)
@@ -124,12 +124,12 @@ fn access_point(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Acc
     };
     match given.value {
         AccessPoint::AdAndDns if !has_domain => refuse(
-            "there is no domain that the cluster could be known in",
-            "describe one: `directory: { ad: { domain: corp.example } }`",
+            "this access point needs an Active Directory domain, and the lab has none",
+            "add one: `directory: { ad: { domain: corp.example } }`",
         ),
         AccessPoint::Dns if signs => refuse(
-            "names without computer objects have nobody who signs their records",
-            "take `updates: any` for the name server",
+            "names without computer objects cannot make secure DNS updates",
+            "set `updates: any` in `directory.dns`",
         ),
         AccessPoint::Dns if has_domain => {
             let what = "a cluster without computer objects in its domain";
@@ -163,7 +163,10 @@ fn members(spec: &ClusterSpec, lab: &Lab, scope: &Scope, decoder: &mut Decoder<'
             for (name, span) in &names {
                 let node = lab.node(name).filter(|it| it.kind != NodeKind::Member);
                 if let Some(node) = node {
-                    let message = format!("`{name}` is a {} and no member", node.kind.label());
+                    let message = format!(
+                        "`{name}` is a {}, so it cannot be a cluster member",
+                        node.kind.label()
+                    );
                     decoder.sink.error(Rule::BadValue, *span, message);
                 }
             }
@@ -184,7 +187,7 @@ fn addresses(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_>) {
     }
     if lab.cluster.access_point == AccessPoint::None {
         if let Some(address) = spec.address.iter().chain(several).next() {
-            let message = "a cluster without an access point has no address";
+            let message = "a cluster without an access point cannot have an address";
             decoder.sink.error(Rule::NoEffect, address.span, message);
         }
         return;
@@ -288,9 +291,12 @@ pub(crate) fn witness_of(
         _ if map.broken => return Witness::None,
         _ => {
             decoder.sink.report(
-                Diagnostic::error(Rule::BadValue, map.span, "a witness is one thing").hint(
-                    "write `none`, or `disk: array/lun`, `share: endpoint` or `cloud: endpoint`",
-                ),
+                Diagnostic::error(
+                    Rule::BadValue,
+                    map.span,
+                    "a witness must be exactly one of `disk`, `share` and `cloud`",
+                )
+                .hint("write `none`, or `disk: array/lun`, `share: endpoint` or `cloud: endpoint`"),
             );
             return Witness::None;
         }
@@ -320,7 +326,7 @@ fn check_endpoint(name: &str, cloud: bool, span: Span, lab: &Lab, decoder: &mut 
         let (is, wants) = if cloud {
             ("a share", "cloud-blob")
         } else {
-            ("a blob in a cloud", "smb-share")
+            ("a cloud blob", "smb-share")
         };
         let message = format!("endpoint `{}` is {is}", endpoint.name);
         decoder.sink.report(
@@ -340,7 +346,7 @@ fn check_witness_disk(lun: &LunRef, span: Span, lab: &Lab, decoder: &mut Decoder
         let message = format!("`{lun}` is too small for a witness");
         decoder.sink.report(
             Diagnostic::error(Rule::SmallWitness, span, message)
-                .hint("a disk witness has at least 512MiB"),
+                .hint("a disk witness needs at least 512MiB"),
         );
     }
     if lab.array(&lun.array).is_some_and(|it| it.pool.is_some()) {
@@ -358,10 +364,10 @@ fn check_witness_host(endpoint: &str, span: Span, lab: &Lab, decoder: &mut Decod
     if let Some(EndpointHost::Node(node)) = lab.endpoint(endpoint).map(|one| &one.host)
         && lab.cluster.members.contains(node)
     {
-        let message = format!("the witness lives on member `{node}`");
+        let message = format!("the witness is hosted on member `{node}`");
         decoder.sink.report(
             Diagnostic::error(Rule::WitnessOnMember, span, message).hint(
-                "it would be lost with that node's vote; use a machine that `members` leaves out",
+                "it would fail together with that node; use a machine that is not in `members`",
             ),
         );
     }
@@ -433,7 +439,8 @@ pub(super) fn since_for(
     decoder: &mut Decoder<'_>,
 ) {
     if release < generation {
-        let message = format!("{what} came with {generation}, the cluster is {release}");
+        let message =
+            format!("{what} needs release {generation} or later, but the cluster is {release}");
         decoder.sink.report(
             Diagnostic::error(Rule::Generation, span, message)
                 .hint("remove the setting, or raise `cluster.generation`"),
@@ -468,7 +475,7 @@ fn heartbeat_path(spec: &HeartbeatPathSpec, decoder: &mut Decoder<'_>) -> Heartb
         .as_ref()
         .filter(|every| !bounds.contains(&every.value))
     {
-        let message = "heartbeats are 50ms to 60s apart";
+        let message = "the heartbeat interval must be 50ms to 60s";
         decoder.sink.error(Rule::BadNumber, every.span, message);
     }
     if let Some(missed) = spec
@@ -476,7 +483,7 @@ fn heartbeat_path(spec: &HeartbeatPathSpec, decoder: &mut Decoder<'_>) -> Heartb
         .as_ref()
         .filter(|one| !(2..=1_000).contains(&one.value.0))
     {
-        let message = "2 to 1000 missed heartbeats end a route";
+        let message = "the number of missed heartbeats must be 2 to 1000";
         decoder.sink.error(Rule::BadNumber, missed.span, message);
     }
     HeartbeatPath {

@@ -74,7 +74,8 @@ fn write(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) -> Option<String> {
     };
     if spec.read.is_some() && !write.value.0.contains(WRITE_NUMBER) {
         let message = format!("`write` does not contain `{WRITE_NUMBER}`");
-        let hint = format!("`{WRITE_NUMBER}` stands for the number that `read` must print");
+        let hint =
+            format!("`{WRITE_NUMBER}` is replaced by the number to store, which `read` must print");
         let problem = Diagnostic::error(Rule::BadValue, write.span, message);
         decoder.sink.report(problem.hint(hint));
     }
@@ -86,10 +87,12 @@ fn check_read(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) {
     let verify = spec.verify.as_ref().filter(|it| !it.items.is_empty());
     let problem = match (&spec.read, verify) {
         _ if spec.broken => return,
-        (Some(read), None) => {
-            Diagnostic::error(Rule::NoEffect, read.span, "nothing checks what this reads")
-                .hint("add `verify: no-lost-ack`")
-        }
+        (Some(read), None) => Diagnostic::error(
+            Rule::NoEffect,
+            read.span,
+            "the output of `read` is never checked",
+        )
+        .hint("add `verify: no-lost-ack`"),
         (None, Some(verify)) => {
             Diagnostic::error(Rule::MissingKey, verify.span, "`verify` needs `read`")
                 .hint("`read` is a command that prints the stored numbers, one on each line")
@@ -108,7 +111,7 @@ fn refuse_keys(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) {
         ("settle", spec.settle.as_ref().map(|it| it.span)),
     ];
     for (key, span) in keys.into_iter().filter_map(|(key, it)| Some((key, it?))) {
-        let message = format!("`{key}` goes with `kind: command`");
+        let message = format!("`{key}` needs `kind: command`");
         decoder.sink.error(Rule::NoEffect, span, message);
     }
 }

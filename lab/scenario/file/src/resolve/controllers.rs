@@ -73,7 +73,7 @@ fn check_machines(spec: &DirectorySpec, lab: &Lab, known: &Names, decoder: &mut 
             let report = Diagnostic::error(Rule::BadValue, controller.span, message);
             decoder
                 .sink
-                .report(report.hint("a domain controller is a machine of its own"));
+                .report(report.hint("a domain controller must be a separate machine"));
         }
     }
     if let Some(wins) = spec.netbios.as_ref().and_then(|it| it.wins.as_ref()) {
@@ -95,10 +95,10 @@ fn prestaged(
         return None;
     }
     if !lab.directory.as_ref().is_some_and(|it| it.has_accounts) {
-        let message = "there is no domain that could have the account";
+        let message = "a computer account needs a domain, and the lab has none";
         decoder.sink.report(
             Diagnostic::error(Rule::BadValue, entry.span, message)
-                .hint("describe one: `directory: { ad: { domain: corp.example } }`"),
+                .hint("add one: `directory: { ad: { domain: corp.example } }`"),
         );
     }
     since(
@@ -115,10 +115,13 @@ fn prestaged(
     });
     let mut names = names.chain([&lab.cluster.name]);
     if !names.any(|name| name.eq_ignore_ascii_case(&entry.name)) {
-        let message = format!("no name of the cluster would take over `{}`", entry.name);
+        let message = format!(
+            "no name of the cluster matches the computer object `{}`",
+            entry.name
+        );
         decoder.sink.report(
             Diagnostic::error(Rule::UnknownName, entry.span, message)
-                .hint("an object is called like the cluster, or like a network name"),
+                .hint("give it the name of the cluster or of a network name"),
         );
     }
     if let (Some(unit), Some(directory)) = (&spec.ou, &lab.directory)
@@ -136,7 +139,7 @@ fn prestaged(
         let report = Diagnostic::error(Rule::BadValue, unit.span, message);
         decoder
             .sink
-            .report(report.hint(format!("it reads like `{example}`")));
+            .report(report.hint(format!("write a distinguished name such as `{example}`")));
     }
     Some(Prestaged {
         name: entry.name.clone(),

@@ -70,7 +70,7 @@ pub(crate) fn resolve(
             let machine = time.source.as_ref()?.value.0.clone();
             let every = time.every.as_ref();
             if let Some(given) = every.filter(|it| it.value < CLOCKS_SET_EVERY_MIN) {
-                let message = "clocks are set every second at most";
+                let message = "the interval of time synchronization must be at least 1s";
                 decoder.sink.error(Rule::BadNumber, given.span, message);
             }
             let every = every.map_or(CLOCKS_SET_EVERY, |every| every.value);
@@ -106,7 +106,7 @@ fn check_zones(dns: Option<&DnsSpec>, domain: &str, decoder: &mut Decoder<'_>) {
             let report = Diagnostic::error(Rule::BadValue, zone.span, message);
             decoder
                 .sink
-                .report(report.hint(format!("it has that of the domain, `{domain}`")));
+                .report(report.hint(format!("its only zone is the domain's, `{domain}`")));
         }
     }
 }
@@ -114,7 +114,7 @@ fn check_zones(dns: Option<&DnsSpec>, domain: &str, decoder: &mut Decoder<'_>) {
 fn ttl(dns: Option<&DnsSpec>, decoder: &mut Decoder<'_>) -> Option<Duration> {
     let ttl = dns?.ttl.as_ref()?;
     if ttl.value.subsec_nanos() > 0 {
-        let message = "this is whole seconds";
+        let message = "this must be a whole number of seconds";
         decoder.sink.error(Rule::BadNumber, ttl.span, message);
     }
     Some(ttl.value)
@@ -132,7 +132,7 @@ fn update_policy(
         UpdatesKeyword::None => Updates::None,
         UpdatesKeyword::Secure => {
             if !has_accounts {
-                let message = "secure updates are signed by computers of a domain";
+                let message = "secure DNS updates need an Active Directory domain";
                 decoder.sink.report(
                     Diagnostic::error(Rule::BadValue, keyword.span, message)
                         .hint("describe the domain with `ad: { domain: corp.example }`"),
@@ -149,7 +149,7 @@ const PORT_BASE_MAX: u32 = 65_535 - 464;
 fn port_base(spec: &DirectorySpec, decoder: &mut Decoder<'_>) -> Option<u16> {
     let base = spec.port_base.as_ref()?;
     if base.value.0 > PORT_BASE_MAX {
-        let message = format!("`port-base` is at most {PORT_BASE_MAX}");
+        let message = format!("`port-base` must be at most {PORT_BASE_MAX}");
         decoder.sink.error(Rule::BadNumber, base.span, message);
     }
     u16::try_from(base.value.0).ok()

@@ -73,10 +73,13 @@ pub(super) fn resolve(
 fn lacks(lab: &Lab, rounds: &Rounds<'_>) -> Option<(&'static str, &'static str)> {
     let mut commands = lab.workloads.iter().filter_map(|it| it.commands.as_ref());
     if !lab.checks_durability {
-        Some(("`drill` needs `lab: 4`", "change the first key of the file"))
+        Some((
+            "`drill` needs `lab: 4`",
+            "set `lab: 4` at the top of the file",
+        ))
     } else if rounds.program().is_none() {
         Some((
-            "this role starts with no program to drill",
+            "this role has no program that a drill could test",
             "name a role of `cluster.roles` that has a generic-application with `command`",
         ))
     } else if commands.all(|it| it.read.is_none()) {
@@ -123,7 +126,11 @@ fn number(
 ) -> Option<u32> {
     let given = given?;
     if !range.contains(&given.value.0) {
-        let message = format!("this is a number from {} to {}", range.start(), range.end());
+        let message = format!(
+            "this must be a number from {} to {}",
+            range.start(),
+            range.end()
+        );
         decoder.sink.error(Rule::BadNumber, given.span, message);
     }
     Some(given.value.0)

@@ -26,7 +26,7 @@ pub(super) fn check_attempt(spec: &StepSpec, decoder: &mut Decoder<'_>) {
     let message = match spec.act.get("do") {
         _ if first_key(spec).is_some() => "`try` excludes `wait`, `fails` and `refused`",
         Some(word) if word.is_text("exec") => "`try` does not go with `do: exec`",
-        None if spec.fault.is_none() && !spec.broken => "`try` goes with `fault` or `do`",
+        None if spec.fault.is_none() && !spec.broken => "`try` needs `fault` or `do`",
         _ => return,
     };
     decoder.sink.error(Rule::BadStep, key.span, message);
@@ -51,7 +51,7 @@ pub(super) fn resolve(
         (Some(_), Some((span, _)), _) => (
             span,
             "`refused` and `fails` exclude each other",
-            "`fails` alone also takes a refusal",
+            "use `fails` alone: it also accepts a refusal",
         ),
         (_, Some((span, _)), Some(false)) => (
             span,

@@ -61,13 +61,16 @@ pub(crate) fn resolve(
 fn timing(spec: &ExpectationSpec, decoder: &mut Decoder<'_>) -> Timing {
     let always = spec.always.as_ref().is_some_and(|always| always.value);
     if let (true, Some(other)) = (always, spec.within.as_ref().or(spec.r#for.as_ref())) {
-        let message = "`always` holds from here to the end, without `within` or `for`";
+        let message =
+            "`always` lasts until the end of the scenario, so it excludes `within` and `for`";
         decoder.sink.error(Rule::BadTiming, other.span, message);
     }
     if let Some(never) = spec.always.as_ref().filter(|always| !always.value) {
-        decoder
-            .sink
-            .error(Rule::NoEffect, never.span, "leave `always` out instead");
+        decoder.sink.error(
+            Rule::NoEffect,
+            never.span,
+            "`always: false` has no effect; remove it",
+        );
     }
     Timing {
         within: spec.within.as_ref().map(|within| within.value),
@@ -168,7 +171,7 @@ forms! {
             required vote: At<Natural>,
         } => {
             if vote.value.0 > 1 {
-                decoder.sink.error(Rule::BadNumber, vote.span, "a node's vote is 0 or 1");
+                decoder.sink.error(Rule::BadNumber, vote.span, "a node's vote must be 0 or 1");
             }
             let nodes = cx.check(&node, Domain::Nodes, decoder);
             Some(Claim::Vote { nodes, has_vote: vote.value.0 == 1 })
@@ -384,7 +387,7 @@ forms! {
         } => {
             let (code, span) = exit.map_or((0, exec.span), |exit| (exit.value.0, exit.span));
             if code > 255 {
-                let message = "exit codes are 0 to 255";
+                let message = "an exit code must be 0 to 255";
                 decoder.sink.error(Rule::BadNumber, span, message);
             }
             Some(Claim::Exec {
@@ -398,7 +401,7 @@ forms! {
 }
 
 fn says_nothing(keys: &str, span: Span, decoder: &mut Decoder<'_>) {
-    let message = "this expectation says nothing of it";
+    let message = "this expectation names an object, but nothing to check";
     let problem = Diagnostic::error(Rule::BadExpectation, span, message);
     decoder
         .sink

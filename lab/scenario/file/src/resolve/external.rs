@@ -52,17 +52,18 @@ fn numbers(array: &ArraySpec, decoder: &mut Decoder<'_>) -> Vec<u16> {
             (false, None) => None,
             (false, Some(_)) => Some((
                 Rule::NoEffect,
-                "only a unit of an `external` array has a `number`".to_owned(),
+                "only a LUN of an `external` array can have a `number`".to_owned(),
             )),
             (true, None) => Some((
                 Rule::MissingKey,
                 format!("`{}` needs its `number` at the external target", unit.name),
             )),
-            (true, Some(it)) if it > LUN_MAX => {
-                Some((Rule::BadNumber, format!("a LUN is at most {LUN_MAX}")))
-            }
+            (true, Some(it)) if it > LUN_MAX => Some((
+                Rule::BadNumber,
+                format!("a LUN number must be at most {LUN_MAX}"),
+            )),
             (true, Some(it)) if numbers.contains(&it) => {
-                Some((Rule::BadNumber, format!("another unit is LUN {it} already")))
+                Some((Rule::BadNumber, format!("LUN number {it} is used twice")))
             }
             (true, Some(_)) => None,
         };

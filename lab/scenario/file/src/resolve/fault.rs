@@ -114,14 +114,14 @@ fn check_target(spec: &FaultSpec, decoder: &mut Decoder<'_>) -> Option<()> {
     ];
     for span in of_links.into_iter().flatten() {
         if spec.link.is_none() {
-            let message = "this goes with `link` only";
+            let message = "this key is only valid with `link`";
             decoder.sink.error(Rule::BadFault, span, message);
         }
     }
     let count = targets.iter().filter(|(_, given)| *given).count();
     // A target that could not be read was reported already.
     if count > 1 || (count == 0 && !spec.broken) {
-        let message = format!("a fault has one target, here are {count}");
+        let message = format!("a fault needs exactly one target, but this has {count}");
         let known = targets.map(|(target, _)| target).join(", ");
         let problem = Diagnostic::error(Rule::BadFault, spec.span, message);
         decoder.sink.report(problem.hint(format!("one of {known}")));
@@ -364,7 +364,10 @@ fn of_witness(
         WitnessFrom::Named(name) => {
             let message = format!("the witness is not called `{}`", name.value.0);
             let problem = Diagnostic::error(Rule::UnknownName, span, message);
-            let hint = format!("it is `{}`, or say which nodes lose it", names[0]);
+            let hint = format!(
+                "write `{}`, or name the nodes that lose the witness",
+                names[0]
+            );
             decoder.sink.report(problem.hint(hint));
             None
         }

@@ -25,7 +25,7 @@ pub(crate) fn groups(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_
     let mut groups = Vec::new();
     for entry in entries {
         if entry.name.eq_ignore_ascii_case(CORE_GROUP) {
-            let message = "the core group is there without being declared";
+            let message = "the core group is created automatically and cannot be declared";
             let problem = Diagnostic::error(Rule::DuplicateName, entry.span, message);
             decoder.sink.report(problem.hint(
                 "its name and address are `cluster.name` and `address`, its witness is `witness`",
@@ -109,7 +109,7 @@ impl Users {
             let message = format!("`{lun}` is used by {other} already");
             decoder.sink.report(
                 Diagnostic::error(Rule::LunUsedTwice, span, message)
-                    .hint("one logical unit has one user, a resource or the witness"),
+                    .hint("a LUN can be used by only one resource, or by the witness"),
             );
         }
     }
@@ -217,7 +217,10 @@ fn check_order(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
     }
     let placed = startable(entries().map(|it| (it.name.as_str(), providers(it, &names))));
     if let Some(stuck) = entries().find(|entry| !placed.contains(entry.name.as_str())) {
-        let message = format!("role `{}` waits for itself to be online", stuck.name);
+        let message = format!(
+            "role `{}` can never start: the roles in `after` form a cycle",
+            stuck.name
+        );
         decoder
             .sink
             .error(Rule::DependencyCycle, stuck.span, message);
@@ -291,7 +294,7 @@ fn failback(spec: &GroupSpec, owners: &Owners, decoder: &mut Decoder<'_>) -> Fai
             Diagnostic::warning(
                 Rule::FailbackWithoutPreferred,
                 mode.span,
-                "without a preferred owner there is nowhere to go back to",
+                "failback needs a preferred owner",
             )
             .hint("name one: `owners: { preferred: [n1] }`"),
         );
@@ -318,7 +321,7 @@ fn failback_mode(
         (FailbackKeyword::Immediate, None, None) => Failback::Immediate,
         (_, None, None) => Failback::Never,
         _ => {
-            let message = "`from` and `to` go with `mode: window` only";
+            let message = "`from` and `to` are only valid with `mode: window`";
             decoder.sink.error(Rule::NoEffect, given.span, message);
             Failback::Never
         }

@@ -32,9 +32,11 @@ pub(crate) fn impairment(spec: &ImpairmentSpec, decoder: &mut Decoder<'_>) -> Im
         rate: spec.rate.as_ref().map(|at| at.value.0),
     };
     if impairment == Impairment::default() && !spec.broken {
-        decoder
-            .sink
-            .error(Rule::BadFault, spec.span, "this changes nothing");
+        decoder.sink.error(
+            Rule::BadFault,
+            spec.span,
+            "this impairment has no effect; set a value such as `delay` or `loss`",
+        );
     }
     impairment
 }

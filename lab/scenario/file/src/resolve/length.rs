@@ -17,8 +17,8 @@ pub(super) fn check(steps: &[Step], decoder: &mut Decoder<'_>) {
     };
     if let Some(step) = steps.iter().find(&mut is_too_many) {
         let span = decoder.source.line_from(step.position);
-        let message = format!("with this the scenario plays more than {STEPS_MAX} steps");
-        let hint = "every round of a `repeat` and every fault of `random` counts; play fewer";
+        let message = format!("with this step the scenario has more than {STEPS_MAX} steps");
+        let hint = "every round of a `repeat` and every fault of `random` counts; use fewer";
         let problem = Diagnostic::error(Rule::TooMany, span, message);
         decoder.sink.report(problem.hint(hint));
     }

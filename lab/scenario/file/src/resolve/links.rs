@@ -29,7 +29,7 @@ fn link(
     let spec = &entry.value;
     let [left, right] = spec.between.as_deref()? else {
         decoder.sink.report(
-            Diagnostic::error(Rule::BadValue, entry.span, "a link has two ends")
+            Diagnostic::error(Rule::BadValue, entry.span, "a link needs exactly two ends")
                 .hint("write `between: [n1, n2]`"),
         );
         return None;
@@ -37,9 +37,9 @@ fn link(
     let mut end = |spec: &SelectorSpec| -> Selector {
         let picked = selecting.check(spec, Domain::Nodes, decoder);
         if picked.fixed_nodes(selecting.lab).is_none() {
-            let message = format!("`{picked}` means other nodes at other times");
+            let message = format!("`{picked}` does not always select the same nodes");
             let report = Diagnostic::error(Rule::BadSelector, spec.span, message);
-            let hint = "a link is there from the start; use a fault for what comes later";
+            let hint = "name fixed nodes here, or impair the link with a fault in the scenario";
             decoder.sink.report(report.hint(hint));
         }
         picked
@@ -48,7 +48,7 @@ fn link(
     let nodes = |side: &Selector| side.fixed_nodes(selecting.lab).unwrap_or_default();
     let (one, other) = (nodes(&between.0), nodes(&between.1));
     if let Some(twice) = one.iter().find(|node| other.contains(node)) {
-        let message = format!("node `{twice}` stands at both ends");
+        let message = format!("node `{twice}` is at both ends");
         decoder.sink.error(Rule::BadValue, right.span, message);
     }
     let networks = spec.networks.as_ref();

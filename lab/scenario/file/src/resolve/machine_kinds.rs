@@ -31,7 +31,7 @@ pub(super) fn check(file: &LabFile, decoder: &mut Decoder<'_>) {
             let report = Diagnostic::error(Rule::UnknownName, entry.span, message);
             decoder
                 .sink
-                .report(report.hint("there are member, controller and client"));
+                .report(report.hint("the kinds are member, controller and client"));
         }
         if let Some(kind) = &entry.value.kind {
             let message = "`kind` cannot be set in the definition of a kind";

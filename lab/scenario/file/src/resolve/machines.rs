@@ -73,7 +73,7 @@ fn network(
         let message = format!("`{}` is not allowed here", mtu.value.0);
         decoder.sink.report(
             Diagnostic::error(Rule::BadNumber, mtu.span, message)
-                .hint("packets have 576 to 9216 bytes"),
+                .hint("the MTU must be 576 to 9216 bytes"),
         );
     }
     Some(Network {
@@ -164,7 +164,7 @@ fn check_shared_settings(file: &LabFile, scope: &Scope, decoder: &mut Decoder<'_
                 .error(Rule::DuplicateAddress, address.span, message);
         }
         if let Some(profile) = &spec.profile {
-            let message = "only a node names a profile";
+            let message = "`profile` can only be set on a node";
             decoder.sink.error(Rule::NoEffect, profile.span, message);
         }
         check_references(spec, scope, decoder);
@@ -299,7 +299,7 @@ impl Places<'_> {
                 Diagnostic::error(
                     Rule::ForeignAddress,
                     address.span,
-                    "the node is on several networks, so its addresses need their names",
+                    "the node is on several networks, so each address must name its network",
                 )
                 .hint("write `addresses: { lan: ..., storage: ... }`"),
             );
@@ -340,7 +340,7 @@ impl Places<'_> {
         });
         if let Some(network) = elsewhere {
             let message = format!(
-                "node `{}` stands in site `{site}`, network `{}` does not",
+                "node `{}` is in site `{site}`, but network `{}` is in another",
                 node.name, network.name
             );
             decoder.sink.error(Rule::SiteMismatch, span, message);
@@ -376,8 +376,10 @@ impl Places<'_> {
             let fitting = Generation::ALL.into_iter().filter(|it| it.fits(level));
             let fitting: Vec<&str> = fitting.map(Generation::label).collect();
             decoder.sink.report(
-                Diagnostic::error(Rule::Generation, version.span, message)
-                    .hint(format!("its nodes run {}", fitting.join(" or "))),
+                Diagnostic::error(Rule::Generation, version.span, message).hint(format!(
+                    "the nodes of this cluster must run {}",
+                    fitting.join(" or ")
+                )),
             );
         }
         release
@@ -432,7 +434,7 @@ fn labels(layers: &[&NodeSpec]) -> Vec<(String, String)> {
 fn processors(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Option<u32> {
     let count = layers.iter().find_map(|layer| layer.cpu.as_ref())?;
     if count.value.0 == 0 {
-        let message = "a machine has one processor at least";
+        let message = "a machine needs at least one processor";
         decoder.sink.error(Rule::BadNumber, count.span, message);
     }
     Some(count.value.0)
@@ -443,7 +445,7 @@ fn check_votes(votes: &At<crate::syntax::Natural>, decoder: &mut Decoder<'_>) ->
         0 => 0,
         1 => 1,
         other => {
-            let message = format!("a node has 0 votes or 1, not {other}");
+            let message = format!("`votes` must be 0 or 1, not {other}");
             decoder.sink.error(Rule::BadNumber, votes.span, message);
             1
         }
@@ -462,7 +464,7 @@ pub(crate) fn check_netbios(name: &str, span: Span, decoder: &mut Decoder<'_>) {
     }
     let fits = |c: char| c.is_ascii_alphanumeric() || c == '-';
     if !name.chars().all(fits) || name.starts_with('-') || name.ends_with('-') {
-        let message = format!("`{name}` cannot be a name on the network");
+        let message = format!("`{name}` is not a valid computer name");
         decoder.sink.report(
             Diagnostic::error(Rule::BadName, span, message)
                 .hint("letters, digits and `-` only, no `-` at either end"),

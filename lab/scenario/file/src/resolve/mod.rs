@@ -240,7 +240,7 @@ impl Scope {
         let (message, hint) = match whole.as_slice() {
             [] => (
                 format!("no role has a resource `{resource}`"),
-                "a resource is named as `group/resource`".to_owned(),
+                "write a resource as `group/resource`".to_owned(),
             ),
             whole => (
                 format!("several roles have a resource `{resource}`"),
@@ -295,7 +295,9 @@ fn backend(file: &LabFile, decoder: &mut Decoder<'_>) -> Backend {
                     clock.span,
                     "backend and clock do not go together",
                 )
-                .hint("`virtual` goes with `sim`, `wall` with all others; or leave it out"),
+                .hint(
+                    "use `virtual` with `sim` and `wall` with other backends, or leave `clock` out",
+                ),
             );
         }
     }
@@ -377,7 +379,7 @@ pub(crate) fn name_list<N: AsRef<str>>(
     for keyword in list {
         for name in crate::template::expand_word(keyword.value.as_ref()).unwrap_or_default() {
             if names.iter().any(|(seen, _)| *seen == name) {
-                let message = format!("`{name}` stands twice in this list");
+                let message = format!("`{name}` appears twice in this list");
                 decoder
                     .sink
                     .error(Rule::DuplicateName, keyword.span, message);

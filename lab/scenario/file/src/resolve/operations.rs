@@ -88,7 +88,7 @@ pub(super) fn move_group(
             decoder,
         );
         if let Some((other, _)) = given.next().filter(|_| queue) {
-            let message = format!("`queue` goes alone, without `{other}`");
+            let message = format!("`queue` cannot be combined with `{other}`");
             decoder.sink.error(Rule::BadStep, span, message);
             return None;
         }
@@ -213,7 +213,7 @@ pub(super) fn quorum(
     check_witness_change(&witness, span, cx.lab, decoder);
     let disk_only = model.is_some_and(|at| at.value.model() == QuorumModel::DiskOnly);
     if let Some(model) = model.filter(|_| !(disk_only && is_disk)) {
-        let message = "only `disk-only` is given, and it needs a disk as witness";
+        let message = "`model` can only be `disk-only` here, and that needs a disk witness";
         let problem = Diagnostic::error(Rule::QuorumModel, model.span, message);
         decoder
             .sink
@@ -229,7 +229,8 @@ fn check_witness_change(to: &Witness, span: Span, lab: &Lab, decoder: &mut Decod
     let cluster = &lab.cluster;
     let replaces = matches!(to, Witness::Disk(_)) && cluster.quorum.model == QuorumModel::DiskOnly;
     if cluster.generation.has(Feature::QuorumDevice) && !replaces {
-        let message = "in 2003 only a quorum disk is replaced, by another disk";
+        let message =
+            "in 2003 the only quorum change is to replace a quorum disk with another disk";
         decoder.sink.error(Rule::BadStep, span, message);
     }
 }

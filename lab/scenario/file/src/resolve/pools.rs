@@ -28,14 +28,22 @@ pub(super) fn resolve(spec: &ArraySpec, decoder: &mut Decoder<'_>) -> Option<Poo
             spec.fault_domain.as_ref().map(|it| it.span),
         ];
         let spans = own.into_iter().chain(copies(spec).map(|it| Some(it?.span)));
-        refuse(spans, "this goes with `kind: spaces-direct` only", decoder);
+        refuse(
+            spans,
+            "this key is only valid with `kind: spaces-direct`",
+            decoder,
+        );
         return None;
     }
     let foreign = [
         spec.portals.iter().find_map(|it| Some(it.first()?.span)),
         spec.external.as_ref().map(|it| it.span),
     ];
-    refuse(foreign, "a pool is on the drives of the members", decoder);
+    refuse(
+        foreign,
+        "this key does not apply to a pool, which uses the members' own drives",
+        decoder,
+    );
     Some(Pool {
         drives: within(spec.drives.as_ref(), 1..=DRIVES_MAX, decoder).unwrap_or(DRIVES),
         repair_time: spec.repair_time.as_ref().map_or(REPAIR_TIME, |it| it.value),
@@ -107,7 +115,7 @@ fn within(
 ) -> Option<u32> {
     let given = given?;
     if !bounds.contains(&given.value.0) {
-        let message = format!("this is {} to {}", bounds.start(), bounds.end());
+        let message = format!("this must be {} to {}", bounds.start(), bounds.end());
         decoder.sink.error(Rule::BadNumber, given.span, message);
     }
     Some(given.value.0)

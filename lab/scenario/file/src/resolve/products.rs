@@ -44,7 +44,7 @@ pub(super) fn of_resource(
     {
         decoder
             .sink
-            .error(Rule::BadNumber, time.span, "this is at most 1m");
+            .error(Rule::BadNumber, time.span, "this must be at most 1m");
     }
     if let Some(ResourceName { group, resource }) = spec.volume.as_ref().map(|it| &it.value) {
         let group = group.as_deref().unwrap_or_default();

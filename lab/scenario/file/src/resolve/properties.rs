@@ -86,7 +86,7 @@ fn declared(
                 .hint(format!("write `{key}:` in the resource instead"))
         }
         _ if is_only_2003(property) && !property.is_in(generation) => {
-            let message = format!("`{name}` belongs to release 2003");
+            let message = format!("`{name}` exists only in release 2003");
             Diagnostic::error(Rule::Generation, span, message)
                 .hint(format!("the cluster is of release {generation}"))
         }
@@ -100,7 +100,9 @@ fn declared(
 /// Returns why a value is invalid for a property, if it is.
 fn invalid(property: &Property, value: &str) -> Option<String> {
     if property.name == "EnableNetBIOS" && !["0", "1", "2"].contains(&value) {
-        return Some("EnableNetBIOS is 0 (no), 1 (yes) or 2 (as the adapter has it)".to_owned());
+        return Some(
+            "EnableNetBIOS must be 0 (no), 1 (yes) or 2 (the adapter's setting)".to_owned(),
+        );
     }
     match value.parse() {
         _ if !property.starts || property.form == Form::Text => None,

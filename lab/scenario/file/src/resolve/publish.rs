@@ -96,8 +96,8 @@ fn check(keywords: &Keywords, lab: &Lab, decoder: &mut Decoder<'_>) {
             PublishKeyword::Kerberos if !has_domain => refuse(
                 keyword.span,
                 "network names have no computer objects here",
-                "that takes `directory: { ad: { domain: corp.example } }`, and no `access-point: \
-                 dns`",
+                "they need `directory: { ad: { domain: corp.example } }`, and no \
+                 `access-point: dns`",
             ),
             PublishKeyword::Netbios
                 if directory.is_none_or(|it| it.netbios == NetbiosMode::None) =>
@@ -105,7 +105,7 @@ fn check(keywords: &Keywords, lab: &Lab, decoder: &mut Decoder<'_>) {
                 refuse(
                     keyword.span,
                     "the lab has no NetBIOS",
-                    "say how names are made known: `directory: { netbios: { mode: p-node } }`",
+                    "enable it: `directory: { netbios: { mode: p-node } }`",
                 );
             }
             _ => {}

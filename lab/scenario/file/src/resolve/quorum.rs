@@ -100,12 +100,12 @@ fn check_word(given: &QuorumSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> bool 
         Some((message, format!("its models are {words}")))
     } else if model.value == ModelKeyword::Local && lab.cluster.members.len() != 1 {
         let message = format!(
-            "a local quorum has one node, not {}",
+            "a local quorum allows only one node, not {}",
             lab.cluster.members.len()
         );
         Some((
             message,
-            "take `shared-disk` or `majority-node-set`".to_owned(),
+            "use `shared-disk` or `majority-node-set`".to_owned(),
         ))
     } else {
         None

@@ -26,7 +26,7 @@ pub(super) fn resolve(
     let members = lab.cluster.members.len();
     let given = spec.keep.as_ref().and_then(|keep| keep.members.as_ref());
     if let Some(keep) = given.filter(|keep| to_count(keep) > members) {
-        let message = format!("the cluster has {members} members");
+        let message = format!("cannot keep this many: the cluster has {members} members");
         decoder.sink.error(Rule::BadNumber, keep.span, message);
     }
     Some(RandomFaults {
@@ -48,7 +48,10 @@ fn kept_sites(spec: &RandomSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> usize 
     let members = lab.cluster.members.iter().filter_map(|it| lab.node(it));
     let sites: BTreeSet<&String> = members.filter_map(|it| it.site.as_ref()).collect();
     if to_count(keep) > sites.len() {
-        let message = format!("the cluster is in {} sites", sites.len());
+        let message = format!(
+            "cannot keep this many: the cluster is in {} sites",
+            sites.len()
+        );
         decoder.sink.error(Rule::BadNumber, keep.span, message);
     }
     to_count(keep)
@@ -61,7 +64,7 @@ fn to_count(number: &At<Natural>) -> usize {
 fn between(spec: &BetweenSpec, decoder: &mut Decoder<'_>) -> Option<(Duration, Duration)> {
     let spans = spec.between.as_ref()?;
     let [shortest, longest] = spans.as_slice() else {
-        let message = "a span is drawn between two, the shortest and the longest";
+        let message = "`between` needs two durations, the shortest and the longest";
         decoder.sink.report(
             Diagnostic::error(Rule::BadStep, spec.span, message)
                 .hint("write `{ between: [20s, 5m] }`"),
@@ -69,7 +72,7 @@ fn between(spec: &BetweenSpec, decoder: &mut Decoder<'_>) -> Option<(Duration, D
         return None;
     };
     if shortest.value > longest.value || longest.value.is_zero() {
-        let message = "the first of the two spans is the shorter one, and the second is not zero";
+        let message = "the shorter duration must come first, and the second must not be zero";
         decoder.sink.error(Rule::BadNumber, longest.span, message);
         return None;
     }
@@ -109,7 +112,7 @@ fn picks(spec: &PickSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<(RandomFa
         picks.push((fault, weight.value.0));
     }
     if picks.is_empty() && !spec.broken {
-        let message = "nothing can be drawn";
+        let message = "there is no fault to pick from";
         decoder.sink.report(
             Diagnostic::error(Rule::BadStep, spec.span, message)
                 .hint("give at least one fault a weight, as in `pick: { crash: 1 }`"),

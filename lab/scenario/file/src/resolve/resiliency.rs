@@ -31,7 +31,7 @@ pub(super) fn resolve(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) 
     if let Some(within) = quarantine.and_then(|it| it.within.as_ref())
         && within.value != COUNTED_WITHIN
     {
-        let message = "departures are counted within 1h, and nothing can change that";
+        let message = "`within` must be 1h: the period in which node failures count is fixed";
         decoder.sink.error(Rule::BadValue, within.span, message);
     }
     let lasts = quarantine.and_then(|it| it.r#for.as_ref());
@@ -51,15 +51,17 @@ fn seconds(
 ) -> Option<Duration> {
     let At { value, span } = given?;
     if value.0.subsec_nanos() != 0 {
-        decoder
-            .sink
-            .error(Rule::BadNumber, *span, "this is whole seconds");
+        decoder.sink.error(
+            Rule::BadNumber,
+            *span,
+            "this must be a whole number of seconds",
+        );
     } else if value.0 > most && !decoder.validates_settings {
-        let message = format!("this is whole seconds, at most {most_words}");
+        let message = format!("this must be at most {most_words}");
         let problem = Diagnostic::error(Rule::BadNumber, *span, message);
         decoder
             .sink
-            .report(problem.hint("`lab: 4` takes every time that Windows takes"));
+            .report(problem.hint("`lab: 4` accepts every duration that Windows accepts"));
     }
     Some(value.0)
 }

@@ -141,7 +141,7 @@ fn properties(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<
     for (name, given) in by_key {
         let Some((value, span)) = given else { continue };
         if properties.iter().any(|it| it.0.eq_ignore_ascii_case(name)) {
-            let message = format!("`properties` has {name} already, which is the same");
+            let message = format!("this key sets {name}, which `properties` sets already");
             decoder.sink.error(Rule::DuplicateKey, span, message);
         }
         properties.push((name.to_owned(), value));
@@ -158,7 +158,7 @@ fn properties(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<
         .as_ref()
         .filter(|ttl| ttl.value.0.subsec_nanos() > 0)
     {
-        let message = "this is whole seconds";
+        let message = "this must be a whole number of seconds";
         decoder.sink.error(Rule::BadNumber, ttl.span, message);
     }
     properties
@@ -213,7 +213,10 @@ fn report_missing(
     decoder: &mut Decoder<'_>,
 ) {
     let (what, needed) = (own.label().replace('-', " "), keyword(needed.label()));
-    let message = format!("{what} `{}` depends on no {needed}", entry.name);
+    let message = format!(
+        "{what} `{}` must depend on a resource of type {needed}",
+        entry.name
+    );
     let hint = match needed.as_str() {
         "ip-address" => "add a resource of type ip-address and `depends: ip`".to_owned(),
         other => format!("add a resource of type {other} and name it in `depends`"),
@@ -267,7 +270,7 @@ pub(super) fn poll(
 
 fn check_minimum(given: Option<&At<Duration>>, min: Duration, decoder: &mut Decoder<'_>) {
     if let Some(given) = given.filter(|it| it.value < min) {
-        let message = format!("this is at least {min:?}");
+        let message = format!("this must be at least {min:?}");
         decoder.sink.error(Rule::BadNumber, given.span, message);
     }
 }
@@ -291,10 +294,10 @@ fn check_retry(given: &PolicySpec, policy: &ResourcePolicy, lab: &Lab, decoder: 
             Diagnostic::error(
                 Rule::RetryBeforeWindow,
                 span,
-                "`retry-after` is shorter than the window of restarts",
+                "`retry-after` is shorter than the restart period",
             )
             .hint(format!(
-                "RetryPeriodOnFailure is at least RestartPeriod (`within`, default {})",
+                "RetryPeriodOnFailure must be at least RestartPeriod (`within`, default {})",
                 crate::span_text(lab.cluster.defaults().restart_period)
             )),
         );

@@ -226,7 +226,7 @@ impl Place<'_> {
             return None;
         };
         if address.is_unspecified() || address.is_multicast() || address.is_loopback() {
-            let message = format!("{address} cannot belong to one node alone");
+            let message = format!("{address} is not a unicast address that a resource can use");
             decoder.sink.error(Rule::BadAddress, given.span, message);
         }
         let networks = self.lab.networks.iter().map(|network| network.name.clone());

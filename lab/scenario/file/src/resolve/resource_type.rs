@@ -43,7 +43,7 @@ fn resolve(entry: &Entry<ResourceTypeSpec>, decoder: &mut Decoder<'_>) -> Regist
     let (name, spec) = (&entry.name, &entry.value);
     for given in spec.display_name.iter().chain(&spec.dll) {
         if given.value.0.len() > NAME_MAX {
-            let message = format!("this has at most {NAME_MAX} bytes");
+            let message = format!("this can have at most {NAME_MAX} bytes");
             decoder.sink.error(Rule::BadValue, given.span, message);
         }
     }

@@ -121,9 +121,9 @@ fn condition(
 ) -> Option<Expectation> {
     let condition = expectation::resolve(spec, selecting, decoder)?;
     if condition.timing.always {
-        let message = "a condition holds at some moment, not always";
+        let message = "`always` cannot be used in a condition";
         decoder.sink.report(
-            Diagnostic::error(Rule::BadTiming, spec.span, message).hint("take `within` or `for`"),
+            Diagnostic::error(Rule::BadTiming, spec.span, message).hint("use `within` or `for`"),
         );
     }
     Some(condition)
@@ -143,8 +143,8 @@ fn assemble_step(
             decoder
                 .sink
                 .report(Diagnostic::error(Rule::BadStep, spec.span, message).hint(
-                    "a step has one of fault, do, run, expect, steps, serial, parallel, repeat, \
-                     random, drill",
+                    "a step needs one of fault, do, run, expect, steps, serial, parallel, \
+                     repeat, random, drill",
                 ));
         }
         return None;
@@ -272,7 +272,7 @@ fn repeated(repeat: &RepeatSpec, selecting: &Selecting<'_>, decoder: &mut Decode
         .as_ref()
         .filter(|_| !(1..=REPEAT_TIMES_MAX).contains(&times))
     {
-        let message = format!("steps are repeated 1 to {REPEAT_TIMES_MAX} times");
+        let message = format!("`times` must be 1 to {REPEAT_TIMES_MAX}");
         decoder.sink.error(Rule::BadNumber, given.span, message);
     }
     let steps = list(

@@ -39,7 +39,7 @@ pub(super) fn refuse_word(what: &str, name: &str, span: Span, decoder: &mut Deco
     // These are keywords for an owner in expectations.
     let of_owners = what == "node" && ["changed", "unchanged", "none"].contains(&name);
     if of_owners || is_selector(name) {
-        let message = format!("`{name}` cannot be the name of a {what}: it picks others");
+        let message = format!("`{name}` cannot be the name of a {what}: it is a reserved word");
         let problem = Diagnostic::error(Rule::BadName, span, message);
         decoder
             .sink
@@ -94,7 +94,7 @@ impl Selecting<'_> {
                 .any(|network| node.adapter(network).is_some())
         });
         if !plugged {
-            let message = "no such node is on such a network";
+            let message = "none of these nodes is on any of these networks";
             decoder.sink.error(Rule::UnknownName, span, message);
         }
     }
@@ -152,7 +152,7 @@ impl Selecting<'_> {
             let message = format!("`{selector}` cannot be used here");
             decoder.sink.report(
                 Diagnostic::error(Rule::BadSelector, span, message)
-                    .hint("it picks another kind of thing"),
+                    .hint("it selects a different kind of object than this key needs"),
             );
         }
     }
@@ -176,7 +176,7 @@ impl Selecting<'_> {
             .picked(selector, domain)
             .is_some_and(|picked| picked.is_empty())
         {
-            let message = format!("`{selector}` picks nothing in this lab");
+            let message = format!("`{selector}` matches nothing in this lab");
             decoder.sink.error(Rule::UnknownName, span, message);
         }
     }
@@ -186,7 +186,7 @@ impl Selecting<'_> {
             .picked(&Selector::All, domain)
             .map_or(0, |all| all.len());
         if there > 0 && usize::try_from(count).unwrap_or(usize::MAX) > there {
-            let message = format!("`any {count}` asks for more than the {there} there are");
+            let message = format!("`any {count}` asks for too many: there are only {there}");
             decoder.sink.error(Rule::BadSelector, span, message);
         }
     }

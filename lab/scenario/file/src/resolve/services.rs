@@ -65,8 +65,9 @@ fn check(
         if !always.contains(&service.value) && !maybe.contains(&service.value) {
             let message = format!("`{}` does not run on this {label}", service.value.label());
             decoder.sink.report(
-                Diagnostic::error(Rule::BadValue, service.span, message)
-                    .hint("services of your own have command lines: `services: { web: serve }`"),
+                Diagnostic::error(Rule::BadValue, service.span, message).hint(
+                    "to add your own service, give its command line: `services: { web: serve }`",
+                ),
             );
         }
     }
@@ -75,7 +76,10 @@ fn check(
     let missing: Vec<&str> = missing.map(|it| it.label()).collect();
     // An empty list only says that the machine has no service of its own.
     if !missing.is_empty() && !list.items.is_empty() {
-        let message = format!("every {label} also runs {}", missing.join(", "));
+        let message = format!(
+            "this list must also have the services that every {label} runs: {}",
+            missing.join(", ")
+        );
         decoder.sink.error(Rule::BadValue, list.span, message);
     }
 }

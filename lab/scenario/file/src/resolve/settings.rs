@@ -75,7 +75,11 @@ impl<'d, 's> Validator<'d, 's> {
             }
             if count.is_none() {
                 let unit = span_text(Duration::from_millis(millis));
-                return self.refuse_value(name, &format!("{name} is a multiple of {unit}"), span);
+                return self.refuse_value(
+                    name,
+                    &format!("{name} must be a multiple of {unit}"),
+                    span,
+                );
             }
         }
         self.key(rows, count, span);
@@ -135,7 +139,7 @@ fn why_invalid(property: &Property, number: Option<u64>) -> Option<String> {
         (Form::Text | Form::Texts, _) => None,
         (_, None) => Some(property.expected()),
         (_, Some(Ok(number))) => property.refuses(number),
-        (_, Some(Err(_))) => Some(format!("{} is at most {NONE}", property.name)),
+        (_, Some(Err(_))) => Some(format!("{} must be at most {NONE}", property.name)),
     };
     property.refuses_writing().or_else(of_value)
 }

@@ -71,8 +71,8 @@ pub(super) fn one_of(
             Some(*option)
         }
         [_, (span, _), ..] => {
-            let message = "a service is started with one option: `force-quorum`, \
-                           `prevent-quorum`, `clear-quarantine` or a `switch`";
+            let message = "give only one start option: `force-quorum`, `prevent-quorum`, \
+                           `clear-quarantine` or a `switch`";
             decoder.sink.error(Rule::BadStep, *span, message);
             None
         }
@@ -148,7 +148,7 @@ fn check(
             None
         }
         StartOption::ForceQuorum if of_2003 && disk => Some((
-            "in 2003 only a majority node set is started by force",
+            "in 2003 `force-quorum` applies only to a majority node set",
             "without its quorum disk the service starts with `switch: /fixquorum`",
         )),
         StartOption::FixQuorum | StartOption::NoQuorumLogging | StartOption::ResetQuorumLog

@@ -105,7 +105,7 @@ fn portals(spec: &ArraySpec, lab: &Lab, scope: &Scope, decoder: &mut Decoder<'_>
             .all(|node| node.adapter(&known.name).is_none())
         {
             let message = format!(
-                "no node is on network `{}`, so none reaches this",
+                "no node is on network `{}`, so no node can reach this address",
                 known.name
             );
             decoder
@@ -143,7 +143,7 @@ fn endpoint(
     let keyword = entry.value.kind.as_ref().map(|kind| kind.value);
     let kind = match (keyword, path) {
         (Some(EndpointKeyword::CloudBlob), Some(path)) => {
-            let message = "a blob has no `path`: the cluster names it";
+            let message = "a cloud blob cannot have a `path`: the cluster chooses its name";
             decoder.sink.error(Rule::BadValue, path.span, message);
             EndpointKind::CloudBlob
         }
@@ -173,7 +173,7 @@ fn latency(spec: &EndpointSpec, host: &EndpointHost, decoder: &mut Decoder<'_>) 
         return Duration::ZERO;
     };
     if latency.value >= LATENCY_MAX {
-        let message = "nodes wait 2 s for a witness, so this one never answers";
+        let message = "`latency` is too long: nodes wait only 2 s for a witness";
         decoder.sink.error(Rule::BadNumber, latency.span, message);
     }
     latency.value
@@ -224,7 +224,7 @@ fn endpoint_host(
                 Diagnostic::error(
                     Rule::BadValue,
                     entry.span,
-                    "an endpoint lives on a node, or at an address of a network",
+                    "an endpoint must be either on a node or at an address of a network",
                 )
                 .hint("give `node`, or `network` and `address`"),
             );

@@ -177,7 +177,7 @@ pub(super) fn new_resource(
 /// starts.
 fn refuse_memory(given: bool, span: crate::source::Span, decoder: &mut Decoder<'_>) {
     if given {
-        let message = "`memory` goes with resources under `cluster` only";
+        let message = "`memory` is only valid for resources under `cluster`";
         decoder.sink.error(Rule::NoEffect, span, message);
     }
 }

@@ -32,16 +32,26 @@ fn regroup(given: &RegroupSpec, default: Regroup, decoder: &mut Decoder<'_>) -> 
     whole_seconds("`stage`", &given.stage, decoder);
     let waits = given.wait_for_lost_owner.as_ref();
     Regroup {
-        tick: within("`tick` is 50ms to 1s", &given.tick, ms(50)..=s(1), decoder),
+        tick: within(
+            "`tick` must be 50ms to 1s",
+            &given.tick,
+            ms(50)..=s(1),
+            decoder,
+        ),
         opening: within(
-            "`opening` is 1s to 20s",
+            "`opening` must be 1s to 20s",
             &given.opening,
             s(1)..=s(20),
             decoder,
         ),
-        stage: within("`stage` is 2s to 30s", &given.stage, s(2)..=s(30), decoder),
+        stage: within(
+            "`stage` must be 2s to 30s",
+            &given.stage,
+            s(2)..=s(30),
+            decoder,
+        ),
         halt: within(
-            "`halt` is 100ms to 10s",
+            "`halt` must be 100ms to 10s",
             &given.halt,
             ms(100)..=s(10),
             decoder,
@@ -54,11 +64,12 @@ fn regroup(given: &RegroupSpec, default: Regroup, decoder: &mut Decoder<'_>) -> 
 fn disk_arbitration(given: &DiskArbitrationSpec, decoder: &mut Decoder<'_>) -> DiskArbitration {
     let bounds = Duration::from_secs(1)..=Duration::from_secs(60);
     whole_seconds("`every`", &given.every, decoder);
-    let every = within("`every` is 1s to 60s", &given.every, bounds, decoder);
+    let every = within("`every` must be 1s to 60s", &given.every, bounds, decoder);
     let usual = Generation::default().defaults().disk_arbitration_interval;
     let least = every.unwrap_or(usual) * 2;
     if let Some(challenge) = given.challenge.as_ref().filter(|it| it.value < least) {
-        let message = "an owner that looks at its reservation once in `every` has to get two looks";
+        let message =
+            "`challenge` must be at least twice `every`, so that the owner can defend its disk";
         let span = challenge.span;
         decoder.sink.error(Rule::BadNumber, span, message);
     }
@@ -85,7 +96,7 @@ fn within(
 /// Reports a time that is not in whole seconds, the unit in which Windows Server stores it.
 fn whole_seconds(what: &str, given: &Option<At<Duration>>, decoder: &mut Decoder<'_>) {
     if let Some(odd) = given.as_ref().filter(|it| it.value.subsec_nanos() != 0) {
-        let message = format!("{what} is a whole number of seconds");
+        let message = format!("{what} must be a whole number of seconds");
         decoder.sink.error(Rule::BadNumber, odd.span, message);
     }
 }

@@ -152,8 +152,8 @@ impl Walk<'_, '_> {
             || self.expects_other_owner(&expectation.claim);
         if presupposes && time < self.detection {
             let message = format!(
-                "this cannot come true: a lost node is noticed after {} at the earliest, \
-                 here are {}",
+                "this cannot come true: a lost node is noticed after {} at the earliest, but \
+                 the step allows only {}",
                 span_text(self.detection),
                 span_text(time)
             );
@@ -286,7 +286,7 @@ fn check_vacuous(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
         for expectation in claims {
             let at_end = expectation.timing.always && last.is_some_and(|it| std::ptr::eq(it, step));
             let reason = if at_end && !follows_change {
-                Some("nothing comes after it, so it holds no time at all".to_owned())
+                Some("`always` is in the last step, so it is checked for no time at all".to_owned())
             } else {
                 why_unaffected(&expectation.claim, &known, lab)
             };
@@ -312,7 +312,7 @@ fn last_step(steps: &[Step]) -> Option<&Step> {
 
 fn unbounded(bounds: Option<Bounds>, of: &str) -> Option<String> {
     let anything = bounds.filter(|it| it.at_least == 0 && it.at_most.is_none());
-    anything.map(|_| format!("any number of {of} fits"))
+    anything.map(|_| format!("these bounds allow any number of {of}"))
 }
 
 /// The witnesses and resources that the cluster has at the start or gets from a step.
@@ -371,7 +371,7 @@ fn why_unaffected(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String>
             let picked = nodes.fixed_nodes(lab)?;
             let member = |node: &String| lab.cluster.members.contains(node);
             let nobody = !picked.iter().any(member);
-            nobody.then(|| format!("`{nodes}` picks no member of the cluster"))
+            nobody.then(|| format!("`{nodes}` matches no member of the cluster"))
         }
         Claim::Cluster { .. }
         | Claim::Resource { .. }

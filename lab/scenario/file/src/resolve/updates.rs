@@ -14,7 +14,7 @@ pub(super) fn of(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Vec<Pending
         let article = entry.name.to_ascii_uppercase();
         let number = article.strip_prefix("KB").unwrap_or_default();
         if number.is_empty() || number.len() > 9 || !number.bytes().all(|it| it.is_ascii_digit()) {
-            let message = "an update is named after its article, such as `KB5031364`";
+            let message = "name an update by its KB article, such as `KB5031364`";
             decoder.sink.error(Rule::BadValue, entry.span, message);
         }
         let is_set = |flag: &Option<At<bool>>| flag.as_ref().is_some_and(|it| it.value);

@@ -32,7 +32,7 @@ pub(crate) fn workloads(
             continue;
         };
         if workloads.iter().any(|it| it.name == workload.name) {
-            let message = format!("workload `{}` is there twice", workload.name);
+            let message = format!("workload `{}` is defined twice", workload.name);
             decoder.sink.error(Rule::DuplicateName, spec.span, message);
             continue;
         }
@@ -89,7 +89,7 @@ fn target(
             return None;
         }
         (Some(target), WorkloadKind::ManagementCalls) => {
-            let message = "management calls are for the cluster, and not for a resource of it";
+            let message = "`target` has no effect here: management calls go to the cluster itself";
             decoder.sink.error(Rule::NoEffect, target.span, message);
             return None;
         }
@@ -123,7 +123,7 @@ fn target(
         _ => (
             resource.is_some_and(|it| matches!(it.kind, ResourceKind::IpAddress { .. })),
             "ip-address",
-            "a workload looks at an address; name the resource of type ip-address",
+            "this client probes an IP address; name the resource of type ip-address",
         ),
     };
     if !fits {
@@ -134,7 +134,7 @@ fn target(
     }
     let disk = lab.group(&found.0).and_then(|it| it.disk_of(&found.1));
     if kind == WorkloadKind::SmbIo && disk.is_none() {
-        let message = format!("`{}/{}` is on no disk of its role", found.0, found.1);
+        let message = format!("`{}/{}` is not on a disk of its role", found.0, found.1);
         decoder.sink.error(Rule::BadValue, target.span, message);
     }
     Some(Some(found))
@@ -173,9 +173,9 @@ fn named(
     if found.is_none() {
         let message = format!("there is no share `//{server}/{share}`");
         let report = Diagnostic::error(Rule::UnknownName, target.span, message);
-        decoder
-            .sink
-            .report(report.hint("a share is called by `share`, or like its resource"));
+        decoder.sink.report(
+            report.hint("a share's name is its `share` key, or else the name of its resource"),
+        );
     }
     found
 }
@@ -184,12 +184,13 @@ fn every(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) -> Duration {
     let rate = spec.rate.as_ref().map(|it| (it.value.0, it.span));
     let every = spec.every.as_ref().map(|it| (it.value, it.span));
     if let (Some((_, span)), Some(_)) = (rate, every) {
-        let message = "`every` and `rate` say the same";
+        let message = "`every` and `rate` both set the interval; keep one";
         decoder.sink.error(Rule::DuplicateKey, span, message);
     }
     let given = every.or(rate);
     if let Some((_, span)) = given.filter(|(every, _)| *every < EVERY_MIN) {
-        let message = "a look more often than every 10 ms is a load of its own";
+        let message =
+            "the interval must be at least 10ms; a shorter one would distort the measurement";
         decoder.sink.error(Rule::BadNumber, span, message);
     }
     given.map_or(EVERY, |(every, _)| every)
@@ -198,13 +199,13 @@ fn every(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) -> Duration {
 fn mix(spec: &WorkloadSpec, kind: WorkloadKind, decoder: &mut Decoder<'_>) -> (u32, u32) {
     let Some(mix) = &spec.mix else { return MIX };
     if kind != WorkloadKind::ManagementCalls {
-        let message = "`mix` goes with management-calls";
+        let message = "`mix` needs `kind: management-calls`";
         decoder.sink.error(Rule::NoEffect, mix.span, message);
     }
     let read = mix.read.as_ref().map_or(0, |it| it.value.0);
     let write = mix.write.as_ref().map_or(0, |it| it.value.0);
     if read == 0 && write == 0 && !mix.broken {
-        let message = "these calls neither read nor write";
+        let message = "`mix` needs a `read` or `write` above 0";
         decoder.sink.error(Rule::BadNumber, mix.span, message);
     }
     (read, write)
@@ -216,7 +217,7 @@ fn check_verify(spec: &WorkloadSpec, kind: WorkloadKind, decoder: &mut Decoder<'
         if !kinds.contains(&kind) {
             let kinds: Vec<&str> = kinds.iter().map(|it| it.label()).collect();
             let (keyword, own) = (keyword.value.label(), kinds.join(", "));
-            let message = format!("`{keyword}` is about the answers to {own}");
+            let message = format!("`{keyword}` applies only to workloads of kind {own}");
             let span = spec.verify.as_ref().map_or(spec.span, |it| it.span);
             decoder.sink.error(Rule::NoEffect, span, message);
         }
@@ -237,8 +238,8 @@ fn machine(
     }
     if selecting.lab.cluster.members.contains(name) && kind != WorkloadKind::ManagementCalls {
         let message = format!("`{name}` is a member of the cluster");
-        let hint = "a workload runs on a machine that is none; add one to `nodes` and list the \
-                    cluster's `members`";
+        let hint = "run the workload on a machine outside the cluster: add one to `nodes`, and \
+                    leave it out of the cluster's `members`";
         let problem = Diagnostic::error(Rule::BadValue, from.span, message);
         decoder.sink.report(problem.hint(hint));
         return None;

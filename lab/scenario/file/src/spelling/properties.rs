@@ -152,7 +152,7 @@ fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> 
             ))
         }
         _ if is_none && leaves_default(owner, name, &value, reader) => return None,
-        _ if number > u64::from(NONE) => Err(format!("a property is at most {NONE}")),
+        _ if number > u64::from(NONE) => Err(format!("a property must be at most {NONE}")),
         (_, Unit::Count) => Ok(number.to_string()),
         (_, Unit::Time(millis)) if is_none && millis > 1 => Ok("forever".to_owned()),
         // Zero, or 0xFFFFFFFF milliseconds.
@@ -189,7 +189,10 @@ fn leaves_default(owner: Owner, name: &str, value: &Node, reader: &mut Reader<'_
 
 fn put(node: &mut Node, key: &Key, path: &str, value: Node, sink: &mut Sink) {
     if !node.add(&path.split('.').collect::<Vec<_>>(), key.span, value) {
-        let message = format!("`{}` is `{path}`, which is set already", key.text);
+        let message = format!(
+            "`{}` is another name for `{path}`, which is set already",
+            key.text
+        );
         sink.report(Diagnostic::error(Rule::DuplicateKey, key.span, message).hint("keep one"));
     }
 }

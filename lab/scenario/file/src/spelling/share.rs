@@ -39,7 +39,7 @@ pub(crate) fn declare_share(root: &mut Node, decoder: &mut Decoder<'_>) {
     let mut parts = text.split(['\\', '/']).filter(|it| !it.is_empty());
     let (server, share) = (parts.next().unwrap_or_default(), parts.next());
     let host = match (server.parse(), share) {
-        (_, None) => Err(format!("`{text}` names no share")),
+        (_, None) => Err(format!("`{text}` is not a valid share path")),
         (Ok(address), _) => at_address(root, address, decoder),
         (Err(_), _) => on_machine(root, &path, server, decoder),
     };
@@ -96,7 +96,7 @@ fn at_address(root: &Node, address: Ipv4Addr, decoder: &Decoder<'_>) -> Result<H
         subnet.filter(|it| it.value.contains(address))
     };
     let found = named(root, "networks").find(|it| has_it(it.1).is_some());
-    let (network, _) = found.ok_or(format!("{address} is in no network of the lab"))?;
+    let (network, _) = found.ok_or(format!("{address} is not in any network of the lab"))?;
     Ok(vec![("network", network), ("address", address.to_string())])
 }
 
@@ -122,8 +122,8 @@ fn on_machine(
     let network = named(root, "networks").min_by_key(|it| !has_clients(it.1));
     let (network, _) = network.ok_or(format!("there is no network for `{name}`"))?;
     if root.child("sites").is_some() {
-        let message = format!("`{name}` is not among the nodes, so it fails with no site");
-        let hint = format!("it is on `{network}`; list it under `nodes` to say where it stands");
+        let message = format!("`{name}` is not among the nodes, so no site failure affects it");
+        let hint = format!("it is on `{network}`; list it under `nodes` to give it a site");
         decoder
             .sink
             .report(Diagnostic::warning(Rule::NoEffect, path.span, message).hint(hint));

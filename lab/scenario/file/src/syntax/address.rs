@@ -50,12 +50,12 @@ fn read_subnet(text: &str) -> Result<Subnet, Problem> {
         .ok_or_else(|| bad("write the prefix, as in 10.10.1.0/24".into()))?;
     let address: Ipv4Addr = address
         .parse()
-        .map_err(|_| bad("it starts with an IPv4 address".into()))?;
+        .map_err(|_| bad("it must start with an IPv4 address".into()))?;
     let prefix_bits: u8 = bits
         .parse()
-        .map_err(|_| bad("it ends with the number of network bits".into()))?;
+        .map_err(|_| bad("it must end with the prefix length".into()))?;
     if !(8..=30).contains(&prefix_bits) {
-        return Err(bad("the prefix has 8 to 30 bits".into()));
+        return Err(bad("the prefix must have 8 to 30 bits".into()));
     }
     let whole = Subnet {
         base: address,

@@ -304,7 +304,7 @@ impl<T: Decode, const OBJECTS: bool> Decode for Named<T, OBJECTS> {
         let mut entries: Vec<Entry<T>> = Vec::new();
         let mut names = BTreeSet::new();
         let hint = || "write each as `NAME: { … }`, without a `-` before it".to_owned();
-        for (key, node) in decoder.entries(node, "a mapping from names to things", hint)? {
+        for (key, node) in decoder.entries(node, "a mapping from names to definitions", hint)? {
             for (name, node) in crate::template::expand(key, node, OBJECTS, decoder) {
                 if !names.insert(name.clone()) {
                     decoder.duplicate_key(&name, key.span);

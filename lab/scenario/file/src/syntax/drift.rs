@@ -16,7 +16,7 @@ pub(crate) struct Drift(pub(crate) i32);
 
 impl Plain for Drift {
     fn what() -> String {
-        "parts in a million, as in `200ppm` or `-50ppm`".to_owned()
+        "a drift in parts per million, such as `200ppm` or `-50ppm`".to_owned()
     }
     fn schema_id() -> Cow<'static, str> {
         "Drift".into()
@@ -30,7 +30,7 @@ impl Plain for Drift {
         let fits = |ppm: &i32| *ppm != 0 && ppm.checked_abs().is_some_and(|it| it <= PPM_MAX);
         let Some(ppm) = number.filter(fits) else {
             let message = format!("`{}` is not {}", scalar.text, Self::what());
-            let hint = format!("not zero, and at most {PPM_MAX}ppm either way");
+            let hint = format!("it must not be zero, and can be at most {PPM_MAX}ppm either way");
             return Err(Problem::new(Rule::BadNumber, message).hint(hint));
         };
         Ok(Self(ppm))

@@ -150,7 +150,7 @@ impl Decoder<'_> {
     }
 
     pub(super) fn duplicate_key(&mut self, name: &str, span: Span) {
-        let message = format!("`{name}` stands twice in this mapping");
+        let message = format!("`{name}` appears twice in this mapping");
         self.sink.error(Rule::DuplicateKey, span, message);
     }
 

@@ -138,13 +138,13 @@ impl Form {
             text += &format!(" with {required}");
         }
         if !optional.is_empty() {
-            text += &format!(", and if you like {optional}");
+            text += &format!(", and optionally {optional}");
         }
         text
     }
 }
 
-const MISSING: &str = "`do` is missing: what happens?";
+const MISSING: &str = "`do` is missing: it names the fault or action";
 
 /// Returns the index of the form that best fits a mapping, and reports mismatches. `subject`
 /// completes the message "`keyword` cannot …".
@@ -176,7 +176,10 @@ pub(crate) fn choose(
         keys.dedup();
         let words = words(forms).join(", ");
         let (message, hint) = match (words.as_str(), keys.join(", ")) {
-            ("", keys) => ("this is about nothing", format!("one of {keys}")),
+            ("", keys) => (
+                "this does not name what to check",
+                format!("add one of {keys}"),
+            ),
             (words, keys) if keys.is_empty() => (MISSING, format!("allowed: {words}")),
             (words, keys) => (MISSING, format!("allowed: {words}; or write {keys}")),
         };

@@ -158,8 +158,11 @@ pub(super) fn resource_name(text: &str) -> Result<ResourceName, Problem> {
             resource: resource.to_owned(),
         });
     }
-    let problem = Problem::new(Rule::BadValue, format!("`{text}` names no such thing"));
-    Err(problem.hint("a resource is named as `group/resource`"))
+    let problem = Problem::new(
+        Rule::BadValue,
+        format!("`{text}` is not a valid resource reference"),
+    );
+    Err(problem.hint("write a resource as `group/resource`"))
 }
 
 /// `array/lun`.
@@ -182,8 +185,11 @@ text_form!(
             let (array, lun) = (array.to_owned(), lun.to_owned());
             return Ok(Self { array, lun });
         }
-        let problem = Problem::new(Rule::BadValue, format!("`{text}` names no such thing"));
-        Err(problem.hint("a logical unit is named as `array/lun`"))
+        let problem = Problem::new(
+            Rule::BadValue,
+            format!("`{text}` is not a valid LUN reference"),
+        );
+        Err(problem.hint("write a logical unit as `array/lun`"))
     }
 );
 

@@ -26,7 +26,7 @@ fn read_duration(text: &str) -> Result<Duration, Problem> {
     let factor = rest.parse::<u32>().ok();
     let factor = factor.filter(|it| (1..=FACTOR_MAX).contains(it));
     let factor = factor.ok_or_else(|| {
-        let hint = format!("a duration is multiplied or divided by 1 to {FACTOR_MAX}");
+        let hint = format!("a duration can be multiplied or divided by 1 to {FACTOR_MAX}");
         bad_duration(text, &hint)
     })?;
     let micros = u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
@@ -186,8 +186,9 @@ text_form!(
         let number = thousandths(number).ok_or_else(|| bad("write a number and a unit"))?;
         let bits = u128::from(number) * u128::from(thousand_bits) / 1_000;
         let bits = u64::try_from(bits).ok().filter(|bits| *bits <= BITS_MAX);
-        let bits = bits.ok_or_else(|| bad("the fastest line has 1000Gbit"))?;
-        let bits = NonZeroU64::new(bits).ok_or_else(|| bad("a link without bandwidth is down"));
+        let bits = bits.ok_or_else(|| bad("the highest bit rate is 1000Gbit"))?;
+        let bits = NonZeroU64::new(bits)
+            .ok_or_else(|| bad("the rate must be above zero; to cut a link, use `do: down`"));
         bits.map(Self)
     }
 );

@@ -24,7 +24,7 @@ impl Decode for OperationSpec {
                 None => return Some(Self(operation)),
             },
         };
-        let message = format!("this is no operation of the administration API: {problem}");
+        let message = format!("this is not an operation of the administration API: {problem}");
         let hint = "for example `{ action: move-group, group: web }`; see docs/administration.md";
         let problem = Diagnostic::error(Rule::BadStep, node.span, message);
         decoder.sink.report(problem.hint(hint));

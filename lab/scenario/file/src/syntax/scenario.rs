@@ -191,7 +191,7 @@ impl super::decode::Plain for NicKeyword {
     }
     fn read(scalar: &super::decode::Scalar<'_>) -> Result<Self, super::decode::Problem> {
         let Some((node, network)) = scalar.text.rsplit_once('/') else {
-            let message = format!("`{}` names no adapter", scalar.text);
+            let message = format!("`{}` is not a valid adapter reference", scalar.text);
             return Err(
                 super::decode::Problem::new(crate::rule::Rule::BadSelector, message)
                     .hint("write `node/network`, as in `n1/lan` or `owner-of(fs1)/lan`"),

@@ -33,9 +33,11 @@ impl<const OBJECTS: bool> Decode for SelectorSpec<OBJECTS> {
             });
         };
         if items.is_empty() {
-            decoder
-                .sink
-                .error(Rule::BadSelector, node.span, "an empty list picks nothing");
+            decoder.sink.error(
+                Rule::BadSelector,
+                node.span,
+                "an empty list selects nothing",
+            );
             return None;
         }
         let words = items
@@ -170,5 +172,9 @@ fn call(text: &str) -> Option<Selector> {
 }
 
 fn bad(text: &str) -> Problem {
-    Problem::new(Rule::BadSelector, format!("`{text}` picks nothing")).hint(WHAT)
+    Problem::new(
+        Rule::BadSelector,
+        format!("`{text}` is not a valid selector"),
+    )
+    .hint(WHAT)
 }

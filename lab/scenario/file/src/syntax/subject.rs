@@ -89,7 +89,7 @@ pub(crate) struct Destination(pub(crate) String);
 text_form!(
     Destination,
     "Destination",
-    "what SSH reaches it by, such as admin@10.0.0.1",
+    "an SSH destination such as admin@10.0.0.1",
     r"^[A-Za-z0-9_\[][^\s]*$",
     |text| {
         // The SSH client would read a leading dash as an option.

@@ -123,7 +123,7 @@ impl Decoder<'_> {
             return None;
         }
         if !LabFile::paths_to(key, 0).is_empty() {
-            return Some("it is a section of the file, and stands without indentation".to_owned());
+            return Some("it is a top-level section; write it without indentation".to_owned());
         }
         let mut paths = LabFile::paths_to(key, 1).into_iter();
         let path = paths.find(|it| it.starts_with("cluster."))?;

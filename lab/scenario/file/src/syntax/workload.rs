@@ -124,8 +124,11 @@ text_form!(
             Ok(Self::Share(server.to_owned(), share.to_owned()))
         }
         Some(_) => {
-            let problem = Problem::new(Rule::BadValue, format!("`{text}` names no such thing"));
-            Err(problem.hint("a share is named as `//NAME/share`"))
+            let problem = Problem::new(
+                Rule::BadValue,
+                format!("`{text}` is not a valid share reference"),
+            );
+            Err(problem.hint("write a share as `//NAME/share`"))
         }
     }
 );

@@ -88,10 +88,12 @@ struct Builder<'s> {
 impl Builder<'_> {
     fn take(&mut self, event: Event<'_>, span: Span) -> Result<(), Diagnostic> {
         if event.tag().is_some() {
-            return Err(
-                Diagnostic::error(Rule::YamlTag, span, "lab files use no YAML tags")
-                    .hint("remove the word that starts with `!`, or quote the text"),
-            );
+            return Err(Diagnostic::error(
+                Rule::YamlTag,
+                span,
+                "YAML tags are not allowed in lab files",
+            )
+            .hint("remove the word that starts with `!`, or quote the text"));
         }
         match event {
             Event::DocumentStart(..) => self.start_document(span),
@@ -126,7 +128,7 @@ impl Builder<'_> {
             return Err(Diagnostic::error(
                 Rule::ManyDocuments,
                 span,
-                "a lab file holds one YAML document, here a second one starts",
+                "a lab file can have only one YAML document, but a second one starts here",
             )
             .hint("remove the `---` line, or put the second lab into a file of its own"));
         }
@@ -173,7 +175,7 @@ impl Builder<'_> {
             return Err(Diagnostic::error(
                 Rule::AliasLoop,
                 span,
-                "this alias stands inside the very value that its anchor names",
+                "this alias refers to a value that contains the alias itself",
             ));
         };
         self.close_value(Node::clone(&built.node), 0, built.values, built.depth)
@@ -252,9 +254,11 @@ impl Builder<'_> {
             return Err(Diagnostic::error(
                 Rule::TooManyValues,
                 span,
-                format!("the file stands for more than {VALUES_MAX} values"),
+                format!("the file expands to more than {VALUES_MAX} values"),
             )
-            .hint("an alias counts with everything that it stands for, long text by its length"));
+            .hint(
+                "each alias counts as all the values that it repeats, and long text by its length",
+            ));
         }
         Ok(())
     }
@@ -333,7 +337,7 @@ fn range_hint(source: &Source, span: Span) -> Option<String> {
     let before = source.text()[..span.start].chars().next_back()?;
     let name = before.is_alphanumeric() || matches!(before, '-' | '_');
     (name && source.text()[span.start..].starts_with('['))
-        .then(|| "inside `{ }` a name with a range wants quotes, as in \"n[1-3]\"".to_owned())
+        .then(|| "inside `{ }`, put a name with a range in quotes, as in \"n[1-3]\"".to_owned())
 }
 
 /// Returns a hint for artifacts of pasting from a web page or chat: code fences and non-ASCII
@@ -355,7 +359,7 @@ fn paste_hint(source: &Source, span: Span) -> Option<String> {
     }
     let odd = u32::from(line.chars().find(|c| odd(*c))?);
     Some(format!(
-        "there is the space U+{odd:04X}, which YAML takes for a letter; type a plain one"
+        "YAML reads the special space U+{odd:04X} as a letter; replace it with a plain space"
     ))
 }
 
@@ -372,9 +376,9 @@ fn syntax_hint(kind: &ErrorKind) -> Option<String> {
         ErrorKind::UnexpectedEofFlowSequence
         | ErrorKind::ExpectedFlowSequenceSeparator
         | ErrorKind::UnclosedFlowCollection { .. } => "a `[` has no `]`, or a `,` is missing",
-        ErrorKind::UnclosedQuotedScalar => "a quotation mark has no partner",
+        ErrorKind::UnclosedQuotedScalar => "a closing quotation mark is missing",
         ErrorKind::UnknownQuotedScalarEscape | ErrorKind::InvalidQuotedScalarHexEscape => {
-            r"in double quotes `\` begins an escape; put a path of Windows in single quotes"
+            r"in double quotes `\` begins an escape; put a Windows path in single quotes"
         }
         ErrorKind::UnknownAnchor => "an alias (`*word`) needs an anchor (`&word`) above it",
         ErrorKind::UnexpectedCharacter { .. } => "quote text that starts with a special character",

@@ -7,7 +7,7 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{At, Decoder, FaultSpec, PartitionSpec, SelectorSpec};
 
-const APART_HINT: &str = "sides have no node in common; a node in none of them reaches all of them";
+const APART_HINT: &str = "put each node on one side at most; a node on no side reaches all sides";
 
 /// Resolves the two ends of a link, with its networks and direction.
 pub(super) fn ways(
@@ -17,7 +17,7 @@ pub(super) fn ways(
     decoder: &mut Decoder<'_>,
 ) -> Option<Ways> {
     let [left, right] = ends else {
-        let problem = Diagnostic::error(Rule::BadFault, spec.span, "a link has two ends");
+        let problem = Diagnostic::error(Rule::BadFault, spec.span, "a link needs exactly two ends");
         decoder.sink.report(problem.hint("write `link: [n1, n2]`"));
         return None;
     };
@@ -43,7 +43,7 @@ pub(super) fn partition(
         (None, Some(shape)) => self::shape(shape, cx, decoder),
         (given, _) => {
             if given.is_some() || !spec.broken {
-                let message = "a partition has either `between` or `shape`";
+                let message = "a partition needs either `between` or `shape`";
                 decoder.sink.error(Rule::BadFault, spec.span, message);
             }
             return None;
@@ -64,7 +64,8 @@ fn shape(shape: &At<PartitionShape>, cx: &Selecting<'_>, decoder: &mut Decoder<'
     let least = shape.value.members_min();
     let members = cx.lab.cluster.members.len();
     if members < least {
-        let message = format!("this takes at least {least} members, here are {members}");
+        let message =
+            format!("this shape needs at least {least} members, but the cluster has {members}");
         decoder.sink.error(Rule::BadFault, shape.span, message);
     }
     Sides::Drawn(shape.value)
@@ -77,7 +78,7 @@ fn between(
     decoder: &mut Decoder<'_>,
 ) -> Sides {
     if sets.len() < 2 {
-        let message = "a partition has at least two sides";
+        let message = "a partition needs at least two sides";
         decoder.sink.error(Rule::BadFault, span, message);
     }
     let sets = sets.iter();
@@ -104,7 +105,7 @@ fn check_apart(sides: &[&Selector], span: Span, cx: &Selecting<'_>, decoder: &mu
         let here = lab.nodes.iter().filter(picks);
         let here: Vec<&str> = here.map(|node| node.name.as_str()).collect();
         if let Some(twice) = here.iter().find(|node| named.contains(node)) {
-            return refuse(format!("node `{twice}` stands on two sides"));
+            return refuse(format!("node `{twice}` is on two sides"));
         }
         drawn += side.drawn_count().saturating_sub(here.len());
         named.extend(here);

@@ -23,9 +23,10 @@ pub(super) fn machines(
         cx.check_selector(&selector, *span, Domain::Nodes, decoder);
         parts.push(selector);
         if let Some(spared) = spared(site, cx.lab) {
-            let message = format!("{spared} is on a network of `{site}`, and this fault spares it");
-            let hint = "a site is its machines; if that fails with them, add a fault on the \
-                        `witness` or `array`, or put the endpoint on a `node`";
+            let message =
+                format!("{spared} is on a network of `{site}`, but this fault does not affect it");
+            let hint = "a site fault affects only machines; to fail this too, add a fault on \
+                        the `witness` or `array`, or put the endpoint on a `node`";
             decoder
                 .sink
                 .report(Diagnostic::warning(Rule::NoEffect, *span, message).hint(hint));

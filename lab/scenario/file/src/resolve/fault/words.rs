@@ -50,7 +50,7 @@ forms! {
             optional back: At<bool>,
         } => {
             if offset.value.subsec_nanos() > 0 || offset.value.is_zero() {
-                let message = "a clock is set by whole seconds";
+                let message = "a clock can only be shifted by whole seconds";
                 decoder.sink.error(Rule::BadFault, offset.span, message);
             }
             let is_backward = back.is_some_and(|it| it.value);
@@ -411,7 +411,7 @@ fn medium_error(
         None => None,
         Some([first, last]) if first.value.0 <= last.value.0 => Some((first.value.0, last.value.0)),
         Some(given) => {
-            let message = "`blocks` is the first and the last block, such as [100, 199]";
+            let message = "`blocks` must be the first and the last block, such as [100, 199]";
             let span = given.first().map_or(span, |it| it.span);
             decoder.sink.error(Rule::BadValue, span, message);
             return None;

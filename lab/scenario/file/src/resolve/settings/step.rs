@@ -98,8 +98,9 @@ impl Validator<'_, '_> {
         let mut keys = Table::of_owner(owner).of(property.name);
         match keys.find(|it| is_short && matches!(it.2, Unit::Time(_))) {
             Some((_, key, _)) => {
-                let advice =
-                    format!("a running cluster takes no shorter time; try the key `{key}`");
+                let advice = format!(
+                    "a running cluster does not accept a shorter time; try the key `{key}`"
+                );
                 self.refuse(Rule::BadNumber, why, span, &advice);
             }
             None => self.refuse_value(property.name, why, span),
