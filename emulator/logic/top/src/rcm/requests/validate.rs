@@ -152,8 +152,7 @@ pub(crate) fn changes_for(
         AdminCommand::GetProperty { .. }
         | AdminCommand::ListProperties { .. }
         | AdminCommand::Describe { .. } => {
-            // In majority-read mode, a read follows an empty update that a majority has to
-            // acknowledge.
+            // In this mode a read follows an empty update that a majority acknowledges.
             let mode = turn.middle().settings.read_write_mode;
             let by_majority = mode == ReadWriteMode::MajorityReadWrite;
             let barrier = by_majority.then_some(Change::State(StateChange::Barrier));
