@@ -244,7 +244,7 @@ impl AdminCommand {
         if let Self::SetProperty { name, .. } = self {
             let names = ["Name", "DependencyExpression"];
             let is_it = |it: &&str| it.eq_ignore_ascii_case(name);
-            return names.iter().any(is_it) || private::is_started_with(name);
+            return names.iter().any(is_it) || private::is_start_parameter(name);
         }
         matches!(
             self,

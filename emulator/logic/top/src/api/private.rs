@@ -18,7 +18,7 @@ pub(crate) const VALUE_MAX: usize = 16 << 10;
 
 /// Returns whether any resource type has a writable start parameter of this name. A running lab has
 /// to track changes of these.
-pub(super) fn is_started_with(name: &str) -> bool {
+pub(super) fn is_start_parameter(name: &str) -> bool {
     let types = ResourceKind::ALL.iter();
     let mut found = types.filter_map(|kind| kind.descriptor().property(name));
     found.any(|it| it.starts && it.writable)

@@ -145,17 +145,17 @@ impl Component {
 /// gets the event's level.
 #[must_use]
 pub fn speaker(notice: &Notice) -> (Component, ClusterLogLevel) {
-    let (component, own) = spoken(notice);
-    let loud = match notice.event_id().map(level) {
+    let (component, own) = component_and_level(notice);
+    let log_level = match notice.event_id().map(level) {
         Some(Level::Critical | Level::Error) => ClusterLogLevel::Error,
         Some(Level::Warning) => ClusterLogLevel::Warning,
         Some(Level::Information) => ClusterLogLevel::Info,
         None => own,
     };
-    (component, loud)
+    (component, log_level)
 }
 
-fn spoken(notice: &Notice) -> (Component, ClusterLogLevel) {
+fn component_and_level(notice: &Notice) -> (Component, ClusterLogLevel) {
     use ClusterLogLevel::{Debug, Info, Warning};
     use Component::{
         Core, Cp, Dcm, Dm, Gem, Gum, Hm, Im, Jpm, Ndp, Nm, Node, Quorum, Rcm, Res, Rgp, Rhs,
