@@ -278,7 +278,7 @@ impl Builder<'_> {
             Some(node) if !node.is_null() => Ok(node),
             _ => Err(
                 Diagnostic::error(Rule::EmptyFile, Span::default(), "the file holds no lab").hint(
-                    "a lab file starts with `lab: 3` and `name: ...`; see the topologies folder",
+                    "a lab file starts with `lab: 4` and `name: ...`; see the topologies folder",
                 ),
             ),
         }
