@@ -182,7 +182,7 @@ impl Rcm {
         true
     }
 
-    /// Ends every call: settles the changed groups, then proposes, answers and publishes the result.
+    /// Ends every call: settles the changed groups, then proposes, answers and publishes.
     fn finish(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         let (ref mut turn, supervisor, admin) = self.parts(cx, out);
         supervisor.groups.end_drain_if_resumed(turn);
