@@ -90,7 +90,8 @@ fn validate_named(
         return refuse(code::INVALID_PARAMETER, reason);
     }
     let length = value.map_or(0, size);
-    if name.is_empty() || name.len() > NAME_MAX || length > VALUE_MAX || named.len() >= NAMED_MAX {
+    let is_full = known.is_none() && named.len() >= NAMED_MAX;
+    if name.is_empty() || name.len() > NAME_MAX || length > VALUE_MAX || is_full {
         let reason = format!(
             "an object has at most {NAMED_MAX} private properties of its own, with names of \
              {NAME_MAX} and values of {VALUE_MAX} bytes"

@@ -225,6 +225,27 @@ fn keep(world: &mut World, object: &Object, value: Option<Value>, create: bool) 
 }
 
 #[test]
+fn at_the_limit_of_private_properties_only_a_new_one_is_refused() {
+    let mut build = Build::new(Generation::V2022);
+    let group = build.group();
+    let mut world = World::formed(1, build);
+    let mut set = |number: usize, value: Option<u32>| {
+        let command = AdminCommand::SetPrivate {
+            object: Object::Group { group },
+            name: format!("Own{number}"),
+            value: value.map(Value::Dword),
+            create: true,
+        };
+        refusal(&world.admin(1, command))
+    };
+    let limit = crate::api::private::NAMED_MAX;
+    (0..limit).for_each(|number| assert_eq!(set(number, Some(1)), None));
+    assert_eq!(set(limit, Some(1)), Some(code::INVALID_PARAMETER));
+    assert_eq!([set(0, Some(2)), set(0, None)], [None; 2]);
+    assert_eq!(set(limit, Some(1)), None);
+}
+
+#[test]
 fn a_private_property_of_ones_own_is_made_told_and_forgotten() {
     let mut build = Build::new(Generation::V2022);
     let group = build.group();
