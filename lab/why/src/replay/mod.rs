@@ -75,9 +75,8 @@ impl Incident {
             .filter(|it| it.detail.as_deref() == Some("NodeDown"));
         let roles = Vec::from_iter(moved.filter_map(|it| it.role.as_deref().map(str::to_owned)));
         for (fault, lasts) in self.setting.faults.clone() {
-            let lasts = lasts
-                .filter(|it| *it <= LASTS_MAX)
-                .or_else(|| self.assume_pause(&fault, real));
+            let lasts = lasts.or_else(|| self.assume_pause(&fault, real));
+            let lasts = lasts.filter(|it| *it <= LASTS_MAX);
             let incident = audit::Incident {
                 fault,
                 lasts,
@@ -113,7 +112,9 @@ impl Incident {
             Fault::Resource(_, ResourceFault::SqlUnresponsive) => 40,
             _ => return None,
         };
-        let seconds = timeout.min(LASTS_MAX.as_secs()) + PAUSE_MARGIN;
+        let seconds = timeout
+            .saturating_add(PAUSE_MARGIN)
+            .min(LASTS_MAX.as_secs());
         self.assume(format!(
             "The rows do not show how long a pause lasted; {seconds} s are played."
         ));

@@ -29,7 +29,15 @@ fn replayed(files: &[(String, Vec<u8>)]) -> Report {
 
 /// Plays `fault` on `real`, and replays its logs on the cluster of `listed`.
 fn replay_of(real: &str, fault: &str, listed: &str) -> Replay {
-    let lab = format!("{real}scenario: [{{ run: 2m }}, {{ fault: {fault} }}, {{ run: 5m }}]");
+    replay_of_steps(
+        real,
+        &format!("{{ fault: {fault} }}, {{ run: 5m }}"),
+        listed,
+    )
+}
+
+fn replay_of_steps(real: &str, steps: &str, listed: &str) -> Replay {
+    let lab = format!("{real}scenario: [{{ run: 2m }}, {steps}]");
     let logs = logs_of(&lab, 5)
         .into_iter()
         .map(|(node, log)| windows_file(&node, &log));
@@ -68,6 +76,14 @@ fn a_pause_is_replayed_with_its_length_and_a_longer_threshold_survives_it() {
             .powershell
             .contains("(Get-Cluster).SameSubnetThreshold = 40")
     );
+}
+
+#[test]
+fn a_pause_that_is_too_long_to_replay_is_permanent_and_not_a_short_one() {
+    let steps = "{ fault: { node: sql2, do: freeze, for: 16m } }, { run: 18m }";
+    let replay = replay_of_steps(LAB, steps, LAB);
+    assert_eq!(replay.fault, "pause of sql2");
+    assert!(replay.remedies.is_empty(), "{replay:#?}");
 }
 
 #[test]
