@@ -205,7 +205,7 @@ fn contradiction(
     let settings = model.resources.get(resource)?;
     let retry = settings.retry_period?;
     (retry < settings.restart_period)
-        .then(|| "RetryPeriodOnFailure is at least RestartPeriod".to_owned())
+        .then(|| "RetryPeriodOnFailure must be at least RestartPeriod".to_owned())
 }
 
 /// Returns the changes that set a declared property, which is stored under `key`.
