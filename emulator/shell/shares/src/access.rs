@@ -173,6 +173,9 @@ impl ShareBackend for AccessChecked {
 
     async fn unlink(&self, path: &SmbPath) -> SmbResult<()> {
         let path = &self.rights.spelled(path).await;
+        if is_own(path) {
+            return Err(SmbError::AccessDenied);
+        }
         self.contents.unlink(path).await?;
         match self.rights.change(|it| it.forget(path)) {
             (true, readers) => readers.store(self.contents.as_ref()).await,

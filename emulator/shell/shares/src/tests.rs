@@ -316,6 +316,8 @@ async fn with_the_flag_a_listing_leaves_out_what_may_not_be_read() {
         open("$readers").await,
         Some(SmbError::AccessDenied)
     ));
+    let deleted = share.unlink(&path("$readers")).await;
+    assert!(matches!(deleted, Err(SmbError::AccessDenied)));
     drop(asker.take_turn(Some("ANNA")).await);
     assert_eq!(names(&share, "").await, ["annas", "seen"]);
     assert!(open("annas").await.is_none());
