@@ -31,8 +31,8 @@ use base::{
 
 use settings::votes::Configuration;
 
-/// The state of the middle tier, which this tier and the top tier may read. Only the router writes
-/// it.
+/// The state of the middle tier, which this tier and the top tier may read. Only the node's router
+/// writes it. A name before a colon below is the manager that publishes the field.
 #[derive(Clone, Debug)]
 pub struct Facts {
     /// This node.
@@ -121,7 +121,7 @@ impl Facts {
             .map_or(NodeSet::EMPTY, |view| view.members)
     }
 
-    /// Iterates over the members with the reports from their promises.
+    /// Iterates over the members, each with the state that it reported in the regroup.
     pub fn reports(&self) -> impl Iterator<Item = (NodeId, &membership::MemberReport)> {
         let reports = self.view.iter().flat_map(|view| &view.reports);
         reports.map(|(node, report)| (*node, report))

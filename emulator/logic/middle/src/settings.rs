@@ -1,4 +1,4 @@
-//! Cluster-wide settings in typed form, read from and written to the hive.
+//! Cluster-wide settings in typed form, read from and written to the cluster database (the hive).
 //!
 //! Value names are Windows Server's (reference section 7). Subkey names other than `Nodes` are
 //! unsourced and carry no meaning outside this project.
@@ -50,11 +50,12 @@ impl Heartbeat {
 /// How far apart two nodes are, which selects their heartbeat properties.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Distance {
-    /// They share a network.
+    /// The nodes share a network.
     SameSubnet,
-    /// They share none.
+    /// The nodes share no network.
     CrossSubnet,
-    /// Their sites differ, whatever their networks; releases before 2016 have no sites.
+    /// The nodes are at different sites, whatever their networks. Releases before 2016 have no
+    /// sites.
     CrossSite,
 }
 
@@ -67,7 +68,7 @@ pub struct Settings {
     pub generation: Generation,
     /// Nodes by number.
     pub nodes: BTreeMap<NodeId, NodeSettings>,
-    /// Those of them that were added and have not been members yet; they have no vote.
+    /// The nodes that were added and have not been members yet; they have no vote.
     pub newcomers: NodeSet,
     /// Networks by number.
     pub networks: BTreeMap<NetworkId, NetworkSettings>,
@@ -83,11 +84,12 @@ pub struct Settings {
     pub model: QuorumModel,
     /// The witness.
     pub witness: Witness,
-    /// Which file share or cloud account it is, by a number that the shell knows; else 0.
+    /// The number by which the I/O layer knows the witness's file share or cloud account; 0 for
+    /// other witnesses.
     pub witness_endpoint: u8,
     /// WitnessDynamicWeight: 0 or 1.
     pub witness_dynamic_weight: u32,
-    /// The witness resource has failed or is kept offline, as the members had it last.
+    /// Whether the witness resource was failed or kept offline when the members last recorded it.
     pub witness_failed: bool,
     /// DynamicQuorum.
     pub dynamic_quorum: bool,
@@ -99,7 +101,7 @@ pub struct Settings {
     pub lower_priority_node: Option<NodeId>,
     /// PreferredSite (2016 and later): the site whose nodes are favoured; empty if there is none.
     pub preferred_site: String,
-    /// MessageBufferLength: good-enough multicasts of one node that some member lacks, 1 to 1000.
+    /// MessageBufferLength: how many of a node's multicasts may be unacknowledged, 1 to 1000.
     pub message_buffer_length: usize,
     /// DatabaseReadWriteMode.
     pub read_write_mode: ReadWriteMode,

@@ -1,4 +1,4 @@
-//! Facts of one node, for tests of managers.
+//! Builds the state (the facts) that one node's managers read, for tests of those managers.
 
 use std::collections::BTreeMap;
 
@@ -11,17 +11,17 @@ use crate::membership::{MemberReport, Synchronised, View};
 use crate::settings::NodeSettings;
 use crate::{Context, Facts};
 
-/// Node number `number`.
+/// Returns the node with this number.
 pub(crate) fn node(number: u8) -> NodeId {
     NodeId::new(number).unwrap()
 }
 
-/// The set of these node numbers.
+/// Returns the set of the nodes with these numbers.
 pub(crate) fn nodes(numbers: &[u8]) -> NodeSet {
     numbers.iter().map(|number| node(*number)).collect()
 }
 
-/// What the settings say of node `number`, which is attached to nothing.
+/// Returns the settings of node `number`, without network interfaces.
 pub(crate) fn configured(number: u8) -> NodeSettings {
     NodeSettings {
         name: format!("n{number}"),
@@ -33,12 +33,12 @@ pub(crate) fn configured(number: u8) -> NodeSettings {
     }
 }
 
-/// Facts of a node that knows nothing yet.
+/// Returns the facts of a node that has not read its database yet.
 pub(crate) fn blank_facts(me: NodeId) -> Facts {
     Facts::new(me, Incarnation(1), Generation::V2022)
 }
 
-/// A report of a member that was not active and has nothing.
+/// Returns the regroup report of a member that was not active and has an empty database.
 pub(crate) fn blank_report() -> MemberReport {
     MemberReport {
         incarnation: Incarnation(1),
@@ -55,7 +55,7 @@ pub(crate) fn blank_report() -> MemberReport {
     }
 }
 
-/// A view whose members brought nothing.
+/// Returns a view in which every member's report is a `blank_report`.
 pub(crate) fn view(epoch: u64, members: NodeSet) -> View {
     let reports: BTreeMap<_, _> = members.iter().map(|node| (node, blank_report())).collect();
     View {

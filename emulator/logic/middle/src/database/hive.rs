@@ -1,4 +1,5 @@
-//! The hive: keys with named values, as under HKLM\Cluster (reference section 7).
+//! The hive, which is the content of the cluster database: registry keys with named values, as
+//! under HKLM\Cluster (reference section 7).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -46,7 +47,7 @@ pub enum HiveChange {
 /// in the documented spelling.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Hive {
-    /// Every update makes a copy, which shares the keys that it leaves alone.
+    /// The values of each key. Every update copies the map, and the copy shares the unchanged keys.
     keys: SharedMap<Arc<str>, Values>,
 }
 
@@ -198,8 +199,9 @@ impl Hive {
         }
     }
 
-    /// Returns a value without the owners that are no nodes any more; `None` if it names only one.
-    /// An owner proposes such values before it has the lock, so an eviction may come in between.
+    /// Returns `value` without the evicted nodes that it names as owners, or `None` if it is the
+    /// DefaultOwner and that node is evicted. A group's owner proposes such values before it holds
+    /// the global update lock, so a node may be evicted before the value is written.
     #[must_use]
     pub fn without_evicted(&self, key: &str, name: &str, value: &Value) -> Option<Value> {
         let is_node =

@@ -1,4 +1,5 @@
-//! Replacing the local replica by another one.
+//! Replaces the local replica of the cluster database, at the request of the global update manager
+//! (gum) or with a newer copy from the witness disk.
 
 use std::sync::Arc;
 
@@ -81,7 +82,7 @@ impl Database {
         }
     }
 
-    /// Installs the replica of the view's source.
+    /// Installs the replica of the view's source, which is the member that all others copy from.
     fn install(&mut self, cx: &Context<'_>, snapshot: Snapshot, out: &mut Outbox<Output>) {
         self.installed_in = cx.facts.view.as_ref().map(|view| view.id);
         let (replica, objects) = self.target(snapshot);

@@ -1,4 +1,8 @@
-//! The inputs and outputs of the database manager.
+//! The inputs and outputs of the database manager, which stores the cluster database (the hive).
+//!
+//! "From" and "To" name other parts of the same node: gum is the global update manager, rcm the
+//! resource control manager, txlog the transaction log, and object and witness are the managers of
+//! those names. The facts are the state that all managers may read.
 
 use std::sync::Arc;
 
@@ -54,8 +58,8 @@ pub enum Input {
     Start,
     /// From txlog.
     Log(txlog::Output),
-    /// From gum: keep the update durably and answer `Prepared`. An earlier prepared update with
-    /// the number before is committed by this.
+    /// From gum: store the update durably and answer `Prepared`. If the update with the preceding
+    /// number is still prepared, this input commits it.
     Prepare { update: Update },
     /// From gum: the prepared update with this number is committed: apply it, answer `Applied`.
     Commit { number: u64 },
@@ -112,8 +116,8 @@ pub enum Output {
     Installed,
     /// To the node: the local replica cannot be written or read; the service must end.
     LocalFailed { readable: bool },
-    /// To the node: the copy on the witness shows that others went on without this active member;
-    /// the service must end and rejoin.
+    /// To the node: the copy on the witness shows that the cluster went on without this active
+    /// member; the service must end and rejoin.
     LeftBehind,
     /// To witness: the witness replica was read; this node's replica is now at least as new.
     /// `adopted` if the witness copy was newer and replaced the local one.

@@ -1,5 +1,5 @@
-//! The database manager, which stores this node's replica of the hive and its Paxos tag (DM-1 to
-//! DM-10).
+//! The database manager, which stores this node's replica of the cluster database (the hive) and
+//! its version, the Paxos tag (DM-1 to DM-10).
 //!
 //! `Prepare` is acknowledged after a log record is on disk, and `Commit` applies the update after a
 //! second record. After a crash, the checkpoint and the records restore the same replica.
@@ -64,7 +64,7 @@ enum State {
     Failed,
 }
 
-/// A write that txlog has not completed yet.
+/// A write that the transaction log (txlog) has not completed yet.
 #[derive(Clone, Debug)]
 enum Pending {
     /// The record of a prepared update.
@@ -172,7 +172,7 @@ impl Database {
             txlog::Output::Durable | txlog::Output::CheckpointDone => self.kept(out),
             txlog::Output::Unreadable => self.fail(false, out),
             txlog::Output::Failed => self.fail(true, out),
-            // The router takes these to the shell.
+            // The node's router passes disk requests to the I/O layer, so none arrives here.
             txlog::Output::Disk { .. } => {}
         }
     }

@@ -15,7 +15,7 @@ use crate::settings::Settings;
 /// The current step of a reconciliation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Reconcile {
-    /// The slots are being read.
+    /// The two slots that store the copy on the witness disk are being read.
     Reading,
     /// The copy was read, and waits until the local replica is stable enough to compare.
     Found { copy: Option<Replica> },
@@ -43,15 +43,16 @@ impl Database {
     pub(super) fn witness_released(&mut self, cx: &Context<'_>) {
         self.witness.unload();
         self.reconcile = None;
-        // The quorum manager learns of the loss in the same step, so check after it has decided.
+        // Schedule the check for quorum instead of making it here: the quorum manager learns of the
+        // lost witness in the same step and must decide first.
         self.recheck = Some(cx.now.mono);
     }
 
     /// Records the content of the witness share, or `None` when this node has lost the share.
     pub(super) fn share_remembers(&mut self, cx: &Context<'_>, log: Option<WitnessLog>) {
         if self.share.is_some() && log.is_none() {
-            // The quorum manager learns of the loss in the same step, so check after it has
-            // decided.
+            // Schedule the check for quorum instead of making it here: the quorum manager learns of
+            // the lost share in the same step and must decide first.
             self.recheck = Some(cx.now.mono);
         }
         self.share = log;
@@ -127,8 +128,8 @@ impl Database {
         self.reconcile = Some(Reconcile::Writing { version });
     }
 
-    /// Returns whether this node has installed the replica of its view's source. That replica then
-    /// overrides any update that was prepared elsewhere before.
+    /// Returns whether this node has installed the replica that all members of its view copy. That
+    /// replica overrides any update that was prepared elsewhere before.
     fn is_installed(&self, cx: &Context<'_>) -> bool {
         let view = cx.facts.view.as_ref().map(|view| view.id);
         view.is_some() && self.installed_in == view

@@ -8,7 +8,7 @@ use wire::{Codec, DecodeError};
 use crate::database::{Change, Hive, Update};
 use crate::membership::{Standing, Synchronised};
 
-/// The hive with its Paxos tag and update state.
+/// The content of the cluster database (the hive) with its Paxos tag and update state.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub(super) struct Replica {
     pub hive: Arc<Hive>,
@@ -151,8 +151,8 @@ impl Replica {
         Some(update)
     }
 
-    /// Returns the part that survives a restart, which excludes a prepared update of volatile
-    /// tables only.
+    /// Returns the part of the replica that survives a restart. A prepared update that changes only
+    /// the in-memory tables is left out.
     pub(super) fn durable(&self) -> Self {
         let mut durable = self.clone();
         durable.prepared = durable.prepared.filter(Update::is_persistent);
@@ -185,7 +185,8 @@ impl Replica {
     fn replay(&mut self, record: Record) -> Result<(), Misfit> {
         match record {
             Record::Prepared { update } => {
-                // Updates of volatile tables may lie between; they are not logged.
+                // Update numbers in the log may have gaps, because updates that change only the
+                // in-memory tables are not logged.
                 self.applied = update.key.number.checked_sub(1).ok_or(Misfit)?;
                 self.prepared = Some(update);
             }

@@ -10,7 +10,8 @@ use super::{Database, Output, Pending, Unanswered};
 use crate::Context;
 use crate::database::Update;
 
-/// How often a node without quorum checks for it again while an acknowledgement is waiting.
+/// How often a node without quorum checks whether it has regained quorum, while it withholds the
+/// acknowledgement of an update.
 const RECHECK_INTERVAL: Duration = Duration::from_millis(250);
 
 impl Database {

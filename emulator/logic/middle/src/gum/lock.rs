@@ -92,7 +92,8 @@ impl Gum {
         let Some(heir) = token.waiting.pop_front() else {
             return false;
         };
-        // The next holder sends one update for its request, which then counts as served.
+        // The token leaves this node. The next holder may send one update, and its request for the
+        // lock then counts as served.
         let Some(Token {
             served,
             waiting,

@@ -1,4 +1,8 @@
 //! The inputs, outputs and wire messages of the global update manager.
+//!
+//! "From" and "To" name other managers of the same node; rcm is the resource control manager. The
+//! facts are the state that all managers may read. A view's source is the member whose replica of
+//! the cluster database the other members copy.
 
 use std::collections::BTreeMap;
 
@@ -39,8 +43,8 @@ pub enum Failure {
 /// A message between the global update managers of one view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// The sender reconciled its replica with the witness copy after its promise to this view. All
-    /// members use this new state to choose the source.
+    /// The sender has reconciled its replica with the witness copy since it reported the replica's
+    /// state in the regroup. All members use this new state to choose the source.
     Reconciled { standing: Standing },
     /// The view's source brings this member up to date. Answered by `Synchronised`.
     Synchronise { snapshot: Snapshot },
@@ -99,8 +103,9 @@ pub enum Input {
     Claim { ticket: Ticket },
     /// From another member, this node included.
     Message { from: NodeId, message: Message },
-    /// From membership: this node has promised to join a new view. It must ignore the old view from
-    /// now on, because the promise reported the replica's state.
+    /// From membership: in a regroup, this node has promised to join a new view. It must ignore the
+    /// old view from here on, because further updates would falsify the replica state that it
+    /// reported with the promise.
     Promised,
     /// From membership: the view fact changed. Updates stop until `QuorumHeld`.
     ViewInstalled,

@@ -48,13 +48,14 @@ enum Phase {
     /// No view, or no quorum in it.
     #[default]
     Closed,
-    /// This node has promised to join another view. It ignores the old view, including its quorum,
-    /// because the promise reported the replica's state.
+    /// In a regroup, this node has promised to join another view. It ignores the old view, even if
+    /// that has quorum, because further updates would falsify the replica state that it reported.
     Promised,
     /// The view has quorum; waiting for `node` to report its replica after reconciling with the
     /// witness.
     ExpectReconciled { node: NodeId },
-    /// As source of a cluster about to form: waiting for the new epoch to be durable.
+    /// This node is the source (the member whose replica the others copy) of a cluster about to
+    /// form, and waits for the new epoch to be durable.
     ExpectEpoch,
     /// Waiting for the source's snapshot.
     ExpectSnapshot,

@@ -1,4 +1,6 @@
-//! Chooses the member whose replica the others get. The manager and the model check both call it.
+//! Chooses a view's source: the member whose replica of the cluster database the others copy.
+//!
+//! Both the global update manager and the model checker call this code.
 
 use base::{NodeId, NodeSet};
 
@@ -42,8 +44,8 @@ pub fn choose_source(
 /// Returns whether this node is active and its last view may have committed an update that no
 /// active member of the new view has.
 ///
-/// The members that prepared such an update have restarted since, and kept it only if it was
-/// persistent. So no replica proves that this node's volatile tables are complete.
+/// The members that prepared such an update have restarted since, and lost the update if it changed
+/// only the in-memory tables. So no replica proves that this node's tables are complete.
 fn may_have_missed_updates(view: &View, own: &Own) -> bool {
     let active = view.active();
     active.contains(own.node)

@@ -1,4 +1,5 @@
-//! Opens a view with quorum: chooses a source and synchronises all members to its replica.
+//! Opens a view with quorum: chooses one member as the source, and synchronises all members to the
+//! source's replica of the cluster database.
 
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use crate::membership::{Synchronised, View};
 
 impl Gum {
     /// Starts the synchronisation of a view with quorum. `witness` is the member that reconciled
-    /// its replica with the witness copy after its promise.
+    /// its replica with the witness copy after it reported the replica's state in the regroup.
     pub(super) fn quorate(
         &mut self,
         cx: &Context<'_>,
@@ -84,8 +85,8 @@ impl Gum {
         let has_shrunk = !cx.facts.synchronised.members.is_subset(view.members);
         let wall = match self.formed {
             true => view.forced().map(|_| cx.now.wall)?,
-            // No administrator forced quorum again, so a later forced start elsewhere must outrank
-            // this.
+            // No administrator has forced quorum again. Use the earliest time, so that a later
+            // forced start elsewhere outranks this epoch.
             false => (self.forced && has_shrunk).then_some(WallTime(0))?,
         };
         let tags = view.reports.values().map(|report| report.tag);

@@ -1,4 +1,8 @@
-//! The inputs, outputs and wire messages of the host manager.
+//! The inputs, outputs and wire messages of the host manager, which connects nodes.
+//!
+//! "From" and "To" name other parts of the same node: netft is the heartbeat and routing layer, and
+//! the facts are the state that all managers may read. An incarnation is one run of a node's
+//! service, and a replica is a node's copy of the cluster database.
 
 use base::{ConnectionRefusal, Generation, Incarnation, NetworkId, NodeId, Notice, PaxosTag};
 use bottom::security::{Ends, Refusal};
@@ -32,8 +36,8 @@ pub enum Message {
         ends: Ends,
         reason: ConnectionRefusal,
     },
-    /// To a node that the sender does not know. The sender is in no cluster yet, so the node may
-    /// have been added while it was away. Answered by `Introduction`.
+    /// Tells a node that the sender does not know it. The sender is in no cluster yet, so the node
+    /// may have been added while the sender was away. Answered by `Introduction`.
     Unknown,
     /// From an active member to a node that its database, at `tag`, does not know. The sender may
     /// be the one that is out of date.
@@ -87,12 +91,12 @@ pub enum Output {
         to: NodeId,
         message: Message,
     },
-    /// To security, first: secure this connection.
+    /// To security: secure this connection. This is the first step for a new connection.
     Secure { ends: Ends },
     /// To security: the handshake with this peer has taken too long.
     Abandon { peer: NodeId },
-    /// To netft, second: this incarnation of the peer may have routes. Netft tells membership,
-    /// third, when the first route is up.
+    /// To netft, once the connection is secured: this incarnation of the peer may have routes.
+    /// Netft tells membership when the first route is up.
     Admit {
         peer: NodeId,
         incarnation: Incarnation,
@@ -103,7 +107,7 @@ pub enum Output {
         node: NodeId,
         settings: NodeSettings,
     },
-    /// To the node: it was evicted while it was away, so it ends and cleans up.
+    /// To the node: this node was evicted while it was away, so its service ends and cleans up.
     Evicted,
     /// To the event log.
     Notice(Notice),

@@ -41,8 +41,8 @@ struct Peer {
     attempt: u64,
     /// The ends of those attempts.
     ends: Option<Ends>,
-    /// The authenticated incarnation of the peer. Only this one can rule out an older incarnation's
-    /// request.
+    /// The authenticated incarnation of the peer. A request is rejected as outdated only by
+    /// comparison with this incarnation, because unauthenticated ones may be forged.
     secured: Option<Incarnation>,
     state: State,
 }

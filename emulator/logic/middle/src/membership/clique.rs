@@ -1,4 +1,5 @@
-//! Chooses the members of a view: a fully connected subset of the nodes that gossiped.
+//! Chooses the members of a view: a fully connected subset of the nodes that have announced their
+//! connectivity (gossiped) in a regroup.
 
 use std::collections::BTreeMap;
 
@@ -83,8 +84,9 @@ pub(super) fn clique(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> NodeSet {
         })
 }
 
-/// Returns whether a node reports that it is at PreferredSite. Replicas may differ in that setting,
-/// and nodes that disagree about the coordinator never install a view.
+/// Returns whether a node reports that it is at PreferredSite. The node's own report is used,
+/// because database replicas may differ in that setting, and nodes that disagree about the
+/// coordinator never install a view.
 fn is_preferred(node: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> bool {
     gossip.get(&node).is_some_and(|row| row.preferred)
 }

@@ -127,8 +127,9 @@ impl Membership {
                 // never opened do not count.
                 let (own, theirs) = formed_in(cx).zip(formed).unwrap_or_default();
                 let is_newer = (own, self.opened) < (theirs, view.epoch);
-                // A cluster that formed from the witness copy shares the writer's forced start but
-                // not its epochs. The side that still lacks votes yields.
+                // A cluster that formed from the witness copy descends from the same forced start
+                // as the cluster that wrote the copy, but their epochs cannot be compared. So the
+                // side that still runs on forced quorum yields.
                 let yields = cx.facts.settings.fix_quorum
                     && members.intersection(cx.facts.members()).is_empty();
                 let left_out = (is_newer || yields) && !members.contains(cx.facts.me);
@@ -312,7 +313,7 @@ impl Membership {
 
     fn exclude_soon(&mut self, cx: &Context<'_>, nodes: NodeSet) {
         self.strangers = self.strangers.union(nodes);
-        // Their messages must not postpone the timer.
+        // Keep a running timer, so that messages from these nodes cannot postpone it.
         if !self.timers.is_set(Timer::Exclude) {
             self.arm(cx, Timer::Exclude, EXCLUDE_INTERVAL);
         }
@@ -349,12 +350,14 @@ impl Membership {
         }
     }
 
-    /// Returns the members that the newest replica of a view without quorum has evicted. They add
-    /// no vote, and they keep out the nodes that do not know them either.
+    /// Returns the members of a view without quorum that are evicted according to its newest
+    /// replica. Such a member adds no vote, and keeps out of the view any node that does not know
+    /// it.
     fn useless(cx: &Context<'_>) -> NodeSet {
         let configured = cx.facts.settings.configured();
         let view = cx.facts.view.as_deref();
-        // The source may be the evicted node itself, so an equal replica does as well.
+        // Trust this node's replica if it is as new as the view's newest (the source's), because
+        // the source may be the evicted node itself.
         let tag_of = |view: &View, node| view.reports.get(&node).map(|report| report.tag);
         let view = view.filter(|view| tag_of(view, view.source(None)) == tag_of(view, cx.facts.me));
         view.map_or(NodeSet::EMPTY, |view| view.members.difference(configured))

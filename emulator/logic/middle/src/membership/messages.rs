@@ -1,4 +1,8 @@
 //! The inputs, outputs and wire messages of the membership manager.
+//!
+//! "From" and "To" name other parts of the same node: netft is the heartbeat and routing layer, gum
+//! the global update manager and rcm the resource control manager. The facts are the state that all
+//! managers may read.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,13 +44,15 @@ pub enum Message {
     },
     /// Closing: the coordinator proposes a view; answered by `Promise`.
     Propose { view: ViewId, members: NodeSet },
-    /// The sender will install this view or a later one, and nothing of an older one.
+    /// The answer to `Propose`: the sender promises to install this view or a later one, and to
+    /// take no further part in older views.
     Promise { view: ViewId, report: MemberReport },
     /// All members have promised: install. Answered by `Installed`.
     Install { view: Arc<View> },
     /// The sender is in the view.
     Installed { view: ViewId },
-    /// To a node that is not in the sender's quorate view although it believes to be a member.
+    /// Tells a node that believes itself a member that it is not in the sender's view, which has
+    /// quorum.
     Excluded {
         view: ViewId,
         members: NodeSet,
@@ -76,18 +82,18 @@ pub enum Input {
     /// From gum or messaging: take these members out of the view; this node, if it is among them,
     /// ends with `Excluded`.
     Remove { nodes: NodeSet },
-    /// From quorum: the view is one vote short and its decider has the witness arbitrated for.
+    /// From quorum: the view is one vote short, and a member is arbitrating for the witness.
     Arbitrating,
     /// From quorum: the view has quorum; by ForceQuorum if `forced` says so.
     QuorumHeld { forced: Option<NodeSet> },
-    /// From messaging: the multicasts of the old view are repaired, so this node may promise itself
-    /// to the view that was named.
+    /// From messaging: this node has all multicasts of the old view, so it may send its `Promise`
+    /// for the view `next`.
     Repaired { next: ViewId },
     /// From the node, before any other input: the process was paused for this long.
     Paused { after: Duration },
     /// From gum: this node is an active member now.
     Opened,
-    /// From the router: the settings changed, so nodes may be configured or no longer.
+    /// From the router: the settings changed, so nodes may have been added or evicted.
     SettingsChanged,
 }
 
@@ -96,8 +102,8 @@ pub enum Input {
 pub enum Output {
     /// To netft, over the best route to each.
     Send { to: NodeSet, message: Message },
-    /// To rcm: an active node begins to look for a view with quorum; it ends unless it finds one in
-    /// time.
+    /// To rcm: this active node begins to look for a view with quorum. Its service ends unless it
+    /// finds such a view in time.
     Undecided,
     /// To netft and messaging: a view was proposed; end the old one. Answered by `Repaired`.
     Repair { next: ViewId, members: NodeSet },
@@ -107,13 +113,14 @@ pub enum Output {
     Publish { view: Arc<View> },
     /// To the node: the surviving view excludes this active member, or has gone on without it.
     Excluded,
-    /// To the node: another side of the cluster is active by a later ForceQuorum than this one.
+    /// To the node: another partition is active, and its ForceQuorum start is later than that of
+    /// this node's partition.
     Superseded,
-    /// To the node: it is no longer configured.
+    /// To the node: this node has been evicted.
     Evicted,
-    /// To rcm: the service of this node ends.
+    /// To rcm: the service of `node` ends.
     Ended { node: NodeId },
-    /// To netft and rcm: the service of this node was stopped gracefully.
+    /// To netft and rcm: the service of `node` was stopped gracefully.
     Left {
         node: NodeId,
         incarnation: Incarnation,

@@ -75,7 +75,8 @@ base::timers! {
         Join,
         /// Sends `Excluded` to active nodes outside the view.
         Exclude,
-        /// An active node without quorum must halt, because the others assume by now that it has.
+        /// The deadline by which an active node without quorum must halt, because the other nodes
+        /// then assume that it has stopped.
         Undecided,
     }
 }
@@ -116,11 +117,12 @@ pub struct Membership {
     opening_ends: Timestamp,
     /// When this incarnation began to look for others.
     started: Timestamp,
-    /// The time until which this node waits for a sponsor before it forms a cluster.
+    /// The time until which this node waits for a member of a running cluster to admit (sponsor)
+    /// it, before it forms a cluster itself.
     sponsors_due: Option<Timestamp>,
     /// The node list of the ForceQuorum start on which this node's cluster depends.
     forced: Option<NodeSet>,
-    /// When that cluster formed, if it did so by the vote of the witness.
+    /// When this node's cluster formed, if it needed the witness's vote to do so.
     formed_by_witness: Option<Timestamp>,
     timers: Timers<Timer, { Timer::COUNT }>,
 }
@@ -233,7 +235,8 @@ impl Manager for Membership {
             Input::Remove { nodes } if nodes.contains(cx.facts.me) => out.push(Output::Excluded),
             Input::Remove { nodes } => self.remove(cx, nodes, out),
             Input::Arbitrating => self.allow_arbitration(cx),
-            // During a regroup, the message is about a view that this node has left.
+            // Ignore `QuorumHeld` during a regroup, because it is about a view that this node has
+            // left.
             Input::QuorumHeld { forced } if self.state == State::Stable => {
                 self.timers.clear(Timer::Undecided);
                 self.forced = forced;

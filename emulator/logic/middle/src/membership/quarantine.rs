@@ -6,7 +6,8 @@ use super::{Gossip, Membership, Message, Output};
 use crate::Context;
 
 impl Membership {
-    /// Returns whether quarantine keeps `from` out, and if so lets the leader tell it.
+    /// Returns whether quarantine keeps the node `from` out. If so, and this node is the view's
+    /// leader, it tells `from`.
     ///
     /// If the node was started with ClearQuarantine, the leader ends the quarantine instead, and
     /// the node's next attempt succeeds.

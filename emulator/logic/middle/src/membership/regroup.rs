@@ -1,4 +1,7 @@
 //! The stages of a regroup: opening, closing, and pruning by a new round.
+//!
+//! In the opening stage, the nodes gossip whom they reach. In the closing stage, a coordinator
+//! proposes a view, and each member answers with a `Promise` message to join it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -473,7 +476,8 @@ impl Membership {
         let (now, facts) = (cx.now.mono, cx.facts);
         let settings = &facts.settings;
         let silence = |node: NodeId| now.since(facts.last_seen[node.index()].max(self.started));
-        // A node that has missed its eviction runs until it finds that it has no quorum.
+        // An evicted node that has not learned of its eviction runs until it finds that it has no
+        // quorum, so it is listed for that long.
         let arbitration = settings.generation.defaults().quorum_arbitration_time_max;
         let stop = settings.detection_max() + settings.regroup.undecided_max() + arbitration;
         let may_run =

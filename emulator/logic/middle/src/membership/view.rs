@@ -1,4 +1,5 @@
-//! The membership view: its members and the state that each reported.
+//! The membership view: its members, and the state of its database replica that each member
+//! reported in the regroup.
 
 #[cfg(test)]
 mod tests;
@@ -8,7 +9,8 @@ use std::time::Duration;
 
 use base::{Incarnation, NodeId, NodeSet, PaxosTag, UpdateKey, ViewId};
 
-/// The state that a member reported in its promise.
+/// The state that a member reported with its `Promise` message, by which it agreed to join the
+/// view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberReport {
     /// Which incarnation of the node this is.
@@ -34,7 +36,7 @@ pub struct MemberReport {
     pub silent: BTreeMap<NodeId, Duration>,
     /// How long ago its cluster formed, if it did so by the vote of the witness.
     pub formed_by_witness: Option<Duration>,
-    /// How much longer each departure counts towards a quarantine.
+    /// How much longer each departure that the member knows of counts towards a quarantine.
     pub departures: Departures<Duration>,
 }
 
@@ -64,11 +66,12 @@ impl Synchronised {
     }
 }
 
-/// The progress of a replica. The greatest standing in a view has every update that may have been
-/// acknowledged.
+/// The progress of a replica. The replica with the greatest standing in a view has every update
+/// that may have been acknowledged.
 ///
 /// Of two prepared updates with the same number, the one from the later epoch wins, like the
-/// highest ballot in Paxos: its sender knew of the other if that could have been committed.
+/// highest ballot in Paxos: if the earlier update could have been committed, the sender of the
+/// later one knew of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Standing {
     /// Tag of the committed replica.

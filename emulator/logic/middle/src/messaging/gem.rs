@@ -16,7 +16,7 @@ use super::messages::{Multicast, Round, Stamp};
 /// The multicasts received from one member, which may be this node.
 #[derive(Clone, Debug)]
 struct Stream<P> {
-    /// Everything up to this number was received.
+    /// The number of the last multicast that was received without a gap.
     received: u64,
     /// The latest multicasts up to `received`, which some member may still lack.
     kept: VecDeque<Arc<Multicast<P>>>,
@@ -99,8 +99,8 @@ impl<P> Gem<P> {
         }
     }
 
-    /// Numbers and returns the oldest queued multicast, unless `length` are unacknowledged. Call it
-    /// until it returns `None`.
+    /// Numbers and returns the oldest queued multicast, unless `length` multicasts are
+    /// unacknowledged. Call it until it returns `None`.
     pub(super) fn release(
         &mut self,
         me: NodeId,

@@ -8,8 +8,8 @@ use base::{NodeId, NodeSet, ViewId};
 /// The delivery guarantee that the sender chooses for a message (MSG-3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Service {
-    /// Reliable unicast to each addressee, in the order of the sends; to several it is the raw
-    /// multicast.
+    /// Reliable unicast to each addressee, in the order of sending. With several addressees, this
+    /// is what Windows Server calls raw multicast.
     Unicast,
     /// Good-enough multicast: numbered within the view, kept until every member has it, and
     /// repaired when the view ends.
@@ -19,7 +19,7 @@ pub enum Service {
     /// The request of a round of multicast request-reply. Request ids of one sender ascend within
     /// a view.
     Request(u64),
-    /// The reply to the request with this id; to its asker alone.
+    /// The reply to the request with this id, which goes only to the node that sent the request.
     Reply(u64),
 }
 
@@ -160,16 +160,18 @@ pub enum Input<P> {
 /// An output of messaging.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output<P> {
-    /// To netft; may be lost. Over the best route, or over every route that is up while the view
-    /// ends: a route that has just failed may still count as the best.
+    /// To netft, the routing layer: send a segment, which may be lost. It takes the best route, or
+    /// every route that is up while the view ends, because a route that has just failed may still
+    /// count as the best.
     Transmit {
         to: NodeId,
         segment: Segment<P>,
         every_route: bool,
     },
-    /// To the manager that the payload names; once.
+    /// To the manager that the payload is for: deliver the payload. Each is delivered once.
     Deliver { from: NodeId, payload: Arc<P> },
-    /// To the event log: a causal multicast of `from` was delivered after what its stamp names.
+    /// To the event log: a causal multicast of `from` was delivered after the multicasts that its
+    /// time stamp `after` counts.
     Causal {
         view: ViewId,
         from: NodeId,
@@ -183,7 +185,8 @@ pub enum Output<P> {
     Unresponsive { peer: NodeId },
     /// To membership: the view that `next` follows is repaired on this node.
     Repaired { next: ViewId },
-    /// To the event log: the view ended here with so many multicasts of each member delivered.
+    /// To the event log: the view ended on this node; `delivered` counts the multicasts that were
+    /// delivered from each member.
     Closed {
         view: ViewId,
         next: ViewId,

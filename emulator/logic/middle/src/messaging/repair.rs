@@ -1,8 +1,8 @@
 //! The repair that ends a view, after which all continuing members have delivered the same
 //! multicasts (MSG-13).
 //!
-//! The members exchange their counts of received multicasts. Of the nodes that have a missing
-//! multicast, the lowest forwards it. Membership decides which members continue.
+//! The members exchange their counts of received multicasts. A multicast that some member lacks is
+//! forwarded by the lowest-numbered node that has it. Membership decides which members continue.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

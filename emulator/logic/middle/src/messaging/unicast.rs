@@ -15,8 +15,8 @@ pub(super) const RETRANSMIT_INTERVAL: Duration = Duration::from_millis(250);
 /// The time without an acknowledgement after which a peer is unresponsive, unless the heartbeat
 /// settings allow more.
 const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(30);
-/// The margin beyond the heartbeat timeout. A peer replies over a dead route until it has missed
-/// all heartbeats on it.
+/// How much longer than the heartbeat timeout a peer may take to acknowledge. The margin is needed
+/// because a peer keeps replying over a dead route until its heartbeats there time out.
 const AFTER_DETECTION: Duration = Duration::from_secs(10);
 /// The number of received messages after which an acknowledgement is sent without delay.
 const UNACKNOWLEDGED_RECEIVED_MAX: u64 = 16;
@@ -36,12 +36,12 @@ pub(super) struct Conversation<P> {
     view: ViewId,
     /// Number of the last message that was sent.
     sent: u64,
-    /// Sent and not acknowledged, oldest first: the last of them is number `sent`.
+    /// The packets that were sent but not acknowledged, oldest first. The last has number `sent`.
     unacknowledged: VecDeque<Packet<P>>,
     backlog: VecDeque<Packet<P>>,
-    /// Everything up to this was received.
+    /// The number of the last message that was received without a gap.
     received: u64,
-    /// Received ahead of one that is missing.
+    /// The packets that arrived after a gap, by number.
     early: BTreeMap<u64, Packet<P>>,
     /// The value of `received` that was last acknowledged to the peer.
     told: u64,

@@ -33,7 +33,7 @@ pub enum Input {
 /// An output of the object manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
-    /// To the facts.
+    /// Publishes the tables in the facts, which all managers may read.
     Publish { objects: Arc<ObjectTable> },
 }
 

@@ -33,13 +33,12 @@ pub enum StateChange {
     },
     /// The node was paused or resumed.
     NodePaused { node: NodeId, paused: bool },
-    /// This incarnation of the node is stopping gracefully: its vote goes to the others before it
-    /// does.
+    /// This incarnation of the node is stopping gracefully, and hands over its quorum vote first.
     NodeLeaving {
         node: NodeId,
         incarnation: Incarnation,
     },
-    /// A move of the group waits until this node, or with none the best one, can take it.
+    /// A move of the group waits until the node `to` can take it. `None` means the best node.
     MoveQueued { group: GroupId, to: Option<NodeId> },
     /// Special rules for the move that the same update makes. The group returns to `back` if it
     /// does not come online on the new owner, and `beside` overrides anti-affinity.
@@ -52,7 +51,7 @@ pub enum StateChange {
     MoveUnqueued { group: GroupId },
     /// A resource of the group lacks capacity on this node, and no group is preempted for it.
     NoRoom { group: GroupId, node: NodeId },
-    /// A node is isolated or quarantined, or no longer.
+    /// A node enters or leaves isolation or quarantine.
     NodeStanding {
         node: NodeId,
         standing: NodeStanding,
@@ -128,9 +127,9 @@ pub struct ObjectTable {
     pub paused: NodeSet,
     /// Incarnations of members that are stopping gracefully.
     pub leaving: BTreeMap<NodeId, Incarnation>,
-    /// Moves that wait for their target.
+    /// The groups whose move waits for a target node, with that node if one was named.
     pub queued: BTreeMap<GroupId, Option<NodeId>>,
-    /// Nodes that had no room for a group, and on which nothing has ended since.
+    /// For each group, the nodes that lacked capacity for it and have not stopped a resource since.
     pub full: BTreeMap<GroupId, NodeSet>,
     /// Nodes that are isolated or quarantined.
     pub standings: BTreeMap<NodeId, NodeStanding>,

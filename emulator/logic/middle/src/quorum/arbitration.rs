@@ -20,7 +20,7 @@ const VACANCY: Duration = Duration::from_secs(1);
 /// Why this node arbitrates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Arbitration {
-    /// This member requested the arbitration and waits for the result.
+    /// The given member requested the arbitration and waits for the result.
     For(NodeId),
     /// This node has lost the witness of its open view, and is the first to try again.
     Retry,
@@ -118,8 +118,8 @@ impl Quorum {
         !is_out || settings.model == QuorumModel::DiskOnly
     }
 
-    /// Notes, for a new view, that lost members may challenge the quorum disk of 2003. Members that
-    /// announced their stop do not.
+    /// Records, for a new view, whether lost members may challenge for the quorum disk of 2003. A
+    /// member that announced its stop is no challenger.
     pub(super) fn note_challengers(&mut self, cx: &Context<'_>) {
         let settings = &cx.facts.settings;
         let reports = cx.facts.reports();
@@ -178,7 +178,8 @@ impl Quorum {
         match event {
             Event::Acquired => self.log_verdict(cx, WitnessVerdict::Won, out),
             Event::Reconciled { tag } => {
-                // The copy on a former witness names its successor, and then has no vote.
+                // The database copy on a former witness disk names the new witness. After adopting
+                // that copy, this node holds no valid witness, and the arbitration counts as lost.
                 let won = self.holds(cx).then_some(Message::WitnessWon { tag });
                 self.answer(cx, won.unwrap_or(Message::WitnessLost), out);
                 self.reassess(cx, out);

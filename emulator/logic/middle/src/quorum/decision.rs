@@ -1,4 +1,4 @@
-//! Decides whether a view has quorum. The manager and the model check both call it.
+//! Decides whether a view has quorum. Both the quorum manager and the model checker call this code.
 
 use base::{Feature, NodeId, QuorumModel};
 
@@ -32,10 +32,10 @@ pub enum Decision {
     },
 }
 
-/// Counts the votes of a view by the decider's settings and voting configuration.
+/// Counts the votes of a view by the deciding member's settings and voting configuration.
 ///
-/// From 2008 on forcing quorum is enough, in 2003 for a quorum disk only: a majority node set needs
-/// the majority of the nodes that it names.
+/// From 2008 on, a forced start alone gives quorum. In 2003 that is true only with a quorum disk: a
+/// majority node set needs a majority of the nodes that the forced start names.
 #[must_use]
 pub fn decide(
     view: &View,

@@ -6,7 +6,8 @@ use super::{Output, Quorum, State};
 use crate::Context;
 
 impl Quorum {
-    /// As decider: ends forced quorum once the view has enough votes.
+    /// Ends forced quorum once the view has enough votes. Only the member that decides on quorum
+    /// for the view does this.
     pub(super) fn unforce(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = Self::view(cx).filter(|_| self.forced.is_some()) else {
             return;

@@ -26,8 +26,9 @@ impl Quorum {
         out.push(Output::Claim { ticket });
     }
 
-    /// Returns the members that are neither leaving nor evicted. `NodeLeaving` of an earlier
-    /// incarnation is ignored, because its update may have been completed only now.
+    /// Returns the members that are neither leaving nor evicted. A `NodeLeaving` record from before
+    /// a member's restart is ignored: the update with that record may have completed only after the
+    /// restart.
     pub(super) fn staying(cx: &Context<'_>) -> NodeSet {
         let (reports, leaving) = (cx.facts.reports(), &cx.facts.objects.leaving);
         let stays = reports.filter(|(node, it)| leaving.get(node) != Some(&it.incarnation));

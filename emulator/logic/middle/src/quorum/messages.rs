@@ -1,4 +1,9 @@
 //! The inputs, outputs and wire messages of the quorum manager.
+//!
+//! In each view, one member (the decider) counts the votes, and one (the arbiter) may try to
+//! acquire the witness. "From" and "To" name other managers of the same node: gum is the global
+//! update manager and rcm the resource control manager. The facts are the state that all managers
+//! may read.
 
 use base::{NodeId, NodeSet, Notice, PaxosTag, QuorumState};
 
@@ -44,7 +49,7 @@ pub enum Input {
     WitnessServes { serves: bool },
     /// From gum: the view is open; weights may be adjusted by an update (dynamic quorum).
     Opened,
-    /// From the router: the hive changed, so votes and model may have.
+    /// From the router: the cluster database changed, so the votes or the quorum model may differ.
     SettingsChanged,
     /// From database: an update was applied, and all facts show it.
     Applied,

@@ -153,8 +153,8 @@ impl Quorum {
         let reports = cx.facts.reports();
         let holders = reports.filter(|(_, report)| report.holds_witness);
         self.holders = holders.map(|(node, _)| node).collect();
-        // This node may have gained or lost the witness since its promise, and told only the
-        // members of its old view.
+        // This node may have gained or lost the witness since its report in the regroup, and has
+        // told only the members of its old view.
         self.set_holding(cx, held, out);
         self.note_challengers(cx);
         self.consider(cx, out);
@@ -269,7 +269,8 @@ impl Quorum {
             Message::Arbitrate { arbiter, tally } => {
                 out.push(Output::Arbitrating);
                 if arbiter == cx.facts.me {
-                    // A retry here just after the decider's would drop its request.
+                    // Postpone this node's own retry: if it came just after the decider's, it would
+                    // discard the decider's request to arbitrate.
                     if self.timers.is_set(Timer::Retry) {
                         self.retry_forming(cx, out);
                     }
@@ -322,7 +323,8 @@ impl Quorum {
         held: bool,
         out: &mut Outbox<Output>,
     ) {
-        // The decision counts the witness only if it was needed; one that a member holds votes too.
+        // The decision counts the witness only if its vote was needed. For the log, also count a
+        // witness that a member holds anyway.
         let present = self.votes_present(cx);
         let has_more = held && present.total == tally.total && present.have > tally.have;
         let logged = if has_more { present } else { tally };

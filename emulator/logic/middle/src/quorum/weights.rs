@@ -65,8 +65,8 @@ pub fn adjust(
     nodes.chain(witness).map(Change::Hive).collect()
 }
 
-/// Returns the lost node that keeps its vote because `last` and the witness would have fewer than
-/// three. A node that has a vote now is preferred.
+/// Returns a lost node that keeps its vote, because the node `last` and the witness alone would
+/// make a total of fewer than three votes. A node that currently has a vote is preferred.
 fn lost_voter(settings: &Settings, last: NodeId) -> Option<NodeId> {
     let known = settings.nodes.iter();
     let others = known.filter(|(node, known)| {

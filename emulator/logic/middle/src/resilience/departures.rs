@@ -1,6 +1,7 @@
-//! Counts each node's unplanned departures within the last hour.
+//! Counts how often each node has left the cluster unexpectedly within the last hour.
 //!
-//! Every promise of a regroup carries its sender's count, so a node that restarts learns it again.
+//! Too many departures put a node in quarantine. Whenever the nodes agree on a new membership view,
+//! each reports the departures that it knows of, so a node that has restarted learns them again.
 
 use std::time::Duration;
 
@@ -8,12 +9,13 @@ use base::{Incarnation, NodeId, Timestamp};
 
 use crate::membership::{Departures, View};
 
-/// The time within which departures are counted (QuarantineThreshold).
+/// The period within which departures count towards the QuarantineThreshold property.
 const WITHIN: Duration = Duration::from_secs(3_600);
-/// The largest number of departures stored per node. A higher threshold is never reached.
+/// The largest number of departures stored per node. A QuarantineThreshold above this number is
+/// never reached.
 pub(super) const KEPT_MAX: usize = 64;
 
-/// The expiry time of each departure.
+/// The recorded departures, each with the time at which it stops counting.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Count(Departures<Timestamp>);
 
@@ -22,7 +24,7 @@ impl Count {
         &self.0
     }
 
-    /// Returns how often a node has left.
+    /// Returns how often a node has left within the last hour.
     pub(super) fn of(&self, node: NodeId, now: Timestamp) -> usize {
         let all = self.0.iter();
         all.filter(|(who, until)| who.0 == node && now < **until)
@@ -34,8 +36,10 @@ impl Count {
         self.insert(who, now + WITHIN, now);
     }
 
-    /// Adds what the members of a new view have counted. One that lacks an update may not know that
-    /// a quarantine has ended, which clears the count.
+    /// Adds the departures that the members of a new view have reported.
+    ///
+    /// Reports of members that were not active, or that lack a database update, are ignored. The
+    /// end of a quarantine clears a node's departures, and such a member may have missed that end.
     pub(super) fn merge(&mut self, view: &View, now: Timestamp) {
         self.0.retain(|_, until| now < *until);
         let applied = view.reports.get(&view.source(None)).map(|it| it.applied);

@@ -1,4 +1,7 @@
-//! The inputs and outputs of the resilience manager.
+//! The inputs and outputs of the resilience manager, which isolates and quarantines nodes.
+//!
+//! "From" and "To" name other managers of the same node; gum is the global update manager. The
+//! facts are the state that all managers may read.
 
 use std::collections::BTreeMap;
 
@@ -10,11 +13,11 @@ use crate::membership::Departures;
 /// An input of the resilience manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From membership: the view fact is new.
+    /// From membership: a new view was installed.
     ViewInstalled,
     /// From gum: the view is open.
     Opened,
-    /// From object: the object table fact is new.
+    /// From object: the tables of owners and states have changed.
     ObjectsChanged,
     /// From membership: an administrator started `node` so that its quarantine ends.
     Clear { node: NodeId },
@@ -31,7 +34,7 @@ pub enum Output {
         isolated: BTreeMap<NodeId, Timestamp>,
         departures: Departures<Timestamp>,
     },
-    /// To gum: nodes are isolated or quarantined, or no longer.
+    /// To gum: propose that nodes enter or leave isolation or quarantine.
     Propose { changes: Vec<Change> },
     /// To the event log.
     Notice(Notice),

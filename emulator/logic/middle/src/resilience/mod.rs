@@ -45,15 +45,15 @@ base::timers! {
 /// The manager's state.
 #[derive(Clone, Debug, Default)]
 pub struct Resilience {
-    /// Incarnations of the members of the last view that was open here, less those that have left
-    /// since.
+    /// The members of the last view that opened on this node, with their incarnations, except the
+    /// members that have left since.
     known: BTreeMap<NodeId, Incarnation>,
     departures: departures::Count,
     /// Until when a node is isolated.
     isolated: BTreeMap<NodeId, Timestamp>,
-    /// Until when a node is quarantined, from when this node heard of it.
+    /// When each quarantine ends, counted from when this node learned of it.
     quarantined: BTreeMap<NodeId, Timestamp>,
-    /// The standings that were last logged.
+    /// The state of each node (normal, isolated or quarantined) that was last logged.
     told: BTreeMap<NodeId, NodeStanding>,
     /// Whether a proposal is pending.
     proposed: bool,

@@ -1,4 +1,6 @@
-//! The cluster's networks, and which peers a node tries over each.
+//! The cluster's networks, and which peers a node tries to reach over each network.
+//!
+//! The settings are stored in the cluster database (the hive).
 
 use base::{NetworkId, NodeId, NodeSet};
 
@@ -59,7 +61,8 @@ pub struct NetworkSettings {
     pub subnet: String,
     /// Role.
     pub role: NetworkRole,
-    /// Metric: the lowest sum wins.
+    /// The Metric property: the cost of using this network. Traffic to a peer prefers the route
+    /// whose networks have the lowest sum of metrics.
     pub metric: u32,
     /// AutoMetric: the metric follows from the role.
     pub auto_metric: bool,
@@ -89,16 +92,16 @@ impl NetworkSettings {
     }
 }
 
-/// PlumbAllCrossSubnetRoutes: whether nodes try each other from one network to another (reference
-/// section 6.1).
+/// The PlumbAllCrossSubnetRoutes property: whether a node tries routes from one of its networks to
+/// a peer on another network that has the same role (reference section 6.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum CrossSubnetRoutes {
-    /// 0: where they share no network of that role.
+    /// 0: such a route is tried only if the two nodes share no network with the route's role.
     #[default]
     WhereNoOther,
-    /// 1: beside the networks that they share.
+    /// 1: such routes are always tried, in addition to the networks that the two nodes share.
     Always,
-    /// 2: not at all.
+    /// 2: no route between different networks is tried.
     Never,
 }
 
@@ -130,8 +133,8 @@ impl Settings {
         self.nodes.keys().copied().collect()
     }
 
-    /// Returns whether two nodes share a network that the cluster may use. Nodes with unknown
-    /// interfaces are assumed to.
+    /// Returns whether two nodes share a network that the cluster may use. Returns `true` if the
+    /// interfaces of either node are unknown.
     #[must_use]
     pub fn share_network(&self, a: NodeId, b: NodeId) -> bool {
         self.share_network_that(a, b, |role| role != NetworkRole::None)

@@ -1,4 +1,4 @@
-//! A node as configured.
+//! The settings of one node, as stored in the cluster database (the hive).
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ impl NodeSettings {
     /// The value that names the release of a node.
     pub const VERSION: &'static str = "NodeHighestVersion";
 
-    /// The value that a node has until it is a member for the first time.
+    /// The name of the value that marks a node until it is a member for the first time.
     pub(crate) const NEWCOMER: &'static str = "Newcomer";
 
     /// Marks a node as newly added. It has no vote until it is a member, because several added

@@ -13,22 +13,25 @@ pub struct Regroup {
     pub tick: Duration,
     /// ClusSvcRegroupOpeningTimeout: how long nodes wait to have heard each other.
     pub opening: Duration,
-    /// ClusSvcRegroupStageTimeout: how long they wait for proposal, promises and view.
+    /// ClusSvcRegroupStageTimeout: how long nodes wait for the proposed view, for the members'
+    /// agreement to it, and for its installation.
     pub stage: Duration,
     /// The longest time from a service's decision to halt until it and its resources have stopped.
     /// Windows Server documents no such time: a setting, never asserted.
     pub halt: Duration,
-    /// A regroup that lost a member ends as soon as all have answered. Windows Server takes ticks.
+    /// Whether a regroup that lost a member ends as soon as all survivors have answered. Windows
+    /// Server always takes a minimum number of ticks.
     pub early: bool,
-    /// Survivors start what no disk fences only when its lost owner must have stopped. Windows
-    /// Server has no such wait.
+    /// Whether survivors wait until a lost node must have stopped before they take over its groups
+    /// that no disk reservation protects. Windows Server has no such wait.
     pub awaits_lost_owner: bool,
 }
 
-/// The names of our own values in the hive.
+/// The names of this emulator's own values in the cluster database (the hive).
 const HALT: &str = "ServiceHaltInMilliseconds";
 const EARLY: &str = "RegroupEndsEarly";
-/// Disables the wait for a lost owner. Databases of earlier releases lack it, and so keep the wait.
+/// The value that disables `awaits_lost_owner`. Databases that earlier releases wrote lack this
+/// value, and so keep the wait.
 const NO_WAIT: &str = "NoWaitForLostOwner";
 
 impl Regroup {
@@ -61,8 +64,9 @@ impl Regroup {
 
     /// Returns how much longer than one opening stage an active node may lack quorum.
     ///
-    /// This lets the proposal, promise, installation and decision each be lost or late once, and is
-    /// one second at the default tick. The wait for a lost owner includes it.
+    /// This time lets each later message of the regroup (proposal, agreement, installation and
+    /// quorum decision) be lost or late once. It is one second at the default tick, and is part of
+    /// the survivors' wait for a lost node.
     #[must_use]
     pub fn undecided_slack(self) -> Duration {
         self.tick * 10 / 3
@@ -104,7 +108,7 @@ impl Regroup {
         self.awaits_lost_owner &= hive.dword("", NO_WAIT).is_none_or(|it| it == 0);
     }
 
-    /// Writes what differs from the generation's own times.
+    /// Writes the times that differ from the release's defaults.
     pub(super) fn write(self, hive: &mut Hive, defaults: &Defaults) {
         let usual = Self::of(defaults);
         let number = |count: u128| Value::Dword(u32::try_from(count).unwrap_or(u32::MAX));
@@ -131,8 +135,8 @@ impl Regroup {
     }
 }
 
-/// Windows Server's own values with their bounds (2008 and later; 2003 has what the generation's
-/// table says).
+/// The names of Windows Server's own values, each with its minimum and maximum. They exist from
+/// 2008 on; 2003 uses the release's defaults.
 const WINDOWS_VALUES: [(&str, u32, u32); 3] = [
     ("ClusSvcRegroupTickInMilliseconds", 50, 1_000),
     ("ClusSvcRegroupOpeningTimeout", 1, 20),

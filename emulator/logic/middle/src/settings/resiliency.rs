@@ -12,8 +12,9 @@ const FOREVER: u32 = u32::MAX;
 /// The cluster properties of isolation and quarantine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Resiliency {
-    /// ResiliencyLevel: 1 isolates a node that said beforehand that its network is in trouble,
-    /// which no node of this emulator says; 2 isolates every node that is lost. 0 before 2016.
+    /// ResiliencyLevel. Level 1 isolates only a node that announced network trouble before it was
+    /// lost, which no node of this emulator does. Level 2 isolates every lost node. The level is 0
+    /// before 2016.
     pub level: u32,
     /// ResiliencyDefaultPeriod: how long an isolated node keeps its virtual machines; zero fails
     /// them over at once.
@@ -21,7 +22,7 @@ pub struct Resiliency {
     /// QuarantineThreshold: so many unplanned departures within an hour quarantine a node; zero
     /// turns quarantine off.
     pub quarantine_threshold: u32,
-    /// QuarantineDuration; `None` until an administrator ends it.
+    /// QuarantineDuration. `None` means that a quarantine lasts until an administrator ends it.
     pub quarantine_duration: Option<Duration>,
 }
 
@@ -43,7 +44,7 @@ impl Resiliency {
         self.level >= 2 && !self.period.is_zero()
     }
 
-    /// Reads the values that the hive has, and keeps the others.
+    /// Reads the values that the cluster database has. The other fields stay unchanged.
     pub(super) fn read(&mut self, hive: &Hive) {
         let seconds = |name| hive.dword("", name);
         let span = |seconds: u32| Duration::from_secs(seconds.into());

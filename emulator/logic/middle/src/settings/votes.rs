@@ -38,7 +38,7 @@ pub type WitnessId = (Witness, u8);
 /// The voters under one version of the settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Voters {
-    /// The nodes with a vote; none if the disk counts alone.
+    /// The nodes with a vote; empty in the Disk Only model.
     nodes: NodeSet,
     /// The witness, if it has a vote.
     witness: Option<WitnessId>,
@@ -137,8 +137,8 @@ impl Configuration {
         self.tally(nodes, witness_held).has_quorum()
     }
 
-    /// Returns the tally that decides [`Self::has_quorum`], which is the pending one if that lacks
-    /// more votes.
+    /// Returns the tally that decides [`Self::has_quorum`]: that of the committed voters, or that
+    /// of the pending voters if they lack more votes.
     #[must_use]
     pub fn tally(&self, nodes: NodeSet, witness_held: bool) -> Tally {
         let count = |voters: Voters| voters.tally(nodes, witness_held.then_some(self.witness));
@@ -171,8 +171,8 @@ impl Configuration {
         may(self.committed) && self.pending.is_none_or(may)
     }
 
-    /// Returns whether a view of `members` commits an update that `agreed` have prepared. Pending
-    /// voters do not count, because this is the update that adds them.
+    /// Returns whether a view of `members` may commit an update that the nodes `agreed` have
+    /// prepared. Pending voters do not count, because they become voters only through that update.
     #[must_use]
     pub fn can_commit(&self, members: NodeSet, agreed: NodeSet) -> bool {
         self.committed.can_commit(members, agreed)

@@ -1,4 +1,7 @@
 //! The inputs and outputs of the topology manager.
+//!
+//! "From" and "To" name other parts of the same node: the shell does the I/O, netft is the
+//! heartbeat and routing layer, gum the global update manager and rcm the resource control manager.
 
 use base::{NetworkId, NodeId, Notice};
 use bottom::netft::{Network, Peer};
@@ -8,12 +11,12 @@ use crate::database::Change;
 /// An input of the topology manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From database: the settings fact is new.
+    /// From database: the cluster-wide settings have changed.
     SettingsChanged,
     /// From the shell: an interface of this node changed its link.
     Interface { network: NetworkId, up: bool },
-    /// From the shell: the network has hosts outside the cluster, and none answers a ping; or one
-    /// does again.
+    /// From the shell: the hosts outside the cluster on this network have all stopped answering
+    /// pings (`silent`), or one of them answers again.
     OutsideHosts { network: NetworkId, silent: bool },
     /// From netft: heartbeats of the peer are answered on the network, or no longer.
     Route {
@@ -23,7 +26,7 @@ pub enum Input {
     },
     /// From gum: the view is open.
     Opened,
-    /// From object: the object table fact is new.
+    /// From object: the tables of owners and states have changed.
     ObjectsChanged,
     /// From gum: the proposal has ended, whether or not it was carried out.
     Done,
@@ -37,8 +40,8 @@ pub enum Output {
         peers: Vec<Peer>,
         networks: Vec<Network>,
     },
-    /// To rcm: an interface of this node works, or no longer; the flag that IP Address resources
-    /// read.
+    /// To rcm: an interface of this node has failed or recovered. IP Address resources depend on
+    /// it.
     Interface { network: NetworkId, up: bool },
     /// To gum: this node's report on its interfaces.
     Propose { changes: Vec<Change> },

@@ -106,8 +106,8 @@ struct Interface {
     works: bool,
     /// Peers whose heartbeats are answered on it.
     routes: NodeSet,
-    /// Peers that have ever answered on it. One behind a router is missed only if it is among
-    /// them, because two subnets need not be joined at all.
+    /// The peers that have ever answered on this interface. A peer behind a router counts as
+    /// unreachable only if it is among them, because two subnets need not be connected at all.
     answered: NodeSet,
     /// Whether all hosts outside the cluster have stopped answering pings.
     silent: bool,
@@ -200,7 +200,8 @@ impl Topology {
         if let Some(interface) = self.interfaces.get_mut(&network) {
             (interface.linked, interface.works) = (up, up);
             out.push(Output::Interface { network, up });
-            // Its routes come up one by one, and so do the links of the others.
+            // Delay the report of a restored link, because its routes and the other nodes' links
+            // come up one by one.
             if up {
                 self.arm(cx, SETTLED_AFTER);
             } else {
@@ -293,7 +294,8 @@ impl Topology {
                 true => routed.intersection(cx.facts.settings.peers_over(me, segment.network)),
                 false => segment.members.without(me),
             };
-            // Of a network without heartbeats only the link is known. Virtual machines need it.
+            // For a network without heartbeats, only the link is reported. Virtual machines depend
+            // on that link.
             let unreached = if interface.linked && is_used(cx, segment.network) {
                 let missed = others.difference(interface.routes);
                 missed.intersection(cx.bottom.reachable)
