@@ -61,8 +61,8 @@ pub struct NetworkSettings {
     pub subnet: String,
     /// Role.
     pub role: NetworkRole,
-    /// The Metric property: the cost of using this network. Traffic to a peer prefers the route
-    /// whose networks have the lowest sum of metrics.
+    /// The Metric property. Of the networks with a working route to a peer, traffic takes the one
+    /// with the lowest metric.
     pub metric: u32,
     /// AutoMetric: the metric follows from the role.
     pub auto_metric: bool,

@@ -149,10 +149,13 @@ impl Topology {
     fn configure(&self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let settings = &cx.facts.neighbourhood();
         let interface_threshold = settings.generation.defaults().interface_threshold;
-        // netft gives up one period after the last request that it counts.
+        // The heartbeat driver (netft) takes a route down one period after the last request that it
+        // counts. Where a heartbeat counts as missed at once, the threshold is one lower to make
+        // up.
         let early = u32::from(settings.generation.has(Feature::HeartbeatDueAtOnce));
         let counted = |threshold: u32| threshold.saturating_sub(early).max(1);
-        // Reference section 17.
+        // When the cluster log warns of missed heartbeats depends on the release (reference section
+        // 17).
         let is_proportional = settings
             .generation
             .has(Feature::ProportionalHeartbeatWarning);
@@ -212,7 +215,8 @@ impl Topology {
     }
 
     /// Passes the agreed state of a local interface to resource control. An interface with a link
-    /// may still have failed. The state is ignored if its `linked` is out of date.
+    /// may still have failed. The state is ignored if the link has changed since `linked` was
+    /// reported.
     fn note_state(
         &mut self,
         network: NetworkId,

@@ -1,4 +1,7 @@
 //! Inputs, outputs and the published status of the witness manager.
+//!
+//! "From" and "To" name other parts of the same node: rcm is the resource control manager and
+//! clusdisk the cluster disk driver. The facts are the state that all managers may read.
 
 use base::{DiskId, Notice, PaxosTag, WitnessLog};
 use bottom::{clusdisk, share};
@@ -139,7 +142,8 @@ pub enum Output {
     },
     /// To the client of the share.
     Share(share::Input),
-    /// To database: the copy on the disk, and what the share remembers.
+    /// To database: events about the database copy on the witness disk, or the witness share's
+    /// content.
     Database(DatabaseInput),
     /// To the event log.
     Notice(Notice),

@@ -109,8 +109,8 @@ impl WitnessManager {
         use clusdisk::Report;
         let (is_transfer, disk, report) = (report.is_transfer(), report.disk, report.report);
         match report {
-            // This includes a former witness disk, because the database manager awaits every
-            // completion.
+            // Forward completed reads and writes even for a former witness disk, because the
+            // database manager awaits every completion.
             _ if is_transfer => {
                 out.push(Output::Database(DatabaseInput::WitnessReport {
                     disk,
@@ -118,7 +118,7 @@ impl WitnessManager {
                 }));
             }
             _ if self.status.id.0 != Witness::Disk(disk) => {}
-            // This answers a request from before the release.
+            // Ignore this report: it answers a request from before the release.
             Report::Held if self.status.state == State::Releasing => {}
             Report::Held if self.comes_too_late(cx) => self.release(out),
             Report::Held => {
@@ -160,7 +160,8 @@ impl WitnessManager {
             share::Output::Remembers { log } => {
                 out.push(Output::Database(DatabaseInput::ShareRemembers { log }));
             }
-            // The router takes these to the shell.
+            // The node's router passes requests for the share to the I/O layer, so none arrives
+            // here.
             share::Output::Share { .. } => {}
         }
     }
