@@ -13,8 +13,9 @@ use super::reserve::Spc2;
 /// The delay before a failed check is retried. The check, its retry and giving up the disk together
 /// take much less time than a challenger waits.
 const REPEAT: Duration = Duration::from_secs(1);
-/// A check is retried only until this long, plus two intervals, after the last successful one. Slow
-/// replies must not delay giving up the disk: one command takes five seconds to time out.
+/// A check is retried only until this long, plus two check intervals, after the last successful
+/// check. Slow replies must not delay giving up the disk: one command takes five seconds to time
+/// out.
 const UNPROVEN_MAX: Duration = Duration::from_millis(4_950);
 
 impl Disk {
@@ -87,8 +88,8 @@ impl Disk {
             // The challenger's wait may be over by now, so it may already have the disk.
             Some(_) if self.proof_due <= now => self.lose(),
             Some(key) => {
-                // The preemption changes the generation, so the next check comes here again, until
-                // no foreign key is left.
+                // The preemption changes the disk's PRGENERATION counter, so the next check reads
+                // the keys again. That repeats until no foreign key is left.
                 self.defend_at = now;
                 let preempt = Out::preempt(self.key, Some(key), KIND);
                 self.send(Purpose::Scrub, Command::PersistentReserveOut(preempt));

@@ -27,11 +27,12 @@ pub(super) enum Phase {
     Idle,
     /// Registering, and reading who holds the reservation.
     Arbitrating,
-    /// Another node holds the disk, and has until then to remove our registration.
+    /// Another node holds the disk, and has the time up to `until` to remove our registration.
     Challenging { until: Timestamp },
     /// The wait is over: checking whether we are still registered, then preempting.
     Contesting,
-    /// Reserved after a reset, and waiting until then to see whether the reservation lasts (2003).
+    /// Reserved after a reset, and waiting up to `until` to see whether the reservation lasts
+    /// (2003).
     Settling { until: Timestamp },
     /// Reserved by this node.
     Held,
@@ -80,7 +81,7 @@ pub(super) struct Disk {
     pub(super) unasked: Option<Request>,
     /// The listing of the volume's root directory, while one is in progress.
     pub(super) reader: Option<RootReader>,
-    /// The repair policy, if that listing precedes a mount.
+    /// The repair policy, if the listing in `reader` precedes a mount.
     pub(super) mounting: Option<Repair>,
     /// Present if the disk carries a cluster shared volume, or did.
     pub(super) sharing: Option<Sharing>,
@@ -181,7 +182,8 @@ impl Disk {
         }
         if request == Request::Release {
             let dropped = std::mem::take(&mut self.waiting);
-            // The users of a shared volume keep running, so they are refused at once.
+            // The users of a shared volume keep running, so their dropped requests are refused at
+            // once.
             if self.is_shared() {
                 dropped.iter().for_each(|request| self.refuse(request));
             } else {
@@ -321,7 +323,8 @@ impl Disk {
             if flight.purpose.is_claim() && self.phase == Phase::Held && self.defend_at <= now {
                 return self.lose_arbitration(false);
             }
-            // The unit attention may report that the reservation is gone, so this is not retried.
+            // Do not retry a boot sector update, because the unit attention may mean that the
+            // reservation is gone.
             if let Purpose::Shared(purpose) = flight.purpose
                 && purpose.updates_boot_sector()
             {
@@ -390,7 +393,8 @@ impl Disk {
             disk: self.id,
             report,
         }));
-        // Before the release is reported, their failure would count as a failure of the disk.
+        // Refuse the dropped reads and writes only after reporting the release. An earlier refusal
+        // would count as a failure of the disk.
         if given_back {
             let dropped = std::mem::take(&mut self.dropped);
             dropped.iter().for_each(|request| self.refuse(request));

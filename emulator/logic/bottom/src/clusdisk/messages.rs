@@ -1,4 +1,8 @@
 //! The inputs and outputs of the cluster disk driver.
+//!
+//! "From" and "To" name other parts of the same node: the shell performs the I/O, rcm is the
+//! resource control manager, csvfs the shared volume file system and partmgr the partition manager.
+//! The facts are the state that all managers may read.
 
 use std::time::Duration;
 
@@ -35,9 +39,9 @@ pub enum Request {
     /// Take the disk's reservation, by challenge if another node holds it, and defend it until
     /// `Release`. Ends in `Held` or `ArbitrationLost`.
     Arbitrate {
-        /// The disk decides quorum. In 2003 it is reset and left alone for a while even if no node
-        /// holds it, so that an owner that has lost its path, and with it the reservation, notices
-        /// that and stops.
+        /// Whether quorum depends on this disk. In 2003, such a disk is reset and left alone for a
+        /// while even if no node holds it. That gives an owner that has lost its path, and with it
+        /// the reservation, time to notice and stop.
         for_quorum: bool,
     },
     /// Stop defending the reservation and release it. Ends in `Released`.
@@ -115,7 +119,7 @@ pub enum FileSystemRequest {
     Check(IoId),
     /// Flush its cache and unmount it.
     Unmount(IoId),
-    /// Allow its I/O until then; later I/O waits for the next `Renew` or `Abort`.
+    /// Allow the file system's I/O up to `until`; later I/O waits for the next `Renew` or `Abort`.
     Renew { until: Timestamp },
     /// Fail all its I/O from now on, and unmount it if that was not done yet.
     Abort,
@@ -130,7 +134,7 @@ pub enum Input {
     Done { io: IoId, outcome: scsi::Outcome },
     /// From the shell: a [`FileSystemRequest`] ended.
     FileSystemDone { disk: DiskId, io: IoId, ok: bool },
-    /// From the router: timing settings of the hive.
+    /// From the router: the timing settings from the cluster database.
     Configure {
         interval: Duration,
         challenge_wait: Duration,

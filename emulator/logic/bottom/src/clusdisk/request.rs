@@ -38,7 +38,8 @@ pub(super) enum Purpose {
 }
 
 impl Purpose {
-    /// Returns whether it belongs to the periodic check of a reservation that this node holds.
+    /// Returns whether the command belongs to the periodic check of a reservation that this node
+    /// holds.
     pub(super) fn is_proof(self) -> bool {
         matches!(
             self,
@@ -46,13 +47,13 @@ impl Purpose {
         )
     }
 
-    /// Returns whether it verifies a reservation at the end of an arbitration. In a repeated
-    /// arbitration the disk is held meanwhile.
+    /// Returns whether the command verifies a reservation at the end of an arbitration. If the
+    /// arbitration is a repeated one, this node keeps holding the disk during the command.
     pub(super) fn is_claim(self) -> bool {
         matches!(self, Self::Verify | Self::ClaimKeys | Self::ClaimScrub)
     }
 
-    /// Returns whether it accesses the disk's data, as opposed to its reservation.
+    /// Returns whether the command accesses the disk's data, as opposed to its reservation.
     pub(super) fn is_work(self) -> bool {
         matches!(
             self,

@@ -1,4 +1,5 @@
-//! The pending reads and writes of a volume: queued, at the disk, or redirected to the coordinator.
+//! The pending reads and writes (jobs) of a cluster shared volume: queued, at the disk, or
+//! redirected to the coordinator, which is the node that owns the volume.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -96,7 +97,8 @@ impl Jobs {
     }
 
     pub(super) fn check(&self) {
-        // Redirected jobs come on top of this node's own, and their senders bound them.
+        // Jobs that other nodes redirect here come on top of this node's own, and each sender
+        // limits their number.
         assert!(
             self.waiting.len() <= 2 * JOBS_MAX,
             "waiting jobs are bounded"

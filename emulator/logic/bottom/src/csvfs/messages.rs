@@ -1,4 +1,8 @@
-//! The inputs and outputs of CSVFS, and its messages between nodes.
+//! The inputs and outputs of CSVFS, the file system of cluster shared volumes, and its messages
+//! between nodes.
+//!
+//! "From" and "To" name other parts of the same node: rcm is the resource control manager and
+//! clusdisk the cluster disk driver. The facts are the state that all managers may read.
 
 use std::collections::BTreeMap;
 
@@ -6,11 +10,12 @@ use base::{DiskId, NodeId, NodeSet, Notice, VolumeState};
 
 use crate::clusdisk::{DiskReport, Request};
 
-/// The cluster's state of a shared volume. All members have the same one once an update has reached
+/// The cluster-wide state of a shared volume. It is equal on all members once an update has reached
 /// them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Role {
-    /// The member that owns its disk resource: the coordinator, once that is online.
+    /// The member that owns the volume's disk resource. It is the coordinator once that resource is
+    /// online.
     pub owner: Option<NodeId>,
     /// The state of the disk resource.
     pub phase: Phase,
@@ -52,7 +57,8 @@ pub enum PageIo {
     Read { page: u32 },
     /// Write a whole page.
     Write { page: u32, data: Vec<u8> },
-    /// Ask the coordinator for the location of the file. Only nodes send this.
+    /// Ask the coordinator for the location of the file. Only CSVFS itself sends this, never a
+    /// program.
     Open,
 }
 
@@ -67,7 +73,8 @@ pub enum IoRefusal {
     Maintenance,
     /// The file has no such page, or there is no file.
     NoSuchPage,
-    /// The node that was asked is not the coordinator. Only nodes get this.
+    /// The node that was asked is not the coordinator. Only CSVFS itself gets this, never a
+    /// program.
     NotCoordinator,
     /// The queue is full.
     TooMany,
@@ -106,7 +113,7 @@ pub enum IoResult {
 pub enum Message {
     /// To the coordinator: a redirected read or write. Answered by `Reply`.
     Request { id: u64, disk: DiskId, io: PageIo },
-    /// Back to the node that asked.
+    /// The coordinator's answer to a `Request`.
     Reply {
         id: u64,
         disk: DiskId,

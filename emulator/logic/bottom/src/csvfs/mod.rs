@@ -32,7 +32,8 @@ use state::Known;
 
 /// How long reads and writes wait for a coordinator.
 pub const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// The delay before a job or a registration is retried that found no coordinator or was fenced.
+/// The delay before a retry of a read or write that found no coordinator, or of a registration with
+/// the disk that another node removed.
 const RETRY: Duration = Duration::from_millis(500);
 
 /// One volume.
@@ -161,8 +162,8 @@ impl Csvfs {
         };
         match report.report {
             Report::Attached { ok } => volume.path = Some(ok),
-            // The key was removed by mistake, or because this node is no longer a member; in that
-            // case its service ends soon.
+            // This node's registration is gone: either by mistake, so it is retried, or because
+            // this node has left the cluster, in which case its service ends soon.
             Report::Fenced | Report::Released | Report::Lost | Report::ArbitrationLost { .. } => {
                 volume.path = None;
                 volume.attaching = false;

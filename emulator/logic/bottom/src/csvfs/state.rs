@@ -1,5 +1,5 @@
-//! Computes a volume's state on one node from the cluster's state and the disk driver's report. The
-//! functions are pure, so that tests can try every case.
+//! Computes the state of a cluster shared volume on one node from the cluster's state and the disk
+//! driver's report. The functions are pure, so that tests can try every case.
 
 use base::{NodeId, VolumeState};
 
@@ -26,7 +26,8 @@ pub(super) fn state(known: &Known) -> VolumeState {
     match (role.phase, role.owner) {
         (Phase::Failed, Some(owner)) if owner == known.me => VolumeState::DiskFailed,
         (Phase::Online, Some(owner)) => online(known, owner),
-        // A former coordinator waits like any other node, and gives up like it (event 5142).
+        // A former coordinator whose disk failed waits for the new owner like any other node, and
+        // gives up after the same time (event 5142).
         (_, Some(owner)) if owner != known.me && before == VolumeState::DiskFailed => {
             VolumeState::Paused { expected: false }
         }

@@ -17,7 +17,8 @@ pub(super) struct Incarnations {
     /// How often this node has lost its last route to the peer. A loss that the peer reported
     /// counts only if this node then formed a view without it.
     pub(super) partings: u32,
-    /// The peer's own count of such losses when it became reachable.
+    /// How often the peer had lost its last route to this node, by its own count, when it last
+    /// became reachable.
     pub(super) peer_partings: u32,
 }
 
@@ -96,11 +97,13 @@ impl Netft {
         self.lower_all(peer, out);
     }
 
-    /// Counts as lost the peers that reported a loss and that the proposed view leaves out.
+    /// Adds one to `partings` for each peer that reported the loss of this node and that the
+    /// proposed view leaves out.
     ///
-    /// A peer's report of a loss may arrive after it has found this node again. If the next view
-    /// leaves it out, our replies have to tell it so, or they would keep it running. Counting every
-    /// reported loss at once would make the two nodes lose each other in turns for ever.
+    /// A peer's report of a loss may arrive after the peer has found this node again. If the next
+    /// view leaves the peer out, our heartbeat replies must tell it so through `partings`, or they
+    /// would keep it running. Counting every reported loss at once would make the two nodes lose
+    /// each other in turns for ever.
     pub(super) fn proposed(&mut self, members: NodeSet) {
         for peer in self.untold.difference(members).iter() {
             self.incarnations[peer.index()].partings += 1;

@@ -1,4 +1,8 @@
-//! The inputs and outputs of netft, and its heartbeat datagram.
+//! The inputs and outputs of netft, the cluster network driver, and its heartbeat datagram.
+//!
+//! "From" and "To" name other parts of the same node: the shell performs the I/O, host is the
+//! manager of connections and rcm the resource control manager. The facts are the state that all
+//! managers may read.
 
 use std::time::Duration;
 
@@ -55,7 +59,7 @@ pub struct Peer {
 pub struct Network {
     /// The network's id.
     pub network: NetworkId,
-    /// The lowest metric is preferred.
+    /// The network's metric. Traffic takes the working network with the lowest metric.
     pub metric: u32,
     /// Nodes with an interface on it.
     pub nodes: NodeSet,
@@ -114,7 +118,7 @@ pub enum Output {
     },
     /// To the event log: a route came up.
     RouteUp { network: NetworkId, peer: NodeId },
-    /// To the event log: a route went down, after so many heartbeats in a row without a reply.
+    /// To the event log: a route went down after `missed` heartbeats in a row without a reply.
     RouteDown {
         network: NetworkId,
         peer: NodeId,

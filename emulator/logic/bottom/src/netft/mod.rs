@@ -59,7 +59,8 @@ pub struct Netft {
     /// The incarnations of each peer, by node index.
     incarnations: Vec<Incarnations>,
     reachable: NodeSet,
-    /// Peers that were lost because they reported a loss, and whose `partings` do not count it yet.
+    /// The peers that this node took as lost only because they reported a loss. That loss is not
+    /// yet counted in `partings`, the number of losses that heartbeat replies tell the peer.
     untold: NodeSet,
 }
 
@@ -154,8 +155,8 @@ impl Netft {
         }
     }
 
-    /// Reports a heartbeat request from a node that is not configured, such as an evicted one. Host
-    /// tells that node that it is not part of this cluster.
+    /// Reports a heartbeat request from a node that is not configured, such as an evicted one. The
+    /// host manager then tells that node that it is not part of this cluster.
     fn heard_unknown(
         &self,
         network: NetworkId,

@@ -20,7 +20,7 @@ pub(super) struct Route {
     pub(super) last_seen: Timestamp,
     /// How often this node has declared the route down.
     pub(super) losses: u32,
-    /// The peer's own count of losses when the route came up.
+    /// How often the peer had declared the route down, by its own count, when the route came up.
     pub(super) peer_losses: u32,
 }
 

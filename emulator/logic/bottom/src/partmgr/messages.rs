@@ -1,4 +1,7 @@
 //! The inputs and outputs of the partition manager.
+//!
+//! "From" and "To" name other parts of the same node: rcm is the resource control manager and
+//! clusdisk the cluster disk driver. The facts are the state that all managers may read.
 
 use std::collections::BTreeSet;
 

@@ -24,7 +24,7 @@ const WINDOW: u64 = 128;
 /// Keys of one direction.
 #[derive(Clone)]
 struct Keys {
-    /// Already keyed, which saves half of the work for a short frame.
+    /// The HMAC state with the key already applied, which saves half of the work for a short frame.
     sign: Hmac<Sha256>,
     seal: [u8; 32],
 }

@@ -26,7 +26,8 @@ struct Connection {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Link {
     connections: Vec<Connection>,
-    /// As connector: the challenges answered since the newest connection was made.
+    /// If this node is the connecting end: how many challenges it has answered since the newest
+    /// connection was made.
     unfinished: usize,
     /// The security level that the peer's frames announce.
     pub(super) peer_level: SecurityLevel,
@@ -48,8 +49,9 @@ impl Link {
         });
     }
 
-    /// Counts an answer to a challenge, from which the acceptor may make a connection. Returns
-    /// whether the acceptor may by now have dropped every connection that this end has.
+    /// Counts an answer to a handshake challenge, from which the accepting end may make a
+    /// connection. Returns whether that end, which keeps only its last few connections, may have
+    /// dropped every connection that this end has.
     pub(super) fn is_displaced_by_answer(&mut self) -> bool {
         self.unfinished += 1;
         self.unfinished >= HEARD

@@ -1,4 +1,7 @@
 //! The inputs and outputs of the security manager, and the messages of its handshake.
+//!
+//! "From" and "To" name other parts of the same node: host is the manager that opens connections,
+//! and the facts are the state that all managers may read.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -260,8 +260,8 @@ impl Security {
         is_connector: bool,
         out: &mut Outbox<Output>,
     ) {
-        // A replayed answer would otherwise derive the same keys again, and reuse their sequence
-        // numbers.
+        // Forget the handshake. A replayed answer would otherwise derive the same keys again, and
+        // reuse their sequence numbers.
         self.handshakes.remove(&peer);
         let link = self.links.entry(peer).or_default();
         link.peer_level = self.level;
@@ -313,7 +313,7 @@ impl Manager for Security {
         }
     }
 
-    /// Returns `None`: host has the timeouts of handshakes.
+    /// Returns `None`, because the host manager keeps the timeouts of handshakes.
     fn deadline(&self) -> Option<Timestamp> {
         None
     }

@@ -1,4 +1,7 @@
 //! The inputs and outputs of the witness share's client, and its requests to the file server.
+//!
+//! "From" and "To" name other parts of the same node: the witness manager, and the shell, which
+//! performs the I/O.
 
 use base::{IoId, WitnessLog};
 

@@ -218,8 +218,8 @@ impl Manager for Share {
             Input::Arbitrate { owns_core_group } => self.arbitrate(cx, owns_core_group),
             Input::Configure { endpoint } => self.configure(endpoint),
             Input::Release => self.release(),
-            // The request was made before the lock was released, and the next holder may have newer
-            // content.
+            // Drop the write: it was requested before the lock was released, and the next holder
+            // may have written newer content.
             Input::Remember(_) if self.remembered.is_none() => {}
             Input::Remember(log) => self.unwritten = Some(log),
             Input::Done { io, outcome } => match self.flight {

@@ -1,11 +1,14 @@
 //! The inputs and outputs of the transaction log, and its requests to the node's own disk.
+//!
+//! "From" and "To" name other parts of the same node: the database manager, and the shell, which
+//! performs the I/O.
 
 use base::IoId;
 
 /// Files of the cluster database on the node's own disk (reference section 7).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum FileName {
-    /// CLUSDB: the last checkpoint of the hive.
+    /// CLUSDB: the last checkpoint of the cluster database.
     Hive,
     /// CLUSDB.1.container: the log since that checkpoint.
     Log,

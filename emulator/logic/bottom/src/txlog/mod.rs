@@ -43,7 +43,8 @@ enum State {
         hive: Option<Vec<u8>>,
         log: Option<Vec<u8>>,
     },
-    /// Replacing a torn or outdated log, or syncing an intact one. This output follows.
+    /// Replacing a torn or outdated log, or syncing an intact one. The stored output is emitted
+    /// afterwards.
     ExpectRepair(Output),
     /// Accepting records and checkpoints.
     Ready,

@@ -45,8 +45,8 @@ impl DiskModel {
         DiskOutcome::Done
     }
 
-    /// Simulates a power failure. Each file keeps its synced bytes, and `kept` of the unsynced
-    /// ones, modulo their number plus one. The last unsynced byte that is kept is XORed with `rot`.
+    /// Simulates a power failure. Each file keeps its synced bytes and the first `kept % (n + 1)`
+    /// of its `n` unsynced bytes. The last unsynced byte that is kept is XORed with `rot`.
     #[must_use]
     pub fn crash(mut self, kept: usize, rot: u8) -> Self {
         for (file, content) in &mut self.files {
