@@ -32,10 +32,11 @@ pub struct Defaults {
     /// The number of missed heartbeats after which one interface of a peer counts as lost, before
     /// the peer itself does: 2 in 2003 (section 13). Later releases have no such step.
     pub interface_threshold: Option<u32>,
-    /// How long a node of 2003 waits for silent sponsors before it forms a cluster: 27 s
-    /// in a published log, the network's own time-out (section 13).
+    /// How long a starting node of 2003 waits for an answer to its request to join, before it forms
+    /// a cluster itself: 27 s in a published log, the network's own time-out (section 13).
     pub sponsor_wait: Option<Duration>,
-    /// QuorumArbitrationTimeMin: 7 s in 2003, which the owner of the quorum disk waits out as well.
+    /// QuorumArbitrationTimeMin: 7 s in 2003. Even the owner of the quorum disk waits this long
+    /// before it wins an arbitration.
     pub quorum_arbitration_time_min: Option<Duration>,
     /// LooksAlivePollInterval of a resource type: 5 s.
     pub looks_alive_poll_interval: Duration,
@@ -110,8 +111,8 @@ pub struct Defaults {
     pub resiliency_level: u32,
     /// ResiliencyDefaultPeriod: 240 s.
     pub resiliency_period: Duration,
-    /// QuarantineThreshold: 3 unplanned departures within an hour (its own page speaks of minutes).
-    /// 0 disables quarantine, as before 2016.
+    /// QuarantineThreshold: 3 unplanned departures within an hour (Microsoft's page on the property
+    /// speaks of minutes instead). 0 disables quarantine, as before 2016.
     pub quarantine_threshold: u32,
     /// QuarantineDuration: 7200 s; `None` (0xFFFFFFFF) until an administrator ends it.
     pub quarantine_duration: Option<Duration>,
@@ -122,8 +123,9 @@ pub struct Defaults {
     /// How long a connection between nodes may take to be secured (event 1282). Unsourced: a
     /// setting, never asserted.
     pub handshake_timeout: Duration,
-    /// Time after which an unanswered global update removes the silent node. The documented
-    /// RequestReplyTimeout is 60 minutes by its page, which is doubtful: a setting, never asserted.
+    /// Time after which an unanswered global update removes the silent node. Microsoft documents
+    /// RequestReplyTimeout as 60 minutes, which is doubtful, so this is a setting and never
+    /// asserted.
     pub update_reply_timeout: Duration,
 }
 

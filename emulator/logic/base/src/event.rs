@@ -139,7 +139,8 @@ events! {
         FunctionalLevelKept = 1664, "the functional level of the cluster could not be raised";
         /// The network driver's watchdog: the service has hung for ClusSvcHangTimeout.
         ServiceHung = 4869, "the watchdog finds that the cluster service does not respond";
-        /// The same, where HangRecoveryAction does more than log it.
+        /// The service has hung for ClusSvcHangTimeout, and HangRecoveryAction does more than log
+        /// that.
         HangRecovery = 4870, "the cluster service does not respond, the watchdog takes action";
     }
 }

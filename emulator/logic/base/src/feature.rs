@@ -28,8 +28,8 @@ macro_rules! features {
 }
 
 features! {
-    /// The quorum disk is the quorum itself: the only disk model, arbitrated in every regroup,
-    /// with a quorum log that has to be readable.
+    /// Quorum means owning the quorum disk. That is the only quorum model with a disk; the disk is
+    /// arbitrated for in every regroup, and its quorum log has to be readable.
     QuorumDevice: ..=V2003,
     /// ForceQuorum takes a list of nodes, of which a majority is needed.
     ForcedNodeList: ..=V2003,
@@ -81,7 +81,7 @@ features! {
     ServiceDelays: V2008R2..,
     /// DisableGroupPreferredOwnerRandomization.
     OwnerOrderSwitch: ..=V2008R2,
-    /// The older name of the property that limits a hang of the service.
+    /// ClusSvcHangTimeout has its older name, ClusSvcHeartbeatTimeout.
     HeartbeatTimeoutProperty: ..=V2008R2,
     /// An address binds NetBIOS unless EnableNetBIOS says otherwise (KB 4556018).
     NetbiosByDefault: ..=V2012R2,

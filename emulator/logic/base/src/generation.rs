@@ -94,7 +94,7 @@ releases! {
         defaults.retry_period_on_failure = Duration::from_secs(600);
         defaults.regroup_stage_timeout = Duration::from_secs(15);
     }
-    // Its ClusterUpgradeVersion and timers have no source, and are those of 2022.
+    // No source gives ClusterUpgradeVersion or the timers of 2025, so it inherits those of 2022.
     V2025 "2025" {
         major = 12; build = 26_100; forest_level = 10;
     }

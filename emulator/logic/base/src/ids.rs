@@ -306,8 +306,9 @@ fn stamped_millis(epoch: u64) -> u64 {
     (epoch & !FORCED_EPOCHS) >> STAMP_SHIFT
 }
 
-/// One epoch of a tag: a number, or the time stamp and the node of a ForceQuorum start with the
-/// number of epochs since.
+/// One epoch of a Paxos tag, for display. An ordinary epoch is a plain number. An epoch that
+/// descends from a ForceQuorum start shows that start's time stamp and node, and the number of
+/// epochs since.
 struct Epoch(u64);
 
 impl fmt::Display for Epoch {

@@ -7,7 +7,8 @@ use crate::NodeId;
 
 /// Asks a virtual machine's resource whether it can move now; the input is [`Migration::input`].
 pub const PREPARE_MOVE: u32 = 0x0160_1004;
-/// Announces Offline, as opposed to Terminate or the end of the host.
+/// Tells a virtual machine's resource that the coming stop is a graceful Offline, not a Terminate
+/// or the end of its resource host.
 pub const PREPARE_OFFLINE: u32 = 0x0160_1008;
 
 /// What happens to the guest when its virtual machine moves (-MigrationType).

@@ -1,4 +1,4 @@
-//! The texts and remedies of events about network names in the directory, DNS and NetBIOS.
+//! The texts and remedies of events about network names in Active Directory, DNS and NetBIOS.
 
 use crate::code;
 

@@ -81,7 +81,7 @@ pub enum Notice {
     },
     /// A regroup found that no interface of a member is reached (event 1126); 2003.
     NodeUnreachable { node: NodeId },
-    /// This node starts and asks the others to let it join; 2003.
+    /// This node starts and asks the other nodes to let it join (to sponsor it); only in 2003.
     SponsorsAsked { nodes: NodeSet },
     /// No sponsor in a running cluster answered, so this node tries to form one; 2003.
     SponsorsSilent,
@@ -220,12 +220,12 @@ pub enum Notice {
     LooksAliveFailed { resource: ResourceId },
     /// IsAlive failed. The resource fails and is terminated.
     IsAliveFailed { resource: ResourceId },
-    /// IsAlive was called. Timing cases use this notice.
+    /// IsAlive was called. Conformance cases that measure timing use this notice.
     IsAliveAsked {
         resource: ResourceId,
         after_looks_alive: bool,
     },
-    /// LooksAlive was called. Timing cases use this notice.
+    /// LooksAlive was called. Conformance cases that measure timing use this notice.
     LooksAliveAsked { resource: ResourceId },
     /// A failed resource is started again on the same node: attempt `attempt` in the window (event
     /// 1635).
@@ -254,7 +254,7 @@ pub enum Notice {
     GroupPreempted { group: GroupId, by: GroupId },
     /// The group stays offline because it has anti-affinity with `with`, which is on the same node.
     AntiAffinityConflict { group: GroupId, with: GroupId },
-    /// The group starts only after `on`.
+    /// The group starts only after the group `on` has started.
     GroupWaits { group: GroupId, on: GroupId },
     /// The lost `node` may still run the group. Resources that no disk fences start after `span`,
     /// when that node has certainly stopped.
@@ -286,8 +286,8 @@ pub enum Notice {
     },
     /// A resource noticed its own failure and signalled it.
     FailureSignalled { resource: ResourceId },
-    /// Something happened to a network name in the directory: Windows Server's event, and the Win32
-    /// status that it names (reference section 9).
+    /// Something happened to a network name in Active Directory: Windows Server's event, and the
+    /// Win32 status that it names (reference section 9).
     NetworkName {
         resource: ResourceId,
         event: u16,

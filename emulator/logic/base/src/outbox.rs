@@ -17,8 +17,8 @@ impl<T> Default for Outbox<T> {
 impl<T> Outbox<T> {
     /// Adds an output.
     ///
-    /// # Panics
-    /// When one call says more than [`OUTBOX_MAX`] things: a loop inside a manager, which is a bug.
+    /// # Panics When one call emits more than [`OUTBOX_MAX`] outputs, which shows a runaway loop in
+    /// a manager.
     pub fn push(&mut self, item: T) {
         assert!(
             self.items.len() < OUTBOX_MAX,

@@ -248,7 +248,7 @@ impl<K: Ord + Clone, V: Clone> FromIterator<(K, V)> for SharedMap<K, V> {
 impl<K: Ord, V> Index<&K> for SharedMap<K, V> {
     type Output = V;
 
-    /// Panics without the key, as a `BTreeMap` does.
+    /// Returns the value of a key. Panics if the key is missing, as a `BTreeMap` does.
     fn index(&self, key: &K) -> &V {
         self.get(key).expect("the map has the key")
     }

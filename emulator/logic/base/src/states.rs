@@ -261,7 +261,7 @@ pub enum QuorumState {
 /// section 1.3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum StateChangeCause {
-    /// 0.
+    /// 0: the reason is unknown.
     #[default]
     Unknown,
     /// 1: an administrator moved it.

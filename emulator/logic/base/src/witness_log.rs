@@ -2,12 +2,14 @@
 
 use crate::{NodeId, PaxosTag};
 
-/// The id of a global update: its sequence number, its view and its sender.
+/// The id of a global update: its sequence number, the membership view that sent it, and its
+/// sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct UpdateKey {
     /// The position in the total order of all updates since the database was created.
     pub number: u64,
-    /// Number of the synchronisation in whose view it was last sent.
+    /// Identifies the view in which the update was last sent. Each view gets a higher number when
+    /// it synchronises its members' databases.
     pub epoch: u64,
     /// The lock owner that sent it.
     pub sender: NodeId,
@@ -17,7 +19,8 @@ pub struct UpdateKey {
 /// documented.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct WitnessLog {
-    /// The tag of a replica that has the last update, which may be committed or only prepared.
+    /// The Paxos tag of a database replica that has the last update, which may be committed or only
+    /// prepared.
     pub tag: PaxosTag,
     /// The key of that update, if the file was written before the commit. The tag alone cannot
     /// distinguish it from a competing update that a disjoint view prepared.

@@ -113,7 +113,7 @@ impl ServerChange {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ConnectionRefusal {
     /// The peer's version is incompatible with the running cluster (event 1547). `FormingVersion`
-    /// is the same while the cluster forms (event 1546).
+    /// is used instead while the cluster forms (event 1546).
     Version,
     FormingVersion,
     /// The peer belongs to another cluster.

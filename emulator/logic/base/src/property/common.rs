@@ -199,7 +199,8 @@ const RESOURCE: &[Property] = &[
     Property::dword("RestartAction", 0, 2, 2),
     Property::table("RestartThreshold", 0, NONE, |d| d.restart_threshold),
     Property::table("RestartPeriod", 0, NONE, |d| millis(d.restart_period)),
-    // Its own page calls it read-only, but example 5 of Get-ClusterResource sets it.
+    // Microsoft's page on RestartDelay calls it read-only, but example 5 of Get-ClusterResource
+    // sets it.
     Property::table("RestartDelay", 0, NONE, |d| millis(d.restart_delay)),
     Property::table("RetryPeriodOnFailure", 0, NONE, |d| {
         millis(d.retry_period_on_failure)

@@ -1,8 +1,8 @@
 //! Common properties that are stored and replicated but have no effect.
 //!
-//! Names are those of Windows Server's metadata, bounds and defaults those of its pages on each
-//! property (reference section 0, sources RS, M and W; PSGC for what a cluster prints of itself).
-//! Where no page names a default, it is 0 or empty.
+//! Names come from Windows Server's metadata, and bounds and defaults from Microsoft's page on each
+//! property (sources RS, M and W in reference section 0; source PSGC for values that a cluster
+//! prints). Where no page names a default, it is 0 or empty.
 
 use super::{Form, NONE, Owner, Property, Unset};
 use crate::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};
@@ -25,7 +25,8 @@ const CLUSTER: &[Property] = &[
     Property::table("ClusterLogSize", 8, 1_024, |d| d.cluster_log_size)
         .since(V2008)
         .until(V2019),
-    // The captured default exceeds the documented bound, and no other bound is known.
+    // The default captured on a real cluster exceeds the documented maximum, and no other maximum
+    // is known.
     Property::table("ClusterLogSize", 8, NONE, |d| d.cluster_log_size).since(V2022),
     Property::dword("LogResourceControls", 0, 1, 0).since(V2008),
     Property::dword("QuorumArbitrationTimeMax", 0, NONE, 20).since(V2008),
@@ -74,10 +75,10 @@ const CLUSTER: &[Property] = &[
     Property::dword("DumpPolicy", 0, NONE, 0).since(V2016),
     Property::dword("GracePeriodEnabled", 0, 1, 0).since(V2016),
     Property::dword("GracePeriodTimeout", 0, NONE, 0).since(V2016),
-    // Example 7 of Get-Cluster, which names no default.
+    // This value is from example 7 in the help of Get-Cluster; no source names a default.
     Property::dword("MaximumParallelMigrations", 0, NONE, 1).since(V2022),
     Property::dword("SecurityLevelForStorage", 0, 2, 0).since(V2022),
-    // There is no Storage Spaces Direct here.
+    // The Storage Spaces Direct properties have no effect in the emulator.
     Property::dword("S2DEnabled", 0, 1, 0)
         .since(V2016)
         .read_only(),

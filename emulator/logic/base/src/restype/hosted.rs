@@ -12,7 +12,8 @@ use crate::{DiskId, NetworkId};
 pub struct Hosted {
     /// The name of its type, built in or registered.
     pub type_name: String,
-    /// The properties of its descriptor that it is started with; numbers are decimal.
+    /// The declared private properties that the resource is started with, as names and values.
+    /// Numbers are decimal.
     pub values: Vec<(String, String)>,
     /// Private properties that no descriptor declares. Only plug-ins get them.
     pub named: Vec<(String, String)>,

@@ -43,10 +43,11 @@ pub struct Descriptor {
     pub looks_alive: &'static [Check],
     /// What IsAlive checks in addition.
     pub is_alive: &'static [Check],
-    /// A group may have only one resource of it.
+    /// Whether a group may have only one resource of this type.
     pub one_per_group: bool,
-    /// The GroupType of a group that has a resource of it, and the rank of that claim: the lowest
-    /// rank in a group wins. Numbers are from source RS; the ranks are unsourced.
+    /// The GroupType that a resource of this type gives its group, and a rank. If a group's
+    /// resources give different types, the one with the lowest rank applies. The GroupType numbers
+    /// are from source RS; the ranks are unsourced.
     pub group_type: Option<(u32, u8)>,
     /// Shortest and longest time of Online in the simulator, in milliseconds; unsourced.
     pub online_ms: (u64, u64),
@@ -73,7 +74,8 @@ pub enum Runner {
         name: &'static str,
         arguments: &'static str,
     },
-    /// The service of this name, which every node has: a model, unless the lab gives it a command.
+    /// A system service with this name, which every node has. It is simulated, unless the lab file
+    /// gives it a command.
     SystemService(&'static str),
     /// An executable that is called with the name of each entry point.
     Script { command: &'static str },

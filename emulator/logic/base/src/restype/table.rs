@@ -106,14 +106,14 @@ types! {
             P::unmodelled("Signature").until(V2003),
             P::dword("SkipChkdsk", 0, 1, 0).until(V2003).ignored_at_start(),
             P::dword("ConditionalMount", 0, 1, 1).until(V2003).ignored_at_start(),
-            // The cluster has the signature among the common properties.
+            // The emulator keeps the disk's signature among the common properties instead.
             P::unmodelled("DiskSignature"),
-            // 0 is an MBR, which all disks of a lab have.
+            // 0 means an MBR partition table, which all disks of a lab have.
             P::dword("DiskIdType", 0, 5_000, 0).since(V2008).read_only().ignored(),
             P::unmodelled("DiskIdGuid"),
             P::dword("DiskRunChkDsk", 0, 5, 0).since(V2008).ignored_at_start(),
             P::dword("MaintenanceMode", 0, 1, 0).since(V2008).read_only(),
-            // Our name: where Windows Server keeps it is unsourced.
+            // This name is our own: no source says where Windows Server stores the flag.
             P::dword("IsClusterSharedVolume", 0, 1, 0).since(V2008R2).starts(),
             P::dword("DiskArbInterval", 1, NONE, 3).since(V2008).ignored(),
             P::unmodelled("DiskArbType"),
@@ -192,12 +192,12 @@ types! {
             P::dword("RemapPipeNames", 0, 1, 0).ignored(),
             P::unmodelled("ADAware"),
             P::unmodelled("TimerCallbackAdditionalThreshold"),
-            // In which release it came is not documented.
+            // The release that introduced this property is not documented.
             P::dword("DeleteVcoOnResCleanup", 0, 1, 0).since(V2008).applied(),
             P::unmodelled("VcoContainer"),
             P::dword("RequireDNS", 0, 1, 0).until(V2003).applied(),
             P::dword("RequireKerberos", 0, 1, 0).until(V2003).applied(),
-            // NONE until the first attempt.
+            // The status properties are NONE until the first attempt to register the name.
             P::dword("StatusDNS", 0, NONE, NONE).read_only(),
             P::dword("StatusNetBIOS", 0, NONE, NONE).read_only(),
             P::dword("StatusKerberos", 0, NONE, NONE).read_only(),
