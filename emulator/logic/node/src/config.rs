@@ -6,7 +6,7 @@ use base::{Defaults, DiskId, Generation, NetworkId, NodeId, StartMode};
 use middle::database::Checkpoint;
 use top::rcm::model::Model;
 
-/// The settings of one machine. Cluster-wide settings come from the hive.
+/// The settings of one machine. Cluster-wide settings come from the cluster database (the hive).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeConfig {
     /// This node's number in the cluster.
@@ -20,7 +20,7 @@ pub struct NodeConfig {
     pub generation: Generation,
     /// The mode in which the administrator starts the service.
     pub start: StartMode,
-    /// Whether every health check emits a notice. Timing cases need this.
+    /// Whether every health check emits a notice. Conformance cases that measure timing need this.
     pub trace_polls: bool,
     /// The documented timeouts of the node's release, with the lab file's overrides.
     pub defaults: Defaults,

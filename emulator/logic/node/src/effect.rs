@@ -1,4 +1,5 @@
-//! The I/O that a node requests, with the guarantees that the shell must give.
+//! The I/O that a node requests, with the guarantees that the shell must give. The shell is the
+//! code that runs a node and performs its I/O: the simulator or the real runtime.
 
 use base::{DiskId, HaltReason, HostId, IoId, NetworkId, NodeSet, Notice, RequestId};
 use bottom::clusdisk::FileSystemRequest;

@@ -8,7 +8,8 @@ use top::rcm::HostReport;
 
 use crate::Frame;
 
-/// An input from the shell. For timers, call `Node::advance` instead.
+/// An input from the shell, which runs the node and performs its I/O. For timers, call
+/// `Node::advance` instead.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// A datagram arrived on a network.

@@ -44,7 +44,7 @@ pub struct NodeSnapshot {
     pub tag: PaxosTag,
     /// The number of the last applied update.
     pub applied: u64,
-    /// The committed hive.
+    /// The committed content of the cluster database.
     pub hive: Arc<Hive>,
     /// The committed owner and state of each group.
     pub groups: SharedMap<GroupId, GroupRow>,

@@ -1,6 +1,6 @@
 //! Converts frames to protected datagrams and received datagrams to events.
 //!
-//! The shell calls `seal` on each frame that it sends and `unseal` on each datagram that it
+//! The I/O layer calls `seal` on each frame that it sends and `unseal` on each datagram that it
 //! receives; the security manager signs or encrypts them. A simulator may skip both and pass frames
 //! as values.
 

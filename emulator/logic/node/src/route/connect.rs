@@ -1,4 +1,5 @@
-//! Routes the outputs of the host manager.
+//! Routes the outputs of the host manager, which opens connections between nodes. In the table, the
+//! shell is the I/O layer, netft the network driver, and the facts are the managers' shared state.
 //!
 //! | output | goes to |
 //! | --- | --- |

@@ -1,4 +1,5 @@
-//! Routes the requests of membership, quorum, gum and rcm to lower tiers and the shell.
+//! Routes the requests of membership, quorum, the global update manager (gum) and resource control
+//! (rcm) to lower tiers and to the shell, which performs the I/O.
 //!
 //! | output | goes to |
 //! | --- | --- |
@@ -412,14 +413,14 @@ impl Node {
                 middle!(self, quorum, handle, quorum::Input::Locked { ticket });
             }
             Ticket::Resources(_) => top!(self, rcm, handle, rcm::Input::Locked { ticket }),
-            // These propose without claiming the lock first.
+            // These managers propose updates without claiming the lock first, so they are not told.
             Ticket::Topology | Ticket::Resilience | Ticket::Checkpoint(_) => {}
         }
     }
 
     fn proposal_done(&mut self, ticket: Ticket, result: Result<PaxosTag, gum::Failure>) {
         match ticket {
-            // After a failure, the next view recounts the votes.
+            // The result needs no handling: after a failure, the next view recounts the votes.
             Ticket::Votes => {}
             Ticket::HandOver => middle!(self, quorum, handle, quorum::Input::HandedOver),
             Ticket::Topology => middle!(self, topology, handle, topology::Input::Done),

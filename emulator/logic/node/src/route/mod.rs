@@ -119,8 +119,8 @@ hops!(
 );
 
 impl Node {
-    /// Drops gum's queued messages. They belong to the previous view, and the new view reuses their
-    /// update numbers.
+    /// Drops the queued messages of the global update manager (gum). They belong to the previous
+    /// view, and the new view reuses their update numbers.
     pub(crate) fn void_updates(&mut self) {
         let void = |hop: &Hop| matches!(hop, Hop::Gum(gum::Output::Send { .. }));
         self.hops.retain(|hop| !void(hop));

@@ -1,5 +1,6 @@
 //! Routes the outputs of the resilience manager (isolation and quarantine) and of the object
-//! manager.
+//! manager. In the table, gum is the global update manager, and the facts are the managers' shared
+//! state.
 //!
 //! | output | goes to |
 //! | --- | --- |

@@ -1,4 +1,5 @@
-//! Routes the outputs of the witness manager and of the witness share client.
+//! Routes the outputs of the witness manager and of the witness share client. In the table, the
+//! shell is the I/O layer, rcm is resource control, and the facts are the managers' shared state.
 //!
 //! | output | goes to |
 //! | --- | --- |
