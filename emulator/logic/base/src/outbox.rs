@@ -17,8 +17,9 @@ impl<T> Default for Outbox<T> {
 impl<T> Outbox<T> {
     /// Adds an output.
     ///
-    /// # Panics When one call emits more than [`OUTBOX_MAX`] outputs, which shows a runaway loop in
-    /// a manager.
+    /// # Panics
+    /// When one call emits more than [`OUTBOX_MAX`] outputs, which shows a runaway loop in a
+    /// manager. That is a bug.
     pub fn push(&mut self, item: T) {
         assert!(
             self.items.len() < OUTBOX_MAX,
