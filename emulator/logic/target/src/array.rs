@@ -1,7 +1,8 @@
 //! A disk array for the simulator: a target over sparse memory, with its persistent state.
 //!
-//! Obligations are fulfilled immediately, so a command is one call from [`Command`] to [`Outcome`].
-//! The caller models slow and lost paths.
+//! The work that must precede a status (a sync, a sanitize or saving reservations) is done
+//! immediately, so a command is one call from [`Command`] to [`Outcome`]. The caller models slow
+//! and lost paths.
 
 use std::collections::BTreeMap;
 
@@ -116,7 +117,7 @@ impl Array {
         response.outcome(data_in)
     }
 
-    /// Fulfils a response's obligation immediately.
+    /// Does the work that must precede a response's status (its obligation) immediately.
     fn fulfil(&mut self, mut response: Response) -> Response {
         match std::mem::take(&mut response.obligation) {
             Obligation::None => {}

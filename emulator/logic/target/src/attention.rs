@@ -1,4 +1,5 @@
-//! Unit attentions waiting for one nexus at one unit (SAM-5; which come with reservations: SPC-4).
+//! The unit attentions that wait for one nexus at one unit (SAM-5; those of reservations are in
+//! SPC-4). Codes are given as ASC/ASCQ.
 
 use scsi::{Additional, asc};
 

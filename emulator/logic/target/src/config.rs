@@ -26,7 +26,7 @@ impl PortId {
 pub struct Config {
     /// The iSCSI name.
     pub name: String,
-    /// Target portal group tags, one a port; between 1 and [`PORTS_MAX`].
+    /// The target portal group tag of each port. There must be 1 to [`PORTS_MAX`] ports.
     pub port_groups: Vec<u16>,
     /// The logical units.
     pub units: Vec<UnitConfig>,

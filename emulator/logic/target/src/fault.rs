@@ -1,4 +1,4 @@
-//! The faults that a lab can inject into a logical unit.
+//! The faults that a lab can inject into a logical unit. Codes are sense key/ASC/ASCQ.
 
 use std::ops::Range;
 
@@ -15,7 +15,7 @@ pub enum Fault {
     MediumError(Lun, Range<u64>),
     /// The store for reservations that survive power loss refuses to save.
     SaveFails(Lun),
-    /// The next so many commands of each nexus get a unit attention.
+    /// The given number of next commands of each nexus get a unit attention.
     AttentionStorm(Lun, u16),
 }
 

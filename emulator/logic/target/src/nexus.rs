@@ -74,7 +74,7 @@ impl Nexuses {
             .collect()
     }
 
-    /// Adds a nexus, in the place of one that is `free` when the table is full.
+    /// Adds a nexus. If the table is full, it replaces a nexus for which `free` is true.
     pub(crate) fn add(
         &mut self,
         initiator: TransportId,

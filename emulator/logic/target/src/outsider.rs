@@ -30,8 +30,8 @@ pub const OUTSIDER_KEY: ReservationKey = match ReservationKey::new(0x6f75_7473_6
 const ATTENTIONS_MAX: usize = 16;
 
 impl<S: Store> Target<S> {
-    /// Lets the attached `outsider` register and then perform `what`. The response's obligation
-    /// covers both commands.
+    /// Lets the attached `outsider` register and then perform `what`. The response's `obligation`
+    /// (the state to save before the status is sent) covers both commands.
     pub fn intrude(&mut self, outsider: NexusId, lun: Lun, what: Intrusion) -> Response {
         let reservation_state = self.reservation_state(lun);
         if what == Intrusion::Reserve || reservation_state.reserved_by.is_some() {

@@ -9,7 +9,7 @@ use crate::store::StoreError;
 /// be lost.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Obligation {
-    /// Send it now.
+    /// Nothing: the status may be sent at once.
     #[default]
     None,
     /// Make all writes of the unit so far durable first.

@@ -36,11 +36,11 @@ pub struct Request<'a> {
 #[derive(Debug, Clone)]
 pub struct Target<S> {
     pub(crate) config: Config,
-    /// By logical unit number.
+    /// The units, indexed by logical unit number.
     pub(crate) units: Vec<Option<Unit<S>>>,
     pub(crate) nexuses: Nexuses,
     tasks: Tasks,
-    /// Kept between commands to spare allocations.
+    /// A buffer for the side effects of reservation commands, reused to avoid allocations.
     consequences: Consequences,
 }
 
@@ -425,7 +425,7 @@ impl<S: Store> Target<S> {
     }
 
     /// Iterates over the units with the iSCSI name of each one's holder, by either kind of
-    /// reservation. If all registrants are holders, this is the first.
+    /// reservation. If all registrants are holders, the first registrant is named.
     pub fn holders(&self) -> impl Iterator<Item = (Lun, Option<&str>)> {
         self.units.iter().flatten().map(|unit| {
             let state = &unit.reservations;

@@ -29,7 +29,7 @@ pub(crate) struct Unit<S> {
     pub reservations: Reservations,
     /// The nexus that holds an SPC-2 reservation.
     pub reserved: Option<NexusId>,
-    /// By nexus number.
+    /// The pending unit attentions, indexed by nexus number.
     attentions: Vec<Attentions>,
     pub faults: Faults,
     pub medium: Medium,
@@ -38,7 +38,7 @@ pub(crate) struct Unit<S> {
     /// The saved reservations could not be read or written: fail closed.
     pub reservations_unknown: bool,
     pub modes: Modes,
-    /// By target port; those beyond the end are active and optimized.
+    /// The path states, indexed by target port. Ports beyond the end are active and optimized.
     paths: Vec<PathState>,
     /// A sanitize under way or failed.
     pub sanitizing: Option<Sanitizing>,

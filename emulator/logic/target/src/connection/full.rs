@@ -38,7 +38,7 @@ fn offered(task: &Task) -> u64 {
 }
 
 impl Full {
-    /// A session that has just been established.
+    /// Creates the state of a session that has just been established.
     pub(super) fn new(session: TargetSession, nexus: NexusId, number: u32) -> Self {
         Self {
             session,
@@ -149,12 +149,13 @@ impl Full {
         let tag = TaskTag(transfer.task.tag);
         match target.resume(request, tag, &mut self.session.output.bytes) {
             Some(response) => self.end(target, vault, (transfer.task, at), response, wanted),
-            // Aborted: nothing is sent.
+            // The command was aborted, so nothing is sent.
             None => self.session.output.bytes.truncate(at),
         }
     }
 
-    /// RFC 7143 11.4.7.2: data out of its sequence fails the command and nothing else.
+    /// Fails a command whose data arrived out of sequence. The session continues (RFC 7143
+    /// 11.4.7.2).
     fn garbled<S: Store>(&mut self, target: &mut Target<S>, transfer: &Transfer) {
         target.end_task(self.nexus, TaskTag(transfer.task.tag));
         let sense = Sense::new(SenseKey::AbortedCommand, asc::INCORRECT_AMOUNT_OF_DATA);
@@ -191,7 +192,8 @@ impl Full {
         }
     }
 
-    /// Sends a response, or holds it until its obligation is fulfilled.
+    /// Sends a response, or holds it back until the sync, sanitize or save that it requires is
+    /// done.
     fn end<S: Store>(
         &mut self,
         target: &mut Target<S>,

@@ -45,7 +45,8 @@ pub(super) fn write<S: Store>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
     Ok(written(unit, call))
 }
 
-/// Returns the obligation of a write: a sync if FUA is set or the write cache is off.
+/// Returns what must be done before a write's status is sent: a sync if FUA is set or the write
+/// cache is off.
 pub(super) fn written<S>(unit: &Unit<S>, call: &Call<'_>) -> Obligation {
     let forced = call.command.length() > 6 && call.byte(1) & FUA != 0;
     if forced || !unit.modes.write_cache {

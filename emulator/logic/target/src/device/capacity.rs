@@ -6,7 +6,7 @@ use super::{Call, Done};
 use crate::unit::Unit;
 
 pub(super) fn read_10<S>(unit: &Unit<S>, call: &mut Call<'_>) -> Done {
-    // Without PMI an address has no meaning.
+    // The logical block address must be zero unless the PMI bit is set.
     if call.byte(8) & 1 == 0 && be32(call.cdb(), 2) != 0 {
         return Err(asc::INVALID_FIELD_IN_CDB.into());
     }
@@ -34,7 +34,7 @@ pub(super) fn read_16<S>(unit: &Unit<S>, call: &mut Call<'_>) -> Done {
 
 const LISTS_AND_FORMAT: u8 = 0x1f;
 
-/// SBC-4 5.21, 5.22: there are no defects, in whatever format.
+/// Executes READ DEFECT DATA (SBC-4 5.21, 5.22), which returns an empty list in any format.
 pub(super) fn read_defect_data(call: &mut Call<'_>) -> Done {
     if call.command.length() == 10 {
         let asked = call.byte(2) & LISTS_AND_FORMAT;

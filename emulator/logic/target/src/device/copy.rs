@@ -20,7 +20,8 @@ const TARGETS_MAX: usize = 8;
 const SEGMENTS_MAX: usize = 16;
 const LIST_BYTES_MAX: usize = 4096;
 const SEGMENT_BYTES_MAX: u64 = 16 << 20;
-/// NO RECEIVE COPY RESULTS: nothing is kept of the copy.
+/// The LIST ID USAGE value by which the initiator asks for no RECEIVE COPY RESULTS, so that the
+/// copy's result is not kept.
 const LIST_ID_UNUSED: u8 = 0x18;
 
 /// The result of the last copy, for RECEIVE COPY RESULTS.
@@ -224,7 +225,8 @@ pub(super) fn receive_results<S>(unit: &Unit<S>, call: &mut Call<'_>) -> Done {
     call.truncate(allocation)
 }
 
-/// SPC-4 6.27: one list at a time, inline data none, held data none.
+/// Appends the copy manager's operating parameters (SPC-4 6.27): one list at a time, no inline data
+/// and no held data.
 fn operating_parameters(out: &mut Vec<u8>) {
     let count = |value: usize| u16::try_from(value).unwrap_or(u16::MAX).to_be_bytes();
     let bytes = u32::try_from(SEGMENT_BYTES_MAX).unwrap_or(u32::MAX);

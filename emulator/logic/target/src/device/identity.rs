@@ -30,7 +30,7 @@ pub(super) fn inquiry<S: Store>(target: &mut Target<S>, call: &mut Call<'_>) -> 
     call.truncate(allocation)
 }
 
-/// A unit number without a unit: peripheral qualifier 3, and no pages.
+/// Answers INQUIRY for a number that has no unit: peripheral qualifier 3, and no pages.
 fn no_unit(call: &mut Call<'_>, allocation: u16) -> Done {
     if call.byte(1) & 1 != 0 {
         return Err(asc::UNSUPPORTED_UNIT.into());
@@ -40,7 +40,7 @@ fn no_unit(call: &mut Call<'_>, allocation: u16) -> Done {
     call.truncate(allocation)
 }
 
-/// SPC-4 6.6.2: 96 bytes with version descriptors.
+/// Appends the standard INQUIRY data (SPC-4 6.6.2): 96 bytes with version descriptors.
 fn standard<S>(unit: &Unit<S>, out: &mut Vec<u8>) {
     let removable = u8::from(unit.config.removable) << 7;
     // HISUP and response data format 2; TPGS = 11b and 3PC; MULTIP; CMDQUE.
@@ -77,7 +77,8 @@ fn vital<S: Store>(
     Ok(())
 }
 
-/// SPC-4 7.8.6: the unit by vendor, NAA and name, the port by relative number, group and name.
+/// Appends the Device Identification page (SPC-4 7.8.6). It identifies the unit by vendor, NAA and
+/// name, and the port by relative number, group and name.
 fn designators<S: Store>(target: &Target<S>, unit: &Unit<S>, call: &mut Call<'_>) {
     let port = target.nexuses.get(call.request.nexus).port;
     let group = target
@@ -98,7 +99,7 @@ fn designators<S: Store>(target: &Target<S>, unit: &Unit<S>, call: &mut Call<'_>
     designator(out, 0x53, 0x28, &padded(&target.config.name));
 }
 
-/// SBC-4 6.6.4.
+/// Appends the Block Limits page (SBC-4 6.6.4).
 fn block_limits<S>(unit: &Unit<S>, out: &mut Vec<u8>) {
     let physical = 1_u16 << unit.config.physical_exponent.min(15);
     let transfer = unit.transfer_blocks_max();
@@ -110,7 +111,7 @@ fn block_limits<S>(unit: &Unit<S>, out: &mut Vec<u8>) {
         ),
         false => (0, 0, 0),
     };
-    // WSNZ = 0: WRITE SAME of no blocks goes to the end.
+    // WSNZ = 0: WRITE SAME with a count of zero writes to the end of the unit.
     out.extend([0, COMPARE_BLOCKS_MAX]);
     out.extend(physical.to_be_bytes());
     out.extend(transfer.to_be_bytes());
@@ -125,17 +126,19 @@ fn block_limits<S>(unit: &Unit<S>, out: &mut Vec<u8>) {
     out.extend([0; 16]);
 }
 
-/// SBC-4 6.6.2: no rotation, form factor not told.
+/// Returns the Block Device Characteristics page (SBC-4 6.6.2): a medium that does not rotate, with
+/// no form factor reported.
 fn characteristics() -> [u8; 60] {
     let mut page = [0; 60];
     page[1] = 1;
-    // WABEREQ and WACEREQ: after SANITIZE reads go well and return zeros.
+    // WABEREQ and WACEREQ: after SANITIZE, reads succeed and return zeros.
     page[3] = 0x50;
     page
 }
 
-/// SBC-4 6.6.7: thin provisioned, UNMAP and WRITE SAME unmap, unmapped blocks read as zeros; or
-/// fully provisioned, which goes with LBPME = 0 in READ CAPACITY.
+/// Returns the Logical Block Provisioning page (SBC-4 6.6.7). A thin unit reports that UNMAP and
+/// WRITE SAME can unmap blocks, which then read as zeros. Any other unit is fully provisioned,
+/// which matches LBPME = 0 in READ CAPACITY.
 fn provisioning<S>(unit: &Unit<S>) -> [u8; 4] {
     if unit.config.thin {
         [0, 0xe4, 2, 0]
@@ -154,15 +157,15 @@ pub(super) fn has_name<S>(unit: &Unit<S>, association_and_type: u8, name: &[u8])
     }
 }
 
-/// A SCSI name string ends in one to four zeros.
+/// Pads a SCSI name string with one to four zeros, to a multiple of four bytes.
 fn padded(name: &str) -> Vec<u8> {
     let mut bytes = name.as_bytes().to_vec();
     bytes.resize((bytes.len() + 1).next_multiple_of(4), 0);
     bytes
 }
 
-/// A designator; those of ports and targets name their protocol in the high bits of the first
-/// byte, and PIV says so.
+/// Appends a designator. Designators of ports and targets name their protocol in the high bits of
+/// the first byte, and have the PIV bit set.
 fn designator(out: &mut Vec<u8>, protocol_and_set: u8, association_and_type: u8, name: &[u8]) {
     let name = &name[..name.len().min(252)];
     let named = u8::from(protocol_and_set >> 4 != 0) << 7;
@@ -171,14 +174,15 @@ fn designator(out: &mut Vec<u8>, protocol_and_set: u8, association_and_type: u8,
     out.extend(name);
 }
 
-/// NAA 3h, locally assigned: 60 bits that depend on nothing but the serial number (FNV-1a).
+/// Returns a locally assigned NAA identifier (NAA 3h), whose 60 bits are a hash (FNV-1a) of the
+/// serial number alone.
 fn locally_assigned(serial: &[u8]) -> u64 {
     let mix = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
     let hash = serial.iter().fold(0xcbf2_9ce4_8422_2325, mix);
     hash >> 4 | 3 << 60
 }
 
-/// SPC-4 6.33: the list is the target's, whatever unit is asked.
+/// Executes REPORT LUNS (SPC-4 6.33), which lists the target's units whichever unit it is sent to.
 pub(super) fn report_luns<S: Store>(target: &mut Target<S>, call: &mut Call<'_>) -> Done {
     let allocation = be32(call.cdb(), 6);
     if allocation < 16 || call.byte(2) > 2 {

@@ -24,12 +24,12 @@ const SAME_BYTES_MAX: u64 = TRANSFER_BYTES_MAX;
 pub(crate) const UNMAP_BYTES: u64 = 4096;
 
 impl<S> Unit<S> {
-    /// MAXIMUM WRITE SAME LENGTH.
+    /// Returns MAXIMUM WRITE SAME LENGTH, in blocks.
     pub(crate) fn same_blocks_max(&self) -> u32 {
         u32::try_from(SAME_BYTES_MAX / self.block()).unwrap_or(u32::MAX)
     }
 
-    /// MAXIMUM TRANSFER LENGTH.
+    /// Returns MAXIMUM TRANSFER LENGTH, in blocks.
     pub(crate) fn transfer_blocks_max(&self) -> u32 {
         u32::try_from(TRANSFER_BYTES_MAX / self.block()).unwrap_or(u32::MAX)
     }
@@ -38,7 +38,7 @@ impl<S> Unit<S> {
         u32::try_from(ATOMIC_BYTES_MAX / self.block()).unwrap_or(u32::MAX)
     }
 
-    /// OPTIMAL UNMAP GRANULARITY.
+    /// Returns OPTIMAL UNMAP GRANULARITY, in blocks.
     pub(crate) fn unmap_granularity(&self) -> u32 {
         let of_store = u32::try_from(UNMAP_BYTES / self.block())
             .unwrap_or(1)
@@ -46,7 +46,7 @@ impl<S> Unit<S> {
         of_store.max(1 << self.config.physical_exponent.min(15))
     }
 
-    /// The block size in bytes.
+    /// Returns the block size in bytes.
     pub(crate) fn block(&self) -> u64 {
         u64::from(self.config.block_bytes)
     }

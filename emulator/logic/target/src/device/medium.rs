@@ -55,7 +55,7 @@ pub(super) fn prevent_allow<S>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
     match call.byte(4) & 3 {
         0 => unit.prevented_by.remove(&call.request.nexus),
         1 => unit.prevented_by.insert(call.request.nexus),
-        // Obsolete values of medium changers.
+        // The values 2 and 3 of the PREVENT field are obsolete; they were for medium changers.
         _ => return Err(asc::INVALID_FIELD_IN_CDB.into()),
     };
     DONE

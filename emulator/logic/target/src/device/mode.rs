@@ -34,7 +34,7 @@ impl Default for Modes {
     }
 }
 
-/// PAGE CONTROL.
+/// The PAGE CONTROL field, which selects the values that MODE SENSE returns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Values {
     Current,
@@ -61,7 +61,7 @@ impl Modes {
         }
     }
 
-    /// A page with its header. Where only changeable bits are asked for, all others are zero.
+    /// Returns a page with its header. With `changeable`, all bits that cannot be changed are zero.
     fn page(self, code: u8, changeable: bool) -> Vec<u8> {
         let fixed = |byte: u8| if changeable { 0 } else { byte };
         let bit = |set: bool, bit: u8| if set { 1 << bit } else { 0 };
@@ -73,7 +73,7 @@ impl Modes {
                 page
             }
             0x0a => {
-                // QUEUE ALGORITHM MODIFIER 1: the order of commands is the target's.
+                // QUEUE ALGORITHM MODIFIER 1: the target may reorder commands.
                 let (sense, queue) = (bit(self.descriptor_sense, 2), fixed(0x10));
                 let (protect, aborted) = (bit(self.write_protect, 3), bit(self.aborted_status, 6));
                 vec![0x0a, 10, sense, queue, protect, aborted, 0, 0, 0, 0, 0, 0]
@@ -125,7 +125,7 @@ pub(super) fn sense<S>(unit: &Unit<S>, call: &mut Call<'_>) -> Done {
     } else {
         Vec::new()
     };
-    // Write protected, and DPO and FUA are understood.
+    // The device-specific byte: WP if the unit is write protected, and DPOFUA always.
     let protected = unit.config.read_only || unit.modes.write_protect;
     let device = u8::from(protected) << 7 | 0x10;
     let length = descriptor.len() + pages.len();
@@ -140,7 +140,7 @@ pub(super) fn sense<S>(unit: &Unit<S>, call: &mut Call<'_>) -> Done {
     call.truncate(allocation)
 }
 
-/// The page asked for, or all; subpages are only those numbered zero.
+/// Returns the requested page, or all pages. Only subpage zero exists.
 fn pages(modes: Modes, code: u8, subpage: u8, which: Values) -> Result<Vec<u8>, Refusal> {
     let known = code == ALL_PAGES || PAGES.contains(&code);
     if !known || !matches!(subpage, 0 | 0xff) {
@@ -164,7 +164,7 @@ fn header(out: &mut Vec<u8>, short: bool, device: u8, rest: usize, descriptor: u
     }
 }
 
-/// The short block descriptor: count, capped at 32 bits, and block size.
+/// Returns the short block descriptor: the block count, capped at 32 bits, and the block size.
 fn block_descriptor<S>(unit: &Unit<S>) -> Vec<u8> {
     let blocks = u32::try_from(unit.config.blocks).unwrap_or(u32::MAX);
     let mut descriptor = blocks.to_be_bytes().to_vec();

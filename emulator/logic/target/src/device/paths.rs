@@ -44,7 +44,7 @@ impl PathState {
     }
 }
 
-/// The four states above.
+/// The support bits for the four states of `PathState`.
 const SUPPORTED: u8 = 0x0f;
 const EXTENDED_HEADER: u8 = 1;
 /// The state was set by SET TARGET PORT GROUPS.

@@ -10,8 +10,8 @@ use crate::store::Store;
 use crate::target::Target;
 use crate::unit::Unit;
 
-/// SPC-2 5.5.1: while the unit is reserved by RESERVE, every PERSISTENT RESERVE conflicts, the
-/// owner's too.
+/// Refuses with a conflict while the unit is reserved by RESERVE. Every PERSISTENT RESERVE command
+/// then conflicts, even the owner's (SPC-2 5.5.1).
 fn unless_reserved<S>(unit: &Unit<S>) -> Result<(), Refusal> {
     if unit.reserved.is_some() {
         return Err(Refusal::Conflict);
@@ -61,7 +61,7 @@ pub(super) fn reserve_out<S: Store>(target: &mut Target<S>, call: &Call<'_>) -> 
     }
 }
 
-/// RESERVE, RELEASE, CLEAR, PREEMPT and PREEMPT AND ABORT.
+/// Executes the service actions RESERVE, RELEASE, CLEAR, PREEMPT and PREEMPT AND ABORT.
 fn change<S: Store>(
     target: &mut Target<S>,
     call: &Call<'_>,
@@ -179,7 +179,8 @@ fn relocate<S: Store>(
     })
 }
 
-/// A move needs one initiator port: a name alone is not enough.
+/// Returns the destination of REGISTER AND MOVE. It must be one initiator port, so an iSCSI name
+/// without an ISID is not enough.
 fn destination<S: Store>(target: &mut Target<S>, list: &List) -> Result<NexusId, Refusal> {
     let invalid = Refusal::from(asc::INVALID_FIELD_IN_PARAMETER_LIST);
     let port = PortId::from_relative(list.target_port).ok_or(invalid)?;
@@ -195,7 +196,7 @@ fn destination<S: Store>(target: &mut Target<S>, list: &List) -> Result<NexusId,
     numbers(target, id, port)?.first().copied().ok_or(invalid)
 }
 
-/// RESERVE of SPC-2, with compatible reservation handling (SPC-4).
+/// Executes RESERVE of SPC-2, with compatible reservation handling (SPC-4).
 pub(super) fn reserve<S>(unit: &mut Unit<S>, nexus: NexusId) -> Done {
     if !unit.reservations.registrations.is_empty() {
         return compatible(unit, nexus);
@@ -209,7 +210,7 @@ pub(super) fn reserve<S>(unit: &mut Unit<S>, nexus: NexusId) -> Done {
     }
 }
 
-/// RELEASE of SPC-2: of no effect unless it comes from the owner.
+/// Executes RELEASE of SPC-2, which has no effect unless it comes from the owner.
 pub(super) fn release<S>(unit: &mut Unit<S>, nexus: NexusId) -> Done {
     if !unit.reservations.registrations.is_empty() {
         return compatible(unit, nexus);

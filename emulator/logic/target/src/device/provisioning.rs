@@ -53,7 +53,8 @@ pub(super) fn discard<S: Store>(unit: &mut Unit<S>, (lba, blocks): Run) -> Resul
 const UNMAP: u8 = 0x08;
 const NDOB: u8 = 0x01;
 
-/// A count of zero means to the end of the unit (WSNZ = 0), within MAXIMUM WRITE SAME LENGTH.
+/// Executes WRITE SAME. A count of zero means to the end of the unit (WSNZ = 0), within MAXIMUM
+/// WRITE SAME LENGTH.
 pub(super) fn write_same<S: Store>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
     let (lba, count) = call.run();
     let flags = call.byte(1);
@@ -82,7 +83,7 @@ pub(super) fn write_same<S: Store>(unit: &mut Unit<S>, call: &Call<'_>) -> Done 
     if pattern.len() != block || (!no_data && call.request.offered != unit.block()) {
         return Err(asc::INVALID_FIELD_IN_CDB.into());
     }
-    // Unmapped blocks read as zeros, so a block that holds anything else is written all the same.
+    // Unmapped blocks read as zeros, so any other pattern is written even if the UNMAP bit is set.
     if unmaps && pattern.iter().all(|byte| *byte == 0) {
         discard(unit, (lba, blocks))?;
     } else {
@@ -113,7 +114,8 @@ const FILL_BYTES: u64 = 1 << 20;
 /// The largest number of descriptors in one response.
 const STATUS_DESCRIPTORS_MAX: usize = 256;
 
-/// Runs of mapped and deallocated blocks from an address on; at least one descriptor.
+/// Executes GET LBA STATUS, which returns the runs of mapped and deallocated blocks from an address
+/// on. There is at least one descriptor.
 pub(super) fn get_lba_status<S: Store>(unit: &mut Unit<S>, call: &mut Call<'_>) -> Done {
     let (mut lba, allocation) = call.run();
     unit.check_run((lba, 1))?;
@@ -137,7 +139,7 @@ pub(super) fn get_lba_status<S: Store>(unit: &mut Unit<S>, call: &mut Call<'_>) 
     call.truncate(allocation)
 }
 
-/// The run of blocks from `lba` on that are all mapped or all not.
+/// Returns whether the block `lba` is mapped, and how many blocks from there on are in that state.
 fn status_run<S: Store>(unit: &mut Unit<S>, lba: u64) -> (bool, u32) {
     let block = unit.block();
     let rest = (unit.config.blocks - lba).min(u64::from(u32::MAX - 4096));

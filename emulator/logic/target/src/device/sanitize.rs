@@ -19,7 +19,7 @@ const EXIT_FAILURE_MODE: u8 = 0x1f;
 const IMMED: u8 = 0x80;
 /// AUSE: a failed sanitize may be left by EXIT FAILURE MODE.
 const UNRESTRICTED_EXIT: u8 = 0x20;
-/// In how many slices a sanitize is done.
+/// The number of steps (slices) into which a sanitize is divided.
 const SLICES: u64 = 50;
 
 /// A sanitize that is running or has failed.
@@ -47,7 +47,7 @@ pub(super) fn sanitize<S: Store>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
         }
         _ if length != 0 => return Err(asc::INVALID_FIELD_IN_CDB.into()),
         Some(EXIT_FAILURE_MODE) => return exit_failure_mode(unit),
-        // What is erased reads as zeros.
+        // Block erase and cryptographic erase have no pattern: erased blocks read as zeros.
         _ => None,
     };
     let unrestricted_exit = call.byte(1) & UNRESTRICTED_EXIT != 0;
@@ -140,12 +140,13 @@ fn slice<S: Store>(unit: &mut Unit<S>, mut work: Sanitizing) {
     }
 }
 
-/// What the medium holds after the last pass.
+/// The pattern that the medium holds after the last pass of an overwrite.
 #[derive(Debug)]
 struct Pattern(Vec<u8>);
 
 impl Pattern {
-    /// With INVERT every second pass writes the complement, so an even count ends with it.
+    /// Parses the parameter list of an overwrite. With INVERT, every second pass writes the
+    /// complement of the pattern, so an even number of passes leaves the complement.
     fn parse(list: &[u8], block: u64) -> Result<Self, Refusal> {
         let length = u64::from(be16(list, 2));
         let longest = usize::try_from(block)

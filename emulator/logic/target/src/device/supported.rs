@@ -1,5 +1,5 @@
-//! REPORT SUPPORTED OPERATION CODES and TASK MANAGEMENT FUNCTIONS (SPC-4 6.35, 6.36), told from
-//! the very table that commands are checked against.
+//! REPORT SUPPORTED OPERATION CODES and TASK MANAGEMENT FUNCTIONS (SPC-4 6.35, 6.36). The supported
+//! codes come from the same table that commands are checked against.
 
 use scsi::{asc, be16, be32};
 
@@ -7,12 +7,12 @@ use super::commands::{Command, all, field, rows};
 use super::{Call, Done};
 use crate::unit::Unit;
 
-/// A command timeouts descriptor that tells none.
+/// A command timeouts descriptor that specifies no timeouts.
 const TIMEOUTS: [u8; 12] = [0, 10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 
 /// REPORTING OPTIONS: one command by its operation code alone.
 const BY_CODE: u8 = 1;
-/// The same by operation code and service action.
+/// REPORTING OPTIONS: one command by its operation code and service action.
 const BY_ACTION: u8 = 2;
 
 pub(super) fn opcodes<S>(unit: &Unit<S>, call: &mut Call<'_>) -> Done {
@@ -78,8 +78,8 @@ fn one(command: Option<&Command>, with_timeouts: bool, out: &mut Vec<u8>) {
     }
 }
 
-/// ABORT TASK, ABORT TASK SET, CLEAR TASK SET, LOGICAL UNIT RESET and, obsolete but there, TARGET
-/// RESET.
+/// The bits of the supported task management functions: ABORT TASK, ABORT TASK SET, CLEAR TASK SET,
+/// LOGICAL UNIT RESET and the obsolete TARGET RESET.
 const FUNCTIONS: u8 = 0x80 | 0x40 | 0x10 | 0x08 | 0x02;
 
 pub(super) fn functions(call: &mut Call<'_>) -> Done {

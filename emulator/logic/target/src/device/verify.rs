@@ -10,14 +10,14 @@ use crate::response::Obligation;
 use crate::store::Store;
 use crate::unit::Unit;
 
-/// What the data that came with the command is compared with (BYTCHK).
+/// How the data that came with the command is compared with the medium (BYTCHK).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum ByteCheck {
-    /// Nothing came; the blocks are only read.
+    /// The command has no data; the blocks are only read.
     None,
-    /// Block by block.
+    /// Each block of the data is compared with its block on the medium.
     Each,
-    /// One block that came with every block on the medium.
+    /// The data is a single block, which is compared with every block of the range.
     One,
 }
 
@@ -50,7 +50,8 @@ pub(super) fn write_and_verify<S: Store>(unit: &mut Unit<S>, call: &Call<'_>) ->
     write_blocks(unit, run, data)?;
     let came = data.len() as u64 / unit.block();
     compare(unit, (run.0, run.1.min(came)), check, data)?;
-    // Bit 3 is no FUA here: what was verified was verified on the medium.
+    // This command has no FUA bit, but always needs a sync: verification refers to the medium, not
+    // the cache.
     Ok(match written(unit, call) {
         Obligation::None => Obligation::Sync(call.lun()),
         other => other,
@@ -79,12 +80,12 @@ fn compare<S: Store>(
     differs.map_or(Ok(()), |at| Err(miscompare(at)))
 }
 
-/// The first byte that differs, as far as both go.
+/// Returns the offset of the first byte that differs, within the length of the shorter slice.
 pub(super) fn first_difference(one: &[u8], other: &[u8]) -> Option<usize> {
     one.iter().zip(other).position(|(a, b)| a != b)
 }
 
-/// E/1D/00 with the offset of the first byte that differs.
+/// Returns the MISCOMPARE error (E/1D/00) with the offset of the first byte that differs.
 pub(super) fn miscompare(at: usize) -> Refusal {
     let sense = Sense::new(SenseKey::Miscompare, asc::MISCOMPARE_DURING_VERIFY);
     sense.with_information(at as u64).into()

@@ -9,8 +9,8 @@ use super::Reservations;
 pub(crate) enum Guard {
     /// Passes everything: INQUIRY, REPORT LUNS, READ CAPACITY and the like.
     Free,
-    /// Passes persistent reservations, not another nexus' RESERVE: TEST UNIT READY, and the
-    /// variable commands that ALLOW COMMANDS = 4 lets pass.
+    /// Passes persistent reservations, but not another nexus's RESERVE: TEST UNIT READY, and the
+    /// commands that the standard leaves to the target, which reports ALLOW COMMANDS = 4 for them.
     Query,
     /// Reads the medium.
     Read,

@@ -5,7 +5,7 @@ use scsi::{ReservationKey, ReservationType, TransportId, asc, be16, be32, be64};
 
 use super::Refusal;
 
-/// A parameter list, read as far as its service action looks at it.
+/// A parsed parameter list. Only the fields that its service action uses are read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct List {
     pub reservation_key: Option<ReservationKey>,

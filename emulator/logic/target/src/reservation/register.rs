@@ -84,7 +84,8 @@ impl Reservations {
         Ok(())
     }
 
-    /// A change with ALL_TG_PT reaches the initiator port's nexuses at the other target ports too.
+    /// Registers `key` for the initiator port's nexuses at the other target ports too, as a change
+    /// of key with ALL_TG_PT requires.
     fn add_ports(&mut self, ask: &Registering<'_>, key: ReservationKey) -> Result<(), Refusal> {
         let missing = ask
             .others
@@ -125,7 +126,7 @@ impl Reservations {
         self.drop_without_registrants();
     }
 
-    /// Types 7 and 8 end with their last registrant.
+    /// Ends a reservation of type 7 or 8 (all registrants) once its last registrant is gone.
     pub(super) fn drop_without_registrants(&mut self) {
         if self.registrations.is_empty() && matches!(self.held, Some(Held { holder: None, .. })) {
             self.held = None;

@@ -42,7 +42,7 @@ impl Reservations {
         out.extend(capabilities.to_bytes());
     }
 
-    /// Appends the data of READ FULL STATUS for a target with so many ports.
+    /// Appends the data of READ FULL STATUS. `ports` is the number of the target's ports.
     pub(crate) fn read_full_status(&self, nexuses: &Nexuses, ports: usize, out: &mut Vec<u8>) {
         let start = out.len();
         self.header(0, out);

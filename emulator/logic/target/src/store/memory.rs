@@ -31,11 +31,11 @@ pub struct Unsynced {
 /// The effect of a power loss on an unsynced write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fate {
-    /// It reached the medium.
+    /// The write reached the medium.
     Kept,
-    /// It did not.
+    /// The write did not reach the medium.
     Lost,
-    /// Only its first so many 512-byte sectors did.
+    /// Only this number of 512-byte sectors, from the start of the write, reached the medium.
     Torn(u64),
 }
 
@@ -51,7 +51,7 @@ pub struct MemoryStore {
 }
 
 impl MemoryStore {
-    /// A store that keeps no data and reads as zeros, for measuring.
+    /// Creates a store that keeps no data and reads as zeros, for benchmarks.
     pub fn null() -> Self {
         Self {
             discards_writes: true,
@@ -154,7 +154,7 @@ impl MemoryStore {
     }
 }
 
-/// A count of bytes that lies within memory.
+/// Converts a byte count that is known to fit in memory to `usize`.
 fn size(bytes: u64) -> usize {
     usize::try_from(bytes).expect("a part of a page or of a buffer")
 }

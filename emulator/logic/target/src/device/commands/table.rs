@@ -1,4 +1,5 @@
-//! The rows of the table. Layouts: SPC-4 clause 6, SBC-4 clause 5.
+//! The rows of the table of supported SCSI commands. Each has a usage map: the operation code, then
+//! a one for every bit of the command that may be set. Layouts: SPC-4 clause 6, SBC-4 clause 5.
 
 use scsi::cdb::opcode as op;
 
@@ -15,7 +16,7 @@ const fn row(operation: Operation, guard: Guard, usage: &'static [u8]) -> Comman
     }
 }
 
-/// A command that needs the medium.
+/// Creates the row of a command that needs the medium.
 const fn medium(operation: Operation, guard: Guard, usage: &'static [u8]) -> Command {
     Command {
         needs_medium: true,
@@ -37,13 +38,14 @@ pub(super) const SERVICE_ACTION: u8 = 0x1f;
 const DPO: u8 = 0x10;
 const DPO_FUA: u8 = 0x18;
 const IMMED: u8 = 0x02;
-/// Obsolete, and still sent.
+/// The SYNC_NV bit is obsolete, but initiators still send it.
 const SYNC_NV: u8 = 0x04;
 const BYTCHK: u8 = 0x06;
 const UNMAP: u8 = 0x08;
 const NDOB: u8 = 0x01;
 
-/// Ten, twelve and sixteen bytes with flags in byte 1, an address and a count.
+/// Returns the usage map of a ten-byte command with flags in byte 1, an address and a count.
+/// `twelve` and `sixteen` do so for the longer commands.
 const fn ten(code: u8, flags: u8) -> [u8; 10] {
     [code, flags, F, F, F, F, G, F, F, 0]
 }
@@ -56,7 +58,7 @@ const fn sixteen(code: u8, flags: u8) -> [u8; 16] {
     [code, flags, F, F, F, F, F, F, F, F, F, F, F, F, G, 0]
 }
 
-/// Maintenance commands: a four-byte length at byte 6.
+/// Returns the usage map of a maintenance command, which has a four-byte length at byte 6.
 const fn maintenance(code: u8, flags: u8, bytes_2_to_5: [u8; 4]) -> [u8; 12] {
     let [a, b, c, d] = bytes_2_to_5;
     [code, SERVICE_ACTION | flags, a, b, c, d, F, F, F, F, 0, 0]
