@@ -47,7 +47,7 @@ pub enum Command {
     PersistentReserveIn(pr::InAction),
     /// PERSISTENT RESERVE OUT.
     PersistentReserveOut(pr::Out),
-    /// RESERVE(6) of SPC-2, the 2003 disk driver's way.
+    /// RESERVE(6) of SPC-2, which the cluster disk driver of Windows Server 2003 uses.
     Reserve6,
     /// RELEASE(6) of SPC-2.
     Release6,

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-/// The initiator session identifier: the part of an initiator port's name that an initiator
-/// chooses for each session, and should choose again after a reconnect.
+/// The initiator session identifier: the part of an initiator port's name that an initiator chooses
+/// for each session. It should reuse the same value after a reconnect.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Isid(pub [u8; 6]);
 
@@ -96,8 +96,8 @@ impl Lun {
     }
 }
 
-/// A shared disk as the nodes of a cluster number it. The shell knows which target and [`Lun`]
-/// it stands for.
+/// The number by which a cluster's nodes know a shared disk. The I/O layer maps it to a target and
+/// a [`Lun`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct UnitId(pub u32);
 

@@ -14,7 +14,7 @@ pub struct Credentials {
 }
 
 impl std::fmt::Debug for Credentials {
-    /// The secret stays out of logs.
+    /// Formats the name only, so that the secret stays out of logs.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Credentials")
             .field("name", &self.name)

@@ -31,7 +31,8 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// Returns the parameters that our ends propose, which are tuned for throughput.
+    /// Returns the parameters that our initiator and target propose, which are tuned for
+    /// throughput.
     fn default() -> Self {
         Self {
             header_digest: false,

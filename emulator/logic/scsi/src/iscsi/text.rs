@@ -83,7 +83,8 @@ pub fn number(value: &str) -> Option<u32> {
     }
 }
 
-/// Initiators differ in padding and in the unused bits of the last digit.
+/// A lenient base64 decoder, because initiators differ in padding and in the unused bits of the
+/// last digit.
 const BASE64: GeneralPurpose = GeneralPurpose::new(
     &base64::alphabet::STANDARD,
     PAD.with_decode_padding_mode(DecodePaddingMode::Indifferent)
@@ -102,7 +103,7 @@ pub fn binary(value: &str) -> Option<Vec<u8>> {
     }
 }
 
-/// RFC 7143 6.1 allows an odd number of digits.
+/// Parses hexadecimal digits. RFC 7143 6.1 allows an odd number of them.
 fn hexadecimal(digits: &str) -> Option<Vec<u8>> {
     let padding = "0".repeat(digits.len() % 2);
     hex::decode(padding + digits).ok()

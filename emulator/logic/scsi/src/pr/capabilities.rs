@@ -9,7 +9,8 @@ use crate::bytes::{Malformed, be16};
 pub struct AllowCommands(pub u8);
 
 impl AllowCommands {
-    /// Code 4: TEST UNIT READY and the variable commands pass every reservation.
+    /// Code 4: TEST UNIT READY and the commands that the standard leaves optional pass every
+    /// reservation.
     pub const ALL_PASS: Self = Self(4);
 }
 

@@ -129,7 +129,7 @@ pub struct FullStatus {
     pub generation: u32,
     /// The registrations that the allocation length had room for.
     pub registrants: Vec<Registrant>,
-    /// Whether there are more.
+    /// Whether more registrations exist than the allocation length had room for.
     pub truncated: bool,
 }
 

@@ -95,7 +95,8 @@ impl Out {
         }
     }
 
-    /// REGISTER: from key `old` (none: not registered yet) to `new` (none: unregister).
+    /// Creates a REGISTER that changes the key from `old` (`None`: not registered yet) to `new`
+    /// (`None`: unregister).
     pub fn register(old: Option<ReservationKey>, new: Option<ReservationKey>) -> Self {
         Self {
             service_action_key: new,
@@ -103,7 +104,7 @@ impl Out {
         }
     }
 
-    /// REGISTER AND IGNORE EXISTING KEY: to `new` (none: unregister).
+    /// Creates a REGISTER AND IGNORE EXISTING KEY that sets the key to `new` (`None`: unregister).
     pub fn register_and_ignore(new: Option<ReservationKey>) -> Self {
         let action = OutAction::RegisterAndIgnoreExistingKey;
         Self {
@@ -112,7 +113,7 @@ impl Out {
         }
     }
 
-    /// RESERVE.
+    /// Creates a RESERVE.
     pub fn reserve(key: ReservationKey, kind: ReservationType) -> Self {
         Self {
             kind: Some(kind),
@@ -120,7 +121,7 @@ impl Out {
         }
     }
 
-    /// RELEASE.
+    /// Creates a RELEASE.
     pub fn release(key: ReservationKey, kind: ReservationType) -> Self {
         Self {
             kind: Some(kind),
@@ -128,12 +129,12 @@ impl Out {
         }
     }
 
-    /// CLEAR.
+    /// Creates a CLEAR.
     pub fn clear(key: ReservationKey) -> Self {
         Self::new(OutAction::Clear, Some(key))
     }
 
-    /// PREEMPT the registrations of `victim` (none: everyone, for types 7 and 8).
+    /// Creates a PREEMPT of the registrations of `victim` (`None`: all others, for types 7 and 8).
     pub fn preempt(
         key: ReservationKey,
         victim: Option<ReservationKey>,
@@ -147,7 +148,7 @@ impl Out {
         }
     }
 
-    /// PREEMPT AND ABORT the registrations and commands of `victim`.
+    /// Creates a PREEMPT AND ABORT of the registrations and commands of `victim`.
     pub fn preempt_and_abort(
         key: ReservationKey,
         victim: Option<ReservationKey>,
@@ -159,7 +160,8 @@ impl Out {
         }
     }
 
-    /// REGISTER AND MOVE the reservation to `destination`, registered with `new`.
+    /// Creates a REGISTER AND MOVE, which registers `destination` with the key `new` and moves the
+    /// reservation to it.
     pub fn register_and_move(
         key: ReservationKey,
         new: ReservationKey,

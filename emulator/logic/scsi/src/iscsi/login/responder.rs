@@ -69,7 +69,7 @@ enum Authentication {
 #[derive(Debug)]
 pub struct Responder {
     policy: Policy,
-    /// CHAP identifier and challenge, from the shell's entropy.
+    /// The CHAP identifier and challenge, from the caller's entropy.
     identifier: u8,
     challenge: [u8; chap::CHALLENGE_BYTES],
     /// The negotiated CHAP algorithm.
@@ -232,7 +232,8 @@ impl Responder {
             text::push(reply, "MaxRecvDataSegmentLength", &length);
             self.declared = true;
         }
-        // The initiator accepts no longer data segment during login (RFC 7143 6.3).
+        // During login, the initiator accepts no data segment above the default length (RFC 7143
+        // 6.3).
         if reply.len() > DEFAULT_SEGMENT_BYTES as usize {
             return Err(LoginStatus::OutOfResources);
         }
@@ -284,7 +285,7 @@ impl Responder {
             "AuthMethod" => self.choose_method(value, reply),
             "CHAP_A" => self.challenge(value, reply),
             "CHAP_R" => self.prove(value, pairs, reply),
-            // Read with the response.
+            // These keys are read together with the CHAP response, CHAP_R.
             "CHAP_N" | "CHAP_I" | "CHAP_C" => Ok(()),
             _ if stage == Stage::Security => {
                 let mut unused = self.agreed;
@@ -412,7 +413,8 @@ impl Responder {
         }
         let next = Stage::from_bits(flags).filter(|next| *next > stage);
         let next = next.ok_or(LoginStatus::InitiatorError)?;
-        // Checked when all values are there (RFC 7143 6.2, 13.14).
+        // FirstBurstLength must not exceed MaxBurstLength. That is checked only at the end of the
+        // login, when both values are known (RFC 7143 6.2, 13.14).
         let (first, most) = self.bursts;
         if next == Stage::FullFeature && first.zip(most).is_some_and(|(first, most)| first > most) {
             return Err(LoginStatus::InitiatorError);

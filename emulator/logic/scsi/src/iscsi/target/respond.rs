@@ -62,7 +62,8 @@ impl TargetSession {
             self.framing.finish(&mut self.output.bytes, at, header);
             return;
         }
-        // The data stays where it is; headers go behind it and are sent between its parts.
+        // The data is not moved. The headers are appended after it in the buffer, and sent between
+        // its parts.
         self.output.settle(at);
         let start = at + HEADER_BYTES + self.framing.gap();
         let pieces = sent.div_ceil(piece);
@@ -71,7 +72,8 @@ impl TargetSession {
             let is_last = number == pieces - 1;
             let offset = number * piece;
             let part = start + offset..start + sent.min(offset + piece);
-            // A sequence ends with the burst, which is never shorter than a piece.
+            // The last PDU of each burst has the final bit. A burst is never shorter than one PDU's
+            // data.
             let ends = (number + 1).is_multiple_of(burst / piece);
             let flags = if is_last || ends { FINAL } else { 0 };
             let header =
