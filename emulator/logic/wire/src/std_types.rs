@@ -160,7 +160,7 @@ impl<K: Sample + Ord, V: Sample> Sample for BTreeMap<K, V> {
     }
 }
 
-/// As a `BTreeMap`.
+/// Encodes like a `BTreeMap`.
 impl<K: Codec + Ord + Clone, V: Codec + Clone> Codec for SharedMap<K, V> {
     fn encode(&self, writer: &mut Writer) {
         encode_map(self.len(), self, writer);
@@ -199,7 +199,7 @@ fn decode_map<K: Codec + Ord, V: Codec, M: FromIterator<(K, V)>>(
     }
 }
 
-/// As a `String`.
+/// Encodes like a `String`.
 impl Codec for Arc<str> {
     fn encode(&self, writer: &mut Writer) {
         encode_text(self, writer);
