@@ -1,8 +1,8 @@
 //! The file on a cluster shared volume that every node writes in place.
 //!
 //! Clauses: BOT-4. A write in place changes no metadata, so each node may do it directly. The flags
-//! in the boot sector are metadata, which only the coordinator writes. This division is ours: no
-//! source says how Windows Server separates data from metadata.
+//! in the boot sector are metadata, which only the coordinator (the node that owns the volume)
+//! writes. This division is ours: no source says how Windows Server separates data from metadata.
 
 use crate::Root;
 
