@@ -1,7 +1,8 @@
 //! The DNS client with which a host registers its names.
 //!
-//! It follows RFC 2136 section 4, and returns the status codes of `winerror.h`. The prerequisites
-//! that a cluster network name sends are unknown, so those of a host are used.
+//! It follows RFC 2136 section 4, and returns the status codes of `winerror.h`. No source says
+//! which update prerequisites Windows sends for a cluster's network name, so this client sends
+//! those of an ordinary host.
 
 use std::net::IpAddr;
 

@@ -16,7 +16,7 @@ use super::Name;
 pub struct Data {
     rtype: Rtype,
     wire: Vec<u8>,
-    /// With the names in lower case, for comparing (RFC 4034 section 6.2).
+    /// The wire form with its names in lower case, for comparing (RFC 4034 section 6.2).
     canonical: Vec<u8>,
 }
 
@@ -41,7 +41,7 @@ impl Data {
 
     fn compose(rtype: Rtype, data: &impl ComposeRecordData) -> Self {
         let (mut wire, mut canonical) = (Vec::new(), Vec::new());
-        // Vectors grow: neither can fail.
+        // Neither call can fail, because both write to a vector that grows.
         let Ok(()) = data.compose_rdata(&mut wire);
         let Ok(()) = data.compose_canonical_rdata(&mut canonical);
         Self {

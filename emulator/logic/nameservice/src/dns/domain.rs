@@ -1,4 +1,5 @@
-//! The zones of a domain, with the records by which clients locate its controller.
+//! The DNS zones of an Active Directory domain, with the records by which clients locate its domain
+//! controller.
 //!
 //! MS-ADTS 6.3.2.3 and 6.3.2.4: the controller is a global catalogue server.
 
@@ -10,16 +11,16 @@ use super::Name;
 use super::data::{Data, name};
 use super::zone::{Updates, Zone, joined};
 
-/// Times to live as a controller registers them (seconds).
+/// The times to live, in seconds, with which a domain controller registers its records.
 const SERVICE_TTL_SECONDS: u32 = 600;
 const HOST_TTL_SECONDS: u32 = 3600;
 
 /// A domain and its controller.
 #[derive(Debug, Clone)]
 pub struct Domain {
-    /// `corp.example`
+    /// The domain's DNS name, such as `corp.example`.
     pub name: String,
-    /// The controller's first label.
+    /// The first label of the controller's host name.
     pub controller: String,
     /// The controller's addresses.
     pub addresses: Vec<IpAddr>,
@@ -29,7 +30,7 @@ pub struct Domain {
     pub guid: String,
     /// The GUID under which controllers replicate from this one.
     pub controller_guid: String,
-    /// Ports of LDAP, Kerberos and password changes, shifted or not.
+    /// The ports of LDAP, Kerberos and password changes, which may differ from the standard ones.
     pub ports: Ports,
 }
 

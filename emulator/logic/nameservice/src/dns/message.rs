@@ -40,7 +40,7 @@ pub(super) struct Entry {
     pub(super) class: Class,
     pub(super) rtype: Rtype,
     pub(super) ttl: u32,
-    /// Absent where the request has none.
+    /// The record data, or `None` if it is empty.
     pub(super) data: Option<Data>,
 }
 

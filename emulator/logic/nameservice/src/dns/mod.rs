@@ -397,7 +397,8 @@ impl Server {
 /// The size limit of an error reply.
 const UDP_ROOM: usize = 512;
 
-/// Only version 0 of EDNS exists (RFC 6891 section 6.1.3).
+/// Returns the BADVERS reply to a request with an unknown EDNS version. Only version 0 exists (RFC
+/// 6891 section 6.1.3).
 fn unknown_edns(request: &Request) -> Reply {
     let mut reply = Reply::to(request, Rcode::NOERROR);
     reply.edns = Some(1);

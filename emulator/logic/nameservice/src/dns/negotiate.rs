@@ -146,7 +146,8 @@ impl Server {
             }
         };
         let mut message = record.reply(request).encode(room);
-        // The answer that completes a context is signed with it; the request had no signature.
+        // Sign the answer that completes a security context with that context, although the request
+        // had no signature.
         if let Some(key) = self.keys.of(&request.question.name).filter(|_| stands) {
             let mut signer = Signer {
                 key,

@@ -23,7 +23,7 @@ pub enum NodeType {
     Broadcast,
     /// At a name server.
     PointToPoint(Ipv4Addr),
-    /// At a name server; by broadcast while it is silent.
+    /// At a name server, or by broadcast while that server does not answer.
     Hybrid(Ipv4Addr),
 }
 
@@ -94,8 +94,8 @@ const RETRY: Duration = Duration::from_secs(600);
 const REFRESH: Duration = Duration::from_secs(TTL_SECONDS as u64 / 2);
 
 impl Host {
-    /// Creates a host without names. `first_id` distinguishes its packets from those of earlier
-    /// incarnations.
+    /// Creates a host without names. `first_id` distinguishes its packets from those sent before a
+    /// restart.
     #[must_use]
     pub fn new(node_type: NodeType, port: u16, timing: Timing, first_id: u16) -> Self {
         Self {

@@ -1,7 +1,7 @@
-//! Packets of the name service.
+//! Packets of the NetBIOS name service.
 //!
-//! RFC 1002 section 4.2; MS-NBTE. Questions, answers and additional records
-//! come one at a time, as every peer sends them.
+//! RFC 1002 section 4.2; MS-NBTE. A packet has at most one question, one answer and one additional
+//! record, because no peer sends more.
 
 use std::net::Ipv4Addr;
 
@@ -178,7 +178,8 @@ impl Packet {
                 .as_ref()
                 .is_some_and(|(name, _)| *name == record.name);
             match asked {
-                // The name of the question stands at the first octet after the header.
+                // Write a pointer to the question's name, which starts right after the 12-octet
+                // header.
                 true => bytes.extend_from_slice(&[0xc0, 12]),
                 false => record.name.encode(&mut bytes),
             }

@@ -1,4 +1,5 @@
-//! The WINS server, which answers for its own names and the table, and challenges owners.
+//! The WINS server. It answers for its own names and for registered ones, and asks (challenges) a
+//! name's owner before it gives the name to another host.
 //!
 //! RFC 1001 section 15, RFC 1002 section 5.1.4. A challenge has the retries and timeouts of a
 //! client's request. An owner that does not answer loses the name.
@@ -35,7 +36,7 @@ struct Challenge {
 #[derive(Clone, Debug)]
 pub struct Server {
     /// Names that the server itself answers for, with their flags and addresses: those of its own
-    /// host, and of virtual servers beside it.
+    /// host, and of the cluster's virtual servers that run there.
     own: BTreeMap<NetbiosName, (u16, Ipv4Addr)>,
     address: Ipv4Addr,
     port: u16,
@@ -336,8 +337,8 @@ impl Server {
         }
     }
 
-    /// Gives the name to the applicant unless the owner still has it; an owner that lists the
-    /// applicant's address is the same host.
+    /// Ends a challenge: gives the name to the applicant unless the owner still has it. An owner
+    /// that lists the applicant's address is the same host as the applicant.
     fn settle(&mut self, now: Timestamp, id: u16, owner_has: &[Ipv4Addr]) -> Vec<Outgoing> {
         let Some(challenge) = self.challenges.remove(&id) else {
             return Vec::new();
