@@ -1,4 +1,4 @@
-//! Facts for tests of this tier's managers.
+//! Builds the node state (the facts) for tests of this tier's managers, and calls them.
 
 use base::{Generation, Incarnation, Manager, NodeId, Now, Outbox, QuorumState, Rng};
 

@@ -18,7 +18,8 @@ const SITE: &str = "FaultDomain";
 const PREFERRED_SITE: &str = "PreferredSite";
 /// Nodes are numbered by their node ID; other fault domains get numbers above this one.
 const FIRST_NUMBER: u32 = 1_000;
-/// The maximum number of fault domains. With five values each, all fit into one update.
+/// The maximum number of fault domains. Each is stored as five values, and the whole tree must fit
+/// into one global update.
 const DOMAINS_MAX: usize = 512;
 /// Longest name, description or location, in bytes.
 const TEXT_MAX: usize = 255;

@@ -1,8 +1,8 @@
 //! The cluster properties that tell a machine's network driver how to handle a hung cluster
 //! service.
 //!
-//! Facts: reference section 1.5 (ClusSvcHangTimeout, HangRecoveryAction). The shells apply the
-//! policy, because a hung service cannot.
+//! Facts: reference section 1.5 (ClusSvcHangTimeout, HangRecoveryAction). The code that runs the
+//! node (the simulator or the real runtime) applies the policy, because a hung service cannot.
 
 use std::time::Duration;
 

@@ -12,12 +12,12 @@ pub const NAMED: &str = "Properties";
 
 /// The maximum number of user-defined private properties of one object.
 pub(crate) const NAMED_MAX: usize = 64;
-/// The maximum lengths of their names and values, in bytes.
+/// The maximum lengths of a user-defined property's name and value, in bytes.
 pub(crate) const NAME_MAX: usize = 255;
 pub(crate) const VALUE_MAX: usize = 16 << 10;
 
-/// Returns whether any resource type has a writable start parameter of this name. A running lab has
-/// to track changes of these.
+/// Returns whether any resource type has a writable property of this name that a resource is
+/// started with. A running lab has to track changes of such properties.
 pub(super) fn is_start_parameter(name: &str) -> bool {
     let types = ResourceKind::ALL.iter();
     let mut found = types.filter_map(|kind| kind.descriptor().property(name));

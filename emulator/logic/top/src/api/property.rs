@@ -16,7 +16,7 @@ pub(crate) const VOTING: [&str; 2] = ["NodeWeight", "DynamicQuorum"];
 
 /// A [`Property`] as the cluster database stores it.
 pub trait Stored {
-    /// Returns the value in the hive, or the default if it is not set.
+    /// Returns the value in the cluster database `hive`, or the default if it is not set.
     fn value(&self, hive: &Hive, key: &str, generation: Generation) -> Value;
 
     /// Returns why the property cannot be set to `value`, or `None` if it can.

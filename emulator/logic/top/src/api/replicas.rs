@@ -1,7 +1,8 @@
 //! The record of an availability group's replicas in the cluster database.
 //!
 //! Facts: reference section 16. SQL Server records there which replicas may take over
-//! (`is_failover_ready`), so a replica knows it without the old primary. The layout is ours.
+//! (`is_failover_ready`), so that a replica can tell without asking the old primary. The layout is
+//! ours.
 
 use base::{NodeId, NodeSet, ResourceId};
 use middle::database::{Change, Hive, HiveChange, Value};

@@ -1,4 +1,7 @@
 //! The inputs and outputs of the checkpoint manager.
+//!
+//! "From" and "To" name other parts of the same node: rcm is the resource control manager, gum the
+//! global update manager, and the shell performs the I/O.
 
 use base::{HostId, Notice, PaxosTag, ResourceId};
 use middle::database::Change;

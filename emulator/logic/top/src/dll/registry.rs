@@ -8,7 +8,8 @@ use super::{Cluster, Reply, is_same, values};
 use crate::api::private::{NAME_MAX, NAMED, NAMED_MAX, SUBKEY, VALUE_MAX};
 use crate::rcm::model::ResourceSettings;
 
-/// The key that holds a DLL's subkeys other than `Parameters`, to separate them from the service's.
+/// The key that holds a DLL's subkeys other than `Parameters`, to separate them from the cluster
+/// service's own subkeys.
 const OTHERS: &str = "DllKeys";
 /// The maximum number of keys of one resource; our limit.
 const KEYS_MAX: usize = 64;
@@ -16,7 +17,8 @@ const KEYS_MAX: usize = 64;
 const NOT_ENOUGH_QUOTA: u32 = 1816;
 
 impl Cluster<'_> {
-    /// Returns a key's path in the hive, in its stored spelling, and the missing keys on that path.
+    /// Returns a key's path in the cluster database, in its stored spelling, and the missing keys
+    /// on that path.
     fn locate(&self, key: &str) -> Result<(String, Vec<String>), u32> {
         self.settings(self.resource)?;
         if key.len() > NAME_MAX {
@@ -89,7 +91,8 @@ impl Cluster<'_> {
             }
         };
         let mut all: Vec<Reply> = self.hive.values(&path).map(reply).collect();
-        // The hive has these only where they differ from those of the type.
+        // The database stores these timeouts only if they differ from those of the resource's type,
+        // so add the missing ones.
         for (name, time) in [
             ("PendingTimeout", settings.pending_timeout),
             ("DeadlockTimeout", settings.deadlock_timeout),

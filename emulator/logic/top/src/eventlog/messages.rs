@@ -70,7 +70,7 @@ pub enum Input {
 pub enum Output {
     /// To messaging.
     Send { to: NodeSet, message: Message },
-    /// To the facts.
+    /// Publishes the events in the node's shared state.
     Publish { events: Arc<Vec<EventRecord>> },
 }
 

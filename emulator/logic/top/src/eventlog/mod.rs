@@ -1,10 +1,10 @@
 //! The event log of a node, and its replication: every member's log shows the events of all.
 //!
 //! Clauses: SVC-3. Facts: reference section 9 (ids and levels). An event is replicated only at the
-//! time it happens, so one that a member logs while it is cut off stays in its own log. Whether
-//! later generations still replicate is unsourced, so the cluster property
+//! time it happens, so an event that a member logs while it is cut off stays in its own log. No
+//! source says whether releases after 2003 still replicate, so the cluster property
 //! `EnableEventLogReplication` controls it; it is on by default. Not done here: writing log files
-//! (the shell does), and notices without an event ID.
+//! (the I/O layer does), and notices without an event ID.
 
 mod level;
 mod line;

@@ -115,8 +115,8 @@ impl Component {
         })
     }
 
-    /// Returns the tag up to 2003. These tags, except LM, are the only sourced ones, so each
-    /// component gets the closest.
+    /// Returns the tag that releases up to 2003 print. Sources show only the tags below (and not
+    /// LM), so each component gets the closest of them.
     fn short_tag(self) -> Option<&'static str> {
         Some(match self {
             Self::Core | Self::Cs => "EP",

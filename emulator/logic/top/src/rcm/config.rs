@@ -1,4 +1,4 @@
-//! Keeps the typed model of groups and resources up to date with the cluster database.
+//! Keeps the typed model of groups and resources up to date with the cluster database (the hive).
 
 use std::sync::Arc;
 
@@ -15,7 +15,8 @@ pub(crate) struct Config {
     pub model: Arc<Model>,
     /// The hive that the model was last read from.
     source: Arc<Hive>,
-    /// A hive that is probably like the first one to be read, with its model.
+    /// A hive that probably resembles the first hive to be read, with its model, so that only the
+    /// differences need parsing.
     expected: Option<(Arc<Hive>, Arc<Model>)>,
 }
 

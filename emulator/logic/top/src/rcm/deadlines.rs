@@ -16,7 +16,7 @@ base::timers! {
         Additions,
         /// The timeout of a graceful stop expires.
         Stop,
-        /// A proposal that met a full queue is sent again.
+        /// A proposal that was refused because the update queue was full is sent again.
         Proposal,
         /// A resource host has taken too long to end.
         Watchdog,

@@ -1,4 +1,9 @@
-//! The inputs, outputs and peer messages of resource control, and its protocol with resource hosts.
+//! The inputs, outputs and peer messages of resource control (rcm), and its protocol with resource
+//! hosts.
+//!
+//! "From" and "To" name other parts of the same node: gum is the global update manager, netft the
+//! network driver, clusdisk the disk driver and csvfs the shared volume file system. The shell
+//! performs the I/O, and the facts are the state that all managers may read.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -132,7 +137,7 @@ pub enum HostReport {
         level: u32,
         text: String,
     },
-    /// The result of a network name's registration in the directory.
+    /// The result of a network name's registration in Active Directory, DNS and NetBIOS.
     Name {
         resource: ResourceId,
         report: Box<NameReport>,

@@ -90,8 +90,8 @@ impl Rcm {
         }
     }
 
-    /// Sets whether each LooksAlive and IsAlive is logged, which timing cases need. Off by default,
-    /// because these would fill the log of an idle cluster.
+    /// Sets whether each LooksAlive and IsAlive is logged, which tests of timing need. Off by
+    /// default, because these would fill the log of an idle cluster.
     pub fn set_trace_polls(&mut self, trace: bool) {
         self.supervisor.resources.trace_polls = trace;
     }
@@ -167,7 +167,8 @@ impl Rcm {
             Reread::DefaultOwners => return false,
             Reread::Same => {}
             Reread::Changed { model, old_witness } => {
-                // Deleted names clean up with their old settings.
+                // Deleted network names must be cleaned up with their old settings, so do that
+                // before the model is replaced.
                 let (ref mut turn, supervisor, _) = self.parts(cx, out);
                 let disk_uses = supervisor.resources.disk_uses(turn.model, old_witness);
                 supervisor.resources.delete_names(turn, &model);

@@ -1,4 +1,7 @@
 //! Updates the records of groups and resources after the cluster database has changed.
+//!
+//! The model is the typed form of the groups and resources in the cluster database. The object
+//! table is the cluster's replicated record of owners and states.
 
 use std::collections::BTreeMap;
 
@@ -92,7 +95,8 @@ impl Supervisor {
             .map(|it| (it.place, it.is_down()))
         {
             Some((Place::Host(host), _)) => self.resources.close(turn, id, host),
-            // Its Terminate is stuck, and nothing could release the device later.
+            // The deleted resource's Terminate is stuck, and nothing could release its device
+            // later, so release it here.
             Some((place, false)) if self.resources.faults.is_stuck(id) => {
                 devices::release(turn, place)
             }
@@ -103,8 +107,8 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// Adds a resource's record, or refreshes it. One from another group of this node keeps
-    /// running.
+    /// Adds a resource's record, or refreshes it. A resource that came from another group of this
+    /// node keeps running.
     pub(crate) fn adopt_resource(
         &mut self,
         turn: &mut Turn<'_, '_>,

@@ -1,8 +1,11 @@
-//! Proposals to the global update manager: settled states, owners and administrators' changes.
+//! Proposals to the global update manager: resource states (other than pending ones), owners and
+//! administrators' changes.
 //!
 //! Only one proposal is outstanding at a time. Changes that arise meanwhile go into the next one,
 //! with the newest state of each resource. A state that the object table already shows is never
 //! proposed.
+//!
+//! The object table is the cluster's replicated record of owners and states.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -32,7 +35,7 @@ use crate::rcm::requests::tasks::accept;
 use crate::rcm::resources::Resources;
 use crate::rcm::supervisor::Supervisor;
 
-/// The retry delay of a proposal that met a full queue.
+/// The delay before a proposal is retried that was refused because the update queue was full.
 const BUSY_WAIT: Duration = Duration::from_millis(100);
 
 /// The action that follows a proposal.

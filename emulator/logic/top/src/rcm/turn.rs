@@ -1,4 +1,7 @@
 //! The context of one call into the manager.
+//!
+//! The facts are the state that lower tiers publish for all managers to read. The model is the
+//! typed form of the groups and resources in the cluster database.
 
 use base::{Defaults, NodeId, Notice, Outbox, Timestamp};
 

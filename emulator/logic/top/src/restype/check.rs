@@ -1,10 +1,11 @@
 //! Selects the checks behind a resource's LooksAlive and IsAlive. They come from the type's
 //! descriptor, except for addresses, names and shares, where they depend on release and settings.
 //!
-//! Facts: reference section 2 (one row per type and era), clauses DISK-1 to SHARE-4. `rcm`, not the
-//! host, checks for a failed interface and the disk's reservation. NAME-2 to ADDR-5 swap the checks
-//! of addresses and network names. The default follows the vendor's KB 914458 instead; a cluster of
-//! 2003 follows the clauses if `SwapNameAndAddressChecks` is set.
+//! Facts: reference section 2 (one row per type and era), clauses DISK-1 to SHARE-4. Resource
+//! control, not the resource host, checks for a failed interface and the disk's reservation. The
+//! clauses NAME-2 to ADDR-5 give addresses the checks of network names, and the reverse. The
+//! default follows the vendor's KB 914458 instead; a cluster of 2003 follows the clauses if
+//! `SwapNameAndAddressChecks` is set.
 
 use base::{Feature, Generation};
 

@@ -10,8 +10,8 @@ use super::{Check, Checks, Hosted, NameReport, NameSettings, ResourceKind, Runne
 /// providers at Online (see [`super::at_online`]) are empty in the cluster database.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ResourceParameters {
-    /// Physical Disk. Run by clusdisk, not by a host. `shared`: it carries a cluster shared volume
-    /// (2008 R2 and later).
+    /// Physical Disk. Run by the cluster disk driver, not by a resource host. `shared`: it carries
+    /// a cluster shared volume (2008 R2 and later).
     PhysicalDisk { disk: DiskId, shared: bool },
     /// File Share Witness. Run by the share client, not by a host.
     FileShareWitness,

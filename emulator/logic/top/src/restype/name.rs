@@ -6,8 +6,8 @@
 use base::WallTime;
 use wire::Codec;
 
-/// CLUSCTL_RESOURCE_DELETE: the resource is deleted. A network name cleans up in the directory and
-/// answers with the bytes of a [`NameReport`].
+/// CLUSCTL_RESOURCE_DELETE: the resource is deleted. A network name cleans up in Active Directory
+/// and DNS, and answers with the bytes of a [`NameReport`].
 pub const RESOURCE_DELETE: u32 = 0x0150_0006;
 
 /// StatusDNS, StatusNetBIOS and StatusKerberos before anything was tried.
@@ -34,8 +34,8 @@ pub struct NameSettings {
     /// One of its addresses has a NetBT device, so the name is registered with NetBIOS. Known when
     /// it comes online.
     pub netbios: bool,
-    /// The addresses of all its providers, where it has several and its records follow those that
-    /// are online. Known when it comes online.
+    /// The addresses of all the name's providers, if it has several and publishes only those that
+    /// are online. Filled in when the name comes online.
     pub alternatives: Vec<String>,
     /// It is a distributed network name: its addresses are those of the nodes, not of its group.
     pub distributed: bool,
@@ -107,7 +107,7 @@ pub struct NameEvent {
     pub status: u32,
 }
 
-/// The results of a network name's registration in the directory.
+/// The results of a network name's registration in Active Directory, DNS and NetBIOS.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NameReport {
     /// StatusDNS, where a registration was tried.

@@ -33,12 +33,12 @@ use crate::rcm::turn::Turn;
 base::timers! {
     /// Timers of a group.
     pub(crate) enum Timer {
-        /// The lost owner has certainly stopped.
+        /// The group's previous owner, which left the cluster, has certainly stopped the group.
         LostOwner,
         /// A failback window opens.
         Failback,
         /// The delay after the provider groups came online, or the timeout of the wait for them, is
-        /// over. Also wakes a group that waits for room.
+        /// over. Also wakes a group that waits for free system resources.
         Dependencies,
         /// A migration has finished copying memory, or its resource has not answered in time.
         Migration,
@@ -54,7 +54,7 @@ pub(crate) struct Leaving {
     pub cause: StateChangeCause,
     /// The flags of the move.
     pub rules: MoveRules,
-    /// The new owner was proposed and the proposal has not failed.
+    /// Whether the new owner was proposed and the proposal has not failed.
     pub proposed: bool,
 }
 
@@ -63,7 +63,7 @@ pub(crate) struct Leaving {
 pub(crate) struct Group {
     /// Its resources, providers first.
     pub order: Vec<ResourceId>,
-    /// Why it came to this node.
+    /// Why the group came to this node.
     pub arrived: StateChangeCause,
     /// The flags of the move that brought it here.
     pub arrival: Arrival,
@@ -77,7 +77,8 @@ pub(crate) struct Group {
     pub foreign: bool,
     /// A resource has used up its restarts; the group fails over as soon as the view is open.
     pub failover_wanted: bool,
-    /// A node outside the view may still run it: see `fence`.
+    /// Whether a node outside the view may still run the group, so that it must wait; see
+    /// `owners::fence`.
     pub awaits_lost_owner: bool,
     /// When it came here.
     pub since: Timestamp,

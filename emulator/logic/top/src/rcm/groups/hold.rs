@@ -4,6 +4,10 @@
 //! Facts: reference section 3 (ColdStartSetting, ClusterEnforcedAntiAffinity,
 //! GroupDependencyTimeout, the bits of StatusInformation). Only preemption takes a running group
 //! offline.
+//!
+//! Settling a group means starting and stopping its resources to match what is wanted; each changed
+//! group is settled before the current call ends. The object table is the cluster's replicated
+//! record of owners and states.
 
 use std::collections::BTreeSet;
 
@@ -219,7 +223,8 @@ impl Groups {
         }
     }
 
-    /// Records and returns since when all provider groups are online; `None` clears the time.
+    /// Returns since when all provider groups are online, and records `since` as that time if none
+    /// is recorded. `None` clears the time.
     fn all_online(&mut self, id: GroupId, since: Option<Timestamp>) -> Timestamp {
         let now = since.unwrap_or_default();
         match (self.records.get_mut(&id), since) {

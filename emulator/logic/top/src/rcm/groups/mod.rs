@@ -27,10 +27,11 @@ use group::Group;
 pub(crate) struct Groups {
     /// The groups that this node owns, or has just lost.
     pub records: BTreeMap<GroupId, Group>,
-    /// The groups that have changed, and are settled before the call ends.
+    /// The groups that have changed. Before the call ends, each is settled: its resources are
+    /// started or stopped as needed.
     pub unsettled: BTreeSet<GroupId>,
-    /// The groups that have been held by other groups or lacked room since they came here. Nearly
-    /// always empty.
+    /// The groups that, since they came here, have been kept offline by other groups or have lacked
+    /// system resources. Nearly always empty.
     pub contended: BTreeSet<GroupId>,
     /// Whether the view is open, so that decisions and proposals may be made.
     pub open: bool,

@@ -4,6 +4,8 @@
 //! changes of a virtual server. A virtual server is a network name with its group. Every member
 //! derives its node and resources from the object table and the cluster database. Plug-ins are
 //! notified through their hosts (docs/protocol/resource-plug-in.md).
+//!
+//! The object table is the cluster's replicated record of owners and states.
 
 use std::collections::BTreeSet;
 

@@ -4,6 +4,8 @@
 //! Facts: reference section 9, event 1045 ("no matching interface for an IP resource (normal across
 //! subnets)"). That such an address stays Offline and does not count for the state of its group is
 //! unsourced.
+//!
+//! The object table is the cluster's replicated record of owners and states.
 
 use std::collections::BTreeSet;
 

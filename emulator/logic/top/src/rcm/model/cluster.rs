@@ -1,8 +1,10 @@
-//! Cluster-wide properties that resource control reads, at the root of the hive.
+//! Cluster-wide properties that resource control reads, at the root of the cluster database (the
+//! hive).
 //!
 //! Facts: reference sections 1.5, 3 and 3.1; spelling of the values as in section 7.
-//! `VerifySignalledFailures` is our name: two pages disagree on what follows a signalled event
-//! handle, so it is a setting. So is `SwapNameAndAddressChecks` (see `restype::check`).
+//! `VerifySignalledFailures` is our own setting, because two of Microsoft's pages disagree on what
+//! follows a signalled event handle. `SwapNameAndAddressChecks` is our own too (see
+//! `restype::check`).
 
 use std::time::Duration;
 

@@ -2,6 +2,8 @@
 //!
 //! Facts: reference sections 1.1, 2.1, 3 and 7. Group 0 is the core group: cluster IP address,
 //! cluster name and the witness. The model has only configuration; states are kept elsewhere.
+//!
+//! The hive is the content of the cluster database.
 
 mod cluster;
 mod group;

@@ -13,7 +13,8 @@ use crate::restype::{Hosted, ResourceKind, ResourceParameters, Runner, SharePlac
 
 /// MaxUsers without a limit.
 const UNLIMITED: u32 = u32::MAX;
-/// Whether a disk carries a cluster shared volume; where Windows Server keeps that is unsourced.
+/// The value that says whether a disk carries a cluster shared volume. No source says where Windows
+/// Server stores that.
 const SHARED: &str = "IsClusterSharedVolume";
 
 /// Reads the properties below a resource's key; missing values get their defaults.

@@ -1,4 +1,5 @@
-//! Updates the model incrementally, because most updates touch only one group or resource.
+//! Updates the typed model of groups and resources from the cluster database (the hive)
+//! incrementally, because most updates touch only one group or resource.
 
 use base::{GroupId, NodeId, ResourceId};
 use middle::database::{Hive, Value};

@@ -21,7 +21,8 @@ pub(crate) const DISPLAY_NAME: &str = "DisplayName";
 pub struct Registration {
     /// The display name.
     pub display_name: String,
-    /// DllName, as it is shown. A DLL that is loaded is also the `program`.
+    /// The DllName that administrators see. If it names a DLL that is really loaded, `program`
+    /// refers to that DLL too.
     pub dll: String,
     /// The command line of the plug-in that runs its resources; without one they are simulated.
     pub program: Option<String>,

@@ -19,12 +19,13 @@ use crate::rcm::model::{GroupSettings, ResourceSettings};
 use crate::rcm::owners::isolated::is_of_machines;
 use crate::rcm::turn::Turn;
 
-/// The value that has the memory of a node or a resource, in bytes. Our name.
+/// The name of the database value that stores the memory of a node or a resource, in bytes. The
+/// name is our own.
 pub const MEMORY_VALUE: &str = "LabMemoryBytes";
 
 type Scores = BTreeMap<NodeId, i64>;
 
-/// The leader's decisions within one round of placements.
+/// The placements that the view's leader has decided in one round.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Planned {
     pub(super) owners: BTreeMap<GroupId, NodeId>,

@@ -82,8 +82,8 @@ impl Supervisor {
         }
     }
 
-    /// Moves a group on that was sent here before this node was paused. The core group stays,
-    /// because it may have followed the witness.
+    /// Moves away a group that was sent to this node before the node was paused. The core group
+    /// stays, because it may have come here to be with the witness.
     pub(crate) fn drain_late_arrival(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
         if group == CORE_GROUP {
             return;
@@ -107,7 +107,8 @@ impl Groups {
         let (node, mut changes) = (turn.me(), Vec::new());
         if !turn.middle().objects.paused.contains(node) {
             refuse_degraded(turn)?;
-            // Old marks survive a restart of the whole cluster, which ends all pauses: remove them.
+            // A restart of the whole cluster ends all pauses but keeps the groups' drain marks.
+            // Remove such old marks.
             changes.extend(drained(turn).map(|it| unmark(it, node)));
             changes.push(Change::State(StateChange::NodePaused {
                 node,
@@ -154,7 +155,8 @@ impl Groups {
         is_away && is_due && !possible.is_empty() && refuse_locked(turn.model, group).is_ok()
     }
 
-    /// Returns the mark for a group that a drain moves on, if it arrived after the pause.
+    /// Returns the change that marks a group as drained from this node, if the group arrived after
+    /// the pause and the drain moves it away.
     pub(crate) fn mark_late_arrival(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<Change> {
         let (key, name) = (GroupSettings::key(group), drained_from(turn.me()));
         let drains = matches!(self.drain, DrainStatus::InProgress { .. });

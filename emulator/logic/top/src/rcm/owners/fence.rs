@@ -1,15 +1,15 @@
-//! Fencing by time: a node without quorum stops what it runs by a deadline that the others know,
-//! and they wait for that deadline if the cluster is set up so (RCM-8).
+//! Fencing by time: a node without quorum stops its resources by a deadline that the other nodes
+//! know. If the cluster is set up so, they wait for that deadline before they take over (RCM-8).
 //!
-//! Disks start at once, because only one node gets their reservation, and what depends on a disk
-//! follows it. With the wait, everything else starts at the deadline that `lost` computes. A disk
-//! does not fence an address beside it: its old owner may have lost the path to the disk and still
-//! answer clients.
+//! Disks start at once, because only one node gets their reservation, and so do the resources that
+//! depend on a disk. With the wait, everything else starts at the deadline that the module `lost`
+//! computes. A disk does not protect an address in the same group: the old owner may have lost the
+//! path to the disk and still answer clients.
 //!
-//! A node terminates what runs in its hosts at once if it reaches too few others to have quorum
-//! even with the witness; when it has been without quorum for as long as a regroup and an
-//! arbitration may take; and when its view has lost the witness that it needs. It restarts
-//! everything once quorum is certain.
+//! A node fences itself by terminating the resources in its resource hosts. It does so at once if
+//! it reaches too few others to have quorum even with the witness; when it has been without quorum
+//! for as long as a regroup and an arbitration may take; and when its view has lost the witness
+//! that it needs. It restarts everything once quorum is certain.
 
 use std::time::Duration;
 
@@ -28,13 +28,15 @@ use crate::rcm::turn::Turn;
 /// The time allowed for handing the witness over from one member to another.
 const HANDOVER: Duration = Duration::from_secs(1);
 
-/// Whether this node has fenced itself, and how much of the fencing timeout pauses have used up.
+/// Whether this node has fenced itself, and how much of the fencing timeout was used up while its
+/// process was suspended (paused).
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SelfFence {
     is_active: bool,
     /// The total duration of this node's recent pauses, which the other nodes count in their wait.
     paused_for: Duration,
-    /// The time until which a detected loss may have begun before those pauses ended.
+    /// Until when `paused_for` counts: a loss of peers that is detected before this time may have
+    /// begun during those pauses.
     pause_counts_until: Timestamp,
 }
 

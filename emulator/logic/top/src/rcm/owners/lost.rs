@@ -40,10 +40,10 @@ struct Lost {
 pub(crate) struct LostNodes {
     /// ArbitrationDelay of a witness share.
     share_delay: Duration,
-    /// The nodes that were outside the view when it opened.
+    /// The stop deadlines of the nodes that were outside the view when it opened.
     stopped_by: StopTimes,
-    /// The same deadlines without the allowance for a hung witness holder; empty unless that
-    /// allowance applies.
+    /// The deadlines of `stopped_by` without the extension by `allow_for_a_hang`; empty unless that
+    /// extension applies.
     without_hang: StopTimes,
     /// The nodes that have just announced that their service ends.
     announced: StopTimes,
@@ -144,7 +144,8 @@ impl LostNodes {
             }
             return false;
         }
-        // With at most one node missing, none can be running on the votes of another, hung node.
+        // If at most one node is missing, it cannot be kept running by the vote of a second, hung
+        // node, so the extension for a hang ends.
         let usual = std::mem::take(&mut self.without_hang);
         for (node, usual) in &usual {
             self.limit(
@@ -252,9 +253,9 @@ impl LostNodes {
         let Some(arbitration) = self.arbitration_time(by.votes, missing, formed) else {
             return heard + regroup;
         };
-        // Its partition may be one vote short, or may have held the witness until just now. In that
-        // case it detects the loss at its next check, or first has to detect the loss of the
-        // holder.
+        // The lost node's partition may be one vote short and arbitrate, or may have held the
+        // witness until just now. In the latter case, the holder notices the loss of the witness at
+        // its next check, and the other lost nodes must first notice that the holder has stopped.
         let check = settings.disk_arbitration_interval * 2 + times.halt;
         let holder = if missing.len() > 1 { regroup } else { check };
         (heard + regroup + arbitration).max(now + holder)
@@ -271,8 +272,8 @@ impl LostNodes {
     }
 
     /// Returns how long the `missing` nodes may arbitrate for the witness, if it could give them
-    /// quorum by the current votes or by the last ones that they received. A joining node does not
-    /// know the latter, and assumes that it could.
+    /// quorum by the current votes or by the last votes that they received. A node that has just
+    /// joined does not know those last votes, and assumes that the witness could give quorum.
     fn arbitration_time(
         &self,
         settings: &Settings,

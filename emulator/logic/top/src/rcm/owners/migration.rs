@@ -130,8 +130,8 @@ impl Supervisor {
         );
     }
 
-    /// Returns the kind of migration for such a move: from 2012 on, live if the group's priority is
-    /// at least the MoveTypeThreshold of the resource type.
+    /// Returns the kind of migration for a move that the cluster initiates: from 2012 on, live if
+    /// the group's priority is at least the MoveTypeThreshold of the resource type.
     fn default_migration(&self, turn: &Turn<'_, '_>, group: GroupId) -> Migration {
         let facts = turn.middle();
         let machine = self

@@ -274,7 +274,7 @@ pub(crate) fn can_host(turn: &Turn<'_, '_>, group: GroupId, node: NodeId) -> boo
 }
 
 /// Returns whether a group of virtual machines stays with its isolated owner (reference section
-/// 6.3). Moves `wake` forward to the end of the isolation, if that is earlier.
+/// 6.3). Sets `wake` to the end of the isolation, if that is earlier.
 fn waits_for_isolated(turn: &Turn<'_, '_>, group: GroupId, wake: &mut Option<Timestamp>) -> bool {
     let until = isolated_until(turn, group);
     let until = until.filter(|until| *until > turn.now());

@@ -68,7 +68,7 @@ impl Supervisor {
         }
     }
 
-    /// Lets the core group follow the witness, and has every group settled in the new view.
+    /// Moves the core group to the witness's holder, and rechecks every group in the new view.
     pub(crate) fn enter_view(&mut self, turn: &mut Turn<'_, '_>) {
         self.review_servers(turn);
         self.groups.claim_core_group(turn);
@@ -247,7 +247,7 @@ impl Supervisor {
         let Some(leaving) = group.leaving else {
             return;
         };
-        // An update that is under way may yet put a running resource into the group.
+        // Wait while an update that changes groups is under way: it may add a running resource.
         let may_grow = turn.report.is_changing_objects();
         if !self.groups.open || leaving.proposed || leaving.to.is_none() || may_grow {
             return;

@@ -1,4 +1,6 @@
 //! Tracks the owner and the failovers of every group, including those on other nodes.
+//!
+//! The object table is the cluster's replicated record of owners and states.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -60,7 +60,7 @@ pub(crate) struct Question<'a> {
     pub balance: Option<Balance>,
 }
 
-/// A score for each node; the highest wins.
+/// A load score for each node, and the rule to log. The node with the highest score is preferred.
 pub(crate) type Balance = (BTreeMap<NodeId, i64>, PlacementRule);
 
 /// Returns the node for a group and the reasons for the choice, or `None` if no node can take it.
@@ -95,7 +95,8 @@ pub(crate) fn choose(question: &Question<'_>, rng: &mut Rng) -> Option<(NodeId, 
         possible,
         preferred: question.preferred.to_vec(),
         avoided: question.avoided,
-        // If every candidate lacks the memory, none was ruled out for that.
+        // If the chosen node lacks the memory too, then all candidates do, and none was ruled out
+        // for lack of memory.
         full: match question.full.contains(node) {
             true => NodeSet::EMPTY,
             false => candidates.intersection(question.full),

@@ -7,6 +7,9 @@
 //! unsourced: here it is the group of the lowest priority on the same node, one at a time, the
 //! latest arrival first. The victim moves to another node if there is one, or else waits until the
 //! preempting group is gone.
+//!
+//! Settling a group means starting and stopping its resources to match what is wanted; each changed
+//! group is settled before the current call ends.
 
 use base::{Feature, GroupId, ResourceId, StateChangeCause, Timestamp, code};
 
@@ -44,7 +47,8 @@ pub(crate) struct Lacking {
     pub from: Option<GroupId>,
     /// When Online failed.
     pub since: Timestamp,
-    /// Whether the update which records that this node has no room is no longer outstanding.
+    /// Whether this node has stopped waiting for the update which records that it has no room for
+    /// the group.
     pub told: bool,
 }
 

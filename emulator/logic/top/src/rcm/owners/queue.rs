@@ -5,6 +5,8 @@
 //! enforced anti-affinity. It is cancelled when the owner hands the group to another node. Queued
 //! moves are in the object table, so the next owner still carries one out after the loss of a node,
 //! which is unsourced. They are not in the cluster database, so they end when the cluster stops.
+//!
+//! The object table is the cluster's replicated record of owners and states.
 
 use base::{Feature, GroupId, NodeId, Notice, StateChangeCause};
 use middle::database::Change;

@@ -1,8 +1,8 @@
-//! The history of replaced settings, which another member may still be using.
+//! The history of replaced cluster settings, which another member may still be using.
 //!
-//! A lost node times its stop by its own copy of the settings. It lacks the last update if the
-//! commit did not reach it, and several if a majority commits without it (DatabaseReadWriteMode 1
-//! or 2).
+//! A node that has lost contact with the cluster computes when to stop from its own copy of the
+//! settings. That copy lacks the last update if the commit did not reach the node, and several
+//! updates if a majority commits without it (DatabaseReadWriteMode 1 or 2).
 
 use std::collections::VecDeque;
 use std::sync::Arc;

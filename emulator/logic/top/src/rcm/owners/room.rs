@@ -5,6 +5,10 @@
 //! order, without counting a failover, and then waits where it is until resources are freed on one
 //! of them. The object table has the nodes that had no room, so each new owner continues the
 //! search.
+//!
+//! Settling a group means starting and stopping its resources to match what is wanted; each changed
+//! group is settled before the current call ends. The object table is the cluster's replicated
+//! record of owners and states.
 
 use std::time::Duration;
 
@@ -31,15 +35,16 @@ impl Groups {
         }
     }
 
-    /// Stops waiting for such updates when a view opens: the object table shows which were
-    /// committed.
+    /// Stops waiting for the updates that record a lack of room, when a view opens. The object
+    /// table then shows which of them were committed.
     pub(crate) fn try_for_room_again(&mut self) {
         let records = self.records.values_mut();
         let lacking = records.filter_map(|record| record.lacking.as_mut());
         lacking.for_each(|lacking| lacking.told = true);
     }
 
-    /// Marks the groups that wait for room for settling, because an update may have freed some.
+    /// Marks the groups that wait for room for settling, because an update may have freed system
+    /// resources.
     pub(crate) fn wake_waiting_for_room(&mut self) {
         let waits = |lacking: Lacking| lacking.from.is_none();
         self.wake_contended(|record| record.lacking.is_some_and(waits));

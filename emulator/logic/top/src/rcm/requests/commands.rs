@@ -303,7 +303,8 @@ pub(crate) fn handler(
         | AdminCommand::RemovePossibleOwner { resource, .. } => {
             owner_of(turn, group_of(turn.model, *resource)?)
         }
-        // A group without an owner may need this to get one.
+        // A group without an owner may need a new possible owner to get one, so any node may add
+        // it.
         AdminCommand::AddPossibleOwner { resource, .. } => {
             match owner_of(turn, group_of(turn.model, *resource)?) {
                 Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) => Ok(turn.me()),

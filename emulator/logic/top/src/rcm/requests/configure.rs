@@ -42,7 +42,8 @@ pub(crate) fn validate_add(
     let mut hive = (*facts.hive).clone();
     settings.write(&mut hive, node);
     if facts.settings.dynamic_quorum {
-        // It gets its vote when it joins; a vote that cannot be cast yet could cost the quorum.
+        // The new node gets its vote when it joins; a vote that cannot be cast yet could cost the
+        // quorum.
         hive.apply(&Vote::Node(node).set(false));
     }
     NodeSettings::mark_newcomer(&mut hive, node);

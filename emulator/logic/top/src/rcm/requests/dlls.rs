@@ -21,7 +21,7 @@ use crate::rcm::{EntryResult, HostCommand, Output};
 
 /// CLUSCTL_RESOURCE_SET_PRIVATE_PROPERTIES
 const SET_PRIVATE_PROPERTIES: u32 = 0x0140_0086;
-/// ERROR_RESOURCE_PROPERTIES_STORED: they take effect at the next Online.
+/// ERROR_RESOURCE_PROPERTIES_STORED: the properties are stored, and take effect at the next Online.
 const PROPERTIES_STORED: u32 = 5024;
 
 /// A DLL's request that waits for its reply.

@@ -1,5 +1,7 @@
 //! Drafts a change of groups and resources on a copy of the cluster database, so that it is
 //! committed in one update or not at all.
+//!
+//! The object table is the cluster's replicated record of owners and states.
 
 use base::{Feature, GroupId, NodeId, ResourceId, ResourceState, StateChangeCause};
 use middle::database::{Change, Hive, HiveChange, Value};

@@ -152,8 +152,8 @@ fn votes_before_eviction(
     if known || facts.settings.fix_quorum || !(has_quorum_alone || is_needed) {
         return None;
     }
-    // Marking it as a newcomer removes its vote, which it would otherwise keep as one of the last
-    // two nodes beside the witness.
+    // Mark the node as a newcomer, which has no vote. Dynamic quorum would otherwise keep its vote
+    // if it is one of the last two nodes beside the witness.
     let mut hive = (*facts.hive).clone();
     NodeSettings::mark_newcomer(&mut hive, node);
     hive.set(&NodeSettings::key(node), EVICTING, Value::Dword(1));
@@ -173,7 +173,8 @@ fn votes_before_eviction(
     Some(changes)
 }
 
-/// Writes the votes that dynamic quorum gives the members that stay, which may have had none.
+/// Writes the votes that dynamic quorum gives the members that stay, some of which may have had no
+/// vote before.
 pub(super) fn hand_votes_over(
     turn: &Turn<'_, '_>,
     hive: &mut Hive,

@@ -1,9 +1,11 @@
-//! Determines the outcomes of tasks. Only a group's owner knows whether the group is still
-//! changing, so the owner answers.
+//! Determines the outcomes of tasks: the work that continues after a command was accepted. Only a
+//! group's owner knows whether the group is still changing, so the owner answers.
 //!
 //! A task fails at the first failure of a resource that it needs, whatever restarts and failovers
-//! follow; only the return of a move with `returns` is waited for. The error numbers are our
-//! choice.
+//! follow. The exception is a move with the flag `returns`, whose task waits until the group is
+//! back on its source. The error numbers are our choice.
+//!
+//! The object table is the cluster's replicated record of owners and states.
 
 use std::collections::BTreeSet;
 
@@ -357,7 +359,8 @@ fn drain_outcome(turn: &Turn<'_, '_>, groups: &Groups, node: NodeId) -> Outcome 
     let here = own_name(turn);
     match groups.drain {
         DrainStatus::InProgress { .. } => Ok(UnderWay),
-        // A group that was on its way may have arrived since.
+        // A drain counts as completed only while this node owns no group, because a group that was
+        // on its way may have arrived since.
         DrainStatus::Completed if groups.records.is_empty() => Ok(Succeeded),
         DrainStatus::NotInitiated => {
             let reason = format!("{here} was resumed or restarted during its drain");

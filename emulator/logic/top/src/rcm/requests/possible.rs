@@ -14,7 +14,8 @@ use crate::rcm::requests::create::changes_to;
 use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 
-/// Returns the changes that add or remove a possible owner. Without a list, every node is one.
+/// Returns the changes that add or remove a possible owner. If the resource has no list of possible
+/// owners, every node is a possible owner.
 pub(crate) fn validate_possible_owner(
     turn: &Turn<'_, '_>,
     resources: &Resources,

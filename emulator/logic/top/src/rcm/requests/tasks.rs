@@ -134,8 +134,8 @@ pub(crate) fn is_committed(turn: &Turn<'_, '_>, origin: Origin) -> bool {
     matches!(origin, Origin::Client { request, .. } if requests.contains(&request))
 }
 
-/// Returns whether an earlier try of this request has done the work, so that a second try would be
-/// refused. Other commands are simply carried out again.
+/// Returns whether an earlier try of this request has done work that cannot be done twice, such as
+/// creating a group. Other commands are simply carried out again.
 pub(crate) fn is_repeated(turn: &Turn<'_, '_>, origin: Origin, command: &AdminCommand) -> bool {
     let is_done = match command {
         // An eviction may take two updates, so a committed one does not prove that it is done.

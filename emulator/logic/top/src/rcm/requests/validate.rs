@@ -152,7 +152,8 @@ pub(crate) fn changes_for(
         AdminCommand::GetProperty { .. }
         | AdminCommand::ListProperties { .. }
         | AdminCommand::Describe { .. } => {
-            // In this mode a read follows an empty update that a majority acknowledges.
+            // With majority reads (DatabaseReadWriteMode 1), a read first commits an empty update
+            // that a majority acknowledges.
             let mode = turn.middle().settings.read_write_mode;
             let by_majority = mode == ReadWriteMode::MajorityReadWrite;
             let barrier = by_majority.then_some(Change::State(StateChange::Barrier));

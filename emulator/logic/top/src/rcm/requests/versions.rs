@@ -83,7 +83,8 @@ pub(crate) fn log_raised_level(turn: &mut Turn<'_, '_>, update: &Update) {
     }
 }
 
-/// Returns the generation in whose table a property of an object is looked up.
+/// Returns the release whose declarations apply to a property of an object: this node's own release
+/// or the cluster's functional level.
 pub(crate) fn table_of(turn: &Turn<'_, '_>, object: &Object, name: &str) -> Generation {
     let facts = turn.middle();
     let own = |it: &&str| it.eq_ignore_ascii_case(name);

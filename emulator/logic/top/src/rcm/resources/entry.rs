@@ -112,7 +112,8 @@ impl Resources {
         };
         let record = self.hosts.entry(host).or_default();
         if record.standby.opening.is_some() {
-            // Online follows when the standby Open has returned.
+            // The plug-in is already being opened in advance. Online follows when that Open
+            // returns.
         } else if record.opened.insert(id) {
             self.call(turn, id, EntryPoint::Open(spec));
         } else if self.restore(turn, id, host) {

@@ -77,7 +77,8 @@ pub(crate) fn log_failed_online(turn: &mut Turn<'_, '_>, id: ResourceId, code: u
         Some(ResourceKind::FileShareWitness)
             if turn.middle().settings.witness == Witness::Share =>
         {
-            // Online arbitrates for the share, also while no vote is missing.
+            // Online of a witness share arbitrates for the share even if no vote is missing, so its
+            // failure is also a failed arbitration.
             let event = ServiceEvent::WitnessNotArbitrated;
             turn.notice(Notice::OfService { event });
             log_event(turn, id, ResourceEvent::WitnessNotOnline);

@@ -1,8 +1,9 @@
-//! Resource host processes of this node: started when first needed, killed when they hang.
+//! The resource host processes (hosts) of this node: started when first needed, killed when they
+//! hang.
 //!
-//! Facts: reference sections 1.1 (one monitor per node, SeparateMonitor) and 1.5 (a call that does
-//! not return kills its host; every resource in it restarts; the offender moves to its own host;
-//! the last is unsourced and a behaviour of this project).
+//! Facts: reference sections 1.1 (one monitor per node, SeparateMonitor) and 1.5: a call that does
+//! not return kills its host, and every resource in that host restarts. The resource that hung then
+//! moves to a host of its own, which is this project's behaviour and has no source.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,7 +45,8 @@ pub(crate) struct Host {
     pub opened: BTreeSet<ResourceId>,
     /// The scripts that it refuses to run, because one of their calls has timed out.
     pub refused: BTreeSet<ResourceId>,
-    /// Deleted network names, whose directory entries are cleaned up once the process runs.
+    /// Deleted network names, whose entries in Active Directory and DNS are cleaned up once the
+    /// process runs.
     pub deleted: Vec<(ResourceId, ResourceSpec)>,
     /// The clean-up calls in flight.
     pub cleaning: BTreeSet<CallId>,
@@ -113,7 +115,7 @@ impl Resources {
                 resource,
                 output,
             } => self.control_returned(turn, groups, resource, call, output),
-            // For the checkpoint manager.
+            // The checkpoint manager handles these reports.
             HostReport::Restored { .. } | HostReport::Saved { .. } => {}
             HostReport::Signalled { resource } => self.signalled(turn, groups, resource),
             HostReport::Name { resource, report } => self.name_reported(turn, resource, &report),

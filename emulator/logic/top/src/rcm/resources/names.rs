@@ -1,9 +1,10 @@
-//! Handles the directory results of network names: logs them, and stores them in the cluster
-//! database, where the next owner finds the computer object and its password.
+//! Handles the results of registering network names in Active Directory and DNS: logs them, and
+//! stores them in the cluster database, where the next owner finds the computer object and its
+//! password.
 //!
 //! Facts: reference sections 2.1 and 9. Deliberately not done here: deciding whether a failure
-//! keeps a name offline, which its host does when it answers Online. A report that cannot be
-//! committed is lost; the name's next Online repairs the consequences.
+//! keeps a name offline, which its resource host does when it answers Online. A report that cannot
+//! be committed is lost; the name's next Online repairs the consequences.
 
 use base::{HostId, Notice, ResourceId};
 use middle::settings::NetworkRole;
@@ -35,8 +36,9 @@ impl Resources {
         }
     }
 
-    /// Starts the directory clean-up of this node's network names that are not in the `next` model,
-    /// each in its own host. If the host ends first, the directory stays unchanged.
+    /// Starts to remove from Active Directory and DNS this node's network names that the new
+    /// configuration `next` lacks, each in the name's resource host. If that host ends first, the
+    /// entries stay.
     pub(crate) fn delete_names(&mut self, turn: &mut Turn<'_, '_>, next: &Model) {
         let is_name = |id: &ResourceId| {
             let known = turn.model.resources.get(id);

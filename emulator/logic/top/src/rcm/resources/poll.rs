@@ -154,7 +154,8 @@ impl Resources {
         }
         match (entry, result) {
             (entry, EntryResult::Success | EntryResult::Watched) => {
-                // Only IsAlive clears the flag, because LooksAlive passes for an unreadable share.
+                // Only IsAlive clears `unreadable`, because LooksAlive passes for an unreadable
+                // share.
                 if let Some(resource) = self.records.get_mut(&id) {
                     resource.unreadable &= entry != EntryName::IsAlive;
                 }

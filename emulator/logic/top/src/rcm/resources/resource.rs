@@ -2,6 +2,10 @@
 //!
 //! Facts: reference sections 1.1 (pending timeout), 1.4 (at most one entry point at a time, except
 //! Terminate) and 1.5. `entry` calls the entry points.
+//!
+//! A host is a resource host: the process in which resources run. Settling a group means starting
+//! and stopping its resources to match what is wanted; each changed group is settled before the
+//! current call ends.
 
 use std::time::Duration;
 
@@ -99,10 +103,11 @@ pub(crate) struct PollsDue {
 pub(crate) struct Resource {
     pub group: GroupId,
     pub state: ResourceState,
-    /// It should be online while its group runs, by PersistentState or an administrator's command.
+    /// Whether the resource should be online while its group runs, by PersistentState or an
+    /// administrator's command.
     pub wanted: bool,
-    /// It has failed or lacks room, and may not start until a timer or an administrator releases
-    /// it.
+    /// Whether the resource has failed or lacks system resources, and may not start until a timer
+    /// or an administrator releases it.
     pub held: bool,
     /// The one retry after giving up is under way; if that fails, the resource stays failed.
     pub last_try: bool,
@@ -161,7 +166,7 @@ impl Resource {
         self.timers.clear(timer);
     }
 
-    /// Moves the timeouts of the calls in flight forward to `at`, if that is earlier.
+    /// Shortens the timeouts of the calls in flight to `at`, if that is earlier.
     pub(crate) fn hasten_calls(&mut self, at: Timestamp) {
         if self.call.is_some() {
             self.timers.hasten(Timer::Call, at);

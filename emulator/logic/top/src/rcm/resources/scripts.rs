@@ -3,6 +3,8 @@
 //! Facts: reference section 2 (a script that hangs: event 1232, then everything is refused, 1233;
 //! 2008 and later). The timeout of a script's call is unsourced: here it is PendingTimeout, capped
 //! by DeadlockTimeout. The script can run on that node again only after its host has restarted.
+//!
+//! A host is a resource host: the process in which resources run.
 
 use std::time::Duration;
 

@@ -3,6 +3,8 @@
 //!
 //! Clauses: PLUG-3. A host that ends is started again by the next view, change of configuration or
 //! notification. An Open that fails is repeated only when the resource is to come online here.
+//!
+//! A host is a resource host: the process in which resources run.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -64,7 +66,8 @@ impl Resources {
         }
     }
 
-    /// Returns whether a call is a host's standby Open.
+    /// Returns whether a call is the Open by which a host opens its plug-in in advance (on
+    /// standby).
     pub(crate) fn is_standby_open(&self, host: HostId, call: CallId) -> bool {
         self.hosts
             .get(&host)

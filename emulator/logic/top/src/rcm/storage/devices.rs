@@ -1,5 +1,5 @@
-//! The entry points of a Physical Disk and of a witness, which no host runs: requests to the
-//! cluster disk driver and to the witness manager, and their answers.
+//! The entry points of a Physical Disk and of a witness, which no resource host runs: requests to
+//! the cluster disk driver and to the witness manager, and their answers.
 //!
 //! Facts: reference sections 2 (Physical Disk, File Share Witness) and 5; events 1038, 1562.
 

@@ -1,4 +1,5 @@
-//! Cluster shared volumes: sends their owners and states to csvfs, and passes on programs' I/O.
+//! Cluster shared volumes: sends their owners and states to their file system (csvfs), and passes
+//! on programs' I/O.
 //!
 //! Clauses: BOT-4. A shared volume is a
 //! Physical Disk resource; its owner is the coordinator. Reads and writes of programs come in as
@@ -37,7 +38,8 @@ pub(crate) const MAINTENANCE: &str = "MaintenanceMode";
 pub(crate) struct Volumes {
     /// Resources that are disks of shared volumes.
     disks: Vec<(ResourceId, DiskId)>,
-    /// The hive that the flags in `told` were read from; `None` after `disks` has been reread.
+    /// The version of the cluster database that the flags in `told` were read from; `None` after
+    /// `disks` has been reread.
     flags_source: Option<Arc<Hive>>,
     /// The roles that were last sent to csvfs.
     told: BTreeMap<DiskId, Role>,
@@ -179,7 +181,8 @@ impl Supervisor {
         if self.groups.volumes.disks.is_empty() && self.groups.volumes.told.is_empty() {
             return;
         }
-        // This runs after every health check, and the hive rarely changes between two.
+        // Reread the flags only if the database has changed, because this runs after every health
+        // check.
         let hive = &turn.middle().hive;
         let source = self.groups.volumes.flags_source.replace(Arc::clone(hive));
         let is_read = source.is_some_and(|source| Arc::ptr_eq(&source, hive));

@@ -33,7 +33,8 @@ impl WitnessResource {
     pub(crate) fn send_witness_state(&mut self, turn: &mut Turn<'_, '_>) {
         let resource = witness_resource(turn);
         let rows = &turn.middle().objects.resources;
-        // A new resource that went offline before its first report never gets a row.
+        // A new resource that went offline before its first report has no recorded state, so it
+        // counts as Offline.
         let state = resource.map(|id| rows.get(&id).map_or(ResourceState::Offline, |it| it.state));
         let before = self.out_of_service.filter(|id| Some(*id) == resource);
         let out = match state {
@@ -72,9 +73,10 @@ impl Groups {
         self.yield_core_group(turn);
     }
 
-    /// Moves the core group to the member that has claimed it, even if that is paused. The claim
-    /// waits until the view is open here, and while the table still names the claimant as owner: it
-    /// may have overtaken the update that gives the group to this node.
+    /// Moves the core group to the member that has claimed it, even if that member is paused. The
+    /// claim waits until the view is open here. It also waits while the claimant is still recorded
+    /// as the owner, because the claim may have overtaken the update that gives the group to this
+    /// node.
     pub(crate) fn yield_core_group(&mut self, turn: &mut Turn<'_, '_>) {
         let owner = turn.middle().objects.core_owner();
         let to = self
@@ -87,7 +89,7 @@ impl Groups {
     }
 
     /// Keeps the reservation of a quorum disk that goes offline for a move, because the update that
-    /// moves it has to be written to it first. Returns whether it does.
+    /// moves the disk must first be written to that disk. Returns whether the reservation is kept.
     pub(crate) fn retain_quorum_disk(&self, turn: &mut Turn<'_, '_>, id: ResourceId) -> bool {
         let leaving = self
             .records
