@@ -1,6 +1,7 @@
 //! The source of random bytes, which is passed as an argument to every handler that needs it.
 
-/// A source of random bytes. The shell gives the operating system's, the simulator a seeded one.
+/// A source of random bytes. Real servers use the operating system's generator, and the simulator a
+/// seeded one.
 pub trait Entropy {
     /// Fills the whole slice.
     fn fill(&mut self, bytes: &mut [u8]);

@@ -2,7 +2,7 @@
 //! at [`store::Store`].
 //!
 //! Every protocol is a pure handler on one store: bytes, state, time and randomness in, bytes out.
-//! The shell moves the bytes, and persists [`store::Store::take_journal`] before it sends an
+//! The caller moves the bytes, and persists [`store::Store::take_journal`] before it sends an
 //! answer. Serves OS-4 by RFC 4120, RFC 4511 and MS-ADTS.
 //!
 //! Deliberately not done here: DNS and NetBIOS (the crate `nameservice`) and SMB shares.

@@ -1,4 +1,5 @@
-//! The directory requests of a computer object's lifecycle, and their execution on a local store.
+//! The requests to Active Directory that a cluster's computer object needs during its lifecycle,
+//! and their execution on a local account store.
 
 use super::status;
 use crate::store::object::control;
@@ -185,7 +186,8 @@ fn description(host: &str, services: &[String], control: Option<u32>) -> Vec<Cha
 }
 
 /// Renames an object. The logon name is changed first, since it may be taken. The common name stays
-/// if the cluster has no right to change it, as on an object created by quota.
+/// if the cluster has no right to change it, as on an object that it created under the machine
+/// account quota.
 fn rename(
     directory: &mut dyn Operations,
     guid: Guid,

@@ -49,8 +49,9 @@ impl Event {
         }
     }
 
-    /// Creates the event for an object that could not be renamed. Which of the events about
-    /// renaming (1213, 1218 to 1221) stands for which failure is inferred.
+    /// Creates the event for an object that could not be renamed. No source says which of the
+    /// events about renaming (1213, 1218 to 1221) stands for which failure, so the choice of 1213
+    /// is inferred.
     pub(super) fn rename(status: u32) -> Self {
         Self {
             number: 1_213,

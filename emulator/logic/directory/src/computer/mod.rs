@@ -1,4 +1,5 @@
-//! The lifecycle of a cluster's computer object, as the Network Name resource drives it.
+//! The lifecycle of a cluster's computer object in Active Directory, as the Network Name resource
+//! drives it.
 //!
 //! It is a state machine: it yields the next directory request ([`Ask`]), takes the response, and
 //! ends in success or with the documented event. Requests are data, so the simulator can run them
@@ -353,7 +354,8 @@ impl Computer {
             guid,
             host: self.settings.host(),
             services: self.settings.services(),
-            // The quota gives no right to these bits, and a new object needs none changed.
+            // Write userAccountControl only to enable a disabled object. A new object needs no
+            // change, and creating it under the machine account quota gives no right to these bits.
             control: (self.control & control::DISABLED != 0).then_some(bits),
         };
         self.ask(Stage::Describing, ask)

@@ -1,5 +1,5 @@
-//! An established context: signatures and wrapped messages (RFC 4121 section 4.2; with RC4 keys
-//! [`arcfour`]).
+//! An established GSS security context, which signs and wraps messages (RFC 4121 section 4.2; for
+//! RC4 keys see [`arcfour`]).
 
 use super::{Flags, arcfour};
 use crate::Entropy;
@@ -27,7 +27,7 @@ pub struct BadToken;
 pub struct Unwrapped {
     /// The message.
     pub message: Vec<u8>,
-    /// It was encrypted.
+    /// Whether the message was encrypted.
     pub sealed: bool,
 }
 
@@ -44,7 +44,8 @@ pub struct Context {
 impl Context {
     pub(super) fn accepted(proof: &Proof, flags: Flags) -> Self {
         let sequence = proof.authenticator.sequence.unwrap_or(0);
-        // A negative number is a large one that a client encoded wrongly.
+        // Some clients wrongly encode a large sequence number as a negative one, so take the low 32
+        // bits.
         let sequence = u64::from(sequence.to_be_bytes()[4..].iter().fold(0_u32, fold_byte));
         Self {
             key: proof.subkey().unwrap_or_else(|| proof.session.clone()),
@@ -55,8 +56,8 @@ impl Context {
         }
     }
 
-    /// Builds the AP-REP for mutual authentication. It has no subkey, so the initiator's stays in
-    /// use.
+    /// Builds the AP-REP for mutual authentication. It has no subkey, so the initiator's subkey
+    /// stays in use.
     pub(super) fn proof(&self, proof: &Proof, entropy: &mut dyn Entropy) -> Vec<u8> {
         let part = ProofPart {
             ctime: proof.authenticator.ctime.clone(),

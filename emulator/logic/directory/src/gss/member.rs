@@ -1,4 +1,5 @@
-//! The GSS acceptor of a member server, which has only its own keys and no access to the store.
+//! The GSS acceptor of a member server, which has only its own keys and no access to the domain's
+//! account store.
 
 use super::{Rejection, Step, established, refused, rejected, request};
 use crate::Entropy;

@@ -5,8 +5,9 @@ use crate::store::object::control;
 use crate::store::{Guid, Object, Sid, Store};
 use rasn_ldap::Filter;
 
-/// Primary, global catalogue, LDAP, directory, Kerberos, time, closest, writable and more: the
-/// value that satisfied all tools that were measured.
+/// The flags by which the controller describes itself: primary, global catalogue, LDAP, directory,
+/// Kerberos, time server, closest site, writable and more. Every client tool that was tried accepts
+/// this value.
 const SERVER_FLAGS: u32 = 0xf3fd;
 
 const VERSION_1: u32 = 1;
@@ -130,7 +131,7 @@ fn extended(store: &Store, ping: &Ping, known: bool) -> Vec<u8> {
     if ping.version & WITH_ADDRESS != 0 {
         version |= WITH_ADDRESS;
         bytes.push(16);
-        // Family, port, address, filler.
+        // The controller's socket address: family, port, address, filler.
         bytes.extend([2, 0, 0, 0]);
         bytes.extend(store.policy.address.octets());
         bytes.extend([0; 8]);

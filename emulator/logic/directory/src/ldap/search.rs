@@ -136,7 +136,7 @@ fn hits<'a>(
     })
 }
 
-/// Base and scope, in the form that names are compared in.
+/// The base and scope of a search, with names in their normalized form for comparison.
 struct Scope {
     guid: Guid,
     name: Name,

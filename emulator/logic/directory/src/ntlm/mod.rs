@@ -188,7 +188,8 @@ impl Challenge {
             });
         }
         let (domain, user) = (narrow(field(answer, 28)?), narrow(user));
-        // An unknown user takes as long as a wrong password.
+        // Compute the proof for an unknown user too, so that timing does not reveal which users
+        // exist.
         let hash = hash_of(&user);
         let owner = owner_key(hash.as_deref().unwrap_or(&[0; LENGTH]), &user, &domain);
         let (proof, blob) = response.split_at_checked(LENGTH)?;

@@ -28,7 +28,8 @@ const ADDED: [&str; 7] = [
     "container",
 ];
 
-/// The attributes that may be given for a computer that is created by quota (MS-ADTS 3.1.1.5.2).
+/// The attributes that may be given for a computer that is created under the machine account quota,
+/// without rights on its container (MS-ADTS 3.1.1.5.2).
 const BY_QUOTA: &[&str] = &[
     "cn",
     "name",

@@ -1,4 +1,4 @@
-//! Injects and heals faults of accounts, for lab files and the control socket.
+//! Injects and heals faults of Active Directory accounts, for lab files and the control socket.
 
 use std::collections::BTreeSet;
 
@@ -63,11 +63,11 @@ impl Store {
         }
     }
 
-    /// Undoes the entries of `standing`, oldest first, that `is_over` selects. Changes that others
-    /// have made since are kept.
+    /// Undoes the faults in `standing` (ordered oldest first) that `is_over` selects. Changes that
+    /// others have made to the accounts since are kept.
     ///
-    /// Later damage is undone first and reapplied afterwards. Otherwise its saved copy of the
-    /// account would later restore the damage that is healed now.
+    /// Later faults are undone first and reapplied afterwards. Otherwise a later fault's saved copy
+    /// of the account would still contain the healed fault, and would bring it back.
     pub fn heal<K>(
         &mut self,
         standing: &mut Vec<(K, AccountDamage)>,

@@ -101,7 +101,7 @@ impl Store {
         self.sequence
     }
 
-    /// Returns whether a host name, with or without its domain, is one of the machine that the
+    /// Returns whether a host name, with or without its domain, names the machine that the
     /// controller runs on.
     #[must_use]
     pub fn is_machine_of_controller(&self, host: &str) -> bool {

@@ -16,11 +16,11 @@ const MAX_VALUE_BYTES: usize = 64 * 1024;
 /// The operation of a change on an attribute's values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Operation {
-    /// Adds them.
+    /// Adds the given values.
     Add,
-    /// Removes them, or all when none are given.
+    /// Removes the given values, or all values if none are given.
     Delete,
-    /// Replaces all values with them.
+    /// Replaces all values with the given ones.
     Replace,
 }
 
@@ -90,7 +90,7 @@ impl Store {
             self.apply_one(object, change, rights, call)?;
         }
         self.settle(object, changes);
-        // Last, because the salt is made of the names that the others may set.
+        // Set the password last, because its salt is made of names that the other changes may set.
         self.apply_password(object, changes, rights, call)?;
         self.check_names(&before, object, rights)?;
         self.check_services(&before, object, rights)

@@ -133,9 +133,10 @@ impl Store {
         Rights::OWN_SERVICE_NAMES.0 | Rights::OWN_HOST_NAME.0 | types
     }
 
-    /// Returns the rights of an account that created the object by quota (4.4). The right to the
-    /// logon name is inferred. So is the right to userAccountControl, which Samba withholds,
-    /// because clusters disable the objects that they have created (section 2).
+    /// Returns the rights of an account that created the object under the machine account quota.
+    /// The right to the logon name is inferred. So is the right to userAccountControl, which Samba
+    /// withholds, because clusters disable the objects that they have created (4.4 and section 2 of
+    /// the sources).
     fn rights_of_creator(&self, account: Guid, object: &Object) -> u32 {
         let creator = object.values("mS-DS-CreatorSID").first();
         let asks = self
