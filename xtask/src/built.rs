@@ -1,7 +1,8 @@
-//! Finds the binaries that the test build produces, which the seed sample and the suites run.
+//! Finds the binaries that the test build produces. The sample of simulator seeds and the
+//! third-party test suites run them.
 //!
-//! With these, `scripts/test` compiles everything only once, and debug assertions check the input
-//! from third-party tools.
+//! Reusing these binaries lets `scripts/test` compile everything only once, and their debug
+//! assertions check the input from third-party tools.
 
 use crate::{program, tree};
 use anyhow::{Result, bail};

@@ -1,4 +1,5 @@
-//! Task: checks the clause register against the conformance cases.
+//! Task: checks the clause register, the list of specified behaviours, against the conformance
+//! cases.
 //!
 //! A case declares the clauses that it covers as `clauses: &["GUM-4", …]` in
 //! `conformance/src/cases`. The declaration is read from Rust tokens, so a clause that is only

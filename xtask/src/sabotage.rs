@@ -1,6 +1,7 @@
-//! Task: checks that every planted fault is caught by the checkers of the rule that it breaks.
+//! Task: checks that every bug that is deliberately planted in the nodes is caught by the checkers
+//! of the rule that it breaks.
 //!
-//! The faults are trials of the simulator's test `sabotage`, all in one build. Two more trials
+//! Each such fault is a trial of the simulator's test `sabotage`, all in one build. Two more trials
 //! check that every checker has a planted fault, and that correct nodes cause no violation.
 
 use crate::program;

@@ -8,7 +8,7 @@ const USAGE: &str =
 /// The selection of stages, and the handling of skips.
 #[derive(Debug, Default)]
 pub(super) struct Options {
-    /// Adds the full tier.
+    /// Whether to also run the stages that the default run leaves out (the full tier).
     pub all: bool,
     /// Prints the stages and runs none.
     pub list: bool,
@@ -16,7 +16,7 @@ pub(super) struct Options {
     pub no_install: bool,
     /// Stages to run instead of a tier.
     pub names: Vec<String>,
-    /// A skip fails unless it is in `allowed_skips`.
+    /// Whether a skipped stage fails the run unless it is in `allowed_skips`.
     strict: bool,
     /// The allowed skips: a stage, and text that the reason for its skip must contain.
     allowed_skips: Vec<(String, String)>,

@@ -1,4 +1,5 @@
-//! Runs stages in their lanes, each with a log file of its own.
+//! Runs the stages of a test run, each with a log file of its own. Stages of one lane run in
+//! sequence, and the lanes of a phase run concurrently.
 
 use super::Options;
 use super::stages::{BUILD, Lane, PHASES, Stage};

@@ -78,8 +78,8 @@ pub(super) fn parse(text: &str) -> Result<Vec<Stage>> {
     Ok(table.stage)
 }
 
-/// Returns the named stages, or else those of the tier, plus the tool and build stages that they
-/// need.
+/// Returns the named stages, or else all default stages (with `--all`, every stage), plus the tool
+/// and build stages that they need.
 pub(super) fn select(mut stages: Vec<Stage>, options: &Options) -> Result<Vec<Stage>> {
     let is_unknown = |name: &&String| stages.iter().all(|it| it.name != **name);
     if let Some(name) = options.names.iter().find(is_unknown) {

@@ -30,7 +30,8 @@ pub(super) fn build(module: &Path) -> Result<PathBuf> {
         format!("-Clink-arg=--sysroot={root}"),
         format!("-Clink-arg=-B{root}/usr/lib64"),
         format!("-Lnative={root}/usr/lib64"),
-        // This machine's libgcc_s needs a newer glibc; at run time the user's libgcc_s is loaded.
+        // Allow undefined symbols in libraries: the build machine's libgcc_s needs a newer glibc,
+        // but at run time the user's own libgcc_s is loaded.
         "-Clink-arg=-Wl,--allow-shlib-undefined".to_owned(),
     ];
     let (rust_flags, c_flags) = (rust_flags.join("\u{1f}"), format!("--sysroot={root}"));

@@ -42,7 +42,7 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
 }
 
 fn release(rust: Option<&Path>, folder: &Path) -> Result<()> {
-    // The web site: the manual, with the static page as its folder `lab`.
+    // Build the web site: the manual, with the static simulator page in its folder `lab`.
     let web = folder.join("web");
     book::make(&web)?;
     let site = site::make(&tree::root().join("target/site"), rust)?;

@@ -6,11 +6,11 @@ use super::Language;
 #[derive(Clone, Copy)]
 pub(super) enum Scope {
     All,
-    /// Those that are not exempt.
+    /// The files that `xtask/lint/exempt.txt` does not exempt.
     New,
-    /// Those that are neither exempt nor tests.
+    /// The files that are neither exempt nor tests.
     NewSource,
-    /// Those that the Rust source embeds, to run them on Windows.
+    /// The files that the Rust source embeds, to run them on Windows.
     OnWindows,
 }
 
@@ -125,7 +125,8 @@ for file in sys.argv[1:]: compile(open(file, "rb").read(), file, "exec")' "$@""#
         language: Language::Python,
         scope: Scope::NewSource,
         tool: "mypy",
-        // One by one, because scripts in different folders may have the same name.
+        // Check the files one by one, because scripts in different folders may have the same name,
+        // which mypy refuses in one run.
         script: r#"
             for file; do mypy --config-file "$ROOT/xtask/lint/mypy.ini" "$file"; done"#,
         sound: "count: int = 1\n",

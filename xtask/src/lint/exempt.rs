@@ -1,7 +1,7 @@
 //! The list of files that predate the linters and are exempt from them. It can only shrink.
 //!
-//! A path leaves the list by a `-` before it. The paths themselves are frozen by a checksum, so
-//! none can be added or swapped, and no git history is needed to see that.
+//! To end a file's exemption, put a `-` before its path. A checksum covers the paths themselves, so
+//! none can be added or swapped, and checking that needs no git history.
 
 use crate::tree::Tree;
 use anyhow::{Context, Result, ensure};

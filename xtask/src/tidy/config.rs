@@ -25,14 +25,15 @@ pub(super) struct Config {
     pub banned_words: BTreeMap<String, String>,
     /// First parts of absolute paths that only make sense on one machine.
     pub machine_roots: Vec<String>,
-    /// Hosts of package registries, in parts so that this list does not find itself.
+    /// Host names of package registries. Each is split into parts, so that the rule that searches
+    /// for them does not flag this list.
     pub registry_hosts: Vec<Vec<String>>,
     /// Folders and files that text rules leave alone.
     pub not_ours: Vec<String>,
     #[serde(default)]
     pub long_files: Vec<LongFile>,
     pub tiers: Vec<Tier>,
-    /// Folder with the router's arms and their tables.
+    /// The folder of the node's router, with its match arms and the tables that document them.
     pub router: String,
     /// The workspace packages that each package may depend on, by package name.
     pub arrows: BTreeMap<String, Vec<String>>,
@@ -61,9 +62,9 @@ pub(super) struct Tier {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Purity {
-    /// Packages below this folder are pure.
+    /// The folder whose packages must be pure: free of I/O and of their own randomness.
     pub below: String,
-    /// Packages that must not be reachable from them.
+    /// The packages that no pure package may depend on, even indirectly.
     pub banned: Vec<String>,
 }
 

@@ -1,7 +1,9 @@
-//! Rule: the packages that the program has on every system contain no code for one system.
+//! Rule: the packages that the program uses on every operating system contain no code that is
+//! specific to one system.
 //!
-//! They are those that `looksalive` reaches by `[dependencies]`. What differs goes into `platform`,
-//! and what needs Linux into a package under the program's `[target]` table, used from `src/real`.
+//! These are the packages that `looksalive` reaches by `[dependencies]`. Code that differs by
+//! system goes into the package `platform`. Code that needs Linux goes into a package under the
+//! program's `[target]` table, used from `src/real`.
 
 use super::Problem;
 use super::manifests::Manifest;

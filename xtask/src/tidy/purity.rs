@@ -1,4 +1,5 @@
-//! Rule: nothing that does IO or makes its own randomness is reachable from the pure packages.
+//! Rule: the logic packages, which must be deterministic (pure), depend on nothing that does I/O or
+//! makes its own randomness.
 
 use super::{Config, Problem};
 use crate::program;

@@ -5,10 +5,11 @@ use super::Problem;
 use crate::tree::Tree;
 
 pub(super) const TABLE: &str = "emulator/logic/base/src/restype/table.rs";
-/// The maximum number of files that name a type: the table, the simulator's host, the real host,
-/// and one more.
+/// The maximum number of files that name a type: the table of types, the simulator's resource host,
+/// the real resource host, and one more.
 const FILES_MAX: usize = 4;
-/// The runners of disks, witnesses, addresses, names and shares.
+/// The `Runner` variants of the types that the cluster service handles specially: disks, witnesses,
+/// addresses, names and shares.
 const UNDERSTOOD: [&str; 4] = ["Disk,", "Witness,", "Network,", "Server,"];
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
@@ -26,7 +27,8 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     problems.collect()
 }
 
-/// Returns the line, variant and name of each entry of the table that has a general runner.
+/// Returns the line, variant and name of each type in the table whose runner is not in
+/// `UNDERSTOOD`.
 fn plain_types(table: &str) -> Vec<(usize, &str, &str)> {
     let mut types = Vec::new();
     for (number, line) in (1..).zip(table.lines().map(str::trim)) {
@@ -43,7 +45,8 @@ fn plain_types(table: &str) -> Vec<(usize, &str, &str)> {
     types
 }
 
-/// Returns whether a file is source of the emulator or the lab, other than tests and the table.
+/// Returns the path and text of each source file of the emulator and the lab, other than tests and
+/// the table of types.
 fn sources(tree: &Tree) -> impl Iterator<Item = (&str, &str)> {
     let is_ours = |path: &str| path.starts_with("emulator/") || path.starts_with("lab/");
     let files = tree.ending(".rs");

@@ -54,13 +54,14 @@ fn line_problems(path: &str, number: usize, line: &str, config: &Config) -> Vec<
     found
 }
 
-/// A comment that is one long link cannot be broken.
+/// Returns whether a line is a comment that consists of one link, which cannot be broken.
 fn is_link(line: &str) -> bool {
     let words = line.trim_start().trim_start_matches(['/', '!', '#', ' ']);
     line.trim_start().starts_with(['/', '#']) && words.contains("://") && !words.contains(' ')
 }
 
-/// True when the root stands where an absolute path begins, not inside a longer one.
+/// Returns whether a line has an absolute path that begins with `/root/`, where `root` is the
+/// argument. The same folder name inside a longer path does not count.
 fn names_root(line: &str, root: &str) -> bool {
     let needle = format!("/{root}/");
     line.match_indices(&needle).any(|(at, _)| {

@@ -1,7 +1,8 @@
-//! Rule: managers of one tier do not import each other; only the router brings them together.
+//! Rule: the managers (state machines) of one tier of the cluster service do not import each other;
+//! only the node's router connects them.
 //!
-//! A top module is a manager once something in it implements `Manager`. Its siblings may import
-//! the plain data that its open modules declare, and nothing else of it.
+//! A top module is a manager once something in it implements `Manager`. Other managers may import
+//! only the plain data in those of its submodules that `tidy.toml` lists as open.
 
 use super::config::Tier;
 use super::source::Sources;
@@ -38,7 +39,8 @@ fn tier_problems(sources: &Sources<'_>, tier: &Tier) -> Vec<Problem> {
     found
 }
 
-/// Managers of the tier, each with what its siblings may import: its open modules and their items.
+/// Returns the managers of a tier, each with what other managers may import: its open modules and
+/// their items.
 fn managers(sources: &Sources<'_>, tier: &Tier) -> BTreeMap<String, BTreeSet<String>> {
     let mut managers = BTreeMap::new();
     for (_, rest, source) in sources.below(&tier.src) {
@@ -72,7 +74,7 @@ fn implements_manager(file: &syn::File) -> bool {
     })
 }
 
-/// Name of an item that holds plain data.
+/// Returns the name of an item, if the item is plain data.
 fn item_name(item: &syn::Item) -> Option<String> {
     let name = match item {
         syn::Item::Struct(item) => &item.ident,
@@ -91,7 +93,7 @@ fn first_part(rest: &str) -> &str {
         .trim_end_matches(".rs")
 }
 
-/// How many `super` lead from this file's module to the crate root.
+/// Returns how many `super` lead from this file's module to the crate root.
 fn depth(rest: &str) -> usize {
     let folders = rest.matches('/').count();
     if rest.ends_with("/mod.rs") {
@@ -101,7 +103,7 @@ fn depth(rest: &str) -> usize {
     }
 }
 
-/// What this path takes from a sibling, unless it is the sibling's open data.
+/// Returns what an import takes from another manager, unless that is the manager's open data.
 fn sibling(
     import: &[String],
     own: &str,
@@ -170,7 +172,8 @@ impl<'ast> Visit<'ast> for Imports {
         visit::visit_path(self, path);
     }
 
-    /// One `super` more leads out of an inline module, typically `mod tests`.
+    /// Visits an inline module, typically `mod tests`, from which it takes one more `super` to
+    /// reach the crate root.
     fn visit_item_mod(&mut self, item: &'ast syn::ItemMod) {
         self.depth += 1;
         visit::visit_item_mod(self, item);

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 
-/// Where an output is named, by `manager Variant`.
+/// The file and line at which each output is named, by the key `manager Variant`.
 type Places = BTreeMap<String, (String, usize)>;
 
 pub(super) fn check(tree: &Tree, sources: &Sources<'_>, config: &Config) -> Vec<Problem> {
@@ -59,7 +59,7 @@ fn not_in(named: &Places, known: &Places, what: &str) -> Vec<Problem> {
         .collect()
 }
 
-/// Outputs in the table of a file's head, with their lines.
+/// Returns the outputs in the table of a file's head, with their lines.
 fn file_rows(text: &str) -> Vec<(String, usize)> {
     let head = text
         .lines()
@@ -82,7 +82,7 @@ fn file_rows(text: &str) -> Vec<(String, usize)> {
     rows
 }
 
-/// Variants of every `enum Output` of a manager.
+/// Returns the variants of every manager's `enum Output`.
 fn outputs(sources: &Sources<'_>, config: &Config) -> Places {
     let mut outputs = Places::new();
     for tier in &config.tiers {
@@ -110,7 +110,7 @@ fn outputs(sources: &Sources<'_>, config: &Config) -> Places {
     outputs
 }
 
-/// Outputs named by patterns.
+/// Collects the outputs that match patterns name.
 #[derive(Default)]
 struct Arms {
     path: String,
