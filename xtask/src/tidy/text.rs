@@ -60,8 +60,8 @@ fn is_link(line: &str) -> bool {
     line.trim_start().starts_with(['/', '#']) && words.contains("://") && !words.contains(' ')
 }
 
-/// Returns whether a line has an absolute path that begins with `/root/`, where `root` is the
-/// argument. The same folder name inside a longer path does not count.
+/// Returns whether a line has an absolute path whose first folder is `root`. The same folder name
+/// inside a longer path does not count.
 fn names_root(line: &str, root: &str) -> bool {
     let needle = format!("/{root}/");
     line.match_indices(&needle).any(|(at, _)| {
