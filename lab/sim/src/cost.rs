@@ -1,4 +1,5 @@
-//! Counts the work of a simulated cluster: the messages of a regroup, and the applied updates.
+//! Counts the work of a simulated cluster: the messages of a regroup (the protocol that agrees on
+//! new members), and the applied updates of the cluster's state.
 //!
 //! The counts are deterministic, so tests can bound them. The benchmarks measure their CPU time.
 

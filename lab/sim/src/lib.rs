@@ -1,9 +1,10 @@
 //! The simulator: a virtual clock, disks and machines that run a lab deterministically from one
 //! seed.
 //!
-//! It is a second shell around the same node logic. It performs the nodes' effects in virtual time,
-//! injects every failure that the shell's contract allows, and makes no cluster decisions. Start
-//! with [`world`] for the event loop, and [`swarm`] for runs with random faults.
+//! Like the real-time runtime, it wraps the node logic, which does no I/O itself. It performs the
+//! I/O that nodes request in virtual time, injects every failure that the node logic must expect
+//! from its runtime, and makes no cluster decisions. Start with [`world`] for the event loop, and
+//! [`swarm`] for runs with random faults.
 
 pub mod cost;
 mod disk;

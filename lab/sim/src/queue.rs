@@ -60,7 +60,8 @@ pub(crate) struct Queue<T> {
 }
 
 impl<T> Queue<T> {
-    /// Creates an empty queue with `lanes` lanes; `shuffle` draws the ties of equal times.
+    /// Creates an empty queue with `lanes` lanes; `shuffle` randomises the order of entries with
+    /// equal times.
     pub(crate) fn new(lanes: usize, shuffle: Option<Rng>) -> Self {
         Self {
             heap: BinaryHeap::new(),
@@ -77,7 +78,7 @@ impl<T> Queue<T> {
     }
 
     /// Inserts an entry that keeps its order among others inserted this way, even if ties are
-    /// shuffled: the messages of one connection.
+    /// shuffled. The messages of one connection need that.
     pub(crate) fn push_in_order(&mut self, at: Timestamp, what: T) {
         let tie = self.inserted;
         let entry = Entry {

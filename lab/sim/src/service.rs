@@ -8,8 +8,9 @@ use bottom::netft::{Heartbeat, Routine};
 use dyn_clone::DynClone;
 use node::{Effect, Event, Frame, Node, NodeConfig, NodeSnapshot};
 
-/// One incarnation of a cluster service. After any call, the driver must drain all effects, then
-/// call again at the deadline or with the next event.
+/// One incarnation (one run, from start to exit) of a cluster service. After any call, the caller
+/// must drain all effects (the I/O that the service requests), then call again at the deadline or
+/// with the next event.
 pub trait Service: DynClone + Send {
     /// Returns whether it can encode frames as bytes and decode them.
     #[must_use]
@@ -19,7 +20,7 @@ pub trait Service: DynClone + Send {
     {
         false
     }
-    /// Starts it.
+    /// Starts the service.
     fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self
     where
         Self: Sized;
@@ -35,7 +36,8 @@ pub trait Service: DynClone + Send {
     fn drain(&mut self, effects: &mut Vec<Effect>);
     /// Returns its state as plain data.
     fn snapshot(&self) -> NodeSnapshot;
-    /// Returns the quorum state of its view, if it has one. That may change without a notice.
+    /// Returns the quorum state of the service's membership view, if it has one. The state may
+    /// change without the service logging anything.
     fn quorum(&self) -> Option<QuorumState> {
         None
     }
@@ -47,7 +49,7 @@ pub trait Service: DynClone + Send {
     fn routine(&mut self, _: Timestamp, _: NetworkId, _: NodeId, _: Heartbeat) -> Option<Routine> {
         None
     }
-    /// Returns the node whose drivers keep running while its service hangs.
+    /// Returns the node whose network and disk drivers keep running while its service hangs.
     fn drivers(&mut self) -> Option<&mut Node> {
         None
     }

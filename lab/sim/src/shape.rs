@@ -1,4 +1,4 @@
-//! Generated labs, which `swarm` and `bench` run when they are given no lab file.
+//! Generated labs, which the commands `swarm` and `bench` run when they are given no lab file.
 
 use std::time::Duration;
 
@@ -57,7 +57,7 @@ pub(crate) struct Additions {
 }
 
 impl Shape {
-    /// Returns the lab of this outline.
+    /// Returns the lab of this shape.
     ///
     /// # Panics
     /// If the release cannot have such a cluster.
@@ -131,7 +131,7 @@ impl Shape {
             QuorumModel::NodeAndFileShareMajority => "{ share: share }",
             QuorumModel::NodeAndDiskMajority | QuorumModel::DiskOnly => "{ disk: san/quorum }",
         };
-        // In 2003 a quorum disk always counts alone.
+        // In Windows Server 2003 a quorum disk is always the only voter.
         let is_disk_only =
             self.model == QuorumModel::DiskOnly && self.generation > Generation::V2003;
         let restart = self.service_restart.map(file::span_text);
@@ -142,8 +142,8 @@ impl Shape {
             Some(format!("members: [{members}]")),
             Some(format!("witness: {witness}")),
             is_disk_only.then(|| "quorum: { model: disk-only }".to_owned()),
-            // Shorten detection from these releases' default, so that more faults last long enough
-            // to be detected.
+            // Shorten the detection of lost nodes from these releases' default, so that more faults
+            // last long enough to be detected.
             (self.generation >= Generation::V2019).then(|| "SameSubnetThreshold: 10".to_owned()),
             restart.map(|it| format!("service-restart: {it}")),
         ]
@@ -156,7 +156,7 @@ impl Shape {
         let address = 100 + u16::from(number);
         let ip = format!("ip: {{ type: ip-address, address: 10.0.0.{address} }}");
         let name = format!("name: {{ type: network-name, name: FS{number}, depends: ip }}");
-        // In 2003 shares have no server of their own.
+        // In Windows Server 2003 a share needs no File Server resource.
         let server = match self.generation {
             Generation::V2003 => "file-share, share: data, path: \"F:/data\"",
             _ => "file-server",
@@ -179,7 +179,7 @@ fn lines(indent: &str, own: impl IntoIterator<Item = String>, more: &[String]) -
     all.fold(String::new(), |text, line| text + indent + &line + "\n")
 }
 
-/// Returns a mapping of a lab file; nothing if it has no entries.
+/// Returns a YAML mapping for a lab file; empty if it has no entries.
 fn section(
     key: &str,
     indent: &str,

@@ -20,7 +20,7 @@ impl Hasher {
     }
 }
 
-/// Hashes alike on every little-endian platform, whatever its pointer width.
+/// Gives the same hash on every little-endian platform, whatever its pointer width.
 impl std::hash::Hasher for Hasher {
     fn finish(&self) -> u64 {
         self.0
@@ -48,7 +48,7 @@ pub struct Line(pub String);
 
 impl Line {
     /// Formats a snapshot. The columns before the groups have a fixed width: time, node, state,
-    /// view, members, quorum, lock, tag.
+    /// view, members, quorum, update lock, Paxos tag (the version of the cluster database).
     #[must_use]
     pub fn of(at: Timestamp, snapshot: &NodeSnapshot) -> Self {
         let (view, members) = match snapshot.view {
@@ -115,7 +115,7 @@ impl Trace {
         }
     }
 
-    /// Adds a node's notice.
+    /// Adds a node's notice (a structured log event).
     pub fn notice(&mut self, at: Timestamp, node: NodeId, notice: &Notice) {
         self.hash.bytes(&at.0.to_le_bytes());
         self.hash.bytes(&[node.number()]);

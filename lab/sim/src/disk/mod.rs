@@ -150,7 +150,7 @@ impl File {
         DiskOutcome::Done
     }
 
-    /// Fails an operation. With `half`, the first half of an append is stored all the same.
+    /// Fails an operation. With `half`, the first half of an append is stored despite the failure.
     fn fail(&mut self, request: DiskRequest, half: bool) {
         if let DiskRequest::Append { bytes, .. } = request
             && half

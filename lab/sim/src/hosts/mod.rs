@@ -1,5 +1,5 @@
-//! The simulated resource hosts of a node: processes that run resources and answer entry-point
-//! calls.
+//! The simulated resource hosts of a node: processes that run resources and answer calls of their
+//! entry points (Online, IsAlive and so on).
 //!
 //! Each answer takes a time that suits its resource type; these times are the model's own. Faults
 //! are scripts that override the behaviour of entry points.
@@ -42,7 +42,7 @@ pub(crate) enum Later {
         attempt: u64,
         call: Option<CallId>,
     },
-    /// Register a network name again, unless it went offline since.
+    /// Register a network name again, unless the name has gone offline meanwhile.
     Register { resource: ResourceId, attempt: u64 },
 }
 
@@ -55,7 +55,7 @@ pub(crate) struct Surroundings<'a> {
     pub(crate) machine: &'a Machine,
     /// The machines that respond on the network.
     pub(crate) awake: NodeSet,
-    /// The current readings of the node's clock and of the domain's.
+    /// The current readings of the node's clock and of the Active Directory domain's clock.
     pub(crate) clocks: Clocks,
     /// Whether the first file in a folder of a clustered disk can be read.
     pub(crate) first_file_opens: &'a dyn Fn(DiskId, &str) -> bool,
@@ -70,11 +70,11 @@ struct Instance {
     broken: bool,
     /// The checks whose tested object is missing; a restart repairs that.
     lost: BTreeSet<Check>,
-    /// Its entry points do not return; the end of its host repairs it.
+    /// The resource's entry points do not return, until its host process ends.
     hung: bool,
     attempt: u64,
     checks: u64,
-    /// Checkpoints that are watched while it is online.
+    /// The checkpointed registry keys that are watched for changes while the resource is online.
     watched: Vec<CheckpointKey>,
 }
 
@@ -92,8 +92,8 @@ pub(crate) struct Hosts {
     hosts: BTreeMap<HostId, Host>,
     /// The machine's registry and key containers; they outlive every process.
     registry: BTreeMap<CheckpointKey, Vec<u8>>,
-    /// The number of Online calls so far. It gives each a unique id, so that a restarted host
-    /// ignores the completion of an earlier one.
+    /// The number of Online calls so far. It gives each call a unique id, so that a restarted host
+    /// ignores the completion of an earlier call.
     attempts: u64,
 }
 
@@ -203,7 +203,7 @@ impl Hosts {
             return Vec::new();
         };
         if instance.attempt != attempt {
-            // Terminate has overtaken it; the entry point returns all the same.
+            // A Terminate call has overtaken this Online call, which must still return.
             let result = failure(code::RESOURCE_NOT_FOUND);
             let steps = call.map(|call| returned(call, resource, Duration::ZERO, result));
             return steps.unwrap_or_default();

@@ -1,4 +1,5 @@
-//! The directory operations of an online network name, and its reports about them.
+//! The operations of an online Network Name resource on the lab's Active Directory and DNS, and the
+//! reports about them that its resource host sends to the node.
 
 use std::time::Duration;
 
@@ -99,8 +100,8 @@ pub(super) fn registered(
     steps
 }
 
-/// Returns a network name's report of its directory operations. It also copies the computer account
-/// from the report into the instance, as the cluster database will store it.
+/// Returns a network name's report of its Active Directory and DNS operations. It also copies the
+/// computer account from the report into the instance, as the cluster database will store it.
 fn directory_report(resource: ResourceId, instance: &mut Instance, outside: &mut Outside) -> Steps {
     let Some(outcome) = outside.take_report(resource) else {
         return Vec::new();

@@ -1,4 +1,5 @@
-//! The handling of messages other than calls by simulated plug-ins.
+//! Simulates how plug-ins (resource types that a user's program implements) handle messages other
+//! than entry-point calls.
 //!
 //! Their programs do not run in the simulator. A plug-in with the private property `RecordIn`
 //! appends each `virtual-server` line to that registry key (docs/protocol/resource-plug-in.md).

@@ -14,7 +14,7 @@ use super::{Hosts, Scripts, Steps, Surroundings, failure, returned};
 pub(super) enum Stalled {
     /// A call.
     Call(CallId, EntryPoint),
-    /// The end of coming online; see [`super::Later::Finish`].
+    /// The completion of an Online call; see [`super::Later::Finish`].
     Finish(u64, Option<CallId>),
 }
 
@@ -38,7 +38,7 @@ impl Hosts {
         instance.is_some_and(|it| it.hung) || scripts.of(resource, self.node, entry).hung
     }
 
-    /// Stores a call that a script has stalled. One that hangs until its host ends is dropped.
+    /// Stores a call that a script has stalled. A call that hangs until its host ends is dropped.
     pub(super) fn stall(&mut self, id: HostId, resource: ResourceId, what: Stalled) {
         let Some(host) = self.hosts.get_mut(&id) else {
             return;

@@ -1,4 +1,5 @@
-//! Shared disks: the real reservation target behind a model of the paths to it.
+//! Simulates shared disks: the project's real SCSI target, with its reservations, behind a model of
+//! the paths to it.
 //!
 //! A command travels to the array, the target executes it, and its outcome travels back. A missing
 //! path or a LUN that does not answer ends in `PathLost` after the initiator's timeout, whether or

@@ -1,4 +1,5 @@
-//! The steps of a plan: faults and operations in the syntax of lab files.
+//! The acts of a random test plan: faults and administrator's operations, in the syntax of lab
+//! files.
 
 use std::time::Duration;
 
@@ -6,7 +7,7 @@ use file::model::{Action, Fault, Operation};
 use file::words::Context;
 use play::random::Generator;
 
-/// One step of a plan, as a lab file has it with `try: true`.
+/// One step of a plan. In a lab file it has `try: true`, so it may fail or have no effect.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Act {
     /// The keys of the step, such as `fault: { node: n1, do: crash }`.
@@ -48,7 +49,8 @@ impl Act {
         Ok(Self { text, kind })
     }
 
-    /// Fills a template of the catalog. Returns `None` if the lab has nothing that it could act on.
+    /// Fills a step template from the catalog of random steps. Returns `None` if the lab has
+    /// nothing that the step could act on.
     pub(super) fn generate(
         lab: &Context,
         mut generator: Generator<'_>,

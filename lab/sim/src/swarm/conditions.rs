@@ -1,5 +1,5 @@
-//! Rare cluster conditions in which defects have been found. The swarm's summary names those that
-//! no seed has reached, because they are untested.
+//! Rare cluster conditions in which defects have been found. The summary of a swarm (many runs with
+//! random faults, one per seed) names those that no seed has reached, because they are untested.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -106,7 +106,7 @@ impl fmt::Display for Reached {
 }
 
 impl Condition {
-    /// Returns whether it holds at the node whose snapshot is `own`.
+    /// Returns whether the condition holds at the node whose snapshot is `own`.
     #[inline]
     fn holds<'a>(
         self,
@@ -122,7 +122,8 @@ impl Condition {
         };
         let mut peers = all.filter(|other| other.node != own.node);
         let regroups = own.state != NodeState::Joining && !own.ready;
-        // Within a view that has ended, some members have applied the change and others have not.
+        // A member of this node's last membership view has applied a change of settings that this
+        // node has not.
         let is_behind = |other: &NodeSnapshot| {
             members(own).contains(other.node)
                 && other.tag > own.tag

@@ -1,4 +1,5 @@
-//! Expands a seed to a plan: the lab, the enabled classes of steps, and the time of each step.
+//! Expands a seed to the plan of one run with random faults: the lab, the enabled classes of steps,
+//! and the time of each step.
 
 use std::time::Duration;
 
@@ -16,11 +17,11 @@ use crate::world::Options;
 const STREAM: u64 = 0x470;
 /// The time without faults at the start, in which the cluster forms.
 pub(super) const QUIET: Duration = Duration::from_secs(30);
-/// The time between two steps that prepare a class.
+/// The time between two steps that create the objects which a class of random steps acts on.
 const PREPARATION_GAP: Duration = Duration::from_millis(500);
 
-/// Each class with the percentage of seeds that have it. Of two that exclude each other, the
-/// earlier one stays.
+/// Each class of steps with the percentage of seeds that enable it. If two classes exclude each
+/// other, the one listed first is kept.
 const CLASSES: [(Class, u32); 31] = [
     (Class::Power, 40),
     (Class::Service, 40),
@@ -60,7 +61,7 @@ const CLASSES: [(Class, u32); 31] = [
 pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
     let lab = lab.cloned().unwrap_or_else(|| outline::lab(seed));
     let mut rng = Rng::new(seed, STREAM);
-    // No drift with a domain: its machines must keep its time, or logons would fail.
+    // Clocks must not drift in a lab with an Active Directory domain, or logons would fail.
     let has_domain = lab.directory.as_ref().is_some_and(|it| it.has_accounts);
     let options = Options {
         shuffle_ties: rng.chance(500_000),
@@ -114,7 +115,7 @@ impl<'a> Drawer<'a> {
         self.aimed(template, |it| it)
     }
 
-    /// Returns the steps that prepare some classes, from [`QUIET`] on.
+    /// Returns the steps that create the objects which the enabled classes need, from [`QUIET`] on.
     pub(super) fn preparation(&mut self, is_on: impl Fn(Class) -> bool) -> Vec<(Duration, Act)> {
         let kinds = catalog::PREPARATION.iter().filter(|it| is_on(it.class));
         let acts = kinds.filter_map(|kind| self.aimed(kind.template, |it| it.via("")));

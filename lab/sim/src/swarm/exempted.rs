@@ -1,4 +1,8 @@
-//! Totals of the overlaps that invariants have exempted, by reason.
+//! Totals of exempted overlaps, by reason.
+//!
+//! An overlap is a period in which something exclusive, such as a resource or an address, is active
+//! on several nodes at once. It is exempted if the invariant checkers do not count it as a
+//! violation, for example because one of the nodes was paused.
 
 use std::collections::BTreeMap;
 use std::fmt;

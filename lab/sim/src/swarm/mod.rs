@@ -1,5 +1,6 @@
-//! Runs many seeds with random faults. Each seed expands to a printable plan, runs through a safety
-//! phase in which anything may fail and a liveness phase in which nothing does, and leaves a trace.
+//! A swarm: many simulated runs with random faults, one per seed. Each seed expands to a printable
+//! plan, runs through a safety phase in which anything may fail and a liveness phase in which
+//! nothing does, and leaves a trace.
 
 mod act;
 mod conditions;
@@ -45,7 +46,7 @@ pub struct Swarm {
     pub first_seed: u64,
     /// The number of seeds.
     pub seeds: u64,
-    /// This machine's share of the seeds, as (shard number from one, number of shards).
+    /// This computer's share of the seeds, as (shard number from one, number of shards).
     pub shard: Option<(u64, u64)>,
     /// How long the safety phase lasts, in virtual time.
     pub length: Duration,
@@ -69,7 +70,8 @@ pub struct SwarmPlan {
 }
 
 impl SwarmPlan {
-    /// Returns the same plan with only these acts, numbered from one as the plan prints them.
+    /// Returns the same plan with only these acts (steps), numbered from one as the plan prints
+    /// them.
     #[must_use]
     pub fn only(&self, acts: &[usize]) -> Self {
         let numbered = (1..).zip(&self.acts);
@@ -97,13 +99,13 @@ impl SwarmPlan {
 pub struct Failure {
     /// The kind of failure.
     pub kind: FailureKind,
-    /// The checker that found it, for safety.
+    /// The invariant checker that found the failure, if a safety rule was violated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub invariant: Option<String>,
-    /// The clauses that this checker covers.
+    /// The ids of the specification clauses that this checker covers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clause: Option<String>,
-    /// The time of the lab at which it failed.
+    /// The virtual time at which the run failed.
     pub at: Millis,
     /// The description for people.
     pub what: String,
@@ -133,17 +135,18 @@ pub struct Outcome {
     pub nodes: usize,
     /// How much virtual time passed.
     pub elapsed: Millis,
-    /// The overlaps that invariants have exempted.
+    /// The periods in which a resource or an address had two owners at once, but which did not
+    /// count as violations, for example because one owner was paused.
     pub exempted: Exemptions,
-    /// The rare conditions that it has reached.
+    /// The rare cluster conditions that the run has reached.
     pub reached: Reached,
-    /// Its failure, if it failed.
+    /// The failure of the run, if it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
 }
 
 impl Swarm {
-    /// Iterates over the seeds that this machine runs.
+    /// Iterates over the seeds that this computer runs.
     pub fn own_seeds(&self) -> impl Iterator<Item = u64> + '_ {
         let seeds = self.first_seed..self.first_seed.saturating_add(self.seeds);
         seeds.filter(|seed| match self.shard {
@@ -191,7 +194,7 @@ fn take(next: &AtomicU64, seeds: &[u64]) -> Option<u64> {
     seeds.get(place).copied()
 }
 
-/// Runs a plan; an assertion of a node is a failure of its seed and not of the whole swarm.
+/// Runs a plan. A failed assertion in a node fails only this seed, not the whole swarm.
 #[must_use]
 pub fn run_caught(plan: &SwarmPlan) -> Outcome {
     caught(|| run(plan)).unwrap_or_else(|failure| phases::unplayed(plan, failure))

@@ -18,7 +18,7 @@ const END_MAX: Duration = Duration::from_secs(15 * 60);
 /// Watches the operations of a run that have not ended.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OpenOperations {
-    /// Since when each service is stopping.
+    /// For each node whose cluster service is stopping, when the stop began.
     stops: BTreeMap<NodeId, Timestamp>,
     /// Until when a fault was or will be in force.
     pub(super) broken_until: Timestamp,

@@ -1,4 +1,4 @@
-//! The labs that seeds generate.
+//! Generates a random lab from a seed, for runs with random faults.
 
 use base::{Feature, Generation, QuorumModel, Rng};
 use file::model::Lab;
@@ -18,7 +18,8 @@ mod stream {
 const DOMAIN: &str = "directory: { ad: { domain: corp.example } }";
 const WAIT: &str = "regroup: { wait-for-lost-owner: true }";
 
-/// Generates the lab of a seed. With an odd seed, survivors wait for lost owners.
+/// Generates the lab of a seed. With an odd seed, a failover waits until the role's lost owner has
+/// certainly stopped.
 pub(super) fn lab(seed: u64) -> Lab {
     let one_in = |count, stream| Rng::new(seed, stream).below(count) == 0;
     let mut shape = another_release(seed, draw_shape(&mut Rng::new(seed, stream::SHAPE)));
@@ -42,7 +43,8 @@ pub(super) fn lab(seed: u64) -> Lab {
     shape.lab_with(&more)
 }
 
-/// Generates the lab of a race with faults: two to four nodes, and one role.
+/// Generates the lab for injecting faults at each step of a protocol: two to four nodes, and one
+/// role.
 pub(super) fn small(seed: u64) -> Lab {
     let mut shape = another_release(seed, draw_shape(&mut Rng::new(seed, stream::SHAPE)));
     shape.nodes = shape.nodes.min(4);
@@ -98,7 +100,7 @@ fn availability_group(shape: &Shape, rng: &mut Rng) -> String {
 }
 
 /// Adds two virtual machines on a shared volume, which is in a pool where the cluster can have one.
-/// The last network is their protected one.
+/// The lab's last network is their Hyper-V protected network.
 fn add_machines(shape: &Shape, more: &mut Additions, rng: &mut Rng) {
     use QuorumModel::{DiskOnly, NodeAndDiskMajority};
     let has_disk_witness = matches!(shape.model, NodeAndDiskMajority | DiskOnly);

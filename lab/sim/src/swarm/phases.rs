@@ -1,4 +1,5 @@
-//! Runs one seed's plan through its safety and liveness phases to its outcome.
+//! Runs one seed's plan of acts (faults and operations) to its outcome: first the safety phase, in
+//! which anything may fail, then the liveness phase, in which the cluster must recover.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -38,8 +39,8 @@ pub fn run_kept(plan: &SwarmPlan) -> Result<(Outcome, World), PlanError> {
     run_watched(plan, &mut |_| true)
 }
 
-/// Runs a plan like [`run_kept`], and calls `watch` after every change; it returns whether to
-/// continue. A run that it stops does not count as failed.
+/// Runs a plan like [`run_kept`], and calls `watch` after every change; `watch` returns whether to
+/// continue. A run that `watch` stops does not count as failed.
 ///
 /// # Errors
 /// The lab cannot be built.
@@ -58,12 +59,12 @@ pub fn run_watched(
 /// The acts that a run has performed, including those of the recovery.
 pub(super) struct Record {
     pub(super) acts: Vec<(Duration, Act)>,
-    /// When it ended.
+    /// When the run ended.
     pub(super) end: Duration,
     pub(super) failure: Option<Failure>,
 }
 
-/// Runs a plan, and returns what was done until it ended or a node asserted.
+/// Runs a plan, and returns what was done until it ended or an assertion failed in a node.
 pub(super) fn record(plan: &SwarmPlan) -> Result<Record, PlanError> {
     let mut go_on = |_: &_| true;
     let mut run = Run::new(plan, &mut go_on)?;
@@ -148,7 +149,7 @@ impl<'w> Run<'w> {
         self.session.world()
     }
 
-    /// Plays the rest of the plan, of which `acts` are left, through both phases.
+    /// Plays the remaining `acts` of the plan, and then the liveness phase.
     pub(super) fn finish(&mut self, plan: &SwarmPlan, mut acts: Agenda<'_>) -> Outcome {
         let attacked = self.attack(&mut acts, Timestamp::ZERO + plan.length);
         let failure = attacked.and_then(|()| self.conclude()).err();
@@ -200,7 +201,7 @@ impl<'w> Run<'w> {
         self.violation()
     }
 
-    /// Runs until `is_done` or to the first change at `limit`, as the step `run` of a lab does.
+    /// Runs until `is_done` holds or `limit` is reached, as the step `run` of a lab file does.
     pub(super) fn run_until(
         &mut self,
         limit: Timestamp,

@@ -24,8 +24,8 @@ use commands::{Ending, SerialOrders, await_answer};
 
 /// Random stream of pairs of faults and of how long faults last.
 const STREAM: u64 = 0x461;
-/// A step counts if it is this close to a change of the cluster, which leaves out routine ones such
-/// as the renewal of reservations.
+/// A protocol step is used only if it is this close in time to a change of the cluster. That leaves
+/// out routine steps such as the renewal of reservations.
 const NEAR: Duration = Duration::from_millis(15);
 /// How long a run continues after its last fault has healed, before the liveness phase.
 const AFTERMATH: Duration = Duration::from_secs(5);
@@ -33,10 +33,11 @@ const AFTERMATH: Duration = Duration::from_secs(5);
 /// The most steps of an operation at which a rival operation is begun.
 const OPERATION_STEPS_MAX: usize = 6;
 
-/// A plan, and what is tried at each step after its last act.
+/// A plan, and the rivals (competing faults or operations) that are tried at each protocol step
+/// after its last act.
 #[derive(Clone, Debug)]
 pub struct Race {
-    /// Steps are taken from its last act to the end of its safety phase.
+    /// The protocol steps are those between this plan's last act and the end of its safety phase.
     plan: SwarmPlan,
     rivals: Rivals,
 }
@@ -187,7 +188,8 @@ impl Race {
         Ok(times.iter().map(|at| at.since(Timestamp::ZERO)).collect())
     }
 
-    /// Returns the time of the trigger, and those of some of its steps before it is answered.
+    /// Returns the time of the trigger, and the times of some protocol steps before the trigger is
+    /// answered.
     fn operation_steps(&self) -> Result<Vec<Duration>, PlanError> {
         let mut go_on = |_: &_| true;
         let (mut run, acts) = self.before_trigger(&mut go_on)?;
@@ -213,7 +215,8 @@ impl Race {
     }
 }
 
-/// Returns every fault at the first of `steps`, and some pairs whose second fault comes at any.
+/// Returns the sets of faults to try: each fault alone at the first of `steps`, and some pairs with
+/// one fault at the first step and the other at a random step.
 fn injections(
     faults: &[Vec<Act>],
     pairs: usize,

@@ -39,7 +39,8 @@ impl Run<'_> {
             missing(&seen, &world.plan.names, undo.has_another_quorum())
         };
         let mut limit = self.world().now() + LIVENESS_MAX;
-        // Each evicted node is added in a round of its own, after rounds that prepare it.
+        // Allow more rounds: each evicted node is added in a round of its own, after rounds that
+        // prepare it.
         let mut rounds_more = ROUNDS_PER_NODE * self.world().plan.all().len();
         loop {
             self.repair_names()?;
@@ -75,8 +76,8 @@ impl Run<'_> {
         }
     }
 
-    /// Repairs the network names that have failed. An Online that began before the new password
-    /// is stored would fail.
+    /// Repairs the network names that have failed, and waits for the repairs: bringing a name
+    /// online would fail until its new password is stored.
     fn repair_names(&mut self) -> Result<(), Failure> {
         let repairs = name_repairs(&self.session.observe(), &self.world().plan);
         if repairs.is_empty() {
@@ -90,7 +91,7 @@ impl Run<'_> {
 }
 
 /// Returns the operations that start stopped or quarantined services, and that restart those which
-/// were started to only join.
+/// were started with PreventQuorum and so cannot form a cluster.
 fn starts(world: &World, seen: &Observation, told_to_join: &[String]) -> Vec<Operation> {
     let start = |(node, it): (&NodeId, &NodeSeen)| {
         let name = world.plan.names.of_node(*node);
@@ -138,7 +139,7 @@ fn addition(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operatio
         world.functional_level(),
     );
     if !world.version(node).fits(level) {
-        // The cluster was upgraded without it.
+        // The cluster was upgraded while the node was evicted, so upgrade the node first.
         let release = level.to_string();
         return vec![Operation::UpgradeNodes { nodes, release }];
     }
@@ -149,8 +150,8 @@ fn addition(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operatio
 }
 
 /// Returns the operations that end all pauses and bring all groups online. They also evict a node
-/// that is missing from its own database, so that it can be added again: the member that was adding
-/// it ended before the node was set up.
+/// that is missing from its own database, so that it can be added again. A node is left in that
+/// state if the member that was adding it stops before the node is set up.
 fn repairs(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operation> {
     let names = &world.plan.names;
     let known = seen.nodes.keys().filter(|it| !unknown.contains(**it));
@@ -174,8 +175,8 @@ fn repairs(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operation
     evict.chain(resume).chain(online).chain(failovers).collect()
 }
 
-/// Returns the repairs of failed network names. An interrupted repair leaves a password that only
-/// the domain has.
+/// Returns the repairs of failed network names. After an interrupted repair, Active Directory has a
+/// new password for the name that the cluster lacks.
 fn name_repairs(seen: &Observation, plan: &Plan) -> Vec<Operation> {
     let has_domain = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
     let has_failed =

@@ -1,4 +1,5 @@
-//! Reduces a failing plan or schedule: acts are taken out as long as the same rule still breaks.
+//! Reduces a failing plan or schedule: acts (faults and operations) are taken out as long as the
+//! same rule still breaks.
 //!
 //! Real programs are not deterministic, so acts count as unneeded when one run without them fails,
 //! and as needed only when several runs pass.
@@ -7,7 +8,7 @@ use std::collections::BTreeMap;
 
 use super::Failure;
 
-/// The most acts blamed by a report that are tried alone.
+/// A failure report blames some acts; at most this many of them are tried alone.
 const SUSPECTS_MAX: usize = 2;
 /// The most sets of acts that one reduction tries.
 const SETS_MAX: usize = 4_000;
@@ -26,7 +27,7 @@ pub struct Trial {
 pub struct Reduced {
     /// The numbers of the acts that are needed.
     pub acts: Vec<usize>,
-    /// Their failure.
+    /// The failure that these acts cause.
     pub failure: Failure,
     /// How many runs with just these acts have failed, and how many there were.
     pub reproduced: (usize, usize),
@@ -113,7 +114,7 @@ struct Search<R> {
     tried: BTreeMap<Vec<usize>, (usize, usize)>,
     /// The failure that is looked for, as it was last seen.
     failure: Option<Failure>,
-    /// The suspects of the run that last showed that failure.
+    /// The acts blamed by the last run that showed that failure.
     suspects: Vec<usize>,
 }
 

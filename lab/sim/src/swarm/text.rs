@@ -1,4 +1,4 @@
-//! Formats a plan as a numbered list, or as a lab file.
+//! Formats the plan of a run with random faults as a numbered list, or as a lab file.
 
 use std::fmt::{self, Write};
 use std::time::Duration;

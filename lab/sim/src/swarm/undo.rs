@@ -3,9 +3,9 @@
 
 use file::model::{Lab, Operation, PropertyValue, StartOption};
 
-/// The property that makes every start of a node one that only joins.
+/// The node property that lets a starting node join a cluster but not form one.
 const ONLY_JOINS: &str = "NeedsPreventQuorum";
-/// Properties that can keep groups or nodes offline, with the value that ends that.
+/// Properties that can keep groups or nodes offline, each with a value that lets them come online.
 const PROPERTIES: [(&str, &str); 4] = [
     (ONLY_JOINS, "0"),
     ("AntiAffinityClassNames", ""),
@@ -13,12 +13,13 @@ const PROPERTIES: [(&str, &str); 4] = [
     ("Role", "3"),
 ];
 
-/// The operations that undo those of a run so far.
+/// The operations that undo the configuration changes of a run so far.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Undo {
     /// The operations to send to the cluster.
     pub(super) operations: Vec<Operation>,
-    /// The nodes that may have been started to only join. If all were, none would form a cluster.
+    /// The nodes that may have been started with PreventQuorum, so that they can only join. If that
+    /// applies to all nodes, none forms a cluster.
     pub(super) told_to_join: Vec<String>,
 }
 

@@ -1,4 +1,4 @@
-//! The simulator as a backend.
+//! Implements the interface through which scenarios drive a lab (`Backend`) for the simulator.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;

@@ -1,4 +1,4 @@
-//! Builds a world from a plan.
+//! Builds the simulator's world (machines, networks and disks) from the plan of a lab.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -46,7 +46,8 @@ const START_STAGGER: Duration = Duration::from_millis(500);
 /// hour at 50 ppm.
 const OFFSET_PER_PPM: u64 = 72_000_000_000;
 
-/// Random streams: one per concern, so that a new draw in one place leaves the others alone.
+/// Random streams: one per concern, so that a new draw in one place does not change the draws in
+/// other places.
 mod stream {
     pub(super) const NETWORK: u64 = 1;
     pub(super) const HOSTS: u64 = 2;
@@ -67,13 +68,13 @@ pub struct Options {
     /// The largest clock drift in either direction, in ppm. Drifting clocks also start with
     /// offsets.
     pub drift_ppm_max: u32,
-    /// Keep every notice, for reports; otherwise only the recent ones.
+    /// Keep every notice (log event of a node), for reports; otherwise only the recent ones.
     pub keep: bool,
     /// Keep a trace line for each state of each node, which names all of its groups.
     pub keep_states: bool,
     /// Nodes log every health check.
     pub trace_polls: bool,
-    /// Managers check their own invariants in release builds too.
+    /// The components of the cluster service check their own invariants in release builds too.
     pub assertions: bool,
     /// Datagrams travel as bytes, signed or encrypted, where the cluster has at most eight nodes.
     pub by_bytes: bool,
@@ -91,7 +92,8 @@ impl Options {
         let shuffle_ties = self.shuffle_ties || lab.backend.shuffles_ties;
         Self {
             shuffle_ties,
-            // A multicast is one event, but several as bytes, which changes the draws.
+            // A multicast is one queue event as a frame but several as bytes. With shuffled ties
+            // that would change the random draws, so frames are used.
             by_bytes: self.by_bytes && !shuffle_ties,
             drift_ppm_max: self.drift_ppm_max.max(lab.backend.drift_ppm_max),
             ..self
@@ -243,7 +245,7 @@ fn lay_out(array: &mut Array, plan: &Plan, disk: &plan::Disk) {
     }
 }
 
-/// Returns the location of a disk's shared file, if it has one.
+/// Returns the location of the file on a disk that clients or nodes write in place, if it has one.
 fn shared_file(storage: &Storage, disk: &plan::Disk) -> Option<SharedFile> {
     let block = u64::from(disk.block_bytes);
     let (mut reader, mut step) = RootReader::new(disk.block_bytes);

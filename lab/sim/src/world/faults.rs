@@ -42,8 +42,8 @@ impl World {
             }
             FaultCommand::WriteDisk(disk, offset, bytes) => self.storage.write(disk, offset, bytes),
             FaultCommand::Preempt(by, disk) => {
-                // A 2003 cluster uses RESERVE and RELEASE, not registrations, so the intruder must
-                // too.
+                // A Windows Server 2003 cluster uses RESERVE and RELEASE, not registrations, so the
+                // tool that takes the disk away must use them too.
                 let takes = match self.state.plan.settings.generation.defaults().disk_fence {
                     DiskFence::PersistentReservation => Intrusion::Preempt,
                     DiskFence::ReserveRelease => Intrusion::Reserve,
@@ -94,8 +94,8 @@ impl World {
         self.holder_seen(disk, self.storage.holder(disk));
     }
 
-    /// Returns the members' adapters that have a link, each with whether no outside host answers
-    /// there.
+    /// Returns the members' adapters that have a link, each with a flag that is set if no host
+    /// outside the cluster answers on its network.
     fn links(&self) -> Vec<(NodeId, NetworkId, bool)> {
         let mut links = Vec::new();
         for (server, machine) in self.servers.iter().zip(&self.state.machines) {
@@ -124,8 +124,8 @@ impl World {
         }
     }
 
-    /// Removes the object that a health check tests. NetBIOS names are lost as in practice, through
-    /// a name conflict; for a resource without any, its host simulates the loss.
+    /// Removes the object that a health check tests. A resource loses its NetBIOS name as in
+    /// practice, through a name conflict. In all other cases its resource host simulates the loss.
     fn lose(&mut self, resource: ResourceId, check: Check) {
         let clocks = self.clocks();
         let contested = check == Check::NetbtName

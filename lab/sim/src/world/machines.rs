@@ -38,8 +38,8 @@ impl World {
             }
             MachineCommand::Resume { .. } => {
                 server.frames_held = 0;
-                // The held events arrive a nanosecond apart, so that shuffled ties cannot reorder
-                // them.
+                // The events held during the pause arrive a nanosecond apart, so that shuffled ties
+                // cannot reorder them.
                 for (place, what) in (0_u64..).zip(std::mem::take(&mut server.held)) {
                     self.queue.push(now + Duration::from_nanos(place), what);
                 }
@@ -114,7 +114,7 @@ impl World {
         }
     }
 
-    /// Drops all state that belonged to the current incarnation of the service.
+    /// Drops all state that belonged to the current incarnation (run) of the cluster service.
     fn end_incarnation(&mut self, node: NodeId) {
         let server = &mut self.servers[node.index()];
         server.service = None;

@@ -56,9 +56,9 @@ pub(crate) enum Happening {
         to: NodeId,
         bytes: Vec<u8>,
     },
-    /// The wake-up of a node.
+    /// A node's timer is due.
     Wake { node: NodeId, generation: u32 },
-    /// An event for one incarnation of a node.
+    /// An event for one incarnation (run) of a node's cluster service.
     Node {
         node: NodeId,
         incarnation: u32,
@@ -151,7 +151,7 @@ pub struct World {
     setup: Option<node::SetupDatabase>,
     /// The time of the next review, at which the checkers run even if nothing has changed.
     review_at: Timestamp,
-    /// Whether `run` returns at each review, as if something had changed.
+    /// Whether `run` returns at each periodic review by the checkers, as if something had changed.
     stops_at_reviews: bool,
     /// The times of protocol steps, if they are recorded.
     event_times: Option<Vec<Timestamp>>,

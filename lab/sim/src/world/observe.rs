@@ -1,5 +1,5 @@
-//! Passes each observable change, such as a notice, a snapshot or a new disk holder, to the trace,
-//! the log and the checkers.
+//! Passes each observable change, such as a notice (a node's log event), a snapshot of a node's
+//! state or a new disk holder, to the trace, the log and the invariant checkers.
 
 use base::{DiskId, NodeId, Notice, RequestId, ResourceState};
 use play::checkers::Change;
@@ -31,8 +31,8 @@ impl World {
         }
         self.trace.state(self.now, shown.as_ref(), &snapshot);
         self.state.follow(&snapshot);
-        // Store the snapshot only after the checkers have run, so that their scene has the previous
-        // one.
+        // Store the snapshot only after the checkers have run, so that they can compare it with the
+        // previous one.
         self.check(&Change::NodeSnapshot(&snapshot));
         self.state.snapshots[node.index()] = Some(snapshot);
     }
@@ -83,7 +83,8 @@ impl World {
             _ => None,
         };
         asked.reply = Some(reply);
-        // The new node gets the cluster database as the member that was asked has it.
+        // The new node gets a copy of the cluster database from the member that was asked to add
+        // it.
         if let Some((added, service)) = added.zip(self.servers[node.index()].service.as_ref()) {
             let snapshot = service.snapshot();
             machines::set_up(

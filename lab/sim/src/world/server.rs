@@ -1,4 +1,5 @@
-//! One member's machine: power, clock, disk, resource hosts, and the incarnation that runs on it.
+//! One member's machine: power, clock, disk, resource hosts, and the cluster service that runs on
+//! it.
 
 use base::{EntryScripts, Incarnation, NetworkId, Rng, Timestamp};
 use surroundings::clock::Clock;
@@ -17,7 +18,7 @@ pub(super) struct Server {
     pub(super) networks: Vec<NetworkId>,
     /// The adapters that were reported to the node as having no link.
     pub(super) unlinked: Vec<NetworkId>,
-    /// The networks that were reported to the node as having no outside host that answers.
+    /// The networks on which, as last reported to the node, no host outside the cluster answers.
     pub(super) silent: Vec<NetworkId>,
     /// The faults of entry points that were sent to the service.
     pub(super) faults: EntryScripts,
@@ -28,7 +29,8 @@ pub(super) struct Server {
     pub(super) disk: NodeDisk,
     pub(super) hosts: Hosts,
     pub(super) entropy: Rng,
-    /// The time of the one valid wake-up; `NEVER` without one.
+    /// When the service is woken next; `NEVER` if no wake-up is scheduled. Other queued wake-ups
+    /// are obsolete.
     pub(super) wake_at: Timestamp,
     pub(super) wake_generation: u32,
     /// The events that have arrived while the machine is frozen.

@@ -115,8 +115,8 @@ impl World {
         }
     }
 
-    /// Queues a frame for a frozen machine or a hung service, unless the latter's network driver
-    /// answers it.
+    /// Queues a frame for a frozen machine or a hung service, unless the network driver of the hung
+    /// service's machine answers it.
     pub(super) fn hold_frame(
         &mut self,
         network: NetworkId,
@@ -227,8 +227,8 @@ impl World {
         if self.state.machines[node.index()].frozen {
             return self.hold(node, incarnation, *what);
         }
-        // Health checks and disk arbitration are frequent and log any change, so they need no
-        // snapshot.
+        // Health checks and disk arbitration are frequent and log any change themselves, so no
+        // snapshot of the node is taken after them.
         let routine = matches!(
             *what,
             ForNode::Event(Event::Scsi { .. }) | ForNode::Host { .. } | ForNode::Later { .. }
@@ -311,9 +311,9 @@ impl World {
         self.arm(node);
     }
 
-    /// Schedules the node's one valid wake-up no later than its deadline. An early wake-up finds
-    /// nothing due and reschedules itself, which is cheaper than replacing it whenever the deadline
-    /// moves later.
+    /// Schedules the node's next wake-up no later than its deadline. An early wake-up finds nothing
+    /// due and reschedules itself, which is cheaper than replacing it whenever the deadline moves
+    /// later.
     pub(super) fn arm(&mut self, node: NodeId) {
         let while_hung = self
             .drivers_of_hung(node)
@@ -338,7 +338,7 @@ impl World {
         };
         // A host reads its commands from one stream, so Terminate never overtakes Online.
         let is_ordered = matches!(what, ForNode::Host { .. });
-        // Waiting for an operation must not change the run.
+        // A request that only waits for an operation must not change the order of other events.
         let is_passive = matches!(
             what,
             ForNode::Event(Event::Admin {

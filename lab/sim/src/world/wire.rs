@@ -1,4 +1,5 @@
-//! Sends datagrams as bytes: routed like frames, but through each node's codec and security.
+//! Sends datagrams as bytes: they are routed like frames (the unencoded messages), but pass through
+//! each node's encoding, signing and encryption.
 
 use base::{NetworkId, NodeId, NodeSet};
 use node::{Event, Frame};

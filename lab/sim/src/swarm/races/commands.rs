@@ -128,7 +128,8 @@ impl<'a, 'w> SerialOrders<'a, 'w> {
 
     /// Returns a failure if no serial order matches an ending.
     pub(super) fn check(&mut self, mut ending: Ending, run: &Run<'_>) -> Option<Failure> {
-        // A stop is not atomic: it moves its roles one by one, as separate commands would.
+        // Stopping a node is not atomic: it moves the node's roles one by one, as separate commands
+        // would. So the placement of roles is not compared.
         let stops = |it: &&Act| {
             use Operation::{StopNodes, UpgradeNodes};
             matches!(

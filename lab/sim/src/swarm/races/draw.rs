@@ -1,6 +1,9 @@
-//! Expands a seed to a race. An odd seed races faults with an update, a regroup or an arbitration
-//! in a small cluster. An even seed races every kind of operation with one kind, and the next even
-//! seed with the next kind.
+//! Expands a seed to a race: a trigger, and rival faults or operations that are injected while the
+//! cluster handles it.
+//!
+//! With an odd seed, faults compete with an update, a regroup or an arbitration in a small cluster.
+//! With an even seed, the trigger is one kind of operation and every kind is its rival; consecutive
+//! even seeds go through the kinds of trigger.
 
 use std::time::Duration;
 
@@ -17,7 +20,8 @@ use crate::swarm::{Act, SwarmPlan, outline};
 const STREAM: u64 = 0x460;
 /// The time of the trigger; a cluster of any release has formed by then.
 pub(super) const TRIGGER_AT: Duration = Duration::from_secs(60);
-/// Long enough for the detection of a lost node, a regroup and an arbitration.
+/// How long the trigger's effects are followed: long enough to detect a lost node, regroup and
+/// arbitrate.
 const WINDOW: Duration = Duration::from_secs(45);
 /// The durations of faults: shorter than most detection times, about as long, and much longer.
 const DURATIONS: [Duration; 3] = [
@@ -26,7 +30,7 @@ const DURATIONS: [Duration; 3] = [
     Duration::from_secs(100),
 ];
 const PAIRS_PER_STEP: usize = 3;
-/// Larger clusters are split only into one node and the rest.
+/// Clusters with more nodes than this are partitioned only into one node and the rest.
 const ALL_PARTITIONS_MAX: u32 = 5;
 /// How often each template is filled for the rivals of an operation.
 const DRAWS_PER_KIND: usize = 3;
@@ -103,7 +107,7 @@ impl Drawer<'_> {
     fn faults(&mut self, lasts: Duration) -> Vec<Act> {
         let all = self.plan.all();
         let sides: Vec<NodeSet> = if all.len() <= ALL_PARTITIONS_MAX {
-            // Without the last node, so that each partition comes once.
+            // Keep the last node on the other side, so that each partition is listed once.
             (1..1 << (all.len() - 1)).map(NodeSet).collect()
         } else {
             all.iter().map(NodeSet::one).collect()
