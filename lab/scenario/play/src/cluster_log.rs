@@ -1,5 +1,5 @@
-//! Writes each node's cluster log from its notices, in Windows Server's line format with the lab's
-//! names.
+//! Writes each node's cluster log from its notices (structured log events), in Windows Server's
+//! line format with the lab's names.
 //!
 //! Sources: reference sections 9 (line formats, searchable phrases) and 13 (components). Process
 //! and thread ids are made up: each incarnation of the service and of a resource host is a process,
@@ -197,7 +197,8 @@ impl<'a> NodeLog<'a> {
     }
 }
 
-/// The naming for a row that begins with its resource, which the rest calls "the resource".
+/// Names objects in a row that begins with the name of a resource. The rest of such a row says just
+/// "the resource".
 struct OfDll<'a>(&'a Plan, ResourceId);
 
 impl Naming for OfDll<'_> {

@@ -33,7 +33,7 @@ pub(crate) struct ActiveFaults {
     pub(crate) named: BTreeSet<ResourceId>,
     /// The disk contents that faults have overwritten.
     corruptions: Vec<(FaultId, DiskId, Corruption)>,
-    /// The newest cluster database before one was damaged.
+    /// A backup of the newest cluster database, taken before a fault damaged a node's copy.
     pub(crate) backup: Option<(PaxosTag, Arc<Hive>)>,
 }
 
@@ -163,7 +163,8 @@ fn break_disk(lab: &mut dyn Backend, id: FaultId, rule: storage::Rule) {
     update_paths(lab);
 }
 
-/// Refuses a fault that needs the lab's own target. The simulator imitates external arrays.
+/// Refuses a fault on an external array if only the lab's own SCSI target can produce it. The
+/// simulator refuses none, because it imitates external arrays with that target.
 fn refuse_on_external_array(lab: &dyn Backend, fault: Fault) -> Result<(), Unable> {
     let place = match fault {
         Fault::ArrayPower(place) => Some(place),
@@ -251,8 +252,8 @@ fn heal_machine(lab: &mut dyn Backend, node: NodeId, fault: MachineFault) -> Res
         MachineFault::ClockRuns(_) => reset(MachineCommand::SetClockRate(0))?,
         MachineFault::ClockJumps(_) => reset(MachineCommand::SetWallClock(0))?,
         MachineFault::PowerOff | MachineFault::ShutDown => machines::power_on(lab, node),
-        // A watchdog or a reboot may have ended this freeze or hang, and one of the other kind may
-        // have begun since.
+        // A watchdog or a reboot may have ended this pause already, and one of the other kind (a
+        // freeze instead of a hang, or the reverse) may have begun since and must go on.
         MachineFault::Freeze | MachineFault::ServiceHangs => {
             let is_hung = lab.machine(node).is_some_and(|machine| machine.hung);
             if is_hung == (fault == MachineFault::ServiceHangs) {
@@ -276,7 +277,8 @@ fn heal_machine(lab: &mut dyn Backend, node: NodeId, fault: MachineFault) -> Res
 }
 
 /// Injects a resource fault. A fault of all calls of a disk resource becomes a fault of its disk,
-/// and one of the witness share makes the share unreachable. Any other becomes a script.
+/// and one of the witness share makes the share unreachable. Any other fault becomes a script that
+/// overrides the resource's entry points.
 fn break_resource(
     lab: &mut dyn Backend,
     id: FaultId,

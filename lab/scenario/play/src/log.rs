@@ -1,4 +1,4 @@
-//! The log of a run: the nodes' notices and the lab's own events.
+//! The log of a run: the nodes' notices (structured log events) and the lab's own events.
 
 use base::{EntryResult, HaltReason, NodeId, Notice, Timestamp};
 use surroundings::{Fault, FaultId};
@@ -13,7 +13,7 @@ pub enum WorldEvent {
     BugCheck(NodeId, u32),
     /// A machine was powered on and boots.
     PowerOn(NodeId),
-    /// A cluster service began an incarnation.
+    /// A cluster service started.
     ServiceStarted(NodeId),
     /// A cluster service ended by its own decision.
     ServiceEnded(NodeId, HaltReason),

@@ -29,7 +29,7 @@ pub struct MachineState {
     pub hung: bool,
     /// Whether an incarnation of the cluster service has begun and has not ended.
     pub runs: bool,
-    /// The number of the service's incarnation; events of earlier ones are dropped.
+    /// The number of the service's incarnation (run); events of earlier incarnations are dropped.
     pub incarnation: u32,
     /// The service was asked to stop and has not ended yet.
     pub stopping: bool,
@@ -48,7 +48,8 @@ pub struct MachineState {
     pub(crate) stays_off: bool,
     /// The last incarnation could not read its cluster database.
     pub(crate) unreadable: bool,
-    /// Damage to its cluster database was healed, so an unreadable database is restored.
+    /// A fault that damaged its cluster database has been healed, so the database is restored from
+    /// a backup if it is unreadable.
     pub(crate) restores: bool,
 }
 

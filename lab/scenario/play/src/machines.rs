@@ -41,7 +41,8 @@ pub enum Due {
     },
     /// Stop waiting for this machine, which others need, because it has not started in time.
     NotHealthy,
-    /// Wake up for a timer of the product models, on any machine; see [`crate::update_products`].
+    /// Wake up for a timer of the models of SQL Server, Hyper-V and Storage Spaces Direct, on any
+    /// machine; see [`crate::update_products`].
     Products,
 }
 
@@ -264,8 +265,8 @@ pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltRea
     let (restart, reboots) = (machine.service_restart, machine.reboots);
     if halted == Some(HaltReason::HostNotEnded) {
         bug_check(lab, node);
-        // Add the service's restart delay to the boot time. It stands in for writing a dump on
-        // Windows.
+        // Add the service's restart delay to the boot time. The delay stands in for the time that
+        // Windows takes to write a crash dump.
         let after = lab.info.boot_time + restart;
         return start_after(lab, node, after);
     }

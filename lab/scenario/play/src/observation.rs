@@ -1,4 +1,4 @@
-//! The ground truth of a lab, against which expectations are checked.
+//! The actual state of a lab, against which a scenario's expectations are checked.
 //!
 //! It reflects what live nodes really run, not what they report: an address that its node has
 //! stopped answering for is not online, whatever the node's tables contain. A frozen machine is not
@@ -24,8 +24,8 @@ use crate::serving;
 pub struct NodeSeen {
     /// The run state of its machine.
     pub run_state: RunState,
-    /// The state that it reports while it is live; otherwise Down, once no live active node has it
-    /// in its view.
+    /// The state that it reports while it is live. Otherwise it counts as Down as soon as no live
+    /// active node has it in its membership view.
     pub state: NodeState,
     /// Its isolation or quarantine status according to the newest active view; without such a view,
     /// according to the node itself.
@@ -38,7 +38,7 @@ pub struct NodeSeen {
     pub quorate: bool,
     /// The votes as it counts them.
     pub votes: Option<Tally>,
-    /// Tag of its replica, while it is live.
+    /// The Paxos tag (version) of its replica of the cluster database, while it is live.
     pub tag: Option<PaxosTag>,
 }
 
@@ -55,7 +55,7 @@ impl NodeSeen {
 pub struct GroupSeen {
     /// Live nodes on which at least one of its resources is not offline.
     pub owners: NodeSet,
-    /// The owner in the table of the newest active view.
+    /// The owner according to the group table of the newest active membership view.
     pub table_owner: Option<NodeId>,
     /// Its state; none while several nodes own it.
     pub state: Option<GroupState>,
@@ -95,7 +95,7 @@ pub struct Observation {
     pub groups: BTreeMap<GroupId, GroupSeen>,
     /// Every resource.
     pub resources: BTreeMap<ResourceId, ResourceSeen>,
-    /// Holder of each disk's reservation, by the target.
+    /// The holder of each disk's reservation, according to the SCSI target.
     pub holders: BTreeMap<DiskId, Option<NodeId>>,
 }
 

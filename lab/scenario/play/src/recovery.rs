@@ -107,7 +107,7 @@ impl Recovery {
         let again = |it: &&plan::Disk| failed.contains(&it.id) && self.failed.contains(&it.id);
         let arrays = world.plan.disks.iter().filter(again).map(|it| it.array);
         let arrays: BTreeSet<usize> = arrays.collect();
-        // After a restart, count two new polls before the next one.
+        // After restarting an array, wait for two new failed polls before restarting it again.
         self.failed = if arrays.is_empty() {
             failed
         } else {

@@ -22,7 +22,7 @@ pub use run_log::RunLog;
 pub use settings::{Setting, Settings};
 pub use target::Target;
 
-/// Version of the JSON document.
+/// The version of the JSON document.
 pub const VERSION: u32 = 1;
 
 /// The result of a step or of a run.
@@ -196,7 +196,7 @@ pub struct Phases {
     /// The time until the new owner held the group's disks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub arbitration: Option<Millis>,
-    /// The time that the new owner waited until the lost one had certainly stopped. That is a
+    /// The time that the new owner waited until the lost owner had certainly stopped. That is a
     /// safety measure of the emulator and has no source in Windows.
     #[serde(rename = "emulator-wait", skip_serializing_if = "Option::is_none")]
     pub emulator_wait: Option<Millis>,
@@ -294,7 +294,8 @@ impl WorkloadSeen {
 pub struct Broken {
     /// The name of the checker, limit or rule.
     pub invariant: String,
-    /// The source of the rule, such as clauses of the register.
+    /// The source of the rule, such as ids of clauses in the project's register of specified
+    /// behaviour.
     pub clause: String,
     /// The time of the violation, in microseconds of virtual time.
     pub at_us: u64,
@@ -404,7 +405,8 @@ pub struct RunReport {
     /// The failures of the resources' programs, oldest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub program_failures: Vec<ProgramFailure>,
-    /// The first crash state that a server did not recover from.
+    /// The first crash state (disk contents after a simulated power loss) that a server did not
+    /// recover from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub crash_state: Option<crash::CrashState>,
     /// Rules that did not hold.
@@ -417,9 +419,11 @@ pub struct RunReport {
     pub settings: Settings,
     /// Rules that were not checked.
     pub unchecked_invariants: Vec<Unchecked>,
-    /// Overlaps that were exempt from a rule, in the order in which they began.
+    /// Periods in which several nodes owned one resource or address, but which were exempt from the
+    /// rule against that; in the order in which they began.
     pub exempted_overlaps: Vec<Exempted>,
-    /// Overlaps that follow from the cluster's settings, in the order in which they began.
+    /// Periods with several owners that follow from the cluster's settings, in the order in which
+    /// they began.
     pub findings: Vec<Finding>,
 }
 

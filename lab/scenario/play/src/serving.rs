@@ -1,4 +1,5 @@
-//! The one definition of "serves": whether a client of a resource or a role gets an answer.
+//! The one definition of "serves": whether a client of a resource or a role gets an answer. A role
+//! is a cluster group.
 //!
 //! Expectations, workloads, the outcomes of operations, the audit and the page all use it. It
 //! depends on the real state of the disk, process, guest or replica, whether or not the cluster has
@@ -188,7 +189,8 @@ fn lost_disk(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Option<
     })
 }
 
-/// Returns whether a member has no such shared volume, or waits for one that no node will start.
+/// Returns whether a member has no shared volume on this disk, or waits for a volume that no node
+/// will bring online.
 fn is_gone(world: &dyn Backend, node: NodeId, disk: DiskId) -> bool {
     let Some(member) = world.snapshot(node).filter(|it| is_active(it)) else {
         return false;

@@ -112,7 +112,7 @@ pub struct Session<W: ?Sized = dyn Backend> {
     drawn: BTreeMap<select::Draw, NodeSet>,
     open: Vec<Open>,
     mark: Mark,
-    /// Nothing has run since the mark was set.
+    /// No time has passed since `mark` was set.
     is_mark_current: bool,
     health: BTreeMap<ResourceId, FaultId>,
     own_disks: BTreeMap<NodeId, FaultId>,
@@ -276,7 +276,7 @@ impl Session {
         }
     }
 
-    /// Fixes the results of a resource's two health checks, on every node.
+    /// Forces the results of a resource's two health checks, on every node.
     ///
     /// # Errors
     /// The backend has no way to do it.
@@ -367,7 +367,8 @@ impl Session {
         }
     }
 
-    /// Records the current state because a fault begins. Faults that begin together share a mark.
+    /// Records the current state as the [`Mark`], because a fault begins. Faults that begin
+    /// together share a mark.
     fn set_mark(&mut self) {
         if std::mem::replace(&mut self.is_mark_current, true) {
             return self.mark.moved_from.clear();

@@ -40,7 +40,7 @@ pub enum Topic {
     Order,
     /// A node joined, left or was detected as down.
     Node,
-    /// Votes were counted, or the witness was asked.
+    /// Votes were counted, or a node arbitrated for the witness.
     Votes,
     /// A disk's reservation was challenged, won or lost.
     Disk,
@@ -101,7 +101,8 @@ impl Story {
         if matches!(entry.what, What::World(WorldEvent::Asked(..)))
             && !self.told.contains_key(&news)
         {
-            // After a different command, an earlier one and its effects are not repetitions.
+            // After a different command, an earlier command may be given again. Forget its
+            // sentences, so that they are not suppressed as repetitions.
             self.told
                 .retain(|_, (of, _)| !matches!(of, Topic::Order | Topic::Group));
         }

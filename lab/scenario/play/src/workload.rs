@@ -140,8 +140,8 @@ pub(crate) struct Record {
     stakes: Stakes,
     /// Whether the target has ever answered.
     answered: bool,
-    /// Until the first answer: the log index from which faults count, set once the target is
-    /// online.
+    /// The length of the log when the target first came online. A later fault starts an outage even
+    /// if the client has had no answer yet.
     online_from: Option<usize>,
     /// The time of the latest answer.
     answered_at: Timestamp,
@@ -270,7 +270,8 @@ impl Record {
             return;
         };
         failed_over.inspect(|at| client.note_failover(*at));
-        // An owner that is cut off still serves for a while, and a read from it proves nothing.
+        // Wait for expected failovers: an owner that is cut off still serves for a while, and a
+        // read from it proves nothing.
         let is_settled = || self.failovers.expected_until(entries, &backend.plan) <= Some(now);
         if self.is_finishing
             && is_settled()

@@ -1,4 +1,5 @@
-//! The commands that the backend-independent rules send to a backend.
+//! The commands that the backend-independent rules send to a backend. A backend is whatever runs
+//! the lab: the simulator, or real processes.
 
 use std::time::Duration;
 
@@ -13,9 +14,9 @@ use crate::machines::Due;
 /// A command for a node's machine. The caller updates the [`crate::MachineState`].
 #[derive(Clone, Copy, Debug)]
 pub enum MachineCommand<'a> {
-    /// Kill all of its processes at once and drop its unwritten data.
+    /// Kill all processes of the machine at once and drop its unwritten data.
     PowerOff,
-    /// Power it on.
+    /// Power the machine on.
     PowerOn,
     /// Start the cluster service with the options of its machine, and mark it as running.
     StartService,
@@ -23,9 +24,9 @@ pub enum MachineCommand<'a> {
     StopService,
     /// Clean up after the cluster service has exited.
     ReapService,
-    /// Pause everything on it, or with `service_only` its cluster service.
+    /// Pause everything on the machine, or with `service_only` just its cluster service.
     Pause { service_only: bool },
-    /// End that pause.
+    /// End a pause that [`Self::Pause`] began.
     Resume { service_only: bool },
     /// Call [`crate::machines::on_due`] after this delay.
     Schedule(Duration, Due),
@@ -54,12 +55,12 @@ pub enum MachineCommand<'a> {
 pub enum FaultCommand<'a> {
     /// Add these rules to the networks.
     AddNetworkRules(FaultId, &'a [net::Rule]),
-    /// Remove these rules, whatever fault added them.
+    /// Remove these network rules, whichever fault added them.
     LiftNetworkRules(&'a [net::Rule]),
     /// Remove the network rules and scripts of a fault.
     Heal(FaultId),
     /// After a change of power, processes, networks or disk paths: end the sessions that have lost
-    /// their path, and notify nodes and targets.
+    /// their path, and notify nodes and SCSI targets.
     UpdatePaths,
     /// Overwrite a disk at this offset, without a SCSI command.
     WriteDisk(DiskId, u64, &'a [u8]),

@@ -83,7 +83,8 @@ pub struct MachineSeen {
     pub cluster_state: Option<NodeClusterState>,
 }
 
-/// Answers waiting requests, and returns when it has to be called again if nothing changes.
+/// A function that answers waiting requests, and returns when it has to be called again if nothing
+/// changes.
 pub type RequestServer = fn(&mut crate::Session) -> Option<Timestamp>;
 
 /// Runs a lab. It dereferences to the state that all backends have.
@@ -100,7 +101,8 @@ pub trait Backend: Any + Deref<Target = LabState> {
     fn clocks(&self) -> Clocks;
     /// Lets time pass until something observable changes, at most to `limit`.
     fn run_to_change(&mut self, limit: Timestamp) -> Stop;
-    /// Returns the function that answers the requests of a scenario's own commands, if any has run.
+    /// Returns the function that answers the administration requests which a scenario's shell
+    /// commands send, if any such command has run.
     fn request_server(&self) -> Option<RequestServer> {
         None
     }
@@ -135,7 +137,7 @@ pub trait Backend: Any + Deref<Target = LabState> {
 
     /// Returns the observed state of a machine of the lab file, which need not be a cluster node.
     fn inspect(&self, machine: Station) -> MachineSeen;
-    /// Returns the holder of a disk's reservation, according to the target.
+    /// Returns the holder of a disk's reservation, according to the SCSI target.
     fn holder(&self, disk: DiskId) -> Option<NodeId>;
     /// Reads bytes of a disk without a SCSI command.
     fn read_disk(&self, disk: DiskId, offset: u64, count: usize) -> Option<Vec<u8>>;
@@ -154,7 +156,7 @@ pub trait Backend: Any + Deref<Target = LabState> {
     fn probes(&mut self, _client: &Client) -> Option<Vec<Look>> {
         None
     }
-    /// Names a process that was sent a fault and has not confirmed it yet.
+    /// Returns the name of a process that was told to apply a fault and has not confirmed it yet.
     fn unconfirmed(&self) -> Option<String> {
         None
     }
@@ -179,7 +181,8 @@ pub trait Backend: Any + Deref<Target = LabState> {
     fn shell(&mut self) -> Option<&mut dyn Shell> {
         None
     }
-    /// Returns the builder of crash states, if the backend mounts disks.
+    /// Returns the builder of crash states (disk contents as a power loss could leave them), if the
+    /// backend mounts disks.
     fn crash_disks(&mut self) -> Option<&mut dyn CrashDisks> {
         None
     }
@@ -196,7 +199,8 @@ impl dyn Backend {
         WallTime(clocks.node.0.saturating_sub(clocks.mono.as_millis()))
     }
 
-    /// Returns the tag of the cluster database's copy on the witness disk, if there is a copy.
+    /// Returns the Paxos tag (version) of the cluster database's copy on the witness disk, if there
+    /// is a copy.
     pub fn witness_tag(&self) -> Option<PaxosTag> {
         let Witness::Disk(disk) = self.plan.settings.witness else {
             return None;

@@ -1,4 +1,4 @@
-//! The state that all backends share, and queries on it.
+//! The state that all backends (the simulator, or real processes) share, and queries on it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -34,11 +34,11 @@ pub struct BackendInfo {
     pub has_virtual_nics: bool,
     /// The time from power-on to the start of the cluster service.
     pub boot_time: Duration,
-    /// The most, in lab time, by which CPU time may delay the observation of an event.
+    /// The longest delay, in lab time, that real CPU time may add before an event is observed.
     pub lateness: Duration,
 }
 
-/// The ground truth of a lab.
+/// The actual state of a lab, as opposed to what its nodes believe.
 #[derive(Clone, Debug)]
 pub struct LabState {
     /// The properties of the backend.
@@ -65,14 +65,14 @@ pub struct LabState {
     pub log: Log,
     /// The frames that nodes have sent, if they are recorded.
     pub tap: Option<Tap>,
-    /// The checkers and their violations.
+    /// The invariant checkers and the violations that they have found.
     pub checkers: Checkers,
     /// A counter of observable changes.
     pub changes: u64,
     pub(crate) faults: ActiveFaults,
     /// The number of administrator requests so far.
     pub(crate) requests: u64,
-    /// When the application models are updated next.
+    /// When the models of SQL Server, Hyper-V and Storage Spaces Direct are updated next.
     pub(crate) products_wake_at: Option<Timestamp>,
 }
 

@@ -1,4 +1,6 @@
-//! Lists the cluster settings that determine how long a finding (an exempted overlap) lasts.
+//! Lists the cluster settings that determine how long a finding lasts. A finding is a period with
+//! two owners of a resource or address at once that follows from the settings, and so is not a
+//! violation.
 
 use std::time::Duration;
 

@@ -39,7 +39,7 @@ impl Deadlines {
                     self.0.insert((*lost, *node), deadline);
                 }
             }
-            // A node that has opened a view is not lost.
+            // A node that has become active in a membership view is not lost.
             Change::NodeSnapshot(new)
                 if new.ready && !scene.snapshot(new.node).is_some_and(|it| it.ready) =>
             {

@@ -1,6 +1,6 @@
-//! A resource comes online after its providers and goes offline before them (RCM-10, RCM-11). A
-//! provider that fails is down at once, and its dependents follow in dependency order. Each node is
-//! checked against the dependencies in its own database.
+//! A resource comes online after its providers (the resources that it depends on) and goes offline
+//! before them (RCM-10, RCM-11). A provider that fails is down at once, and its dependents follow
+//! in dependency order. Each node is checked against the dependencies in its own database.
 
 use std::collections::BTreeSet;
 

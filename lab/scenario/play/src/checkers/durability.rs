@@ -1,5 +1,6 @@
-//! Updates that a quorate view has committed survive into every later cluster (GUM-3, DM-6): a node
-//! that forms the cluster again has at least the newest tag that any active node has had.
+//! Updates that a membership view with quorum has committed survive into every later cluster
+//! (GUM-3, DM-6): a node that forms the cluster again has at least the newest Paxos tag (version of
+//! the cluster database) that any active node has had.
 //!
 //! A node that resumes from a freeze may install an obsolete view from queued messages. That does
 //! not count as forming if half of the members or more have a later view or incarnation, because
@@ -23,7 +24,7 @@ pub(super) struct Durability {
     newest: PaxosTag,
     /// The views seen in snapshots, newest first.
     views: VecDeque<Known>,
-    /// When the present incarnation of each node began.
+    /// When the present incarnation (run) of each node's cluster service began.
     started: BTreeMap<NodeId, Timestamp>,
     /// For each node, when it last lost the witness to another node while frozen.
     lost_witness_at: BTreeMap<NodeId, Timestamp>,
@@ -134,8 +135,8 @@ impl Durability {
         let before = scene.snapshots.get(snapshot.node.index());
         let was_active = before.and_then(Option::as_ref).is_some_and(is_active);
         let content = |tag: PaxosTag| (tag.last_epoch, tag.sequence);
-        // A partition that missed a forced start has its own history. So has one that runs without
-        // a majority: it and the majority may each lack the other's commits.
+        // A partition that missed a forced start has its own history of updates. So has a partition
+        // that runs without a majority: it and the majority may each lack the other's commits.
         if snapshot.tag.authority() < self.newest.authority() || super::grace::is_forced(snapshot) {
             return Ok(());
         }

@@ -1,4 +1,5 @@
-//! The views that one incarnation of a node installs have growing epochs (MM-1).
+//! The membership views that one run of a node's cluster service installs have growing epoch
+//! numbers (MM-1).
 
 use std::collections::BTreeMap;
 

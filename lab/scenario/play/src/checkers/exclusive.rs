@@ -1,8 +1,9 @@
 //! Shared logic of the checkers that allow only one node at a time to run a resource or to serve an
-//! address or name.
+//! address or name. An overlap is a period in which several nodes do.
 //!
-//! The exemptions of [`Grace`] apply. Windows does not wait for a lost owner, so it has overlaps
-//! too; these are findings, not violations, while that owner is within its stop deadlines.
+//! The exemptions of [`Grace`] apply. Windows fails a role over without waiting for its lost owner
+//! to stop, so it has overlaps too. They are reported as findings, not as violations, until the
+//! stop deadline: the time by which the survivors expect that owner to have stopped.
 
 use base::{NodeId, NodeSet, ResourceId};
 
@@ -51,7 +52,8 @@ impl Exclusive {
         change: &Change<'_>,
         overlaps: impl Iterator<Item = Shared>,
     ) -> Result<(), String> {
-        // The previous overlaps have lasted until now, perhaps longer than their exemptions.
+        // The overlaps from before this change have lasted until now, so check whether they have
+        // outlasted their exemptions.
         self.exempt.clear();
         for shared in std::mem::take(&mut self.shared) {
             self.reason(scene, &shared).ok_or(shared.what)?;

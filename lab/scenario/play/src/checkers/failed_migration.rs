@@ -10,8 +10,8 @@ use super::{Change, Checker, Scene};
 /// Checks the invariant `failed-migration`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FailedMigration {
-    /// Live migrations that have started, and of which no failure was reported, each with the
-    /// number of refusals before it.
+    /// Live migrations that have started and have not been reported as failed, each with the number
+    /// of migrations that had been refused before it started.
     open: BTreeMap<(NodeId, ResourceId), u32>,
 }
 

@@ -1,7 +1,7 @@
 //! Exemptions from the single-owner rules: for nodes that are paused or have just resumed
 //! ([`Pauses`]), and for forced quorum. Forcing quorum in one partition causes a split brain until
-//! the other partition learns of it, so overlaps between the two sides are exempt. Overlaps within
-//! a side are not.
+//! the other partition learns of it, so overlaps (two owners of one thing at once) between the two
+//! sides are exempt. Overlaps within a side are not.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -24,7 +24,8 @@ pub(super) struct Grace {
 /// The identity of one side of a forced quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Authority {
-    /// The forced start that their database descends from; 0 where there never was one.
+    /// The forced start that this side's cluster database descends from; 0 if quorum was never
+    /// forced.
     forced_start: u64,
     /// The side runs without enough votes, so it cannot keep a quorate side from running too.
     lacks_votes: bool,

@@ -15,12 +15,13 @@ pub(super) struct Isolation {
     opened: BTreeMap<(NodeId, HostId), BTreeSet<ResourceId>>,
     /// The hosts that ended at this instant.
     ended: Vec<(NodeId, HostId)>,
-    /// The resources that failed after the first of those exits.
+    /// The resources that failed at this instant, after the first host had ended.
     failed: Vec<(NodeId, ResourceId)>,
     /// The resources whose IsAlive failed at this instant, which explains their failure.
     failed_is_alive: Vec<(NodeId, ResourceId)>,
-    /// Resources outside of hosts, such as witnesses, whose own call has timed out. They fail when
-    /// its stuck I/O completes, which may end a host at the same instant.
+    /// Resources that run outside resource hosts, such as witnesses, and whose own call has timed
+    /// out. Such a resource fails when its stuck I/O completes, and a host may happen to end at the
+    /// same instant.
     deadlocked: BTreeSet<(NodeId, ResourceId)>,
     /// Nodes whose service ended at this instant, and its hosts with it.
     stopped: Vec<NodeId>,

@@ -1,4 +1,4 @@
-//! A node that cannot commit to its own replica stops (DM-7).
+//! A node that cannot commit to its own replica of the cluster database stops (DM-7).
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -61,7 +61,7 @@ use crate::backend::Asked;
 use overlaps::Overlaps;
 pub use overlaps::{Exempt, Overlap, Reason};
 
-/// Why an incarnation of a cluster service ended.
+/// Why an incarnation (one run) of a cluster service ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ended {
     /// By its own decision.
@@ -77,9 +77,9 @@ pub enum Ended {
 pub enum Change<'a> {
     /// Only time has passed. This lets checkers detect missed deadlines.
     Time,
-    /// A node has a new snapshot; the scene still has the previous one.
+    /// A node has a new snapshot; the [`Scene`] still has the previous one.
     NodeSnapshot(&'a NodeSnapshot),
-    /// A node logged a notice.
+    /// A node logged a notice (a structured log event).
     Notice {
         /// The node that logged it.
         node: NodeId,
@@ -184,7 +184,7 @@ pub struct Scene<'a> {
     pub frozen: NodeSet,
     /// The frozen nodes on which only the cluster service is paused.
     pub hung: NodeSet,
-    /// The most by which CPU time may delay a node beyond its timers.
+    /// The longest delay that real CPU time may add to a node's timers.
     pub lateness: Duration,
     /// The length of the simulator's event queue.
     pub queued: usize,
@@ -232,7 +232,8 @@ pub trait Checker: fmt::Debug + DynClone + Send {
     /// Returns its name in reports and lab files.
     fn name(&self) -> &'static str;
 
-    /// Returns the source of the rule: clauses of the register, or a section of the design.
+    /// Returns the source of the rule: ids of clauses in the project's register of specified
+    /// behaviour, or a section of the design.
     fn clause(&self) -> &'static str;
 
     /// Checks a change.
@@ -241,7 +242,8 @@ pub trait Checker: fmt::Debug + DynClone + Send {
     /// The rule is violated; the text describes how.
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String>;
 
-    /// Returns the current overlaps that would violate the rule if they were not exempt.
+    /// Returns the current overlaps (several nodes owning one exclusive thing) that would violate
+    /// the rule if they were not exempt.
     fn exempt(&self) -> &[Exempt] {
         &[]
     }

@@ -33,7 +33,7 @@ impl Checker for NoLeaks {
     }
 }
 
-/// Names a resource that runs although the cluster service of its node counts it as offline.
+/// Describes a resource that runs although the cluster service of its node counts it as offline.
 fn abandoned(scene: &Scene<'_>, node: NodeId, resource: ResourceId) -> Option<String> {
     let state = scene.snapshot(node)?.running.get(&resource).copied();
     let parameters = scene.plan.model.resources.get(&resource);

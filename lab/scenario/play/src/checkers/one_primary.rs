@@ -1,5 +1,5 @@
-//! Of two active views without a common member, only one commits, and the other halts as soon as it
-//! can detect its loss of quorum (MM-10, QRM-1).
+//! Of two active membership views without a common member, only one commits, and the other halts as
+//! soon as it can detect its loss of quorum (MM-10, QRM-1).
 //!
 //! Nodes detect a loss at different times, so a view that has lost a member or the witness may stay
 //! active for a while after its successor has opened. It commits nothing meanwhile. It may take
@@ -62,7 +62,7 @@ impl Checker for OnePrimary {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        // A split that this change ends has lasted until now, perhaps for too long.
+        // This change may end a split, so first check whether the split has lasted too long.
         self.check_length(scene)?;
         self.grace.see(scene, change);
         if !matches!(

@@ -43,7 +43,8 @@ impl Checker for OnePrimaryReplica {
                 .contains(node)
                 .then_some((node, Reason::ServiceHung)),
         };
-        // Outdated models are skipped: their update follows at once and is checked too.
+        // Skip availability groups whose model is outdated: its update follows at once and is
+        // checked too.
         let products = scene.outside.products();
         let groups = products
             .availability_groups()

@@ -1,5 +1,7 @@
 //! Records exempted overlaps with their reason and length. An overlap is a period in which
-//! something exclusive, such as a resource or an address, is active on several nodes.
+//! something exclusive, such as a resource or an address, is active on several nodes. An exempted
+//! overlap does not count as a violation; a finding is one that follows from the cluster's
+//! settings.
 
 use std::time::Duration;
 
@@ -23,11 +25,12 @@ pub enum Reason {
     LostOwner,
     /// A finding: the cluster service of a primary replica has died, and its lease had not expired.
     Lease,
-    /// Only in stored results of earlier releases: a view had just lost a member.
+    /// Only in stored results of earlier versions of looksalive: a view had just lost a member.
     MemberLost,
-    /// Only in stored results of earlier releases: a view had just lost its witness.
+    /// Only in stored results of earlier versions of looksalive: a view had just lost its witness.
     WitnessLost,
-    /// Only in stored results of earlier releases: a fault had taken the witness disk.
+    /// Only in stored results of earlier versions of looksalive: a fault had taken the witness
+    /// disk.
     WitnessTaken,
 }
 
@@ -39,7 +42,7 @@ impl Reason {
         matches!(self, Self::LostOwner | Self::Lease)
     }
 
-    /// The name in reports, as in JSON.
+    /// Returns the name in reports, as in JSON.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

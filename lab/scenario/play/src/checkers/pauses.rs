@@ -1,5 +1,5 @@
-//! Tracks the nodes that cannot have detected that they were replaced: those that are paused or
-//! hung, and those that have only just resumed.
+//! Tracks the nodes that cannot have detected that other nodes have taken over their roles: those
+//! that are paused or hung, and those that have only just resumed.
 //!
 //! A resumed node can detect it once it installs a current view, and at the latest once it has had
 //! time to miss its peers' heartbeats. It then gets the time that a service may take to stop

@@ -29,7 +29,7 @@ impl Checker for References {
         let Change::NodeSnapshot(new) = change else {
             return Ok(());
         };
-        // Each tag is checked once, on the first member that reaches it.
+        // Each version (tag) of the database is checked once, on the first member that reaches it.
         if !new.ready || self.checked.as_ref().is_some_and(|it| new.tag <= it.0) {
             return Ok(());
         }

@@ -1,4 +1,5 @@
-//! Equal tags mean equal content, and the tag of a node's replica never goes back (DM-5, QRM-11).
+//! Replicas of the cluster database with equal Paxos tags (versions) have equal content, and the
+//! tag of a node's replica never goes back (DM-5, QRM-11).
 //!
 //! A node that joins a running cluster takes that cluster's database, so one that comes from the
 //! other side of a forced quorum gives up its own history.

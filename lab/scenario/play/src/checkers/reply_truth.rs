@@ -40,7 +40,8 @@ impl Checker for ReplyTruth {
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         match change {
             Change::Replied { request, reply, .. } => self.promise(scene, *request, reply),
-            // The whole cluster may be going down, and then it loses the pause states.
+            // The whole cluster may be going down, which loses the pause states, so drop the
+            // pending checks.
             Change::Ended { .. } | Change::Frozen { .. } => self.promises.clear(),
             _ => {}
         }
@@ -68,7 +69,8 @@ impl ReplyTruth {
             self.done = Some((scene.now, node, wanted));
         }
         let present = shown(scene, node).map(|it| just_done.map_or(it, |done| done.2));
-        // The replies do not reveal the order of two concurrent requests for one node.
+        // The replies do not reveal the order of two concurrent requests for one node. Neither is
+        // checked.
         let open = |(other, asked): (&RequestId, &crate::backend::Asked)| {
             *other != request
                 && asked.reply.is_none()

@@ -1,6 +1,6 @@
-//! A node that reports holding a disk is the holder according to the target (DISK-1, DISK-2). After
-//! a preemption the loser detects it at its next reservation check, which comes every few seconds.
-//! For a paused node, that time starts when it resumes.
+//! A node that reports holding a disk is the holder according to the SCSI target (DISK-1, DISK-2).
+//! After a preemption the loser detects it at its next reservation check, which comes every few
+//! seconds. For a paused node, that time starts when it resumes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,7 +29,7 @@ impl Checker for Reservation {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        // A mismatch that this change ends has lasted until now.
+        // This change may end a mismatch, so first check whether the mismatch has lasted too long.
         let bound = notice_bound(scene.plan) + scene.lateness;
         let mut wrong = self.wrong_since.iter();
         if let Some((belief, _)) = wrong.find(|(_, since)| scene.now.since(**since) > bound) {
@@ -86,7 +86,7 @@ fn describe(scene: &Scene<'_>, (node, disk): (NodeId, DiskId)) -> String {
 const REPEAT: Duration = Duration::from_secs(1);
 
 /// Returns the time allowed to detect a preemption. The loser checks once per interval, and a unit
-/// attention may cost it another. Then the check and its one retry may each time out.
+/// attention may cost it another interval. Then the check and its one retry may each time out.
 fn notice_bound(plan: &Plan) -> Duration {
     plan.settings.disk_arbitration_interval * 2 + ANSWER_DEADLINE * 2 + REPEAT
 }

@@ -1,5 +1,6 @@
-//! A node outside the surviving view stops or rejoins within a bound (MM-11). The surviving view is
-//! the one installed last, because epochs of separately formed clusters are not comparable.
+//! A node outside the surviving membership view stops or rejoins within a bound (MM-11). The
+//! surviving view is the one installed last, because epochs of separately formed clusters are not
+//! comparable.
 
 use std::collections::BTreeMap;
 

@@ -1,9 +1,10 @@
-//! When a member records that a lost node has stopped by a certain time, that node hosts nothing
-//! then (RCM-8).
+//! When a member records that a lost node will have stopped by a certain time, that node hosts no
+//! resource from then on (RCM-8).
 //!
-//! The wait for a lost owner rests on this. `single-owner` shows a wrong deadline only if a role
-//! without a disk happens to overlap. Virtual machines do not count, because they outlive the
-//! cluster service. The exemptions are those of [`Grace`].
+//! A failover that waits for the lost owner relies on this deadline. The checker `single-owner`
+//! reveals a wrong deadline only if a role without a disk happens to run on two nodes at once.
+//! Virtual machines do not count, because they outlive the cluster service. The exemptions are
+//! those of [`Grace`].
 
 use std::collections::BTreeSet;
 
@@ -59,8 +60,8 @@ impl StopDeadline {
             return Ok(());
         };
         let is_paused = |node| self.grace.paused(scene, node).is_some();
-        // A member starts nothing outside an open view, and records a new deadline in the next
-        // view.
+        // Only an active member relies on its deadline. Any other starts no resources, and records
+        // a new deadline in its next membership view.
         let relies_on_it = scene.snapshot(recorder).is_some_and(is_active);
         if !relies_on_it
             || is_paused(lost)

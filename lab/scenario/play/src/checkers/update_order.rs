@@ -1,5 +1,6 @@
 //! Applied updates form one sequence and every node has a prefix of it (GUM-4, OM-5): after the
-//! same number of updates all active members of a view have the same tag and the same owners.
+//! same number of updates all active members of a membership view have the same database version
+//! (tag) and the same group owners.
 //!
 //! Nodes are compared only within a view, because group ownership is held in memory and is lost
 //! with the last member.
@@ -25,7 +26,7 @@ struct State {
 /// Checks the invariant `update-order`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct UpdateOrder {
-    /// By view and number of the last update.
+    /// The states, by view and by the number of the last applied update.
     states: BTreeMap<(ViewId, u64), State>,
 }
 

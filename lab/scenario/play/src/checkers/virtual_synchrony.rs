@@ -1,4 +1,5 @@
-//! Nodes that go from one view to the next together have delivered the same multicasts (MSG-10).
+//! Nodes that go from one membership view to the next together have delivered the same multicasts
+//! (MSG-10).
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! The rows of the sections System and Operational, which have an event's text but not its number.
+//! The rows of the sections System and Operational of a cluster log, which have a Windows event's
+//! text but not its id.
 //!
 //! Source: reference section 17. A row has the key phrase by which tools recognise its event, with
 //! the names quoted as in Windows. The rest of the wording is our own.
@@ -11,8 +12,9 @@ use super::phrases::state_word;
 use super::routes::Routes;
 use super::subject;
 
-/// Events of the System log. `{resource}`, `{type}`, `{role}`, `{node}` and `{network}` are those
-/// of the notice, and `{words}` is its text in the timeline.
+/// Events of the System log. `{resource}`, `{type}`, `{role}`, `{node}` and `{network}` are filled
+/// in from the notice (the node's log event), and `{words}` is the notice's text in the run's
+/// timeline.
 #[rustfmt::skip]
 const SYSTEM: &[(u16, &str)] = &[
     (1034, "resource '{resource}': the associated disk could not be found"),

@@ -18,7 +18,7 @@ pub(super) const SERVICE_TERMINATED: &str = "Cluster service has terminated";
 /// A row's component tag, if it has one, and its text.
 pub(super) type Row = (Option<Component>, String);
 
-/// Turns the notices of one node, given in order, into rows.
+/// Turns the notices (structured log events) of one node, given in order, into rows.
 pub(super) struct Phrases<'a> {
     plan: &'a Plan,
     routes: Routes<'a>,
@@ -86,7 +86,7 @@ impl<'a> Phrases<'a> {
                         witness_votes,
                     },
             } => {
-                // Member 0 is the witness.
+                // In the cluster log, member number 0 stands for the witness.
                 let has_witness = self.plan.settings.witness != middle::settings::Witness::None;
                 let list = |nodes, with_witness: bool| match with_witness {
                     true => numbers(nodes).replacen('(', "(0 ", 1).replace(" )", ")"),

@@ -1,4 +1,5 @@
-//! The key rows of the cluster log about heartbeats and routes (reference sections 13 and 17).
+//! The rows of the cluster log that tools search for, about heartbeats and routes (reference
+//! sections 13 and 17).
 
 use base::{Diagnostic, Feature, NetworkId, NodeId, Notice, Timestamp, WallTime};
 use plan::Plan;

@@ -1,4 +1,5 @@
-//! The sections before the rows in the file that Get-ClusterLog writes, from 2016 on.
+//! The sections that precede the log rows in the file that Get-ClusterLog writes, from Windows
+//! Server 2016 on.
 //!
 //! Source: reference section 17. The header, the section names and order, and the column names are
 //! those of Windows. Windows has more columns, and GUIDs as ids.
@@ -13,7 +14,8 @@ use super::events;
 use super::routes::Routes;
 use crate::log::{Entry, What};
 
-/// The sections between the tables and the rows that have nothing to list here.
+/// The sections that Windows writes between the tables and the log rows, and that are always empty
+/// in a lab.
 const EMPTY_TABLES: [&str; 5] = [
     "Volumes",
     "Volume Logs",
@@ -125,8 +127,8 @@ fn table<const N: usize>(columns: &str, rows: impl Iterator<Item = [String; N]>)
     [columns.to_owned()].into_iter().chain(rows).collect()
 }
 
-/// Returns the rows of an event section, which begin with its `label`. Critical events have the
-/// level DBG there.
+/// Returns the rows of an event section; each begins with the section's `label`. Critical events
+/// have the level DBG in these sections.
 fn event_rows(
     routes: &Routes<'_>,
     label: &str,

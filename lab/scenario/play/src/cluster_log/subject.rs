@@ -1,4 +1,4 @@
-//! Finds the resource that a notice is about.
+//! Finds the resource that a notice (a node's structured log event) is about.
 
 use base::{DiskId, Notice, ResourceId};
 use plan::Plan;

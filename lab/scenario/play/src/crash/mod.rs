@@ -23,8 +23,8 @@ pub struct DiskEvent {
     pub disk: DiskId,
     /// The blocks of a write; empty for a flush.
     pub blocks: Range<u64>,
-    /// The range from the first to the last block whose content it changed. Tearing the write
-    /// outside this range has no visible effect.
+    /// The range from the first to the last block whose content it changed. A power loss that cuts
+    /// the write off outside this range cannot leave it visibly half done.
     pub changed: Range<u64>,
 }
 
@@ -59,7 +59,8 @@ pub trait CrashDisks {
     /// One of them was not recorded.
     fn take_recording(&mut self, owner: NodeId, disks: &[DiskId]) -> Result<Recording, String>;
 
-    /// Mounts a state of that recording over the real disks. States come in ascending order.
+    /// Mounts a state of the recording from [`Self::take_recording`] over the real disks. States
+    /// come in ascending order.
     ///
     /// # Errors
     /// It cannot be built or mounted.
@@ -75,7 +76,8 @@ pub trait CrashDisks {
     /// Removes the mounted state, if there is one.
     fn unmount_state(&mut self);
 
-    /// Builds the latest state once more, as it was before the server changed it.
+    /// Builds the latest mounted state once more, without the changes that the server under test
+    /// has made to it since.
     ///
     /// # Errors
     /// There is no room for it.

@@ -1,4 +1,5 @@
-//! Chooses the crash states of a recording.
+//! Chooses the crash states to test (disk contents as a power loss could leave them) from a
+//! recording of disk writes and flushes.
 //!
 //! Any state that a disk can have between two flushes, it can also have just before the second one
 //! completes, and by then the server has acknowledged the most writes. So every state is taken just
@@ -31,8 +32,8 @@ struct Point {
     unflushed: Vec<usize>,
     /// The number of writes that the server has acknowledged since the previous flush.
     acknowledged: usize,
-    /// The previous flush is at least [`SLOW`] ago, so even a slow client's acknowledgement was
-    /// recorded before this one.
+    /// The previous flush is at least [`SLOW`] ago, so even a slow client has recorded the
+    /// acknowledgements that followed that flush.
     is_slow: bool,
 }
 
@@ -54,8 +55,8 @@ pub(crate) fn choose(
     let mut groups: Vec<Vec<Point>> = groups.into_values().collect();
     groups.sort_by_key(Vec::len);
     let has_acknowledged = |group: &&Vec<Point>| group.iter().any(|it| it.acknowledged > 0);
-    // Losing all unflushed writes exposes early acknowledgements. Losing some exposes wrong
-    // ordering and torn records.
+    // Losing all unflushed writes exposes a server that acknowledges before it flushes. Losing only
+    // some exposes wrong ordering and torn records.
     let mut all_lost = groups.iter().filter(has_acknowledged).cycle();
     let mut partly_lost = groups.iter().cycle();
     let mut states = BTreeSet::new();

@@ -1,4 +1,5 @@
-//! Builds the [`Snapshot`] of a cluster.
+//! Builds the [`Snapshot`] of a cluster: the description of all its objects for the administration
+//! API.
 //!
 //! Properties come from the members: one describes all objects, and each other one the objects that
 //! it is responsible for. The plan and the backend supply the rest: machines without power, disk

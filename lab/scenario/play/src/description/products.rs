@@ -1,4 +1,5 @@
-//! Replicas, guests and pools in a snapshot.
+//! Describes availability group replicas, virtual machine guests and storage pools for a snapshot
+//! of the cluster.
 
 use admin::snapshot::{DriveInfo, GuestInfo, PoolInfo, ReplicaInfo, VirtualDiskInfo};
 use base::ResourceId;
@@ -12,7 +13,8 @@ pub(super) fn replicas(world: &dyn Backend, resource: ResourceId) -> Option<Vec<
     let model = products.availability_group(resource)?;
     let server = plan.products.sql.get(&resource)?;
     let info = |replica: &Replica| {
-        // A replica in an instance is listed once, on the node that runs the instance.
+        // A replica in a failover cluster instance of SQL Server has several possible nodes. It is
+        // listed once, on the node that runs the instance.
         let (node, instance) = (replica.node, server.instances.get(&replica.node));
         let (hosts, running) = (
             server.hosts(node),

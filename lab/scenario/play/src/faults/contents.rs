@@ -37,8 +37,8 @@ pub(super) fn corrupt_first_file(
     })
 }
 
-/// Restores what a fault overwrote, unless another fault needs the damage or the entry has been
-/// rewritten since.
+/// Restores what a fault overwrote, unless another fault needs the damage or the damaged on-disk
+/// entry has been rewritten since.
 pub(super) fn restore(lab: &mut dyn Backend, id: FaultId) -> Result<(), Unable> {
     let active = &mut lab.state_mut().faults.corruptions;
     for (_, disk, corruption) in active.extract_if(.., |it| it.0 == id).collect::<Vec<_>>() {

@@ -66,7 +66,7 @@ impl Before {
     pub(super) fn check(&self, work: Work, world: &dyn Backend) -> Option<Result<(), String>> {
         let text = |why: serving::Outage| why.to_string();
         Some(match work {
-            // A move that is queued has left the role where it was.
+            // A move that was only queued leaves the role on its old owner.
             Work::MoveGroup { group, from, .. } => match owner(world, group)? {
                 node if Some(node) == from => Ok(()),
                 node => self.check_move(group, node, world),
@@ -124,7 +124,8 @@ fn may_move(command: &AdminCommand, world: &dyn Backend) -> Vec<GroupId> {
     }
 }
 
-/// Returns the owner of a role by the newest table. One member may apply a move after another.
+/// Returns the owner of a role according to the member with the newest group table, because members
+/// apply a move at different times.
 fn owner(world: &dyn Backend, group: GroupId) -> Option<NodeId> {
     let epoch = authority(world)?.view?.0.epoch;
     let members = world.live().iter().filter_map(|it| world.snapshot(it));

@@ -1,4 +1,5 @@
-//! Tracks an administrator's operation from request to outcome, for steps, clients and the swarm.
+//! Tracks an administrator's operation from request to outcome, for scenario steps, administration
+//! clients and runs with random faults.
 //!
 //! When the cluster accepts a command it lists the remaining tasks, and later reports how each ends
 //! (`task.rs`). A task reported as done must also have had its effect (`effect.rs`). The start or

@@ -32,7 +32,7 @@ enum Awaited {
 pub(crate) struct ServiceWait {
     node: NodeId,
     awaited: Awaited,
-    /// The incarnation of the service that ran when the operation began.
+    /// The incarnation (run number) of the service that ran when the operation began.
     old: Option<u32>,
     /// When that incarnation was seen to have ended, and the wait for its successor began.
     since: Option<Timestamp>,
@@ -104,8 +104,8 @@ impl ServiceWait {
         world.snapshot(self.node).is_some_and(is_active) || members.all(|it| !counts(it))
     }
 
-    /// Returns whether the node is active, and every member has recorded the release that it runs:
-    /// the next operation may depend on that.
+    /// Returns whether the node is active, and every member has recorded which Windows release the
+    /// node runs; the next operation may depend on that.
     fn is_member(&self, world: &dyn Backend) -> bool {
         let Some(own) = world.snapshot(self.node).filter(|it| is_active(it)) else {
             return false;
@@ -127,7 +127,7 @@ impl ServiceWait {
         if run_state == RunState::Running && self.is_member(world) {
             return Some(Outcome::Succeeded);
         }
-        // Nodes are started one by one, and the first of them cannot have quorum.
+        // Nodes are started one by one, and the first of them cannot have quorum alone.
         let nodes = world.plan.all();
         let lacks_nodes = nodes.contains(self.node) && !nodes.is_subset(world.live());
         let may_wait = self.awaited == Awaited::Start && lacks_nodes;

@@ -1,4 +1,5 @@
-//! Waits for the responsible member to report the end of a task.
+//! Waits for the responsible member to report the end of a task. A task is a part of an
+//! administrator's operation that continues after the cluster has accepted it, such as a move.
 
 use std::time::Duration;
 
@@ -16,8 +17,8 @@ use crate::requests;
 
 /// The delay before the same member is asked again after an inconclusive reply.
 const RETRY: Duration = Duration::from_millis(250);
-/// How long the wait survives without any quorate member. A regroup with arbitration ends sooner,
-/// or ends the service.
+/// How long the wait survives without any quorate member. Within this time a regroup with
+/// arbitration has either regained quorum or stopped the cluster service.
 const NO_QUORUM_MAX: Duration = Duration::from_secs(90);
 
 /// One incarnation of a member's cluster service.
@@ -78,7 +79,8 @@ impl TaskWait {
         };
         self.fails_at = None;
         match self.state {
-            // The member always replies, if only that it has ceased to be responsible.
+            // Keep waiting: an active member always replies, if only to say that it is not
+            // responsible any more.
             State::Asked(asked, _) if active(world, asked.0).map(member) == Some(asked) => {
                 return None;
             }

@@ -70,7 +70,7 @@ impl Player<'_> {
         if std::mem::replace(&mut self.taken_over, true) {
             return;
         }
-        // The `always` expectations apply only to the scenario.
+        // The `always` expectations apply only to the scenario, so drop them.
         self.always.clear();
         self.step_limits.clear();
         self.confirm_before_step();

@@ -1,4 +1,5 @@
-//! Evaluates claims about DNS records and about entries of neighbour (ARP) tables.
+//! Evaluates claims (the conditions in a scenario's expectations) about DNS records and about
+//! entries of neighbour (ARP) tables.
 
 use std::collections::BTreeSet;
 

@@ -105,8 +105,9 @@ impl<'s> Answers<'s> {
         })
     }
 
-    /// Returns the target node of a planned failover that is expected to succeed, while its
-    /// synchronous replica is still catching up. SQL Server would refuse the failover until then.
+    /// Returns the target node of an availability group's planned failover, if the step expects
+    /// success and the synchronous replica there is still catching up. SQL Server would refuse the
+    /// failover until then.
     fn synchronizing(&self, session: &Session) -> Option<&'s str> {
         let Operation::FailOverAvailabilityGroup {
             group,

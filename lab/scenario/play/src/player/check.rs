@@ -18,7 +18,8 @@ pub(super) struct Check {
     pub(super) row: usize,
     /// Whether it is a `when` condition, whose failure is inconclusive and skips the guarded steps.
     is_condition: bool,
-    /// Before `lab: 4`: the limit that it would have in a newer file.
+    /// In files older than `lab: 4`: the time limit that the expectation would have in a newer
+    /// file, which is used for a warning.
     newer_limit: Option<Box<StepLimit>>,
 }
 

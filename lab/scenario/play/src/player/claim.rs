@@ -1,5 +1,5 @@
-//! Evaluates the claims of a lab file against the observed state. An error describes what was found
-//! instead.
+//! Evaluates the claims of a lab file (the conditions in its expectations) against the observed
+//! state. An error describes what was found instead.
 
 use std::collections::BTreeSet;
 
@@ -81,10 +81,10 @@ pub(super) fn evaluate(claim: &Claim, session: &mut Session, blocker: &mut Group
             holder,
         } => evaluate.neighbour(&address.to_string(), at, holder.as_ref()),
         Claim::Event { id, node } => evaluate.event(*id, node.as_ref()),
-        // The player evaluates these itself, because it owns the clients.
+        // The scenario player evaluates workload claims itself, because it owns the clients.
         Claim::Workload { name, .. } => Err(format!("nobody has looked for {name}")),
         Claim::Log { text, node } => evaluate.log(text, node.as_ref()),
-        // The player runs commands in the background.
+        // The scenario player runs the commands of `exec` claims itself, in the background.
         Claim::Exec { .. } => Err("its command was not run".to_owned()),
     }
 }
@@ -221,8 +221,8 @@ impl Evaluator<'_> {
         Ok(())
     }
 
-    /// Returns whether the owner in the cluster's table is down, and the cluster does not wait for
-    /// it as for the isolated host of a virtual machine.
+    /// Returns whether the owner in the cluster's group table is down and has lost the role. The
+    /// isolated host of a virtual machine has not, because the cluster waits for it.
     fn has_lost_its_role(&self, owner: NodeId, group: GroupId) -> bool {
         let seen = self.session.observer().node(owner);
         let mut resources = self.session.world().plan.model.of_group(group);

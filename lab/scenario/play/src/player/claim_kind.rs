@@ -1,4 +1,5 @@
-//! Classifies claims by whether they prove anything while the cluster is still reacting to a fault.
+//! Classifies claims (the conditions in a scenario's expectations) by whether they prove anything
+//! while the cluster is still reacting to a fault.
 
 use base::{GroupState, InterfaceState, NetworkState, NodeStanding, NodeState, ResourceState};
 use file::model::{
@@ -22,7 +23,7 @@ enum Kind {
 }
 
 /// Returns whether a claim that has just been found to hold may do so only because the cluster has
-/// not finished reacting. With `is_first_check` it was never found to be false.
+/// not finished reacting. `is_first_check` means that the claim was never found to be false.
 pub(super) fn awaits_settling(claim: &Claim, is_first_check: bool, session: &mut Session) -> bool {
     let is_from_before = is_first_check && !has_new_owner(claim, session);
     let is_open = |reaction: Reaction, kind| match kind {

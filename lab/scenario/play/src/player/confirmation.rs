@@ -1,4 +1,5 @@
-//! Confirms expectations that have passed before the cluster had settled.
+//! Confirms expectations that have passed before the cluster had settled, that is, finished
+//! reacting to earlier faults and actions.
 //!
 //! Before `lab: 4` a step does not wait for settling, so its expectation is still watched while
 //! later steps run. A later fault or action could falsify it, so the simulator first plays the rest
@@ -16,7 +17,8 @@ use crate::report::{Step, Verdict};
 pub(super) struct Unconfirmed {
     pub(super) row: usize,
     watch: Watch,
-    /// A later step has begun while a fault before the expectation was not detected.
+    /// A later step has begun while the cluster had not yet detected a fault that preceded the
+    /// expectation.
     is_overtaken: bool,
 }
 

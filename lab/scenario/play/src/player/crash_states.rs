@@ -1,4 +1,5 @@
-//! The step that starts a role's programs on each crash state and verifies their data.
+//! The step that starts a role's programs on each crash state and verifies their data. A crash
+//! state is the content of the role's disks as a power loss could have left it.
 //!
 //! The role's disks stay online, and each state is mounted over them. The cluster itself starts and
 //! stops the programs, so they get their users, environment and health checks as in a failover.

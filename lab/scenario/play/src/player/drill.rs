@@ -1,4 +1,6 @@
-//! The steps of a drill that pace its clients or wait for its server.
+//! The steps of a drill that pace its clients or wait for its server. A drill is a ready-made
+//! scenario that injects faults into a user's server while clients write to it; a burst is a period
+//! of concurrent writes without pauses.
 
 use std::time::Duration;
 

@@ -36,7 +36,8 @@ impl Player<'_> {
                 }
                 return self.give_up_evidence();
             }
-            // A client may be done without any change in the lab.
+            // Poll on a timer too, because a client may finish without any observable change in the
+            // lab.
             self.run_to_change(self.now() + CLOSING_POLL);
             self.run_clients();
         }

@@ -27,8 +27,8 @@ pub(super) enum Awaited {
         client: usize,
         since: Timestamp,
         at_most: Duration,
-        /// The time of a fault that was not detected yet. Its outage may begin until the cluster
-        /// has settled, or the next fault comes.
+        /// The time of a fault that the cluster has not detected yet. An outage from that fault may
+        /// still begin, until the cluster has settled or the next fault comes.
         undetected: Option<Timestamp>,
     },
 }

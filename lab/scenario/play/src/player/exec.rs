@@ -14,8 +14,8 @@ use crate::report::Verdict;
 use crate::session::Session;
 use crate::shell::{Command, CommandId, End, MESSAGE_BYTES, Shell};
 
-/// The interval at which an expectation's command is rerun, since the lab cannot see its result
-/// change.
+/// The interval at which an expectation's command is rerun, since no event tells the lab that the
+/// result would differ.
 const REPEAT_EVERY: Duration = Duration::from_secs(1);
 
 /// One run of a command, on all its machines at once.
@@ -114,7 +114,7 @@ pub(super) struct Probe {
     nodes: Selector,
     exit: i32,
     timeout: Option<Duration>,
-    /// At most two, oldest first.
+    /// The runs that are under way: at most two, oldest first.
     runs: Vec<Run>,
     last_start: Option<Timestamp>,
 }
@@ -122,9 +122,9 @@ pub(super) struct Probe {
 /// The times of an expectation that determine when its command runs.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Schedule {
-    /// The time by which it must hold, while it does not hold yet.
+    /// The time by which the expectation must hold, while it does not hold yet.
     pub(super) waits_until: Option<Timestamp>,
-    /// A result at this time decides it.
+    /// The time at which a result decides the expectation.
     pub(super) decided_at: Option<Timestamp>,
     pub(super) within: Duration,
 }

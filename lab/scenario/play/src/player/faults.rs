@@ -8,7 +8,7 @@ use crate::report::{StepType, Verdict};
 use crate::session::{Drawing, Unfit};
 
 impl Player<'_> {
-    /// Injects the fault of a row.
+    /// Injects the fault of a step; `row` is the step's row in the report.
     pub(super) fn inject(&mut self, row: usize, fault: &Fault) {
         match self.session.inject(fault) {
             Ok(injection) => self.await_targets(row, injection),
@@ -36,8 +36,8 @@ impl Player<'_> {
         }
     }
 
-    /// Injects a fault that may find nothing to break. Returns whether its hit is awaited; `None`
-    /// if the backend does not support it.
+    /// Injects a fault that may find nothing to break. Returns whether the step waits for evidence
+    /// that the fault has hit its targets; `None` if the backend does not support it.
     pub(super) fn attempt_fault(&mut self, row: usize, fault: &Fault) -> Option<bool> {
         match self.session.inject(fault) {
             Ok(injection) if fault.may_miss || injection.misses().is_some() => {

@@ -12,7 +12,8 @@ const NUMBERS: &str = "zero one two three four five six seven eight nine ten ele
 /// Words that do not help to tell answers apart.
 const FILLERS: &str = "a about after and are at be both by exactly go goes in is it its just node \
                        nodes of on only run runs site stays that the them those to will";
-/// Words that change what the rest means, though the question may have them too.
+/// Words that change the meaning of an answer, so they are never ignored, even if the question has
+/// them too.
 const MODIFIERS: &str = "no not never or than more less over under until";
 /// Words that may follow "yes" or "no" without a comma.
 const SUBJECTS: &str = "it they the there because since both";
@@ -119,7 +120,8 @@ fn quantity<'a>(given_answer: &'a [String], question: &str) -> Option<&'a String
     (numbers.len() == 1 && others.into_iter().all(is_asked)).then(|| numbers[0])
 }
 
-/// Returns the only option that contains all words of the answer, if they are at least half of it.
+/// Returns the only option that contains all words of the answer, provided that those make up at
+/// least half of the option's words.
 fn option<'a>(given_answer: &[String], options: &'a [String]) -> Option<&'a String> {
     let fits = |option: &&String| {
         let own = terms(option);

@@ -35,7 +35,7 @@ pub struct Attempt {
     pub is_done: bool,
 }
 
-/// The pupil of a run without a student: questions stay unanswered.
+/// The [`Pupil`] for a run without a student: questions stay unanswered.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Nobody;
 

@@ -154,9 +154,9 @@ struct Player<'p> {
     /// Present if the lab limits the time of failovers.
     downtime: Option<Downtime>,
     /// The earliest end of the run, so that its timeline shows a failure that `look_ahead` has
-    /// found.
+    /// found in advance on a copy of the lab.
     shown_until: Timestamp,
-    /// Rows whose evidence is still to come.
+    /// Report rows that wait for evidence, such as that a fault has hit its targets.
     awaited: Vec<(usize, evidence::Awaited)>,
     /// The rows of faults and disruptive actions, with the times at which they began.
     disruptions: Vec<(usize, Timestamp)>,
@@ -165,7 +165,7 @@ struct Player<'p> {
     /// The row of the first step that has failed.
     first_failure: Option<usize>,
     clients: Vec<Record>,
-    /// The seed that selects the crash states to test.
+    /// The seed that selects the crash states (disk contents after a power loss) to test.
     seed: u64,
     /// The first crash state that has failed.
     crash_state: Option<CrashState>,
@@ -222,7 +222,8 @@ impl<'p> Player<'p> {
                 task = Task::Done;
             }
             let done = task.poll(self) && rests;
-            // An outage begins with the step that causes it, not with the next change.
+            // Check now, so that an outage is timed from the step that causes it, not from the next
+            // change.
             self.watch_all();
             if done || !self.goes_on() {
                 break;
@@ -279,7 +280,7 @@ impl<'p> Player<'p> {
         }
     }
 
-    /// Calls the watcher before a step acts. Its result is ignored here and asked for again later.
+    /// Calls the watcher before a step acts. Whether to continue is asked again later.
     fn call_watcher(&mut self) {
         self.goes_on();
     }

@@ -1,4 +1,5 @@
-//! Claims about nodes: their states and their votes.
+//! Evaluates claims (the conditions in a scenario's expectations) about nodes: their states and
+//! their votes.
 
 use base::{NodeSet, NodeStanding, NodeState};
 use file::model::{NodeClaim, Selector};

@@ -1,4 +1,5 @@
-//! Evaluates claims about shared volumes, networks and adapters, as the live members report them.
+//! Evaluates claims (the conditions in a scenario's expectations) about shared volumes, networks
+//! and adapters, as the live members report them.
 
 use base::{DiskId, InterfaceState, NetworkId, NetworkState, NodeId, NodeSet, VolumeState};
 use file::model::{NicSelector, Selector, VolumeKeyword};

@@ -1,4 +1,5 @@
-//! Claims about availability groups, guests of virtual machines and Storage Spaces Direct.
+//! Evaluates claims (the conditions in a scenario's expectations) about availability groups, guests
+//! of virtual machines and Storage Spaces Direct.
 
 use base::{GroupId, NodeId, NodeSet};
 use file::model::{
@@ -10,8 +11,9 @@ use super::claim::{Evaluator, Found, text, within};
 use crate::serving;
 
 impl Evaluator<'_> {
-    /// Returns the primaries of a group's availability group, if it has one. They count as its
-    /// owners, because a replica that stays RESOLVING serves no client.
+    /// Returns the nodes with a primary replica of the availability group in a cluster group, if it
+    /// has one. They count as the group's owners, because a replica that stays RESOLVING serves no
+    /// client.
     pub(super) fn primaries(&self, group: GroupId) -> Option<NodeSet> {
         let world = self.session.world();
         let mut resources = world.plan.model.of_group(group);

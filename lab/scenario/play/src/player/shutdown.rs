@@ -17,14 +17,14 @@ pub(super) struct Shutdown {
 
 impl Shutdown {
     /// Creates the wait for the fault that this row has just injected; `None` if it stopped no
-    /// service, or the lab's steps do not wait.
+    /// service, or steps do not wait in this lab file.
     pub(super) fn of_fault(row: usize, player: &Player<'_>) -> Option<Self> {
         let (session, world) = (&player.session, player.session.world());
         let asked = |entry: &Entry| match entry.what {
             What::World(WorldEvent::StopAsked(node)) => Some(ServiceWait::end(world, node)),
             _ => None,
         };
-        // Every step begins with an entry of its own.
+        // Read the log back to the entry with which this step began.
         let is_step = |it: &&Entry| matches!(it.what, What::World(WorldEvent::Step(_)));
         let entries = world.log.entries().iter().rev();
         let waits: Vec<_> = entries

@@ -1,4 +1,5 @@
-//! `within` counted from the start of its step, while the step's fault, action or `run` goes on.
+//! Checks an expectation's time limit `within` as counted from the start of its step, while the
+//! step's fault, action or `run` is still going on.
 //!
 //! From `lab: 4` an expectation that misses this limit fails. In older files it gets a warning.
 

@@ -126,11 +126,12 @@ impl Player<'_> {
     /// Returns the faults and disruptive actions that were carried out.
     fn disruptions(&self) -> Vec<Disruption> {
         let disruption = |(row, at): &(usize, Timestamp)| {
-            // A random fault that found nothing to break has passed too, but has a detail.
+            // A random fault that found nothing to break also has the verdict Passed; its `detail`
+            // tells it apart.
             let is_done = |it: &&Step| it.verdict == Verdict::Passed && it.detail.is_none();
             let row = self.rows.get(*row).filter(is_done)?;
             let key = format!("{}:", row.step.label());
-            // The text of a step in flow style has its key already.
+            // A step written in YAML's flow style has its keyword in its text already.
             let has_key = row.text.trim_start_matches(['{', ' ']).starts_with(&key);
             let step = StepRef {
                 at: row.at,

@@ -42,7 +42,7 @@ pub(super) enum Task<'s> {
         step: &'s Step,
         random: &'s RandomFaults,
         drawing: Box<Drawing>,
-        /// The next fault is due, and waits for the clients' reads.
+        /// The next fault is due, and waits until the workload clients have read their data back.
         awaits_read: bool,
     },
     /// A condition is waited for; the steps follow if it comes true.
@@ -52,9 +52,9 @@ pub(super) enum Task<'s> {
     },
     /// A question was asked; the inner steps determine the right answer.
     Asked(Asked<'s>),
-    /// A drill waits for its server.
+    /// A drill (a ready-made fault scenario) waits for the server under test.
     Awaiting(Awaiting<'s>),
-    /// A server is started on crash states.
+    /// A server is started on crash states: disk contents as a power loss could leave them.
     CrashStates(Box<CrashTest<'s>>),
     /// Over.
     Done,
@@ -124,7 +124,8 @@ impl<'s> Task<'s> {
                 awaits_read,
             } => {
                 while drawing.is_due(player.now()) {
-                    // The end of the read is a change, after which this is polled again.
+                    // No deadline is needed: the end of the clients' read counts as a change, after
+                    // which this task is polled again.
                     *awaits_read = !player.clients_have_read();
                     if *awaits_read {
                         return None;

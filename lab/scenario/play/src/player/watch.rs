@@ -1,4 +1,6 @@
-//! Tracks an expectation while it is checked, in a scenario or against a running lab.
+//! Tracks an expectation while it is checked, in a scenario or against a running lab. Its claim is
+//! the condition that must hold; the cluster has settled when it has finished reacting to all
+//! faults.
 
 use std::time::Duration;
 
@@ -81,9 +83,10 @@ pub(super) struct Watch {
     lost_at: Option<Timestamp>,
     /// The command of an `exec`.
     probe: Option<Probe>,
-    /// It holds so far, but its workload may be in an outage that has not ended.
+    /// The claim holds so far, but its workload may be in an outage that has not ended.
     awaits_write: bool,
-    /// The group at which the next check begins.
+    /// For a claim about many groups: the group that failed the last check, at which the next check
+    /// begins.
     blocker: GroupId,
 }
 
@@ -156,7 +159,7 @@ impl Watch {
     }
 
     /// Checks the claim without deciding anything. No command is run, so an `exec` claim fails. A
-    /// claim about the members' view is not checked during a regroup.
+    /// claim about state that the members must agree on is not checked during a regroup.
     pub(super) fn check_in_passing(&mut self, facts: &mut Facts<'_>) -> Found {
         let found = facts.check(&self.expectation.claim, &mut self.blocker);
         found.or_else(|why| match self.is_unknown(facts.session) {
@@ -209,8 +212,8 @@ impl Watch {
     pub(super) fn collect(&mut self, facts: &mut Facts<'_>) -> Option<Found> {
         let now = facts.session.world().now();
         if self.holds() || now >= self.first_by() {
-            // A failure may be final now, so start at the first group to name the first one that
-            // fails.
+            // A failure may be final now, so check the groups from the start: the message should
+            // name the first group that fails.
             self.blocker = GroupId(0);
         }
         let found = match &mut self.probe {
@@ -234,8 +237,8 @@ impl Watch {
             return None;
         }
         if found.is_ok() {
-            // Success counts even after the deadline: a poll at the deadline would already have
-            // failed it.
+            // Success counts even after the deadline: had the claim been false at the deadline, the
+            // poll at that time would have failed it.
             return self.note_holding(facts.session).then_some(found);
         }
         if self.only_awaits_settling() && self.is_unknown(facts.session) {

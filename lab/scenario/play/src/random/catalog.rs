@@ -1,6 +1,7 @@
 //! The kinds of random steps, each as a template for a [`Generator`](super::Generator).
 
-/// A family of steps. A seed of the swarm turns each class on or off for its whole run.
+/// A family of steps. In the simulator's runs with random faults, the seed turns each class on or
+/// off for the whole run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Class {
     /// Machines lose power, crash or reboot.
@@ -53,7 +54,7 @@ pub enum Class {
     Members,
     /// Nodes get the next release.
     Upgrade,
-    /// Nodes start so that they only join.
+    /// Nodes start with PreventQuorum, so that they can join a cluster but not form one.
     Prevent,
     /// Nodes start with forced quorum.
     Force,
@@ -69,7 +70,7 @@ pub enum Class {
 
 impl Class {
     /// Returns whether one run must not have both classes, because together they can leave a
-    /// cluster that cannot be recovered: two partitions give one id to different objects, evict
+    /// cluster that cannot be recovered: two partitions may give one id to different objects, evict
     /// each other or end up on incompatible releases, or no node has a vote.
     #[must_use]
     pub fn excludes(self, other: Self) -> bool {
@@ -274,7 +275,8 @@ pub const OPERATIONS: &[Kind] = &[
 /// The operations that create the objects which a class's random operations act on.
 #[rustfmt::skip]
 pub const PREPARATION: &[Kind] = &[
-    // Steps follow each other fast, so without the delay a re-added node is hit by more of them.
+    // Without the delay between eviction and addition, an evicted node is back sooner and is hit by
+    // more random steps.
     kind(Class::Members,
         "action: set-property, target: { kind: cluster }, name: AddEvictDelay, value: 0"),
     kind(Class::Disks, "action: add-disk, disk: san/free"),
@@ -292,7 +294,8 @@ pub(super) fn phrase(word: &str) -> Option<&'static str> {
     Some(match word {
         "flag" => "<true|false>",
         "lasts" => "<500..120000>ms",
-        // Ranges below DeadlockTimeout, above it, and above the watchdog's timeout.
+        // Three ranges of durations: below DeadlockTimeout, up to above it, and up to above the
+        // watchdog's timeout.
         "long" => "<<1..120>|<1..600>|<1..2400>>s",
         "lossy" => {
             "{ delay: <1..100>ms, jitter: <1..50>ms, loss: <1..25>%, duplicate: <1..10>%, \
@@ -304,7 +307,8 @@ pub(super) fn phrase(word: &str) -> Option<&'static str> {
         "scratch-resource" => "scratch/<first|second>",
         "any-role" => "<<role>|<role>|scratch>",
         "any-resource" => "<<resource>|<resource>|<scratch-resource>>",
-        // A disk keeps its name when it moves; one that is added gets the next free number.
+        // A disk resource keeps its name when it changes groups; a newly added one is named
+        // `Cluster Disk` with the next free number.
         "any-disk" => "<<disk>|<disk>|disk|csv|Cluster Disk <1..4>|Cluster Disk <2..3>>",
         "target" => "{ kind: resource, name: <any-resource> }",
         _ => return None,

@@ -149,7 +149,8 @@ impl<'a> Generator<'a> {
         self.bound.extend(others);
     }
 
-    /// Draws an availability group, and binds the words for it, its role and one of its replicas.
+    /// Draws an availability group, and fixes the placeholders for the group, its role and one of
+    /// its replicas.
     fn bind_replica(&mut self) -> Option<()> {
         let groups: Vec<_> = self.plan.products.sql.iter().collect();
         let (resource, server) = *self.rng.pick(&groups)?;
@@ -173,7 +174,7 @@ impl<'a> Generator<'a> {
         Some(format!("{{ kind: {kind}, endpoint: {name} }}"))
     }
 
-    /// Lists the names that a word stands for.
+    /// Lists the names that a placeholder can stand for.
     fn names(&self, word: &str) -> Vec<String> {
         let (lab, plan, names) = (self.lab, self.plan, &self.plan.names);
         let nodes = |nodes: NodeSet| nodes.iter().map(|it| names.of_node(it)).collect();

@@ -40,7 +40,8 @@ const CLUSTER: Table = &[
     ("VerifySignalledFailures", &["0", "1"]),
 ];
 
-/// Detection takes at least ten seconds with any of these, so that the leases of the lab still fit.
+/// The cluster's timers. With any of these values a lost node takes at least ten seconds to detect,
+/// so that the lease of an availability group still expires before its failover.
 const TIMERS: Table = &[
     ("ClusSvcHangTimeout", &["30", "60", "90"]),
     ("ClusSvcHeartbeatTimeout", &["30", "60", "90"]),

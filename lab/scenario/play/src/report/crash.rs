@@ -1,4 +1,5 @@
-//! A crash state that a server did not recover from.
+//! A crash state (disk contents as a power loss could leave them) that a server did not recover
+//! from.
 
 use std::fmt::{self, Debug, Display, Formatter};
 use std::path::Path;
@@ -16,7 +17,8 @@ const FILE: &str = "state.json";
 pub(crate) const VERSION: u32 = 1;
 /// The most unflushed writes that text output lists; JSON has all.
 const SHOWN_MAX: usize = 8;
-/// The most numbers that a saved state may require: as many as a read can print.
+/// The most numbers that a saved state may require the server to have stored: as many as a
+/// workload's read command can print.
 const REQUIRED_MAX: u64 = 32 << 20;
 
 /// The disks of a role as a power loss could have left them, and the data that must survive.
@@ -48,7 +50,7 @@ pub struct Unflushed {
     pub kept: Option<(u64, u64)>,
 }
 
-/// The data that a workload must find on a crash state.
+/// The data that a workload must find on a crash state. The workload writes one number at a time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Expected {
     /// The workload's name.

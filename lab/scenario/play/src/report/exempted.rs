@@ -1,4 +1,5 @@
-//! Overlaps that did not fail a run.
+//! Overlaps that did not fail a run. An overlap is a period in which something exclusive, such as a
+//! resource or an address, is active on several nodes at once.
 
 use serde::Serialize;
 

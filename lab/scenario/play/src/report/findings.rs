@@ -1,5 +1,5 @@
-//! Overlaps that follow from the cluster's settings. They do not fail a run, and Windows has them
-//! too.
+//! Findings: overlaps (periods in which several nodes run one resource or serve one address) that
+//! follow from the cluster's settings. They do not fail a run, and Windows has them too.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -60,7 +60,7 @@ impl Finding {
     }
 
     fn of(parts: &[&Overlap], until: base::Timestamp, world: &dyn Backend) -> Option<Self> {
-        // Two primary replicas matter more than the address in front of them.
+        // Two primary replicas matter more than two owners of their listener's address.
         let rank = |it: &&&Overlap| {
             let (is_replica, length) = (it.checker == "one-primary-replica", it.length(until));
             (is_replica, it.exempt.resource.is_some(), length)

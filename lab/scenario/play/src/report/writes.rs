@@ -1,4 +1,5 @@
-//! The results of the writes of a `command` or `sql-writes` workload.
+//! The results of the writes of a `command` or `sql-writes` workload. Each write stores one number,
+//! and reads show which numbers the server still has.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -30,7 +31,8 @@ pub struct Writes {
     pub calls: Vec<Call>,
     /// How often its server failed over, was moved or was restarted.
     pub failovers: usize,
-    /// How many crash states its server has recovered from.
+    /// How many crash states (disk contents after a simulated power loss) its server has recovered
+    /// from.
     pub crash_states: usize,
     /// The writes over time, at most about a thousand intervals; only for the kind `command`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -94,7 +96,8 @@ pub struct LostWrites {
     pub last: i64,
     /// The number of lost writes.
     pub count: usize,
-    /// False if they were only read and never acknowledged; the next two times are then of reads.
+    /// False if the numbers were only read and never acknowledged; `acknowledged_from` and
+    /// `acknowledged_until` are then the times of reads.
     pub was_acknowledged: bool,
     /// When the first was acknowledged.
     pub acknowledged_from: Millis,
@@ -105,12 +108,13 @@ pub struct LostWrites {
     /// The end of the first read that lacked them; absent for `sql-writes`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_missed: Option<Millis>,
-    /// The first line that the first of them printed: some clients exit with 0 after an error.
+    /// The first line of output of the first lost write. It is kept because some clients exit with
+    /// 0 after an error.
     pub output: String,
-    /// The latest fault or disruptive action before they began.
+    /// The latest fault or disruptive action before the lost writes began.
     pub previous_fault: Option<StepRef>,
-    /// The fault that caused `failover`, if any did; without a failover, the first after they
-    /// began.
+    /// The fault that caused `failover`, if any did; without a failover, the first fault after the
+    /// lost writes began.
     pub next_fault: Option<StepRef>,
     /// The failover or restart that lost them: the first between `last_seen` and `first_missed`.
     pub failover: Option<FailoverRef>,

@@ -10,7 +10,7 @@ use crate::backend::MachineCommand;
 use crate::operation::Underway;
 
 impl Session {
-    /// Begins a step at the lowest node that is an active member.
+    /// Begins an action at the active member with the lowest node number.
     ///
     /// # Errors
     /// It selects nothing at the moment, or no node can be asked.

@@ -76,8 +76,8 @@ impl Session {
         Ok(Underway::of_services(waits))
     }
 
-    /// Returns whether the cluster database requires a node to be started so that it only joins
-    /// (NeedsPreventQuorum; reference section 4.3).
+    /// Returns whether the cluster database requires a node to be started so that it can join a
+    /// cluster but not form one (NeedsPreventQuorum; reference section 4.3).
     fn needs_prevent_quorum(&self, node: NodeId) -> bool {
         let key = NodeSettings::key(node);
         let live = self.world.live();

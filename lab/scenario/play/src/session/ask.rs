@@ -96,7 +96,7 @@ impl Session {
     }
 
     /// Begins an action like [`Session::act`], but waits up to a minute for a member that accepts
-    /// calls, as none does between two views.
+    /// calls, as none does while the membership changes.
     ///
     /// # Errors
     /// Its selector matches nothing at the moment, or no node can be asked.

@@ -64,7 +64,8 @@ impl Session {
         description::snapshot(&self.world, &self.lab, &told)
     }
 
-    /// Returns whether the first member has refused, because it has just lost quorum or stopped.
+    /// Returns whether the member that was asked for all objects has refused, because it has just
+    /// lost quorum or stopped.
     #[must_use]
     pub fn is_refused(&self, inquiry: &Inquiry) -> bool {
         let first = inquiry

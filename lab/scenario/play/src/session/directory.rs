@@ -1,4 +1,5 @@
-//! Converts the lab file's directory faults to those of the backend, resolving names to ids.
+//! Converts the lab file's faults of Active Directory and DNS to those of the backend, resolving
+//! names to ids.
 
 use base::ResourceId;
 use file::model;

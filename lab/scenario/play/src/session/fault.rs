@@ -331,7 +331,8 @@ impl Session {
         Ok(nodes.into_iter().map(on).collect())
     }
 
-    /// Returns the nearest disk among the providers of a share, which has its files.
+    /// Returns the nearest disk among the resources that a share depends on; that disk has the
+    /// share's files.
     fn disk_below(&self, share: ResourceId) -> Result<DiskId, Unfit> {
         let plan = &self.world.plan;
         let providers = plan.model.providers_of(share, |_| true);

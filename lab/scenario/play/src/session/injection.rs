@@ -22,7 +22,7 @@ use crate::report::Target;
 #[derive(Clone, Debug)]
 enum Finding {
     Hit(String),
-    /// It is hit once the backend's processes have confirmed the fault.
+    /// The target counts as hit once the backend's processes have confirmed the fault.
     Told(String),
     /// It has not been hit so far.
     Pending(String),
@@ -139,7 +139,8 @@ impl Injection {
     }
 }
 
-/// Returns the targets of `made`, which is one of the actions (`whole`) of a lab file's fault.
+/// Returns the targets of `made`. `whole` has all backend actions that the lab file's fault
+/// translates to, including `made`.
 fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec<Named> {
     match made {
         Made::Fault(Fault::Machine(node, fault)) => {

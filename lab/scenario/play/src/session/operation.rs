@@ -15,8 +15,8 @@ use crate::fault_domains;
 use crate::operation::Underway;
 
 impl Session {
-    /// Begins an operation at the lowest node that is an active member. The reply to a read stays
-    /// until [`requests::forget`].
+    /// Begins an operation at the active member with the lowest node number. The reply to a read is
+    /// kept until [`requests::forget`].
     ///
     /// # Errors
     /// It names something that does not exist, or no node can be asked.
@@ -27,7 +27,8 @@ impl Session {
                 option,
                 service_switch,
             } => {
-                // The cluster may have been upgraded since the file was read.
+                // Use the current functional level: the cluster may have been upgraded since the
+                // lab file was read.
                 let (release, switch) = (self.world.functional_level(), service_switch.as_deref());
                 let option = file::words::start_option(&self.lab, release, *option, switch);
                 let (option, nodes) = (option.map_err(Unfit::Unplanned)?, self.select(nodes)?);
@@ -75,7 +76,8 @@ impl Session {
             AdminCommand::EvictNode { node } => Some(*node),
             _ => None,
         });
-        // A node that is evicted ends before it could answer.
+        // Prefer a member that is not being evicted, because an evicted node stops before it can
+        // answer.
         let staying = quorate.difference(leaving.collect());
         let at = staying.first().or(quorate.first());
         let at = at.ok_or(Unfit::NobodyToAsk)?;

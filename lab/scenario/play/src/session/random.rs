@@ -1,4 +1,6 @@
-//! The step `random`: which kind of fault comes next, which member it hits, and for how long.
+//! The step `random`: which kind of fault comes next, which member it hits, and for how long. One
+//! kind is the swizzle, which delays the traffic of several nodes in turn and then heals them in
+//! another order.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! Resolves selectors to machines, networks and groups at the moment when a step runs.
+//! Resolves the selectors of a lab file (such as `n1`, `any 2` or `minority`) to machines, networks
+//! and groups at the moment when a step runs.
 
 use base::{GroupId, NetworkId, NodeId, NodeSet};
 use file::model::Selector;
@@ -21,7 +22,7 @@ pub(super) enum Draw {
 pub(super) enum Drawn {
     /// A new draw, for actions.
     Anew,
-    /// A new draw among the members that are neither off nor frozen, for faults.
+    /// A new draw among the members that are neither powered off nor frozen, for faults.
     Victims,
     /// The latest draw of the same selector, for expectations. They must check the nodes that were
     /// acted on, and the same ones at each check.
@@ -256,7 +257,8 @@ impl Session {
         members.filter(picks).map(|member| member.id).collect()
     }
 
-    /// Returns a group's owner. Faults that begin together all get the owner from before the first.
+    /// Returns a group's owner. Faults that begin together all get the same owner: the one from
+    /// before the first of them.
     fn owner(&self, group: GroupId, how: Drawn) -> Option<NodeSet> {
         let owner = match how == Drawn::Victims && self.is_mark_current {
             true => self.mark.owners.get(&group).copied(),

@@ -1,4 +1,4 @@
-//! Picks the sides of a partition or of a link together, so that no machine is on two.
+//! Picks the sides of a partition or of a link together, so that no machine is on two sides.
 
 use base::{NodeId, NodeSet};
 use file::model::{PartitionShape, Selector};

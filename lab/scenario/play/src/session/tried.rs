@@ -14,7 +14,8 @@ pub struct Tried {
     pub request: RequestId,
     /// The remaining parts of the operation.
     pub underway: Underway,
-    /// The incarnation of the asked node's service; an unanswered request is lost when it ends.
+    /// The incarnation (run number) of the asked node's cluster service; an unanswered request is
+    /// lost when that incarnation ends.
     incarnation: u32,
 }
 

@@ -25,9 +25,9 @@ const DISK_DETECTION: Duration = ANSWER_DEADLINE.saturating_add(Duration::from_s
 /// The evidence that a fault was detected before its detection time has passed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Sign {
-    /// No running node has this one in its view.
+    /// No running node has this node in its membership view.
     Removed(NodeId),
-    /// The resource has failed, or is not online on this node, or with `None` on any.
+    /// The resource has failed, or is not online on this node (with `None`: on any node).
     Failed(ResourceId, Option<NodeId>),
     /// The watchdog has stopped this machine, or none of its I/O is still stuck.
     BugCheck(NodeId),
@@ -37,7 +37,8 @@ enum Sign {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Undetected {
-    /// The fault whose healing ends the wait; `None` if the cluster reacts even after that.
+    /// The fault whose healing ends the wait for detection; `None` if the cluster reacts even to
+    /// the healed fault.
     fault: Option<FaultId>,
     sign: Sign,
     until: Timestamp,
@@ -48,9 +49,9 @@ struct Undetected {
 struct Lasting {
     fault: FaultId,
     sign: Sign,
-    /// Its detection time, from each Online of the resource.
+    /// How long the fault may go undetected after each time that the resource comes online.
     time: Duration,
-    /// A health check has failed or timed out under it.
+    /// A health check has failed or timed out while the fault was in force.
     was_found: bool,
 }
 
@@ -69,8 +70,8 @@ impl Detection {
         earliest(&mut self.undetected, world)
     }
 
-    /// Returns the same as [`Self::until`], for detected faults that will fail their resource
-    /// again.
+    /// Returns the earliest end of a detection time among the faults that were detected before and
+    /// will fail their resource again; `None` if there are none.
     pub(super) fn recurs_until(&mut self, world: &dyn Backend) -> Option<Timestamp> {
         earliest(&mut self.recurring, world)
     }
@@ -113,7 +114,8 @@ impl Detection {
                 self.detect(|it| it == Sign::BugCheck(*node));
             }
             What::Notice(node, Notice::EntryPointTimedOut { resource, .. }) => {
-                // Its restart is pending until the I/O completes or the watchdog acts.
+                // If its I/O is stuck, the resource cannot restart until the I/O completes or the
+                // watchdog stops the machine.
                 if world.scripts.stuck_on(*node).any(|it| it == *resource) {
                     add(None, (Sign::BugCheck(*node), SETTLING_MAX));
                 }
@@ -278,7 +280,8 @@ fn detection_times(fault: Fault, world: &dyn Backend) -> Vec<(Sign, Duration)> {
             names.max().map(timed).into_iter().collect()
         }
         Fault::Product(ProductFault::Sql(id, node, _)) => {
-            // At FailureConditionLevel 1, five reports may be missing.
+            // At FailureConditionLevel 1, SQL Server counts as failed only after five missing
+            // health reports, which are due every third of HealthCheckTimeout.
             let server = world.plan.products.sql.get(&id);
             let reports = server.map(|it| it.health_check_timeout / 3 * 5);
             let failure = polled(id, Some(node), reports.unwrap_or_default());

@@ -138,7 +138,8 @@ impl Settling {
         self.active_until = self.active_until.max(until + QUIET + world.info.lateness);
     }
 
-    /// Returns by when the nodes that a repair may bring back have joined, if one has not yet.
+    /// Returns the time by which the nodes that a repair may bring back must have joined; `None` if
+    /// all have.
     fn joins_by(&self, world: &dyn Backend) -> Option<Timestamp> {
         let repaired_at = self.repaired_at?;
         let machines = world.machines.iter();
@@ -176,8 +177,8 @@ fn is_busy(world: &dyn Backend) -> bool {
         })
 }
 
-/// Returns how long the activity that a notice reports will last; `None` if the notice is not part
-/// of a reaction.
+/// Returns how long the activity that a notice (a node's log event) reports will last; `None` if
+/// the notice is not part of a reaction.
 ///
 /// The stages of a regroup do not count, because a node without quorum repeats them for ever.
 fn activity(notice: &Notice) -> Option<Duration> {

@@ -1,4 +1,4 @@
-//! Sentences about the reservations of disks.
+//! Plain sentences about the reservations of disks, for the narrative of a run.
 
 use base::{DiskId, NodeId, Notice};
 use plan::Plan;

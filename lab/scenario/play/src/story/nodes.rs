@@ -1,4 +1,5 @@
-//! Sentences about machines, their cluster services, and the detection of lost nodes.
+//! Builds the sentences of a run's narrative that are about machines, their cluster services, and
+//! the detection of lost nodes.
 
 use std::collections::BTreeMap;
 
@@ -113,7 +114,8 @@ impl Nodes {
         self.views.get(&node).copied().unwrap_or(NodeSet::one(node))
     }
 
-    /// Returns whether a cluster service runs outside the view of a node.
+    /// Returns whether a cluster service runs on a machine that is not in this node's membership
+    /// view.
     pub(super) fn run_without(&self, node: NodeId) -> bool {
         let view = self.view_of(node);
         self.started.keys().any(|it| !view.contains(*it))
@@ -174,7 +176,7 @@ impl Nodes {
     }
 
     /// Returns the sentence for the end of a drain, once the new owners have the roles. The drained
-    /// node logs the end before they do.
+    /// node logs the end of the drain before the new owners log the moves.
     pub(super) fn of_drain(&mut self, roles: &Roles, plan: &Plan) -> Option<Wording> {
         let node = self
             .drained

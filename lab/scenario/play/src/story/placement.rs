@@ -1,4 +1,5 @@
-//! Explains the choice of a role's owner from the inputs of resource control's placement.
+//! Explains in words why the cluster chose a node as a role's owner, from the inputs of that
+//! decision.
 
 use base::{NodeId, NodeSet, Placement, PlacementRule};
 use plan::Names;
@@ -75,7 +76,8 @@ fn reason(
         PlacementRule::NextPreferred => {
             format!("{to} is the next of its preferred owners ({preferred}) that can take it.")
         }
-        // After a failure the search continues after the last owner, skipping earlier list entries.
+        // After a failure the search for an owner starts behind the last owner in the list of
+        // preferred owners, so earlier entries are skipped.
         PlacementRule::NextByNumber if !preferred.is_empty() => format!(
             "No further preferred owner can take it, so the next node by number gets it: {to}."
         ),

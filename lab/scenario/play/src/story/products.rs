@@ -1,4 +1,5 @@
-//! Sentences about availability groups and virtual machines.
+//! Builds the sentences of a run's narrative that are about availability groups and virtual
+//! machines.
 
 use base::{NodeId, Notice, ProductEvent};
 use plan::Plan;

@@ -1,4 +1,4 @@
-//! Sentences about roles and their resources.
+//! Builds the sentences of a run's narrative that are about roles and their resources.
 
 use std::collections::{BTreeMap, BTreeSet};
 

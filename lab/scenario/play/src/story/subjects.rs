@@ -1,10 +1,11 @@
-//! The objects that summary lines are about, and the naming of several of them in one line.
+//! The objects that the lines of a run's summary are about, and the naming of several of them in
+//! one line.
 
 use base::{DiskId, GroupId, NodeId, ResourceId};
 use plan::Plan;
 use top::restype::ResourceKind;
 
-/// A list of names with more characters is left to a line of its own.
+/// A list of names with more characters than this is moved to a line of its own.
 const LIST_LENGTH_MAX: usize = 48;
 /// The most roles, resources or disks that are listed by name; more are counted.
 const LISTED_MAX: usize = 3;
@@ -75,7 +76,7 @@ pub(super) fn named(subjects: &[Subject], plan: &Plan) -> (String, Option<String
     }
 }
 
-/// Lists names with their runs shortened: `n1–n8, n12`.
+/// Lists names with consecutive ones shortened to a range: `n1–n8, n12`.
 fn listed(names: impl Iterator<Item = String>) -> String {
     let mut runs: Vec<Vec<String>> = Vec::new();
     for name in names {

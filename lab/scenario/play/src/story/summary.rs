@@ -1,4 +1,5 @@
-//! Builds the summary of a run: the lines that `run` prints and the page steps through.
+//! Builds the summary of a run: the lines that the command `run` prints and the web page steps
+//! through.
 //!
 //! They are the sentences of the story without its details, the warnings and errors of the event
 //! log, every wait of more than 5 s, and the failures. An event that repeats for many objects is

@@ -1,4 +1,4 @@
-//! Sentences about votes, quorum and the witness.
+//! Builds the sentences of a run's narrative that are about votes, quorum and the witness.
 
 use std::collections::BTreeMap;
 
@@ -17,8 +17,9 @@ pub(super) struct Votes {
 }
 
 impl Votes {
-    /// Records a node's count; returns whether every member of its view has the same total. Until
-    /// then the others have the previous count, and a joining node may count by its old database.
+    /// Records a node's vote count; returns whether every member of its membership view has the
+    /// same total. Until then some members still have the previous count, and a joining node may
+    /// count by its old database.
     fn is_agreed(&mut self, node: NodeId, total: u32, nodes: &Nodes) -> bool {
         let view = nodes.view_of(node);
         self.counted.insert(node, (view, total));
@@ -45,8 +46,8 @@ impl Votes {
                 total,
                 held: true,
             } => {
-                // A stopping node gives up its vote last, so wait for the count of the view without
-                // it.
+                // A node that is stopping gives up its vote last, so ignore its count and wait for
+                // that of the remaining members.
                 if !self.is_agreed(node, *total, nodes) || nodes.is_stopping(node) {
                     return None;
                 }

@@ -21,7 +21,8 @@ use crate::log::{Entry, What, WorldEvent};
 
 pub(super) use reasons::{Limit, Reason};
 
-/// Longer waits are named. The margin leaves out timers of 5 s that fire a little late.
+/// Waits longer than this are reported. The margin leaves out timers of 5 s that fire a little
+/// late.
 const LONG: Duration = Duration::from_millis(5_050);
 
 /// The way in which a wait has ended.
@@ -80,7 +81,8 @@ enum Slot {
     Product,
 }
 
-/// The identity of a wait: the node whose service's end also ends it, its slot, and its subject.
+/// The identity of a wait: a node, if the wait ends with that node's cluster service; its kind; and
+/// its subject.
 type Key = (Option<NodeId>, Slot, Subject);
 
 #[derive(Clone, Copy, Debug)]
@@ -205,8 +207,8 @@ pub(super) struct Waits {
 }
 
 impl Waits {
-    /// Returns the long waits that have ended up to and including an entry. `nodes` must have noted
-    /// it.
+    /// Returns the long waits that have ended up to and including an entry. Call `Nodes::note` with
+    /// the entry first.
     pub(super) fn observe(&mut self, entry: &Entry, nodes: &Nodes, plan: &Plan) -> Vec<Wait> {
         let timers = &mut self.timers;
         timers.advance(entry.at);

@@ -36,8 +36,8 @@ struct Pending {
     writes: Option<u32>,
 }
 
-/// Returns a type whose poll interval can be changed without effect on the lab, preferring the
-/// rarest.
+/// Returns a resource type that the lab does not use, so that its poll interval can be changed
+/// without effect. Rarely used types are preferred.
 fn unused_type(plan: &Plan) -> ResourceKind {
     const RAREST: ResourceKind = ResourceKind::WinsService;
     let all = || ResourceKind::ALL.iter().copied();
@@ -110,8 +110,8 @@ impl Caller {
         if looks.iter().any(|(_, is_answered)| *is_answered) {
             self.answered_at = now;
         }
-        // A call that is still open when the next ones are due is an outage, unless those are
-        // answered.
+        // A call that is still unanswered when the next calls are due counts as an outage, unless a
+        // later call has been answered.
         let open = self
             .pending
             .iter()

@@ -13,16 +13,18 @@ use crate::log::{Entry, What, WorldEvent};
 /// The likelihood that a step is the cause, in ascending order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Relevance {
-    /// It hit something that all nodes share, or the owner outlived it or had stopped before.
+    /// The step hit something that all nodes share. Or it hit the role's owner, but the owner
+    /// survived it or had stopped before.
     Possible,
-    /// It hit a resource or a disk, or is an action.
+    /// The step hit a resource or a disk, or is an administrator's action.
     Role,
-    /// It took the owner away, or is the action that moved the role.
+    /// The step took the role's owner away, or is the action that moved the role.
     Direct,
 }
 
-/// Returns the latest of the most relevant steps since the server's previous start. A fault of
-/// another node is never the cause. `steps` are in chronological order.
+/// Returns the step that most likely caused a failover: of the steps since the server's previous
+/// start, the latest one with the highest [`Relevance`]. A fault of a node other than the owner is
+/// never the cause. `steps` are in chronological order.
 pub(super) fn of<'a>(
     failover: &Failover,
     (log, plan): (&[Entry], &Plan),

@@ -37,7 +37,8 @@ const WRITE_CHARACTERS_MAX: usize = 80;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
     Scenario,
-    /// Nothing is started, because the server runs on a crash state.
+    /// No command is started, because the server is being tested on a crash state (disk contents
+    /// after a simulated power loss).
     Paused,
     /// The scenario ended at `since`. One more write must be acknowledged, to end the last outage.
     LastWrite {
@@ -344,7 +345,8 @@ impl CommandClient {
         }
     }
 
-    /// Returns whether values are missing, in a lab that distinguishes a stale read from a loss.
+    /// Returns whether missing values may still reappear: some are missing, and the lab file
+    /// distinguishes a stale read from a loss.
     fn may_come_back(&self) -> bool {
         let mut rules = self.commands.forbidden.iter().chain(&self.commands.allowed);
         rules.any(|it| *it == Anomaly::StaleRead) && self.history.missing().next().is_some()

@@ -1,4 +1,5 @@
-//! The methods of a workload that drills use.
+//! The methods of a workload that drills use. A drill is a ready-made scenario that injects faults,
+//! round after round, while the workload writes to a user's server.
 
 use base::{GroupId, Timestamp};
 
@@ -44,7 +45,8 @@ impl Record {
         }
     }
 
-    /// Pauses it for crash states, or resumes it; returns whether none of its commands runs.
+    /// Pauses the workload while its server is tested on crash states (disk contents after a
+    /// simulated power loss), or resumes it; returns whether none of its commands runs.
     pub(crate) fn set_paused(&mut self, is_paused: bool) -> bool {
         self.failovers.is_paused = is_paused;
         self.command_client_mut()

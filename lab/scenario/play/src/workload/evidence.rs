@@ -58,9 +58,11 @@ pub(super) fn doubt(
 /// The inputs, besides the run's faults, that decide whether a workload's writes were at risk.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Stakes {
-    /// How many crash states its server has recovered from.
+    /// How many crash states (disk contents after a simulated power loss) the workload's server has
+    /// recovered from.
     pub(super) crash_states: usize,
-    /// From `lab: 4`: a server without a mounted disk must also have failed at least once.
+    /// From `lab: 4`: for a conclusive result, a server without a mounted disk must have failed at
+    /// least once.
     pub(super) needs_failure: bool,
 }
 
@@ -128,9 +130,10 @@ fn has_torn(disk: DiskId, backend: &dyn Backend) -> bool {
     })
 }
 
-/// Returns a doubt if the application's data is not on the role's disks, since data elsewhere
-/// survives a power-off even if it was not synced. Each disk must have been written to, and one of
-/// them while writes were acknowledged: a lock file from the server's start is not enough.
+/// Returns why the result is inconclusive, if the application's data is not on the role's disks,
+/// since data elsewhere survives a power-off even if it was not synced. Each disk must have been
+/// written to, and one of them while writes were acknowledged: a lock file from the server's start
+/// is not enough.
 fn unused_disk(
     client: &CommandClient,
     failovers: &Failovers,

@@ -48,15 +48,17 @@ impl Failover {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Failovers {
     roles: BTreeMap<GroupId, Role>,
-    /// The most resources that the cluster has had.
+    /// The most resources that the cluster has had so far, to notice when a step creates one.
     resources: usize,
     /// How many entries were read.
     read: usize,
     /// In the order of their times.
     all: Vec<Failover>,
-    /// The server runs on crash states, and its starts do not count.
+    /// The server is being tested on crash states (disk contents after a simulated power loss), so
+    /// its starts do not count.
     pub(super) is_paused: bool,
-    /// The rounds of drills. Each ends with a write, so starts within one need none of their own.
+    /// The rounds of drills (ready-made fault scenarios). Each round ends with a write, so a start
+    /// of the server within a round needs no write of its own to be verified.
     pub(super) rounds: Vec<Range<Timestamp>>,
 }
 
@@ -111,7 +113,7 @@ impl Failovers {
         entries: &[Entry],
         plan: &Plan,
     ) -> Option<Timestamp> {
-        // A step may create the server.
+        // A step has created a resource, which may be the server, so read the log again.
         if plan.model.resources.len() > self.resources {
             *self = Self {
                 rounds: std::mem::take(&mut self.rounds),
@@ -180,7 +182,8 @@ impl Failovers {
         empty.find_map(|period| {
             let is_first = !has_write(Timestamp::ZERO..period.time().start);
             let when = match (period.after, period.before) {
-                // A server may need several attempts at its first start.
+                // Restarts before the first write are fine: a server may need several attempts at
+                // its first start.
                 (_, Some(next)) if is_first && next.from == next.to => return None,
                 (_, Some(next)) if is_first => format!(
                     "before {}, so none could be lost; let the workload `run` first",

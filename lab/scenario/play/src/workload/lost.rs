@@ -52,8 +52,9 @@ impl Suspects<'_> {
         ranges.filter_map(|it| self.range(it)).collect()
     }
 
-    /// Returns the index of the first failover between a value's last sighting and its first miss;
-    /// without one, `Err` with the index of the first step after its write began.
+    /// Returns the index of the first failover after the server last had a lost value and before a
+    /// read first lacked it. Without such a failover, returns `Err` with the index of the first
+    /// step after the value's write began.
     fn suspect(self, write: &Lost<'_>) -> Result<usize, usize> {
         let place = self.failovers.partition_point(|it| it.at <= write.stored);
         match self.failovers.get(place) {

@@ -1,4 +1,5 @@
-//! Runs each workload's read against a server on a crash state.
+//! Runs each workload's read command against a server that was started on a crash state (disk
+//! contents as a power loss could have left them).
 
 use std::time::Duration;
 

@@ -93,7 +93,8 @@ impl Server {
         )
     }
 
-    /// Returns whether the role is still where its crash states are mounted.
+    /// Returns whether the role is still on the node where its crash states (disk contents after a
+    /// simulated power loss) are mounted.
     pub(super) fn is_in_place(&self, world: &dyn Backend) -> bool {
         Observer::of(world).group(self.role).owner() == Some(self.owner)
     }

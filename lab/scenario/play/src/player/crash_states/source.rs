@@ -1,4 +1,5 @@
-//! The crash states of a step: drawn from a recording, or saved by an earlier run.
+//! The crash states (disk contents as a power loss could leave them) that a step tests: drawn from
+//! a recording of disk writes, or saved by an earlier run.
 
 use std::path::Path;
 

@@ -1,4 +1,5 @@
-//! Finds the log entry that caused a move, from which its duration is counted.
+//! Finds the log entry that caused a group's move to another node, from which the move's duration
+//! is counted.
 
 use std::time::Duration;
 

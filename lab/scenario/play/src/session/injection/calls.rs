@@ -1,5 +1,5 @@
-//! Checks whether a fault of some entry points of a resource has hit, which takes a call that the
-//! fault applies to.
+//! Checks whether a fault of some entry points of a resource has hit. It has once the cluster has
+//! made a call that the fault applies to.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -22,7 +22,7 @@ pub(super) struct Probe {
     resource: ResourceId,
     behaviour: Behaviour,
     scope: Scope,
-    /// The nodes of the whole fault: a call on one of them is enough.
+    /// All nodes that the fault applies to: a call on one of them is enough.
     nodes: Vec<Option<NodeId>>,
     id: Option<FaultId>,
     /// How many entries of the log were read.
@@ -59,7 +59,8 @@ pub(super) fn of(
             .snapshot(node)
             .and_then(|it| it.running.get(&resource));
         match state {
-            // The fault decides the result of a pending Online, but does not slow it down.
+            // An Online call that is already pending counts as hit, since the fault decides its
+            // result. A fault that only slows calls down does not affect it.
             Some(ResourceState::OnlinePending) if !matches!(behaviour, Behaviour::Slow(_)) => {
                 probe.call(EntryName::Online);
             }
@@ -67,7 +68,8 @@ pub(super) fn of(
             _ => {}
         }
     }
-    // Every node reads and writes a shared volume, without calling its entry points.
+    // Stuck I/O hits a shared volume at once: every node reads and writes the volume without
+    // calling its entry points.
     let settings = world.plan.model.resources.get(&resource);
     let is_shared = settings.is_some_and(|it| it.parameters.shared_disk().is_some());
     probe.is_called |= is_shared && behaviour == Behaviour::Stuck;

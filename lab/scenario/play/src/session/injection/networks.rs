@@ -39,7 +39,7 @@ struct Draft {
 /// The identity of a target: a network, an adapter, or (without a network) one end of links.
 type Key = (Option<Station>, Option<NetworkId>);
 
-/// Returns the targets of network rules. One that the fault cannot affect is omitted if only a
+/// Returns the targets of network rules. A target that the fault cannot affect is omitted if only a
 /// pattern has picked it and other targets remain.
 pub(super) fn of(
     rules: &[Rule],
@@ -93,7 +93,7 @@ fn affects(rule: Rule, (station, _): Key, peers: Stations, world: &dyn Backend) 
     let networks = &world.networks;
     let linked = |it, on| Stations(networks.wired(it, on).0 & peers.0);
     if rule.cut().is_some() {
-        // Machines that no network connects are apart already.
+        // Machines that no network connects are already separated, without this fault.
         let all = || world.plan.settings.networks.keys();
         let is_apart = |it| all().all(|on| linked(it, *on).0 == 0);
         return station.is_none_or(|it| linked(it, network).0 != 0 || is_apart(it));
@@ -104,7 +104,7 @@ fn affects(rule: Rule, (station, _): Key, peers: Stations, world: &dyn Backend) 
     ends.any(|it| linked(it, network).0 & senders.0 != 0)
 }
 
-/// Returns the stations whose traffic on a network is real packets, which can be delayed, damaged
+/// Returns the machines whose traffic on a network is real packets, which can be delayed, damaged
 /// or partly lost.
 fn senders(network: NetworkId, world: &dyn Backend) -> Stations {
     let plan = &world.plan;

@@ -1,4 +1,5 @@
-//! Checks whether a fault has hit a resource, the product behind one, or the directory.
+//! Checks whether a fault has hit a resource, the product behind one (such as SQL Server), or the
+//! lab's Active Directory and DNS.
 
 use base::{NodeId, NodeSet, ResourceId, ResourceState};
 use surroundings::Fault;
@@ -76,8 +77,8 @@ impl Probe {
     }
 }
 
-/// Returns the target of a directory fault. The directory and the products are models in this
-/// process, so a fault has hit if its target exists.
+/// Returns the target of a fault of Active Directory or DNS. These services and the products are
+/// models in this process, so a fault has hit if its target exists.
 pub(super) fn of_directory(fault: DirectoryFault, world: &dyn Backend) -> Named {
     let (plan, directory) = (&world.plan, world.outside.names());
     let has_domain = plan.directory.as_ref().is_some_and(|it| it.has_accounts);

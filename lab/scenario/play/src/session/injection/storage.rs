@@ -63,7 +63,8 @@ pub(super) fn of_witness(from: NodeSet, world: &dyn Backend) -> Vec<Named> {
 pub(super) fn of_reservation(disk: DiskId, by: Option<NodeId>, world: &dyn Backend) -> Named {
     let probe = match world.holder(disk) {
         None => super::Probe::Known(Finding::missed("no node holds its reservation")),
-        // The target identifies initiators, so another one on the same node can preempt.
+        // The SCSI target tells initiators apart, not nodes, so another initiator on the holder's
+        // own node can preempt the reservation.
         Some(holder) if Some(holder) == by => super::Probe::Known(Finding::hit(
             "another initiator on its holder has preempted the reservation",
         )),

@@ -32,7 +32,8 @@ impl Form {
         Self { place, ..self }
     }
 
-    /// Derives an "each of …" form from the sentence `say`, in which `words` name the subject.
+    /// Derives a form for several subjects ("each of …") from the singular sentence `say`, in which
+    /// `words` name the subject.
     fn each(say: &str, words: &str, subject: Subject) -> Option<Self> {
         let (before, after) = say.strip_suffix('.')?.split_once(words)?;
         let before = match before.trim_end().trim_end_matches(" resource") {

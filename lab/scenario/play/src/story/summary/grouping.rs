@@ -1,5 +1,5 @@
-//! Merges items that report the same event for several objects at about the same time into one
-//! line.
+//! Merges the items of a run's summary that report the same event for several objects at about the
+//! same time into one line.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,9 +17,11 @@ use crate::story::{ECHO, Topic};
 /// Faults within this time count as simultaneous. Others stay on separate lines, because their
 /// order and spacing may affect the outcome.
 const SIMULTANEOUS: Duration = Duration::from_millis(250);
-/// Virtual machines start and migrate one after another, with pauses up to this.
+/// Virtual machines start and migrate one after another, so their events share a line if they are
+/// at most this far apart.
 const MACHINE_GAP: Duration = Duration::from_secs(60);
-/// Fewer roles or resources keep their own sentences, which give reasons.
+/// The fewest roles or resources that are merged into one line. Fewer keep their own sentences,
+/// which give reasons.
 const ROLES_MIN: usize = 3;
 /// The longest time from a node's detection as down to its removal, for both to share a line.
 const REMOVAL_GAP: Duration = Duration::from_secs(30);
@@ -87,7 +89,8 @@ impl Grouping {
         if let Some(group) = self.groups.get_mut(place) {
             if let Some(form) = &item.form {
                 group.subjects.insert(form.subject);
-                // Among forms about nodes, only a detection has a `place`.
+                // Of the items about nodes, only "detected as down" has a `place` (the node that
+                // detected it).
                 if matches!(form.subject, Subject::Node(_)) && form.place.is_some() {
                     self.detections.insert(form.subject, place);
                 }

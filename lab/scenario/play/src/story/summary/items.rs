@@ -1,4 +1,5 @@
-//! Selects the log entries that go into a summary, and marks those that shortening must keep.
+//! Selects the log entries that go into the summary of a run, and marks those that must stay when
+//! the summary is shortened.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,15 +21,16 @@ use crate::story::{Sentence, Topic};
 /// The origin of an item's text.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Source {
-    /// A sentence of the story.
+    /// A sentence of the story, the run's full narrative.
     Story,
     /// A resource has failed.
     Failure,
     /// A notice of the event log, which several nodes may log identically.
     EventLog,
-    /// A node was removed, which belongs to the line of its detection if there is one.
+    /// A node was removed from the cluster. This joins the line that reports the node as detected
+    /// down, if there is one.
     Removal(NodeId),
-    /// A wait, whose words are made from its form.
+    /// A long wait of the cluster; its text is built from the item's `form`.
     Wait(Wait),
 }
 
@@ -43,7 +45,7 @@ pub(super) struct Item {
     pub(super) form: Option<Form>,
     pub(super) id: Option<u16>,
     pub(super) is_decisive: bool,
-    /// The roles that go down with it.
+    /// The roles that go down with this event.
     pub(super) lost: Vec<Subject>,
 }
 
@@ -85,7 +87,8 @@ pub(super) struct Selector {
 }
 
 impl Selector {
-    /// Returns the item for an entry, if the summary needs one. `nodes` must have noted the entry.
+    /// Returns the item for an entry, if the summary needs one. Call `Nodes::note` with the entry
+    /// first.
     pub(super) fn select(
         &mut self,
         entry: &Entry,
@@ -234,7 +237,7 @@ fn summary_only_sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<(
         Notice::AntiAffinityConflict { .. } | Notice::DiskWithoutReservations { .. } => {
             logged(Source::EventLog)
         }
-        // The story has a sentence for these, and omits only their repetitions.
+        // The story has sentences for these notices. One that has none here is a repetition.
         Notice::Halted { .. }
         | Notice::OfProduct { .. }
         | Notice::NodeIsolated { .. }

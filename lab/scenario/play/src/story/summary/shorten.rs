@@ -37,7 +37,8 @@ pub fn shorten(lines: &[Line]) -> Vec<Row<'_>> {
     let is_minor = |row: &Row<'_>| matches!(row, Row::Line(it) if !it.is_decisive);
     let mut shown = Vec::new();
     for run in head.chunk_by(|one, other| is_minor(one) && is_minor(other)) {
-        // A fold takes a row too.
+        // The row that counts the omitted lines takes a row itself, so omitting one line saves
+        // nothing.
         if run.len() > 1 && excess > 0 {
             excess = excess.saturating_sub(run.len() - 1);
             shown.push(Row::Folded(run.len()));
@@ -52,7 +53,7 @@ pub fn shorten(lines: &[Line]) -> Vec<Row<'_>> {
 fn count_repeats(lines: &[Line]) -> Vec<Row<'_>> {
     let mut alike: BTreeMap<_, Vec<(usize, &Line)>> = BTreeMap::new();
     for (place, line) in lines.iter().enumerate() {
-        // Waits that differ only in their measured length are alike.
+        // Waits that differ only in their measured length count as the same line.
         let say = line.sentence.say.as_str();
         let words = say.split_once(" s for ").map_or(say, |it| it.1);
         let key = (words, say.split(' ').next(), &line.names);

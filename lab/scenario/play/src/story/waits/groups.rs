@@ -1,4 +1,5 @@
-//! Waits of whole groups: for an owner, for a lost owner to stop, and for other groups.
+//! Finds in a run's log the long waits of whole groups: for an owner, for a lost owner to stop, and
+//! for other groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +19,8 @@ const OWN_PERIOD: &str = "ResiliencyPeriod";
 
 #[derive(Debug, Default)]
 pub(super) struct Groups {
-    /// The groups that have had an owner. These and the lab file's exist when a cluster forms.
+    /// The groups that have had an owner. These, and the groups of the lab file, exist when a
+    /// cluster forms.
     placed: BTreeSet<GroupId>,
     /// The groups whose ResiliencyPeriod an administrator has set.
     with_own_period: BTreeSet<GroupId>,
@@ -133,7 +135,8 @@ fn of_owner(timers: &mut Timers, node: NodeId, notice: &Notice, plan: &Plan) {
             };
             let timeout = plan.model.cluster.group_dependency_timeout;
             timers.end_by(here(Slot::Provider, group), timeout);
-            // The lost owner may announce its end, which shortens the wait.
+            // End the wait for the lost owner too: it may have announced that it stopped, which
+            // shortens the wait.
             let mut providers = plan.model.of_group(group);
             if !providers.any(|it| disk_of(plan, it.0).is_some()) {
                 timers.end(here(Slot::LostOwner, group), Early);

@@ -1,4 +1,5 @@
-//! Waits of machines and their cluster services: for starts, heartbeats, quorum and disks.
+//! Finds in a run's log the long waits of machines and their cluster services: for starts,
+//! heartbeats, quorum and disks.
 
 use std::time::Duration;
 
@@ -203,7 +204,8 @@ fn of_quorum(timers: &mut Timers, node: NodeId, notice: &Notice, nodes: &Nodes, 
     }
 }
 
-/// Returns the wait before a witness answers, other than the challenge of a disk.
+/// Returns the wait before a witness answers, other than the wait for a disk's holder to defend its
+/// reservation.
 fn witness_delay(plan: &Plan) -> Option<Reason> {
     match plan.settings.witness {
         Witness::Share | Witness::Cloud => Some(reasons::WITNESS.by("ArbitrationDelay")),

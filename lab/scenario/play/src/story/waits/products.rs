@@ -1,4 +1,5 @@
-//! Waits of availability groups, virtual machines and Storage Spaces Direct.
+//! Finds in a run's log the long waits of availability groups, virtual machines and Storage Spaces
+//! Direct.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,8 +19,8 @@ pub(super) struct Products {
 }
 
 impl Products {
-    /// Begins a primary's wait for a secondary that has gone off. The secondary cannot log the end
-    /// of that wait, so it gets a due time.
+    /// Begins a primary's wait for a secondary whose machine has gone off. The secondary cannot log
+    /// the end of that wait, so the wait gets a fixed end time.
     pub(super) fn of_world(&mut self, timers: &mut Timers, event: &WorldEvent, plan: &Plan) {
         let (WorldEvent::PowerOff(node) | WorldEvent::BugCheck(node, _)) = *event else {
             return;

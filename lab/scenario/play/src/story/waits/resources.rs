@@ -1,4 +1,4 @@
-//! Waits of resources: for health checks, entry points and restarts.
+//! Finds in a run's log the long waits of resources: for health checks, entry points and restarts.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -169,7 +169,8 @@ impl Resources {
             return;
         };
         let healthy = std::mem::replace(since, timers.now);
-        // Without a fault of this resource, assume the latest fault if it is within one interval.
+        // If no fault targeted this resource, count from the latest fault of any kind, provided
+        // that it is at most one check interval ago.
         let other = timers.last_fault.map(|it| it.max(healthy));
         let other = other.filter(|it| timers.now.since(*it) <= interval.saturating_add(CALL_TIME));
         if let Some(began) = aimed.or(other) {
@@ -191,7 +192,7 @@ fn finding(notice: &Notice, plan: &Plan) -> Option<(ResourceId, Reason, Duration
             let reason = reasons::CHECK.by("LooksAlivePollInterval");
             (resource, reason, intervals(resource)?.looks_alive_interval)
         }
-        // These events come from the thorough check of a name.
+        // These events come from the IsAlive check of a network name.
         Notice::IsAliveFailed { resource }
         | Notice::NetworkName {
             resource,

@@ -1,4 +1,5 @@
-//! Waits for heartbeats on one network, while the peer is still reachable on another.
+//! Finds in a run's log the long waits for heartbeats on one network, while the peer is still
+//! reachable on another.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -19,7 +19,8 @@ const ANOMALIES: [Anomaly; 4] = [
 ];
 
 impl CommandClient {
-    /// Returns the result. `further_doubt` is called if all was read back, and nothing is wrong.
+    /// Returns the result of the workload. If all writes were read back and nothing is wrong,
+    /// `further_doubt` may still give a reason why the result is inconclusive.
     pub(in crate::workload) fn assess(
         &self,
         suspects: Suspects<'_>,
@@ -93,7 +94,8 @@ impl CommandClient {
                 first?,
                 format!("a read lacked {values}, which a later one had"),
             ),
-            // Without a first read they may be from an earlier run.
+            // Without a read at the start, numbers that this run never wrote may be from an earlier
+            // run.
             Anomaly::UnwrittenValue if !self.history.has_first_read() => return None,
             Anomaly::UnwrittenValue => (first?, format!("a read had {values}, which nobody wrote")),
             Anomaly::Duplicate => (
@@ -129,8 +131,8 @@ impl CommandClient {
     }
 
     /// Returns the error of a typical failed write within `time`, as a suffix for a sentence; empty
-    /// if none failed. It takes the middle one, because the first and the last fail while the
-    /// server starts or stops.
+    /// if none failed. It takes the middle one of the failed writes, because the first and the last
+    /// fail while the server starts or stops.
     pub(crate) fn error_within(&self, time: Range<Timestamp>) -> String {
         let failed = self.failed().filter(|it| time.contains(&it.started));
         let failed: Vec<&Write> = failed.collect();
@@ -210,7 +212,8 @@ impl CommandClient {
         doubt.or_else(further_doubt)
     }
 
-    /// Returns a doubt if a read has numbers from another source, which could mask lost writes.
+    /// Returns why the result is inconclusive, if a read has numbers from another source, which
+    /// could mask lost writes.
     fn foreign(&self) -> Option<String> {
         let is_allowed = self.commands.allowed.contains(&Anomaly::UnwrittenValue);
         let mut found = self.history.found(Anomaly::UnwrittenValue).into_keys();
@@ -221,7 +224,8 @@ impl CommandClient {
         ))
     }
 
-    /// Returns a doubt if no write was acknowledged before the last fault, so none could be lost.
+    /// Returns why the result is inconclusive, if no write was acknowledged before the last fault,
+    /// so none could be lost.
     fn untested(&self, disruptions: &[Disruption]) -> Option<String> {
         let last_fault = disruptions.iter().rfind(|it| it.is_fault);
         let last = last_fault.or(disruptions.last())?;

@@ -1,4 +1,5 @@
-//! Computes and checks the numbers that a read must print after the server starts on a crash state.
+//! Computes and checks the numbers that a workload's read command must print after the server
+//! starts on a crash state (disk contents as a power loss could have left them).
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! The output of a read.
+//! Parses the output of a `command` workload's read command, which prints the stored numbers one
+//! per line.
 
 use std::collections::BTreeSet;
 
@@ -31,12 +32,14 @@ impl Numbers {
                        had its output open";
             return Err(why.to_owned());
         }
-        // A pipeline exits with the code of its last command, whatever happened to the client.
+        // Treat error output without any numbers as a failure: a pipeline exits with the code of
+        // its last command, even if the client failed.
         if read.stdout.trim().is_empty() && !read.stderr.trim().is_empty() {
             return Err(format!("printed only errors{}", read.output()));
         }
         let mut numbers = Self::default();
-        // After a power-off, a file has zero bytes in place of what was appended and not synced.
+        // Split at zero bytes too: after a power-off, a file has them in place of data that was
+        // appended and not synced.
         let lines = read.stdout.split(['\n', '\0']).map(str::trim);
         lines
             .filter(|it| !it.is_empty())

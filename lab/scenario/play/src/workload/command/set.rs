@@ -46,7 +46,7 @@ pub(super) struct Value {
     pub(super) known: Timestamp,
     /// The latest time at which the server surely had it.
     pub(super) stored: Timestamp,
-    /// The end of the first read since then, if that lacked it.
+    /// The end of the first read after `stored`, if that read lacked the value.
     pub(super) missed: Option<Timestamp>,
 }
 
@@ -55,9 +55,9 @@ pub(super) type Found = BTreeMap<i64, Timestamp>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct SetHistory {
-    /// In the order of their numbers, which is that of their starts.
+    /// The writes in the order of their numbers, which is also the order in which they began.
     pub(super) writes: Vec<Write>,
-    /// Reads never overlap each other.
+    /// The reads, which never overlap each other.
     pub(super) reads: Vec<Read>,
     pub(super) values: BTreeMap<i64, Value>,
     /// The result of the first read during the scenario if it has values of an earlier run, or else
@@ -119,7 +119,8 @@ impl SetHistory {
         let is_new = |it: &i64| !self.values.contains_key(it) && self.write(*it).is_none();
         let foreign: Vec<i64> = numbers.all.iter().copied().filter(is_new).collect();
         if is_first {
-            // With old data present, the numbers written so far may come from the earlier run.
+            // If the store has numbers from an earlier run, any number in this read may be one of
+            // them, even one that this run has written too.
             let has_old = foreign.iter().any(|it| *it > 0);
             self.inherited = Some(numbers.all.iter().copied().filter(|_| has_old).collect());
         } else {
