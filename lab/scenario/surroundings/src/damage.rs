@@ -44,7 +44,8 @@ pub fn damaged(
         ) => content.clear(),
         (DatabaseDamage::Corrupt, FileName::Hive) => {
             let middle = content.len() / 2;
-            // A fixed pattern, so that doing it twice does not undo it.
+            // Write a fixed pattern instead of flipping bits, so that damaging the file twice does
+            // not repair it.
             content
                 .iter_mut()
                 .skip(middle)

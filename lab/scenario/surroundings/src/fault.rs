@@ -16,7 +16,7 @@ pub struct FaultId(pub u64);
 /// A fault of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MachineFault {
-    /// The power goes; healing brings it back.
+    /// The machine loses power; healing the fault powers it on again.
     PowerOff,
     /// The machine stops at once and boots again by itself.
     Crash,
@@ -66,7 +66,7 @@ pub enum Fault {
     TableCorrupted(DiskId),
     /// The first file of a share, which is on this disk, cannot be read until healing.
     FirstFileCorrupted(ResourceId, DiskId),
-    /// The power of an array goes and comes back at once.
+    /// The array with this index loses power and regains it at once.
     ArrayPower(usize),
     /// A fault of a resource's entry point calls; a restart does not repair it.
     Resource(ResourceId, Behaviour, Scope),
@@ -81,7 +81,7 @@ pub enum Fault {
     Lost(ResourceId, Check),
     /// These nodes do not reach the witness.
     WitnessUnreachable(NodeSet),
-    /// A fault of the directory services.
+    /// A fault of the lab's Active Directory, DNS or WINS.
     Directory(DirectoryFault),
     /// A fault of SQL Server, Hyper-V or Storage Spaces Direct.
     Product(ProductFault),

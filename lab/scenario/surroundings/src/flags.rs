@@ -1,9 +1,9 @@
 //! Flags of shares, such as access-based enumeration (SHI1005_FLAGS 0x0800), and the program that
 //! sets them.
 //!
-//! Facts: ABE-1 to ABE-3: the share has no property for the flag, so a generic application of its
-//! group sets it whenever the virtual server comes up. The simulator runs no programs, but it
-//! emulates this one command of a generic application.
+//! Source: clauses ABE-1 to ABE-3. The File Share resource has no property for the flag, so a
+//! Generic Application resource in the same group sets it whenever the virtual server comes up. The
+//! simulator runs no programs, but it emulates this one command of a Generic Application.
 
 use std::str::FromStr;
 

@@ -1,6 +1,7 @@
 //! The environment of a lab's nodes, shared by all backends: networks and their faults, the witness
-//! share, the directory, scripted resource faults, product models, and the initial contents of
-//! disks. Start at [`Fault`], [`net::Networks`] and [`outside::Outside`].
+//! share, Active Directory and DNS, scripted resource faults, models of SQL Server, Hyper-V and
+//! Storage Spaces Direct, and the initial contents of disks. Start at [`Fault`], [`net::Networks`]
+//! and [`outside::Outside`].
 //!
 //! Everything here is a plain value. The simulator drives it with virtual time, real labs with the
 //! wall clock.

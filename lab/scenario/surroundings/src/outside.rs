@@ -44,9 +44,11 @@ pub struct Outside {
     machines: BTreeMap<Thing, (Station, Option<NodeId>)>,
     /// The ARP caches: for each machine and address, the node that announced it last.
     neighbours: BTreeMap<(Station, String), NodeId>,
-    /// The directory in which names are registered; records stay when their name goes offline.
+    /// The lab's Active Directory and DNS, in which names are registered; records stay when their
+    /// name goes offline.
     names: Names,
-    /// Names that are online and whose records follow their addresses, as last published.
+    /// The online names whose DNS records must change when their addresses do, each with its
+    /// parameters as last published.
     following: BTreeMap<(NodeId, ResourceId), ResourceParameters>,
     /// The share that each resource has served last.
     shares: BTreeMap<ResourceId, Thing>,
@@ -55,7 +57,7 @@ pub struct Outside {
     /// The outcomes that the hosts of network names have not reported yet.
     reports: BTreeMap<ResourceId, Outcome>,
     runs: BTreeMap<ResourceId, NodeSet>,
-    /// The resources that `runs` has on more than one node.
+    /// The resources that run on more than one node, according to `runs`.
     twice: BTreeSet<ResourceId>,
     changes: Vec<RunChange>,
     memory: memory::Memory,
@@ -429,7 +431,7 @@ impl Outside {
         networks: &Networks,
     ) -> bool {
         match (check, parameters) {
-            // A name checks the addresses that it was registered with.
+            // For a network name, this check tests the addresses that the name was registered with.
             (Check::AddressEntry, ResourceParameters::NetworkName { addresses, .. }) => {
                 addresses.iter().all(|it| self.has_address(node, it))
             }

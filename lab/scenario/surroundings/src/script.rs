@@ -15,7 +15,7 @@ pub enum Behaviour {
     Slow(Duration),
     /// No call returns until the script is gone.
     Hung,
-    /// As `Hung`, in a driver: the host cannot be ended while a call is outstanding.
+    /// Calls hang in a driver, so the resource host cannot be ended while one is outstanding.
     Stuck,
     /// Calls fail with this error.
     Refusing(u32),
@@ -23,7 +23,7 @@ pub enum Behaviour {
     Crashing,
     /// Its checkpoints cannot be restored.
     FailingRestore,
-    /// Checks answer yes and no by turns.
+    /// Health checks succeed and fail by turns.
     Flapping,
     /// The checks return these fixed results, whatever the real state. With `looks_alive: true,
     /// is_alive: false` only IsAlive detects a failure; with both `false` the resource is broken.

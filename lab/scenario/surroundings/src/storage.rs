@@ -53,9 +53,10 @@ impl Rule {
 /// The network location of an array.
 #[derive(Clone, Debug)]
 pub struct Portals {
-    /// Its station.
+    /// Its identity on the lab's networks.
     pub station: Station,
-    /// The network of each portal; none at all: one path that crosses no network.
+    /// The network of each portal. If there are none, each node has one path to the array that
+    /// crosses no network.
     pub networks: Vec<NetworkId>,
 }
 

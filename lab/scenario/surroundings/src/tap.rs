@@ -1,5 +1,5 @@
-//! Records frames as an observer with the keys would see them, for the conformance cases about
-//! messaging and security.
+//! Records the frames (messages) between nodes as an observer with the encryption keys would see
+//! them, for the conformance cases about messaging and security.
 //!
 //! Heartbeats are omitted, and recording stops at a limit, so it suits only short cases.
 
@@ -38,13 +38,14 @@ pub struct FrameSeen {
     /// The service that sent it: `unicast`, `multicast`, `causal`, `request`, `reply`,
     /// `acknowledge`, `repair`, `forward`, `membership`, `host` or `security`.
     pub service: &'static str,
-    /// The message type, after the name of its manager if it has one, such as `gum commit`.
+    /// The message type, after the name of the sending component of the cluster service if there is
+    /// one, such as `gum commit`.
     pub word: String,
     /// Its sequence number, per view and sender.
     pub sequence: Option<u64>,
     /// Epoch of the view that it belongs to.
     pub view: Option<u64>,
-    /// The id of the round that it belongs to.
+    /// The id of the request that it is or that it answers.
     pub request: Option<u64>,
     /// For a causal multicast: the number of multicasts that its vector time stamp puts before it.
     pub after: Option<u64>,

@@ -18,7 +18,8 @@ pub fn volume_of(plan: &Plan, disk: &plan::Disk) -> Vec<volume::Piece> {
     };
     let name = plan.names.disks.get(usize::from(disk.id.0));
     let label = name.map_or("", |name| name.lun.as_str());
-    // Reserve space, since any disk may later become a shared volume, and a large one the witness.
+    // Reserve space in the volume, since any disk may later become a shared volume, and a large
+    // disk may become the witness.
     let reserve = match disk.can_be_witness() {
         _ if disk.mount.is_some() => volume::Reserve::Linux,
         true => volume::Reserve::Both,

@@ -1,4 +1,5 @@
-//! Manages the computer objects of a cluster's names: which account sends which directory request.
+//! Manages the computer objects of a cluster's network names in the lab's Active Directory: which
+//! account sends which request.
 //!
 //! The lifecycle itself is `directory::computer`. Facts: reference section 8. From 2008 on the
 //! cluster name object (CNO) creates and repairs the objects of the other names; before, the
@@ -234,7 +235,8 @@ impl Accounts {
             false => format!("{}$", self.cluster),
         };
         match store.by_account(&asks) {
-            // The CNO's own lifecycle detects problems with the CNO.
+            // For work on the CNO itself, skip the logon check: the CNO's lifecycle detects its own
+            // problems.
             _ if computer.settings.role == Role::ClusterName => Ok(computer
                 .kept
                 .guid
@@ -375,7 +377,7 @@ fn add_service_account(store: &mut Store, now: WallTime, entropy: &mut dyn Entro
             ("userAccountControl".into(), value(NORMAL_ACCOUNT)),
         ],
     };
-    // If this fails, names report the missing account when they come online.
+    // Ignore a failure: network names report the missing account when they come online.
     let _named_when_it_is_missed = store.create(&new, &mut Call::new(Caller::System, now, entropy));
 }
 

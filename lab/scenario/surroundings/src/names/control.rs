@@ -1,5 +1,5 @@
-//! Handles the control codes of network names that use the directory, such as an administrator's
-//! Repair.
+//! Handles the control codes of network names that use Active Directory or DNS, such as an
+//! administrator's Repair.
 //!
 //! Facts: MS-CMRP 3.1.4.3.1 (codes), reference section 8. Outputs are bytes in the format of
 //! Windows Server's API. Codes that only read the cluster database are not handled here.
@@ -19,7 +19,7 @@ const REGISTER_DNS_RECORDS: u32 = 0x0100_0172;
 const GET_DNS_NAME: u32 = 0x0100_0175;
 /// Delete the computer object; the input is its GUID as text.
 const DELETE_OBJECT: u32 = 0x0100_017e;
-/// A new password for the computer object.
+/// Set a new password for the computer object.
 const RESET_OBJECT: u32 = 0x0100_0185;
 /// Repair the computer object, or create it again.
 pub const REPAIR_OBJECT: u32 = 0x0100_018d;

@@ -1,4 +1,5 @@
-//! The machines that the directory runs on, and which machines can reach them.
+//! The domain controllers on which the lab's directory services (Active Directory, DNS and WINS)
+//! run, and which machines can reach them.
 //!
 //! Replication is instant: all domain controllers share one state.
 
@@ -10,12 +11,12 @@ use plan::Plan;
 use super::{Clocks, Names};
 use crate::net::{Networks, Station};
 
-/// The machines of a directory.
+/// The machines that run the directory services.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Controllers {
     /// The domain controllers; if empty, the directory is reachable from everywhere.
     all: Vec<Station>,
-    /// Those that are NetBIOS name servers as well.
+    /// The controllers that are NetBIOS name servers as well.
     wins: Vec<Station>,
     /// For machines that use only some controllers: those controllers.
     asked: BTreeMap<Station, Vec<Station>>,

@@ -1,4 +1,4 @@
-//! Injects and heals faults of a lab's directory services.
+//! Injects and heals faults of a lab's directory services: Active Directory, DNS and NetBIOS names.
 
 use std::time::Duration;
 

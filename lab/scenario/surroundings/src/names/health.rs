@@ -1,8 +1,9 @@
 //! The health check of an online network name: its computer object and its DNS records.
 //!
 //! Facts: MS-CMRP (CHECK_AD_STATE), reference sections 2 and 9 (checks of computer objects from
-//! 2016 on, events 1683 to 1688). No finding fails the resource. Which event of each pair is about
-//! the cluster's own name is inferred: `docs/network-names.md`.
+//! 2016 on, events 1683 to 1688). No finding fails the resource. The events come in pairs, one for
+//! a virtual server and one for the cluster's own name; which is which is inferred in
+//! `docs/network-names.md`.
 
 use base::Feature;
 use directory::computer::status;
@@ -13,13 +14,13 @@ use top::restype::{NameEvent, NameReport, NameSettings};
 
 use super::{Asker, Names};
 
-/// No domain controller is reached.
+/// The event for a node that reaches no domain controller.
 const NO_CONTROLLER: u16 = 1683;
-/// The object of a virtual server, or of the cluster's own name, is missing.
+/// The events for a missing computer object: of a virtual server, and of the cluster's own name.
 const MISSING: [u16; 2] = [1684, 1685];
-/// The object of a virtual server, or of the cluster's own name, is disabled.
+/// The events for a disabled computer object: of a virtual server, and of the cluster's own name.
 const DISABLED: [u16; 2] = [1686, 1687];
-/// The name resolves to addresses that are not its own.
+/// The event for a name that resolves to addresses that are not its own.
 const FOREIGN_ADDRESSES: u16 = 1589;
 
 impl Names {

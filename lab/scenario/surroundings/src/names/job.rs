@@ -1,4 +1,4 @@
-//! Runs a network name's directory operations as a job on another thread.
+//! Runs a network name's Active Directory, DNS and NetBIOS operations as a job on another thread.
 //!
 //! Real packets take time, and a lab must not wait for them. A job runs the same code as the
 //! simulator on a copy of the state, with services that send packets. Its result is then handed to
@@ -74,9 +74,9 @@ impl Job {
 }
 
 impl Names {
-    /// Returns whether real NetBIOS packets would get the answers that the active faults call for.
-    /// They would not under `take-name`, whose foreign host has no adapter, or with WINS down,
-    /// which must cost no time.
+    /// Returns whether real NetBIOS packets can be used for this name under the active faults. They
+    /// cannot under the fault `take-name`, because the foreign host that holds the name has no real
+    /// adapter, nor with WINS down, because waiting for its answer would take real time.
     #[must_use]
     pub fn answers_netbios(&self, name: &str) -> bool {
         let is_down = self
@@ -96,7 +96,8 @@ impl Names {
         if let (Task::Online, ResourceParameters::NetworkName { name, settings, .. }) =
             (&task, &parameters)
         {
-            // Run setup here, once for all names, so that concurrent jobs do not each run it.
+            // Set up the cluster's accounts here, once for all names, so that concurrent jobs do
+            // not each do it.
             let at = self.at(&asker, name, settings);
             if let Some(accounts) = self.accounts.as_mut().filter(|it| it.wants(settings)) {
                 accounts.set_up(self.services.as_mut(), &at);
@@ -123,8 +124,8 @@ impl Names {
         }
     }
 
-    /// Merges a job's changes. Until [`Self::discard_result`], the next call for its task returns
-    /// its result.
+    /// Merges a finished job's changes into this state. Until [`Self::discard_result`], the next
+    /// call of the job's operation returns the job's result instead of doing the work again.
     pub fn finish(&mut self, done: Done) {
         self.abandon(&done);
         let Done {

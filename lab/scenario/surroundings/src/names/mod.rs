@@ -1,5 +1,5 @@
-//! The lab's directory services, as network names use them: computer objects, DNS records and
-//! NetBIOS names.
+//! The lab's directory services (Active Directory, DNS and WINS), as network names use them:
+//! computer objects, DNS records and NetBIOS names.
 //!
 //! This module performs the directory operations of a Network Name resource's host: at Online, once
 //! a day, at health checks and at Offline. The handlers are those that `looksalive directory` runs.
@@ -123,7 +123,7 @@ pub struct Names {
     accounts: Option<Accounts>,
     /// The machines that the directory runs on, if the lab has any.
     controllers: Controllers,
-    /// The NetBIOS names, where the generation has them.
+    /// The NetBIOS names, in the Windows releases that have them.
     netbios: Option<Netbios>,
     /// The name of each Network Name resource.
     labels: BTreeMap<ResourceId, String>,
@@ -417,7 +417,8 @@ impl Names {
             self.published.insert(asker.resource, name.to_owned());
         }
         let report = &mut outcome.report;
-        // Without a directory in the lab file, only failures are worth a cluster database update.
+        // If the lab file declares no `directory`, report only failures, because each report causes
+        // an update of the cluster database.
         if self.is_declared || made.status != 0 {
             report.dns = Some(made.status);
             report.updated = (made.status == 0).then_some(asker.clocks.node);

@@ -1,5 +1,5 @@
-//! The NetBIOS names of virtual servers: registered at the owner's provider address, defended
-//! there, and released when the name goes offline.
+//! The NetBIOS names of virtual servers: registered on the owning node, at the IP address that the
+//! name depends on, defended there, and released when the name goes offline.
 //!
 //! Facts: RFC 1001 section 15, KB 195462. Packets are exchanged between the hosts' handlers and the
 //! name server until none is left. Waiting for a silent server advances only the local time of the
@@ -137,7 +137,8 @@ impl Netbios {
         self.settle(&mut exchange);
     }
 
-    /// Replaces one owner's state by that in `copy`, which a job has worked on.
+    /// Replaces one owner's state by that in `copy`, on which a background job has registered or
+    /// released names.
     pub(super) fn adopt(&mut self, owner: Owner, mut copy: Self) {
         self.hosts.remove(&owner);
         self.hosts.extend(copy.hosts.remove_entry(&owner));
@@ -206,7 +207,8 @@ impl Netbios {
             let Some((from, packet)) = exchange.under_way.pop_front() else {
                 return;
             };
-            // A real server listens at a shifted port, and answers to its challenges go there.
+            // The lab's real name server does not listen on the standard port, and the answers to
+            // its challenges must go to the port that it uses.
             let port = if from == *wins.ip() {
                 wins.port()
             } else {

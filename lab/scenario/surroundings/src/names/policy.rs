@@ -1,4 +1,5 @@
-//! Converts a lab file's directory settings to those of the services.
+//! Converts the `directory` settings of a lab file to those of the lab's Active Directory, DNS and
+//! NetBIOS services.
 
 use std::net::Ipv4Addr;
 

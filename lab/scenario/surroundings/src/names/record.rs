@@ -17,28 +17,29 @@ use top::restype::{NameEvent, NameSettings};
 
 use super::Services;
 
-/// The zone takes no dynamic updates.
+/// Event id: the zone takes no dynamic updates.
 const NOT_DYNAMIC: u16 = 1256;
-/// The zone does not let this client update.
+/// Event id: the zone does not let this client update.
 const DENIED: u16 = 1257;
-/// No name server answers.
+/// Event id: no name server answers.
 const NOT_REACHED: u16 = 1258;
-/// Records that were there could not be changed.
+/// Event id: existing records could not be changed.
 const NOT_CHANGED: u16 = 1261;
-/// The PTR records could not be published.
+/// Event id: the PTR records could not be published.
 const POINTER_FAILED: u16 = 1262;
-/// The records of a deleted name could not be removed: both kinds, only the PTR records, or only
-/// the address records.
+/// Event ids: the records of a deleted name could not be removed: both kinds, only the PTR records,
+/// or only the address records.
 const NOT_REMOVED: [u16; 3] = [1149, 1150, 1151];
-/// The records of the previous name could not be removed after a rename.
+/// Event id: the records of the previous name could not be removed after a rename.
 const NOT_CLEANED: u16 = 1259;
-/// The cluster cannot log on to sign, or a first registration fails for any other reason.
+/// Event id: the cluster cannot log on to sign its update, or a first registration fails for any
+/// other reason.
 const FAILED: u16 = 1196;
 
 /// The result of a registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Registered {
-    /// StatusDNS.
+    /// The value for the network name's property StatusDNS.
     pub(super) status: u32,
     /// The event to log.
     pub(super) event: Option<NameEvent>,
@@ -55,7 +56,7 @@ pub(super) struct Registration<'a> {
     pub(super) id: u16,
     /// The account that signs updates, if there is one.
     pub(super) signer: Option<Signer>,
-    /// The signer got no ticket.
+    /// The signing account got no Kerberos ticket.
     pub(super) lacks_logon: bool,
 }
 

@@ -1,5 +1,5 @@
-//! The interface to the directory services, with an in-memory implementation for the simulator.
-//! Real-time labs implement it over sockets.
+//! The interface to the lab's directory services (Active Directory, DNS and WINS), with an
+//! in-memory implementation for the simulator. Real-time labs implement it over sockets.
 
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
@@ -217,7 +217,7 @@ impl Services for InMemory {
             let mut accounts = accounts.lock().unwrap_or_else(PoisonError::into_inner);
             let Accounts { store, rng } = &mut *accounts;
             act(store, rng);
-            // A simulated domain is not persisted.
+            // A simulated domain is not persisted, so discard its journal of changes.
             drop(store.take_journal());
         }
     }
@@ -241,7 +241,8 @@ impl GssAcceptor for Tokens {
                 token: established.token.unwrap_or_default(),
                 context: Box::new(Signing(established.context)),
             },
-            // The lab's hosts send a valid token in the first step, so none needs a second one.
+            // The lab's hosts send a valid token in the first step of the negotiation, so a token
+            // that needs a second step is rejected.
             _ => GssStep::Rejected,
         }
     }

@@ -7,8 +7,8 @@ use super::lines::Line;
 use super::{Arrival, Impairment, Load, Networks, Router, Station, Stations, Way};
 
 impl Networks {
-    /// Returns the stations whose traffic with `station` crosses `network` when there are no
-    /// faults.
+    /// Returns the stations (machines, arrays and servers) whose traffic with `station` crosses
+    /// `network` when there are no faults.
     #[must_use]
     pub fn wired(&self, station: Station, network: NetworkId) -> Stations {
         let far = self.beyond(network).into_iter().map(|it| self.attached(it));

@@ -23,7 +23,8 @@ pub(super) enum Line {
 pub struct Load {
     /// The time of sending.
     pub at: Timestamp,
-    /// Its length in bytes; zero if it is passed as a value, and then it uses no bandwidth.
+    /// Its length in bytes. It is zero if the simulator passes the datagram without encoding it,
+    /// and then it uses no bandwidth.
     pub bytes: usize,
 }
 

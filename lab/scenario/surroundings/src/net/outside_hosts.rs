@@ -20,7 +20,8 @@ impl Networks {
         let attached = segment.map_or(Stations(0), |it| it.attached);
         let machines = attached.iter().filter(|it| self.outside.contains(*it));
         let machines = machines.filter(|it| self.is_linked(*it, network));
-        // A router is not a station, so only a rule that covers all stations blocks it.
+        // A router is not a station (a machine that rules can name), so only a rule that covers all
+        // stations blocks it.
         let has_router = self.routers.iter().any(|it| it.joins.contains(&network));
         let router = has_router.then_some(Stations(Stations::ALL.0 & !Stations::one(station).0));
         let mut hosts = machines.map(Stations::one).chain(router).peekable();

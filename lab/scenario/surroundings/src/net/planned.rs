@@ -1,4 +1,4 @@
-//! Builds the networks of a lab from its plan, with routers and attached stations.
+//! Builds the networks of a lab from its plan, with routers and attached machines and arrays.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Checks the preconditions of a live migration: target memory, network and directory logon.
+//! Checks the preconditions of a live migration: target memory, network and Active Directory logon.
 
 use base::migration::Migration;
 use base::{NodeId, ProductEvent, ResourceId, code};

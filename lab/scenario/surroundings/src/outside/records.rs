@@ -11,7 +11,8 @@ use crate::names::{Clocks, Job, Services, Task};
 use crate::net::Networks;
 
 impl Outside {
-    /// Creates a job for a name's task on a node, which reaches the directory through `services`.
+    /// Creates a background job for a network name's task on a node. The job reaches Active
+    /// Directory and DNS through `services`.
     pub fn job(
         &mut self,
         (node, resource): (NodeId, ResourceId),
@@ -34,7 +35,8 @@ impl Outside {
             .registered_again_after(self.reports.get(&resource))
     }
 
-    /// Starts tracking the addresses of a name that has come online, if it has alternatives.
+    /// Starts tracking the addresses of a name that has come online, if it depends on any one of
+    /// several addresses.
     pub(super) fn follow_addresses(
         &mut self,
         node: NodeId,

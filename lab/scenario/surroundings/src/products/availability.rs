@@ -24,10 +24,10 @@ pub struct AvailabilityGroup {
     /// The latest term: a counter that rises each time a replica becomes primary.
     term: u32,
     /// The latest term that the cluster has recorded. A node that was frozen can start the resource
-    /// from an outdated database, but its term is never recorded.
+    /// from an outdated database, but the cluster never records the term that begins there.
     confirmed_term: u32,
     /// The acknowledged writes, keyed by the ForceQuorum start that a cluster descends from, so
-    /// that each side of a split brain has its own.
+    /// that each side of a split brain has its own set.
     promised: BTreeMap<u64, Promised>,
     pub(super) follower: Follower,
 }
@@ -168,7 +168,8 @@ impl AvailabilityGroup {
         self.follower.update(id, host, turn);
     }
 
-    /// Finds the node on which the instance of the last primary runs, if it is not primary there.
+    /// Finds the node on which the failover cluster instance of the last primary runs, if the
+    /// replica is not primary there.
     fn instance_to_follow(&self, of: &SqlServer) -> Option<NodeId> {
         of.instances.keys().copied().find(|node| {
             let is_due = |replica: &Replica| {
@@ -230,7 +231,8 @@ impl AvailabilityGroup {
             return;
         };
         if let Some(mut primary) = self.primaries.remove(&node) {
-            // SQL Server is not notified when the cluster service is killed.
+            // A primary outlives a killed cluster service until its lease expires, because SQL
+            // Server is not notified.
             let goes_on = primary.has_host || turn.inputs.killed.contains(node);
             if !goes_on || !turn.is_up(id, node) {
                 replica.has_lost_lease = primary.has_host;
@@ -294,7 +296,8 @@ impl AvailabilityGroup {
         }
     }
 
-    /// Returns the primary that a secondary receives its log from: the latest of its own cluster.
+    /// Returns the primary that a secondary receives its log from: the latest primary on its own
+    /// side of any split brain.
     fn followed_by(&self, node: NodeId, turn: &Turn<'_>) -> Option<NodeId> {
         let secondary = self.replicas.get(&node).filter(|it| it.works)?;
         turn.inputs
@@ -334,7 +337,7 @@ impl AvailabilityGroup {
             let group = turn.inputs.plan.model.resources.get(&id)?.group;
             let own = turn.inputs.member(node)?;
             let (owner, (_, members)) = (own.groups.get(&group)?.owner, own.view?);
-            // A reachable owner reports the state of the resource.
+            // The secondary knows that the resource has failed only if it can reach the owner.
             let state = (turn.inputs.snapshot)(owner).and_then(|it| it.running.get(&id));
             let has_failed = state == Some(&ResourceState::Failed);
             let is_known = || turn.inputs.are_connected(owner, node);

@@ -212,7 +212,7 @@ impl Guest {
 
     fn wait_for_volume(&mut self, node: NodeId, of: &VirtualMachine, turn: &mut Turn<'_>) {
         let is_paused = self.phase == Phase::Paused(node);
-        // Without the cluster service nothing queues the I/O.
+        // Without the cluster service nothing queues the guest's I/O, so the I/O fails at once.
         let queued = turn
             .inputs
             .member(node)

@@ -1,5 +1,5 @@
-//! All guests of a lab. An update visits only those that may have changed, so that starting many
-//! virtual machines takes linear time.
+//! The guests of all virtual machines of a lab. An update visits only those that may have changed,
+//! so that starting many virtual machines takes linear time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,7 +24,7 @@ struct Hosts {
     powered: NodeSet,
     awake: NodeSet,
     members: NodeSet,
-    /// `None` is for the guests without a shared volume.
+    /// The state of each shared volume. The key `None` is for the guests without a shared volume.
     volumes: BTreeMap<Option<DiskId>, Volume>,
 }
 

@@ -1,5 +1,5 @@
-//! The lab state that the product models read in one update, and the context that collects their
-//! effects.
+//! The lab state that the models of SQL Server, Hyper-V and Storage Spaces Direct read in one
+//! update, and the context that collects their effects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -26,7 +26,7 @@ pub struct Inputs<'a> {
     pub networks: &'a Networks,
     /// Machines with power.
     pub powered: NodeSet,
-    /// Those of them that are not frozen.
+    /// Machines with power that are not frozen.
     pub awake: NodeSet,
     /// Machines whose cluster service was killed and has not started again.
     pub killed: NodeSet,
@@ -34,7 +34,7 @@ pub struct Inputs<'a> {
     pub active: NodeSet,
     /// Returns the snapshot of a node's cluster service.
     pub snapshot: &'a dyn Fn(NodeId) -> Option<&'a NodeSnapshot>,
-    /// The resources that a fault has named so far; no other one can be broken.
+    /// The resources that faults have targeted so far; no other one can be broken.
     pub named: &'a BTreeSet<ResourceId>,
     /// Whether a fault has broken a resource on a node.
     pub is_broken: &'a dyn Fn(NodeId, ResourceId) -> bool,

@@ -1,4 +1,5 @@
-//! A replica in a failover cluster instance, which takes its group along when it fails over.
+//! An availability group's replica in a SQL Server failover cluster instance. When the instance
+//! fails over, the availability group's role follows it.
 //!
 //! Facts: reference section 16. The replica runs on the node where its instance does, and has the
 //! same databases there. It has only manual failover to other replicas. That SQL Server itself

@@ -65,7 +65,7 @@ pub struct Effects {
     pub events: Vec<(NodeId, ResourceId, ProductEvent)>,
     /// Requests to send; their ids must be passed to [`Products::called`].
     pub calls: Vec<Call>,
-    /// If they have changed: the virtual disks that no node can reach.
+    /// The virtual disks that no node can reach; `None` if that set has not changed.
     pub detached: Option<BTreeSet<DiskId>>,
 }
 
@@ -76,7 +76,7 @@ pub struct Products {
     groups: BTreeMap<ResourceId, AvailabilityGroup>,
     /// The health of each SQL Server resource, on each node where it runs.
     health: BTreeMap<ResourceId, BTreeMap<NodeId, Health>>,
-    /// As [`Turn::servers`].
+    /// The node on which each SQL Server resource was started last, while it runs there.
     servers: BTreeMap<ResourceId, NodeId>,
     starts: starts::Starts,
     guests: Guests,

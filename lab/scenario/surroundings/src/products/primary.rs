@@ -1,4 +1,5 @@
-//! A replica while it is primary: its lease, its sessions, and whether it acknowledges writes.
+//! An availability group's replica while it is primary: its lease, its sessions, and whether it
+//! acknowledges writes.
 //!
 //! Facts: reference section 16. A commit waits for every secondary that the cluster database may
 //! list as synchronized. The primary therefore drops a secondary only after the cluster has
@@ -25,11 +26,12 @@ pub(super) enum Session {
     Silent(Timestamp),
 }
 
-/// One term of a primary.
+/// The state of a primary during one term: the period from becoming primary to losing that role.
 #[derive(Clone, Debug)]
 pub(super) struct Primary {
     pub term: u32,
-    /// The ForceQuorum start that its cluster descends from.
+    /// The ForceQuorum start that its cluster descends from, which tells the sides of a split brain
+    /// apart.
     pub authority: u64,
     /// Its resource runs in a resource host.
     pub has_host: bool,
@@ -72,8 +74,8 @@ impl Primary {
         self.synchronized.is_some()
     }
 
-    /// Returns whether the lease holds. The resource host renews it every quarter of LeaseTimeout,
-    /// for half of it, even while the cluster service hangs.
+    /// Returns whether the lease holds. The resource host renews the lease every quarter of
+    /// LeaseTimeout, each time for half of LeaseTimeout, even while the cluster service hangs.
     pub(super) fn keeps_lease(&mut self, works: bool, of: &SqlServer, turn: &mut Turn<'_>) -> bool {
         if self.lease_ends.is_some_and(|it| it <= turn.now) {
             return false;

@@ -12,17 +12,19 @@ use super::log::Log;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Replica {
     pub log: Log,
-    /// The group's record as last read from its node's cluster database. `authority` is the
-    /// ForceQuorum start that the node descends from.
+    /// The availability group's record as last read from this node's cluster database. `authority`
+    /// is the ForceQuorum start that the node's cluster descends from.
     pub record: ReplicaRecord,
     pub authority: u64,
-    /// The latest recorded term that it has led or followed. It follows no earlier one.
+    /// The latest term (the number of a primary's period in that role) that the cluster has
+    /// recorded and that this replica has led or followed. It follows no primary of an earlier
+    /// term.
     pub known_term: u32,
     /// Its SQL Server runs and answers.
     pub works: bool,
     /// The reason why it would refuse to come online, if any.
     pub refusal: Option<ProductEvent>,
-    /// It is in an instance that runs on no node, so its Online has to wait.
+    /// It is in a failover cluster instance that runs on no node, so its Online has to wait.
     pub awaits_instance: bool,
     /// Its resource has come online since the last update.
     pub starts: bool,

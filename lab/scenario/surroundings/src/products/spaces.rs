@@ -267,9 +267,9 @@ fn failed_drives(pool: &Pool, node: NodeId, faults: &[ProductFault]) -> u32 {
     counts.fold(0, u32::saturating_add)
 }
 
-/// Returns whether a pool has quorum. Drives vote, and a tie needs a witness, which gives
-/// Microsoft's table of outcomes. The racks of a campus cluster have one vote each, since it
-/// survives the loss of a rack and one more node.
+/// Returns whether a pool has quorum. Each drive has a vote, and a witness breaks a tie; this
+/// reproduces Microsoft's table of outcomes. In a campus cluster (two racks) each rack has one vote
+/// instead, because such a cluster survives the loss of a rack and one more node.
 fn has_quorum(pool: &Pool, drives: &[Drive], inputs: &Inputs<'_>) -> bool {
     let working = |nodes: NodeSet| {
         let inside = drives.iter().filter(|it| nodes.contains(it.node));

@@ -1,7 +1,8 @@
 //! Tracks the Online calls that wait for a stalled SQL Server.
 //!
-//! Facts: reference section 16. In logs of a 2016 cluster the restart succeeded when the server
-//! ran again, and the role failed over 60 s after its failure when the stall lasted minutes.
+//! Facts: reference section 16. In the logs of a real 2016 cluster, the resource's restart
+//! succeeded once SQL Server ran again. When the stall lasted minutes, the role failed over 60 s
+//! after its failure.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
