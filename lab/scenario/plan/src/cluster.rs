@@ -60,7 +60,7 @@ pub(crate) fn settings(lab: &Lab, names: &Names) -> Result<Settings, PlanError> 
     Ok(settings)
 }
 
-/// Returns the generation's defaults with the lab's overrides applied.
+/// Returns the defaults of the Windows Server release with the lab's overrides applied.
 pub(crate) fn defaults(lab: &Lab, settings: &Settings) -> Defaults {
     let mut defaults = lab.cluster.defaults();
     defaults.same_subnet_delay = settings.same_subnet.delay;
@@ -85,7 +85,8 @@ pub(crate) fn members(
 ) -> Result<Vec<Member>, PlanError> {
     let member = |name: &String| {
         let node = find(lab, name)?;
-        // Every machine has power from the start, so only needs on a member's service cause a wait.
+        // Every machine has power from the start, so a machine only has to wait where it `needs` a
+        // member's cluster service.
         let is_member = |it: &String| lab.cluster.members.contains(it);
         let needed = node
             .needs

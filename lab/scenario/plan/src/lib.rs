@@ -39,7 +39,8 @@ pub use products::Products;
 pub use programs::Programs;
 pub use storage::{Array, Disk, Mount, WitnessShare};
 
-/// The Paxos tag of a newly set up database. It is higher than that of a blank disk, so it wins.
+/// The Paxos tag of a newly set up database. It is higher than that of a blank disk, so this
+/// database is preferred to a blank witness disk.
 const SETUP_TAG: PaxosTag = PaxosTag {
     next_epoch: 1,
     last_epoch: 1,
@@ -139,19 +140,20 @@ pub struct Plan {
     pub products: Arc<Products>,
     /// The cluster database as setup leaves it on every member.
     pub hive: Hive,
-    /// The directory services, if the file configures them.
+    /// The lab's Active Directory, DNS and NetBIOS services, if the file configures them.
     pub directory: Option<Directory>,
     /// Whether network names have computer objects, where there is a domain.
     pub has_computer_objects: bool,
     /// Whether SQL Server's Online call waits for a stalled server instead of failing at once.
     pub waits_for_sql_server: bool,
-    /// A second primary replica whose lease has not expired is a finding, not a violation.
+    /// Whether a second primary replica is reported as a mere finding, not as a violation, while
+    /// its lease has not expired.
     pub tolerates_leases: bool,
     /// The services in which the cluster's name is registered.
     pub access_point: AccessPoint,
     /// The domain controllers, as indices into `others`.
     pub controllers: Vec<usize>,
-    /// Those of them that are NetBIOS name servers as well.
+    /// The domain controllers that are NetBIOS name servers as well.
     pub wins: Vec<usize>,
     /// Shares that background clients write to.
     pub written_shares: Vec<WrittenShare>,
@@ -204,7 +206,7 @@ impl Plan {
         }
         let members = cluster::members(lab, &names, &defaults)?;
         write_memory(&members, &grouped.memory, &mut hive);
-        // Check that nodes will be able to read the model back from the hive.
+        // Check that nodes will be able to read the model back from the cluster database.
         Model::read(&hive)?;
         let disks = storage::disks(lab, &names);
         let pools = products::pools(lab, &names, &disks);
@@ -390,8 +392,8 @@ impl Plan {
     }
 }
 
-/// Writes the memory of nodes and resources to the hive, where nodes read it to place virtual
-/// machines.
+/// Writes the memory of nodes and resources to the cluster database, where nodes read it to place
+/// virtual machines.
 fn write_memory(members: &[Member], resources: &BTreeMap<ResourceId, u64>, hive: &mut Hive) {
     let of_node = |it: &Member| Some((NodeSettings::key(it.id), it.machine.memory_bytes?));
     let of_resources = resources

@@ -160,7 +160,8 @@ impl SqlServer {
         self.replicas.iter().map(|it| it.node).collect()
     }
 
-    /// Returns whether commits on one replica wait for another: both have to be synchronous.
+    /// Returns whether commits on one replica wait for another, which requires both to be
+    /// synchronous.
     #[must_use]
     pub fn is_synchronous(&self, one: NodeId, other: NodeId) -> bool {
         let is_synchronous = |node| self.replica(node).is_some_and(|it| it.is_synchronous);

@@ -32,9 +32,11 @@ pub struct Programs {
     /// Pairs of machine and client program that must already be installed, because no step of the
     /// lab can install them.
     pub clients: BTreeSet<(String, String)>,
-    /// The writes of mounted disks are recorded, for the crash states of a drill.
+    /// The writes to mounted disks are recorded, so that a drill can test the server on disk
+    /// contents as a power loss could have left them.
     pub records_disks: bool,
-    /// File systems are mounted so that they hide no missing sync.
+    /// File systems are mounted so that a power loss really loses the data that a program has not
+    /// synced.
     pub exposes_missing_syncs: bool,
 }
 
@@ -72,7 +74,8 @@ impl Programs {
     }
 }
 
-/// Returns the first program of each workload command. Later ones may be optional or follow a `cd`.
+/// Returns the first program of each workload command. Later programs in a command are not required
+/// to exist, because they may be optional or follow a `cd`.
 fn clients(lab: &Lab) -> BTreeSet<(String, String)> {
     let first = |(machine, line): (&str, &str)| {
         let word = programs_in(line).into_iter().next()?;

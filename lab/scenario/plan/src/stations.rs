@@ -1,5 +1,6 @@
-//! Everything with an adapter is a station: members, other machines, arrays, and the servers of
-//! endpoints that are given by an address, numbered in that order.
+//! Numbers the stations of a lab. A station is anything with a network adapter: members, other
+//! machines, arrays, and the servers of witness endpoints that are given by an address, numbered in
+//! that order.
 
 use base::NetworkId;
 

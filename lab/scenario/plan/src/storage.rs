@@ -14,7 +14,8 @@ use crate::{Names, PlanError, cluster};
 pub struct Array {
     /// Its name.
     pub name: String,
-    /// The network of each of its portals; none at all: one path that crosses no network.
+    /// The network of each of its portals. If there are none, each node has one path to the array
+    /// that crosses no network.
     pub portals: Vec<NetworkId>,
     /// The address of each portal, in the same order.
     pub addresses: Vec<Ipv4Addr>,
@@ -25,8 +26,8 @@ pub struct Array {
     /// The faults on which it loses the unflushed writes in its cache; absent: the backend's
     /// default.
     pub cache_loss: Option<model::CacheLoss>,
-    /// The external target that replaces the lab's own. The path of its secret is absolute if the
-    /// lab is in a file.
+    /// The external iSCSI target that replaces the lab's own. The path of its CHAP secret is
+    /// absolute if the lab was read from a file.
     pub external: Option<model::External>,
 }
 
@@ -75,10 +76,11 @@ pub struct WitnessShare {
     pub endpoint: String,
     /// Name of the share on its host.
     pub path: String,
-    /// The station of its server.
+    /// The station number of its server; see [`crate::Plan::adapters`].
     pub station: usize,
-    /// The networks of that server, unless it is a machine of the lab file. One that is reached
-    /// `via` a router is attached to the router, and so to every network that the router joins.
+    /// The networks of that server, unless it is a machine of the lab file. A server that is
+    /// reached `via` a router is attached to the router, and so to every network that the router
+    /// joins.
     pub own_networks: Vec<NetworkId>,
     /// The latency added to each response.
     pub latency: Duration,
