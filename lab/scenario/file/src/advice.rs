@@ -52,8 +52,10 @@ impl Checked {
         })
     }
 
-    /// Warns if members share a writable bind while a workload verifies data. A run detects a disk
-    /// that is never written, but not one that holds only the server's log.
+    /// Warns if members share a writable bind mount while a workload verifies data, because data
+    /// stored there survives every power-off. A run would notice a clustered disk that is never
+    /// written, but not one that holds only the server's log file while the data is in the bind
+    /// mount.
     fn shared_bind(&self, lab: &Lab, backend: BackendKind) -> Option<String> {
         let mut commands = lab.workloads.iter().filter_map(|it| it.commands.as_ref());
         let is_verified = commands.any(|it| it.read.is_some()) && backend != BackendKind::Sim;

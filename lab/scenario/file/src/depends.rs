@@ -1,7 +1,8 @@
-//! Dependency expressions: `and` over items, an item is a name or an `or` list.
+//! Parses the dependency expressions of resources: items joined by `and`, where an item is a name
+//! or a list of names joined by `or`.
 //!
 //! Facts: reference section 3.2, expression grammar; no `and` inside `or`. Names may stand in
-//! brackets, as Windows Server prints them, and those with parentheses have to.
+//! square brackets, as Windows Server prints them, and names that contain parentheses must.
 
 use std::iter::Peekable;
 

@@ -233,7 +233,8 @@ fn check_tree(source: Source, whole: &yaml::Node, is_changed: bool) -> Checked {
     if checked.is_good() || !has_dropped_zeros(&checked) {
         return checked;
     }
-    // Old versions drop leading zeros in ranges. Keep them if the file is valid only with them.
+    // Old `lab:` versions drop leading zeros in name ranges such as `n[01-03]`. Keep the zeros if
+    // the file is valid only with them.
     let with_zeros = check_tree_with(checked.source.clone(), whole, (is_changed, false));
     if with_zeros.is_good() {
         with_zeros

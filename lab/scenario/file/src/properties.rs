@@ -93,9 +93,11 @@ pub type Row = (&'static str, &'static str, Unit);
 /// The properties of one kind of object.
 #[derive(Debug, Clone, Copy)]
 pub struct Table {
-    /// Those whose key has the same effect as setting the property on the running cluster.
+    /// The properties whose key in a lab file has the same effect as setting the property on the
+    /// running cluster.
     pub equivalent: &'static [Row],
-    /// Those whose key also acts when the lab starts, or has other bounds.
+    /// The properties whose key also has an effect when the lab starts, or accepts another range of
+    /// values than the property.
     pub initial: &'static [Row],
 }
 

@@ -32,7 +32,8 @@ pub fn read(name: &str, bytes: &[u8]) -> (Source, Option<Diagnostic>) {
     let (text, mut problem) = match bytes {
         [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
         [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        // No byte order mark: YAML begins with an ASCII character (YAML 1.2.2, section 5.2).
+        // UTF-16 without a byte order mark shows by its zero bytes, since YAML begins with an ASCII
+        // character (YAML 1.2.2, section 5.2).
         [first, 0, second, 0, ..] if *first != 0 && *second != 0 => {
             utf16(bytes, u16::from_le_bytes)
         }

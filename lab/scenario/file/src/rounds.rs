@@ -1,4 +1,5 @@
-//! Turns the rounds of a `drill`, and those that `swarm` draws, into steps.
+//! Turns the rounds of a `drill`, and those that `swarm` draws, into steps. A drill tries to make a
+//! user's server lose data; `swarm` runs many seeds with random faults.
 //!
 //! A round is a burst of writes, its faults, and the wait until the server serves again. Faults
 //! heal by themselves, so a round works on any topology, also where the role cannot fail over.
@@ -22,13 +23,15 @@ const RECOVERY: Duration = Duration::from_secs(90);
 const FAILURES_MAX: u32 = 100_000;
 /// The delay before a cluster service that has ended is restarted.
 const SERVICE_RESTART: Duration = Duration::from_secs(2);
-/// The latency of a slow disk: longer than a client needs to see an early acknowledgement.
+/// The latency of a slow disk: long enough that a client receives a premature acknowledgement
+/// before the flush completes.
 const SLOW: Duration = Duration::from_millis(40);
 /// The time for which a disk fails its writes.
 const ERRORS: Duration = Duration::from_millis(400);
 /// The delay from the beginning of the server's start to the second crash.
 const INTO_START: Duration = Duration::from_millis(100);
-/// The time for which clients write in each of the two bursts that crash states are taken from.
+/// The time for which clients write in each of the two bursts from which crash states (disk
+/// contents as a power loss could leave them) are taken.
 const RECORDED: Duration = Duration::from_secs(2);
 
 /// A builder of the steps of rounds against one role.
@@ -77,7 +80,8 @@ impl<'a> Rounds<'a> {
                 movable.is_some_and(|it| !it.locked),
                 "a role that can be moved",
             ),
-            // After its restarts are used up, a program needs another node.
+            // Once a killed program has used up its restarts, its role needs another node to fail
+            // over to.
             Round::KillProgram => (
                 movable.and(self.program()).is_some(),
                 "a program with a second possible owner",
@@ -122,7 +126,8 @@ impl<'a> Rounds<'a> {
                 let fault = self.of_disks(&fault, "preempt-reservation, by: any 1", None);
                 fault.into_iter().chain([wait()]).collect()
             }
-            // A server that ignores a failed flush loses the write only when its cache is lost.
+            // Power off afterwards: a server that ignores a failed flush loses the write only when
+            // its cache is lost.
             Round::WriteErrors => {
                 let fault = LunFault::MediumError { blocks: None };
                 let fault = self.of_disks(&fault, "medium-error", Some(ERRORS));
@@ -150,7 +155,8 @@ impl<'a> Rounds<'a> {
             is: NodeClaim::State(NodeState::Up),
             at: None,
         };
-        // A node that thaws takes a moment to find that it has been removed.
+        // Nodes must stay up for a second, because one that thaws takes a moment to find that it
+        // has been removed.
         let nodes = self.expect(
             "node: all, is: up, for: 1s",
             all,
@@ -176,7 +182,8 @@ impl<'a> Rounds<'a> {
     }
 
     /// Returns the steps that test crash states. Half of the recorded writes go to a slow disk, so
-    /// that an acknowledgement sent before its flush completes also reaches the client before then.
+    /// that an acknowledgement which the server sends before its flush completes also reaches the
+    /// client before the flush completes.
     #[must_use]
     pub fn crash_states(&self, states: CrashStates) -> Vec<Step> {
         let (text, mut steps) = match &states {

@@ -48,9 +48,11 @@ pub struct Context {
     root: Node,
     /// The resolved lab; `None` if the file is not a lab, in which case every method fails.
     lab: Option<Resolved>,
-    /// As [`Decoder::drops_zeros`] for its file.
+    /// Whether the file's `lab:` version drops leading zeros in name ranges; see
+    /// [`Decoder::drops_zeros`].
     drops_zeros: bool,
-    /// As [`Decoder::validates_settings`] for its file.
+    /// Whether the file's `lab:` version requires valid settings; see
+    /// [`Decoder::validates_settings`].
     validates_settings: bool,
     /// The names of the resource types that it registers.
     resource_types: Vec<String>,

@@ -155,7 +155,8 @@ pub fn quote(text: &str) -> String {
     }
 }
 
-/// Strips leading zeros from the ranges in keys, as old `lab:` versions do when reading.
+/// Strips leading zeros from the name ranges in keys, such as `n[01-03]`, as reading a file of an
+/// old `lab:` version does.
 fn drop_zeros(node: &mut Node) {
     if let Value::Map(entries) = &mut node.value {
         for (key, child) in entries {

@@ -29,7 +29,8 @@ pub struct Cluster {
     pub has_documented_defaults: bool,
     /// Whether SQL Server's Online call waits for a stalled server instead of failing at once.
     pub waits_for_sql_server: bool,
-    /// A second primary replica whose lease has not expired is a finding, not a violation.
+    /// Whether a second primary replica is reported as a mere finding, not as a violation, while
+    /// its lease has not expired.
     pub tolerates_leases: bool,
     /// Names of the member nodes, in order of joining: node ids count up from one in this order.
     pub members: Vec<String>,
@@ -168,8 +169,8 @@ pub struct Regroup {
     pub halt: Option<Duration>,
     /// Whether the regroup ends as soon as all nodes have answered, without waiting for ticks.
     pub early: bool,
-    /// Whether survivors delay starting a group that no disk reservation fences until its lost
-    /// owner must have stopped it.
+    /// Whether survivors wait until a lost owner must have stopped a group before they start it.
+    /// This applies to groups that no disk reservation protects from running twice.
     pub waits_for_lost_owner: bool,
 }
 

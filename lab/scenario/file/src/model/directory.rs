@@ -1,4 +1,5 @@
-//! The directory services that network names register with.
+//! The lab's directory services (Active Directory, DNS and NetBIOS), which network names register
+//! with.
 
 use std::time::Duration;
 
@@ -25,7 +26,7 @@ pub struct Directory {
     pub has_accounts: bool,
     /// The lab's domain controllers. If empty, every node can always reach the directory.
     pub controllers: Vec<String>,
-    /// Those of them that are NetBIOS name servers as well.
+    /// The controllers that are NetBIOS name servers as well.
     pub wins: Vec<String>,
     /// Functional level of the forest.
     pub forest_level: Generation,
@@ -35,7 +36,7 @@ pub struct Directory {
     pub ldap_signing: bool,
     /// The policy for dynamic updates of names.
     pub updates: Updates,
-    /// The way in which NetBIOS names are registered, in generations that have them.
+    /// The way in which NetBIOS names are registered, in the Windows releases that have them.
     pub netbios: NetbiosMode,
     /// The `HostRecordTTL` of network names that do not set one; absent: Windows Server's default.
     pub ttl: Option<Duration>,

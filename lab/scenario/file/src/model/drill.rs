@@ -39,8 +39,8 @@ pub enum DrillStep {
     Burst {
         /// The number of concurrent writes of each workload.
         clients: u32,
-        /// The duration of the step. The writes go on a little longer, until the next fault has
-        /// hit.
+        /// The duration of the step. The writes go on a little longer, so that the next fault hits
+        /// during the burst.
         lasts: Duration,
     },
     /// Waits until a program of the role begins to start.
@@ -55,7 +55,8 @@ pub enum DrillStep {
         /// The step fails after this time.
         within: Duration,
     },
-    /// Starts the role's programs on disks as a power loss could have left them.
+    /// Starts the role's programs on disks as a power loss could have left them. Each such disk
+    /// content is a crash state.
     CrashStates {
         /// The role.
         role: String,

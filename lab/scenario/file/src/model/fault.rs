@@ -125,7 +125,7 @@ pub enum FaultKind {
         /// The affected calls, and their fault.
         fault: CallFault,
     },
-    /// A service of the directory.
+    /// A fault of the lab's Active Directory, DNS or WINS.
     Directory(DirectoryFault),
     /// Nodes cannot reach the witness.
     WitnessUnreachable {
@@ -202,9 +202,9 @@ pub enum DatabaseDamage {
     Stale,
     /// The checkpoint does not match its checksum.
     Corrupt,
-    /// As `Stale`, with the secret of another cluster.
+    /// The files are reset to their initial state, and have the secret of another cluster.
     WrongSecret,
-    /// As `Stale`, with another name for this node.
+    /// The files are reset to their initial state, and have another name for this node.
     WrongName,
 }
 

@@ -107,7 +107,7 @@ pub struct Lab {
     pub storage: Vec<Array>,
     /// Shares and other services outside the cluster, in file order.
     pub endpoints: Vec<Endpoint>,
-    /// The directory services, if the file configures them.
+    /// The lab's Active Directory, DNS and NetBIOS services, if the file configures them.
     pub directory: Option<Directory>,
     /// The cluster.
     pub cluster: Cluster,
@@ -122,7 +122,7 @@ pub struct Lab {
     pub needs_measurements: bool,
     /// The steps, in order; empty when the file has no scenario.
     pub scenario: Vec<Step>,
-    /// The effect of a skipped expectation on the verdict.
+    /// The effect of an expectation that the backend cannot check on the verdict.
     pub skipped: Skipped,
     /// From `lab: 3`: steps wait for the end of actions and for graceful faults to take effect.
     pub waits_for_steps: bool,
@@ -130,10 +130,12 @@ pub struct Lab {
     pub stops_at_failure: bool,
     /// From `lab: 4`: `within` counts from the start of its step, not from the end of its action.
     pub within_includes_action: bool,
-    /// From `lab: 4`: a step waits until the cluster has settled, if its `within` depends on that.
+    /// From `lab: 4`: a step waits until the cluster has finished reacting to earlier faults, if an
+    /// expectation with `within` could otherwise pass too early.
     pub waits_to_settle: bool,
-    /// From `lab: 4`: the file system does not mask missing syncs, and a verified workload must see
-    /// a failure even if it uses no mounted disk.
+    /// From `lab: 4`: a power loss really loses data that a program has not synced, and a workload
+    /// with `verify` is inconclusive unless its server failed at least once, even if it uses no
+    /// mounted disk.
     pub checks_durability: bool,
     /// The reports and artifacts to write after the run.
     pub report: Report,

@@ -19,7 +19,8 @@ pub struct Replica<N = String> {
 }
 
 impl Replica {
-    /// Reads the private property that has all replicas; see [`base::restype::Hosted::REPLICAS`].
+    /// Parses the private property that lists all replicas of an availability group; see
+    /// [`base::restype::Hosted::REPLICAS`].
     pub fn all_of(property: &str) -> impl Iterator<Item = Self> {
         property.split(' ').filter_map(|text| {
             let mut parts = text.split(':');

@@ -38,7 +38,7 @@ pub enum RandomFault {
     Partition,
     /// A node's outgoing packets are dropped, while it still receives.
     OneWayPartition,
-    /// Nothing that a node sends is lost, and all of it comes much later.
+    /// A node's outgoing packets are not lost, but arrive much later.
     Clog,
     /// Several nodes are clogged one after the other, and recover in a different order.
     SwizzleClog,

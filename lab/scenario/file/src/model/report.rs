@@ -128,7 +128,7 @@ pub enum Invariant {
     DependencyOrder,
     /// The replicas of the cluster database end up equal.
     DbConverges,
-    /// Epochs never go back.
+    /// The epoch numbers of a node's membership views never go back.
     EpochMonotonic,
     /// No address is online twice.
     AddressUnique,

@@ -50,7 +50,8 @@ pub struct Checkpoints {
     pub crypto: Vec<String>,
 }
 
-/// One provider, or several of which one must be online (2008 and later).
+/// One provider (a resource that is depended on), or several of which one must be online (2008 and
+/// later).
 pub type DependencyItem = Vec<String>;
 
 /// A resource type that the lab registers.

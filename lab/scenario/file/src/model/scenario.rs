@@ -54,7 +54,8 @@ pub enum StepKind {
     Parallel(Vec<Step>),
     /// Injects random faults for a time; ends when all have healed.
     Random(RandomFaults),
-    /// A part of a drill. The drill itself becomes a `Serial`.
+    /// A part of a drill, the ready-made scenario that tries to make a server lose data. The drill
+    /// itself becomes a `Serial`.
     Drill(DrillStep),
     /// Repeats a sequence of steps.
     Repeat {

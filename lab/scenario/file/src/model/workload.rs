@@ -44,7 +44,8 @@ pub struct WorkloadCommands {
     pub settle: Duration,
     /// The anomalies that fail the run.
     pub forbidden: Vec<Anomaly>,
-    /// The anomalies that the lab file allows. Before `lab: 4` the others are in neither list.
+    /// The anomalies that the lab file allows. Before `lab: 4`, an anomaly that the file does not
+    /// mention is in neither this list nor `forbidden`.
     pub allowed: Vec<Anomaly>,
 }
 

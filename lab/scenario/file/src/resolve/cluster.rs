@@ -110,7 +110,7 @@ fn head(spec: &ClusterSpec, lab: &mut Lab, scope: &Scope, decoder: &mut Decoder<
 }
 
 /// Resolves the access point. A cluster without computer objects, or without a name for clients,
-/// needs 2012 R2 or later; the reference does not confirm that release.
+/// needs 2012 R2 or later; no source confirms that this is the first such release.
 fn access_point(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> AccessPoint {
     let Some(given) = &spec.access_point else {
         return AccessPoint::default();
@@ -430,7 +430,8 @@ pub(crate) fn since(
     since_for(generation, what, span, lab.cluster.generation, decoder);
 }
 
-/// As [`since`], for a cluster that is at `release`, which an upgrade may have raised.
+/// Reports an error like [`since`], but compares with `release`, which an upgrade of the cluster
+/// may have raised.
 pub(super) fn since_for(
     generation: Generation,
     what: &str,

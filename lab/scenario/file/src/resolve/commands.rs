@@ -10,7 +10,8 @@ use crate::syntax::{Decoder, WorkloadSpec};
 
 /// The default timeout of a workload's commands.
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// The default of `settle`.
+/// The default of `settle`: how long the last write and the final read are retried after the
+/// scenario.
 const SETTLE: Duration = Duration::from_secs(30);
 
 /// Resolves the commands of a `command` workload; returns `None` for other kinds.
@@ -46,8 +47,8 @@ pub(super) fn of_workload(
     })
 }
 
-/// Refuses a workload that reads the same data as an earlier one: both count from 1, so each would
-/// hide the other's lost writes.
+/// Refuses a workload that reads the same data as an earlier one: both write the numbers from 1 on,
+/// so each would hide the other's lost writes.
 pub(super) fn check_own_data(
     workload: &Workload,
     earlier: &[Workload],

@@ -1,4 +1,5 @@
-//! The directory of a lab: its domain, its machines, and who may register names there.
+//! Resolves the `directory` key of a lab: its Active Directory domain, its domain controllers, and
+//! who may register names in DNS.
 
 use std::time::Duration;
 

@@ -1,4 +1,7 @@
 //! Expands a `drill` step into the steps of its rounds and its crash states.
+//!
+//! A drill tries to make a user's server lose data. Each round interrupts the server with a fault
+//! while clients write. Crash states are disk contents as a power loss could have left them.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;

@@ -46,7 +46,8 @@ pub(crate) fn resolve(
     }
     let claim = Claims::read(&spec.claim, selecting, decoder)?;
     if spec.broken {
-        // The invalid keys were already reported, and the rest alone may mean something else.
+        // The invalid keys were already reported. Without them the expectation may mean something
+        // else, so drop it.
         return None;
     }
     Some(Expectation {

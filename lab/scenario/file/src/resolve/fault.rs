@@ -119,7 +119,7 @@ fn check_target(spec: &FaultSpec, decoder: &mut Decoder<'_>) -> Option<()> {
         }
     }
     let count = targets.iter().filter(|(_, given)| *given).count();
-    // A target that could not be read was reported already.
+    // A target that could not be parsed was reported already, so do not also report it as missing.
     if count > 1 || (count == 0 && !spec.broken) {
         let message = format!("a fault needs exactly one target, but this has {count}");
         let known = targets.map(|(target, _)| target).join(", ");

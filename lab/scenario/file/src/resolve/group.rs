@@ -190,7 +190,7 @@ fn check_kind(entry: &Entry<GroupSpec>, decoder: &mut Decoder<'_>) {
     let mut resources = resources.flat_map(|named| &named.entries);
     let of_kind = |resource: &Entry<ResourceSpec>| {
         let of_type = resource.value.r#type.as_ref();
-        // A resource whose type could not be parsed may be of this type.
+        // A resource whose type could not be parsed may be the required one, so it counts.
         of_type.is_none_or(|of_type| of_type.value == kind.value)
     };
     if !resources.any(of_kind) {

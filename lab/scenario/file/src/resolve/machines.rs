@@ -395,8 +395,8 @@ fn names(list: Option<&OneOrMany<At<Name>>>) -> Vec<String> {
         .collect()
 }
 
-/// Returns the first layer's `networks` that is set, plus the `+networks` of that layer and earlier
-/// ones.
+/// Returns a node's networks: the `networks` of the first settings layer that has the key, plus the
+/// `+networks` of that layer and of those before it.
 fn plugged_networks(layers: &[&NodeSpec]) -> Vec<String> {
     let mut added: Vec<String> = Vec::new();
     let mut networks: Vec<String> = Vec::new();

@@ -214,7 +214,8 @@ fn undeclared(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder: &Decode
         lab.cluster.groups.push(group);
     }
     if decoder.has_available_storage {
-        // Repeat this pass, so that resources which steps put into Available Storage are recorded.
+        // Collect the names that steps create once more, so that resources which steps put into
+        // Available Storage are recorded.
         scope.add_made(file);
     }
 }

@@ -155,7 +155,8 @@ pub(super) fn volume(
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<Action> {
-    // The step itself puts the name into a second group, so the name alone would be ambiguous.
+    // Default to Available Storage as the disk's group. This step moves the disk to a group of its
+    // own, so the lab knows the name in two groups and it would be ambiguous alone.
     let mut disk = disk.clone();
     if shared {
         let group = &mut disk.value.group;
@@ -223,8 +224,8 @@ pub(super) fn quorum(
     Action::Operation(Operation::SetQuorum { witness, disk_only })
 }
 
-/// Checks a witness change against the rules of 2003, which the cluster would enforce only at run
-/// time.
+/// Checks a witness change against the rules of Windows Server 2003, which the cluster would
+/// enforce only at run time.
 fn check_witness_change(to: &Witness, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
     let cluster = &lab.cluster;
     let replaces = matches!(to, Witness::Disk(_)) && cluster.quorum.model == QuorumModel::DiskOnly;

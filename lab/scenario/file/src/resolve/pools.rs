@@ -13,7 +13,8 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{ArrayKind, ArraySpec, At, Decoder, Entry, LabFile, Natural};
 
-/// Defaults of this emulator; Windows has none.
+/// The default number of drives per node, and the default repair time. Both are this emulator's
+/// choice; Windows has no such defaults.
 const DRIVES: u32 = 4;
 const REPAIR_TIME: Duration = Duration::from_secs(300);
 /// The most drives per node; a limit of this emulator.

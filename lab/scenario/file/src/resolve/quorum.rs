@@ -63,7 +63,7 @@ fn check_model(
     let wanted = model.value.model();
     let disk_only = wanted == QuorumModel::DiskOnly;
     let fits = wanted == derived || disk_only && derived == QuorumModel::NodeAndDiskMajority;
-    // A witness that was refused above would only cause a second message here.
+    // An invalid witness was already reported above, so do not report the resulting mismatch too.
     let witness_refused = spec.witness.is_some() && derived == QuorumModel::NodeMajority;
     if fits || witness_refused && wanted != QuorumModel::NodeMajority && !is_none(spec) {
         return;

@@ -281,7 +281,8 @@ fn check_retry(given: &PolicySpec, policy: &ResourcePolicy, lab: &Lab, decoder: 
         .restart
         .within
         .unwrap_or(lab.cluster.defaults().restart_period);
-    // Only an explicit value is checked: the default grows with RestartPeriod.
+    // Only an explicit RetryPeriodOnFailure is checked, because the default grows with
+    // RestartPeriod.
     let retry = policy.restart.retry_after.flatten();
     let span = given.restart.as_ref().map_or(given.span, |restart| {
         restart

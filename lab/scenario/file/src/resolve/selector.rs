@@ -36,7 +36,8 @@ pub(super) fn refuse_words(file: &LabFile, decoder: &mut Decoder<'_>) {
 
 /// As [`refuse_words`] for one name.
 pub(super) fn refuse_word(what: &str, name: &str, span: Span, decoder: &mut Decoder<'_>) {
-    // These are keywords for an owner in expectations.
+    // In an expectation about a group's owner these words are keywords, so no node may have them as
+    // its name.
     let of_owners = what == "node" && ["changed", "unchanged", "none"].contains(&name);
     if of_owners || is_selector(name) {
         let message = format!("`{name}` cannot be the name of a {what}: it is a reserved word");

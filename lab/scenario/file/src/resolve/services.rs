@@ -74,7 +74,8 @@ fn check(
     let listed = |service: &BuiltInService| list.items.iter().any(|it| it.value == *service);
     let missing = always.iter().filter(|it| !listed(it));
     let missing: Vec<&str> = missing.map(|it| it.label()).collect();
-    // An empty list only says that the machine has no service of its own.
+    // An empty list only says that the machine has no service of its own, so it need not name the
+    // built-in ones.
     if !missing.is_empty() && !list.items.is_empty() {
         let message = format!(
             "this list must also have the services that every {label} runs: {}",

@@ -131,7 +131,8 @@ impl<'d, 's> Validator<'d, 's> {
 /// Returns why a property cannot be set to `number`, or to a text if `number` is `None`.
 fn why_invalid(property: &Property, number: Option<u64>) -> Option<String> {
     let mut property = *property;
-    // Where the default depends on the release, 0xFFFFFFFF is a number like any other.
+    // If the property's default depends on the release, 0xFFFFFFFF has no special meaning and must
+    // be within the property's range like any other number.
     if let (Form::Dword { max, also, .. }, Unset::Of(_)) = (&mut property.form, property.unset) {
         *also = *max;
     }

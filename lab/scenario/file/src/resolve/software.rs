@@ -11,8 +11,8 @@ use crate::model::{Bind, Node, Software};
 use crate::rule::Rule;
 use crate::syntax::{AnyScalar, At, Decoder, NodeSpec, OneOrMany, Pairs, ResourceSpec};
 
-/// Resolves a machine's software from its settings layers, highest precedence first. Binds,
-/// variables and capabilities are merged.
+/// Resolves a machine's software from its settings layers (such as its own keys, its profile and
+/// the defaults), highest precedence first. Binds, variables and capabilities are merged.
 pub(super) fn of_machine(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Software {
     let mut software = Software::default();
     for layer in layers.iter().rev() {

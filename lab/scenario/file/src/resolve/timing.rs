@@ -272,7 +272,8 @@ fn check_vacuous(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
     }
     let last = last_step(steps);
     let known = Known::new(steps, lab);
-    // The run goes on until the cluster has reacted to a last fault or action.
+    // An expectation right after a fault or action is fine even as the last step, because the run
+    // goes on until the cluster has reacted.
     let mut follows_change = false;
     for step in flatten(steps) {
         let claims = match &step.kind {

@@ -35,7 +35,7 @@ pub(super) struct Defaults {
     pub(super) waits_for_sql_server: bool,
     pub(super) tolerates_leases: bool,
     pub(super) checks_durability: bool,
-    /// Later generations get the `SameSubnetThreshold` of this one.
+    /// Windows releases after this one get its default `SameSubnetThreshold` instead of their own.
     threshold_until: Option<Generation>,
 }
 

@@ -99,7 +99,8 @@ fn part(schema: Json) -> Json {
     match schema {
         Json::Object(object) => {
             let kept = object.into_iter().filter(|(key, value)| {
-                // Keep a property that happens to be named `required`.
+                // Drop the keyword `required`, whose value is a list, but keep a property that
+                // happens to have that name.
                 key != "required" || !value.is_array()
             });
             let changed = kept.map(|(key, value)| match value.as_str() {

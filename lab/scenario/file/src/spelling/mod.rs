@@ -22,7 +22,8 @@ pub(crate) use steps::{instead_of_cmdlet, instead_of_verb};
 use crate::source::Span;
 use crate::yaml::{Key, Node, Value};
 
-/// Pairs of the manual's word and the internal key that it means in mappings which have that key.
+/// Pairs of a word from the user manual and the internal key that it stands for, in those mappings
+/// that have such a key.
 pub(crate) const SYNONYMS: [(&str, &str); 4] = [
     ("roles", "groups"),
     ("role", "group"),
@@ -33,7 +34,7 @@ pub(crate) const SYNONYMS: [(&str, &str); 4] = [
 /// Returns the internal key for a word, if `knows` accepts that key; otherwise the word itself.
 pub(crate) fn key_for<'w>(word: &'w str, mapping: &Node, knows: impl Fn(&str) -> bool) -> &'w str {
     let mut meanings = SYNONYMS.iter().filter(|it| it.0 == word);
-    // A replica has a role of its own, primary or secondary.
+    // In a mapping about a replica, `role` means primary or secondary, not a group.
     let meaning = meanings.find(|it| knows(it.1) && mapping.child("replica").is_none());
     meaning.map_or(word, |it| it.1)
 }

@@ -6,11 +6,13 @@ use super::properties::path_of;
 use crate::template;
 use crate::yaml::{Key, Node, VALUES_MAX, Value};
 
-/// The `failback` mapping, which is replaced whole, and the key whose presence triggers that.
+/// The key `failback`, and the path of its mode. If the overriding file sets the mode, the whole
+/// `failback` mapping of the included file is dropped.
 const FAILBACK: (&str, &str) = ("failback", "failback.mode");
 
-/// Removes from `lower` the settings that `upper` has under another spelling, and splits the ranges
-/// of `lower` around the names in `upper`.
+/// Prepares the included file `lower` for merging with the overriding file `upper`. Removes the
+/// settings that `upper` has under another spelling, and splits name ranges such as `n[1-4]` around
+/// the names in `upper`.
 pub(crate) fn make_room(lower: &mut Node, upper: &Node) {
     let mut overlay = Overlay { copied: 0 };
     for (key, section) in upper.entries() {

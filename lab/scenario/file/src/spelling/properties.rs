@@ -63,7 +63,8 @@ fn group(node: &mut Node, reader: &mut Reader<'_>) {
         .entries_mut()
         .any(|it| it.0.text.eq_ignore_ascii_case("AutoFailbackType"));
     object(node, Owner::Group, reader);
-    // AutoFailbackType 1 is either mode; the hours tell them apart.
+    // AutoFailbackType 1 means both immediate failback and failback in a time window; it is the
+    // latter if hours are given.
     if let Some(failback) = node.child_mut("failback")
         && has_type
         && failback.child("from").is_some()
@@ -155,7 +156,7 @@ fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> 
         _ if number > u64::from(NONE) => Err(format!("a property must be at most {NONE}")),
         (_, Unit::Count) => Ok(number.to_string()),
         (_, Unit::Time(millis)) if is_none && millis > 1 => Ok("forever".to_owned()),
-        // Zero, or 0xFFFFFFFF milliseconds.
+        // Only zero and 0xFFFFFFFF milliseconds are left here; write them in milliseconds.
         (_, Unit::Time(_)) => Ok(format!("{number}ms")),
     };
     let refuse = |hint: &String| {

@@ -158,7 +158,7 @@ impl Builder<'_> {
             OpenContent::List(items) => Value::List(items),
             OpenContent::Map { entries, .. } => Value::Map(entries),
         };
-        // The end of a block collection lies where the next token starts.
+        // The parser ends a block collection where the next token starts, so trim the span.
         let text = self.source.slice(Span {
             start: open.start,
             end: span.end.max(open.start),

@@ -44,7 +44,7 @@ pub(super) fn machines(
     }
 }
 
-/// Names an endpoint or an array that is reached only on networks of a site.
+/// Returns the name of an endpoint or an array that is reached only on networks of a site.
 fn spared(site: &str, lab: &Lab) -> Option<String> {
     let is_there = |network: &str| {
         let network = lab.network(network);

@@ -1,7 +1,7 @@
 //! Passes the keys that stand for properties, with their values, to the [`Validator`].
 //!
-//! Keys that take only keywords are omitted if their release is already checked elsewhere, because
-//! they cannot have an invalid value.
+//! A key that takes only keywords cannot have an invalid value. It is omitted here if another check
+//! already ensures that the release has its property.
 
 use std::time::Duration;
 

@@ -64,7 +64,8 @@ pub(in crate::resolve) fn of_step(
         _ if is_strict => value_of(owner, first, &text),
         _ => text.parse().ok(),
     };
-    // One release or type that takes the value is enough.
+    // The value is accepted if it is valid in any release or resource type that the object may
+    // have.
     if let Some(why) = rows
         .iter()
         .map(|it| why_invalid(it, number))
@@ -85,7 +86,8 @@ pub(in crate::resolve) fn of_step(
 }
 
 impl Validator<'_, '_> {
-    /// Refuses the value of a step; a timer that is too short may still be valid as a key.
+    /// Reports that a step's value is invalid. For a timer that is too short, the hint names the
+    /// lab file key that may accept it.
     fn refuse_step(
         &mut self,
         (owner, property): (Owner, &Property),
@@ -138,7 +140,8 @@ fn types_of(target: &Target, cx: &Selecting<'_>) -> Vec<ResourceKind> {
     }
     let path = target.name.as_deref().and_then(|it| it.split_once('/'));
     let declared = path.and_then(|(group, name)| cx.lab.group(group)?.resource(name));
-    // After a deletion the name may be that of another resource.
+    // If the scenario deletes anything, the name may have been reused for a resource of another
+    // type.
     match declared.filter(|_| !cx.scope.does("delete")) {
         Some(resource) => vec![resource.kind.of_type()],
         None => ResourceKind::ALL.to_vec(),
