@@ -29,10 +29,12 @@ pub const LESSONS: [&str; 12] = lessons![
     "12-patching-hyper-v",
 ];
 
-/// The lesson, line and text of each question in format 1 of links and handed-in answers, in order.
-/// Answers in that format identify a question by its text, and links by its line. So a lesson may
-/// be reworded, but must keep the numbering of its questions. Further columns are later wordings
-/// with the same answer.
+/// The questions of the lessons as first released, one per line: lesson, line number and text.
+/// Further columns are later wordings with the same answer.
+///
+/// Links and handed-in answers of format version 1 depend on this list: the answers identify a
+/// question by its text, and the links by its line number. So a lesson may be reworded, but must
+/// keep the order of its questions.
 const RELEASED: &str = include_str!("released-questions.tsv");
 
 /// A question of a lesson, for links and stored answers.
@@ -40,11 +42,13 @@ const RELEASED: &str = include_str!("released-questions.tsv");
 pub struct Question {
     line: u32,
     text: String,
-    /// Its line in format 1 and its former texts, if it existed then.
+    /// Its line number in links of format version 1, and its former texts; `None` if it was added
+    /// later.
     released: Option<(u32, Vec<&'static str>)>,
 }
 
-/// Returns the line that a question had in format 1, and its former texts. `number` starts at 1.
+/// Returns the line that a question had in links of format version 1, and its former texts.
+/// `number` starts at 1.
 #[must_use]
 pub fn released_question(lesson: &str, number: usize) -> Option<(u32, Vec<&'static str>)> {
     let rows = RELEASED.lines().filter_map(|it| it.split_once('\t'));

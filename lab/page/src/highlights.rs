@@ -14,7 +14,8 @@ pub(crate) struct Highlight {
     line: Line,
     /// The index of the last frame at or before the line.
     frame: usize,
-    /// The index in that frame of the event whose sentence the line repeats, if there is one.
+    /// The index, within that frame, of the event whose sentence this line repeats, if there is
+    /// one.
     #[serde(skip_serializing_if = "Option::is_none")]
     event: Option<usize>,
 }
@@ -40,7 +41,8 @@ pub(crate) fn all(
     let placed = |line: Line| {
         let heard = events.partition_point(|it| it.2.entry < line.heard);
         let (frame, event, _) = events.get(heard.checked_sub(1)?)?;
-        // Frames without events may lie between that event and the time of the line.
+        // Frames without events may lie between the line's last event and the line's time, so also
+        // search by time.
         let reached = frames.partition_point(|it| it.at < line.at.0);
         Some(Highlight {
             frame: reached.saturating_sub(1).max(*frame),

@@ -1,5 +1,5 @@
-//! Tracks state that the log already shows and the nodes' snapshots lack, so that the picture of a
-//! frame agrees with its sentences.
+//! Tracks state that the log already shows and the nodes' snapshots lack, so that what the page
+//! draws for a moment agrees with the sentences that it shows for it.
 
 use std::collections::BTreeMap;
 
@@ -33,9 +33,10 @@ enum Count {
 pub(crate) struct Logged {
     views: BTreeMap<NodeId, NodeSet>,
     counts: BTreeMap<NodeId, Count>,
-    /// New owners that are not yet in the group table of every member.
+    /// New owners that are not yet in every member's table of group owners.
     moves: BTreeMap<GroupId, NodeId>,
-    /// Isolations and quarantines that are not yet in the table, with the member that logged each.
+    /// Isolations and quarantines that are not yet in the members' snapshots, with the member that
+    /// logged each.
     standings: BTreeMap<NodeId, (NodeStanding, NodeId)>,
 }
 
@@ -168,8 +169,8 @@ impl News {
     }
 }
 
-/// Returns whether an entry reports a group as online that a fault has already stopped, which its
-/// node has not detected yet.
+/// Returns whether an entry reports a group as online although a fault has already stopped the
+/// group, which its node has not detected yet.
 pub(crate) fn is_outdated(entry: &Entry, world: &dyn Backend) -> bool {
     let What::Notice(_, Notice::GroupState { group, state }) = entry.what else {
         return false;

@@ -13,7 +13,7 @@ use surroundings::{Fault, MachineFault, RunState};
 
 use crate::recording::millis;
 
-/// The maximum number of polls in a recording; later ones are left out.
+/// The maximum number of polls (health check calls) in a recording; later ones are left out.
 const POLLS_MAX: usize = 50_000;
 
 /// Members whose heartbeats do not arrive, and that have not been declared down yet.

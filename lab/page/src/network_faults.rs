@@ -134,8 +134,8 @@ fn cut_routers(world: &dyn Backend) -> BTreeMap<usize, Vec<Vec<String>>> {
     cuts
 }
 
-/// As [`cut_routers`], but only for the machines that `counts` selects. A network on which none of
-/// them has a link is in no part.
+/// Returns the parts of each router's networks like [`cut_routers`], but considers only the
+/// machines that `counts` selects. A network on which none of them has a link is in no part.
 fn cuts_among(
     world: &dyn Backend,
     counts: &dyn Fn(Station) -> bool,

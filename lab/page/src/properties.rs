@@ -35,8 +35,8 @@ impl Properties {
         let before = self.hive.replace(Arc::clone(&hive));
         let touched = before.iter().flat_map(|it| it.keys().diff(hive.keys()));
         let touched: BTreeSet<&str> = touched.map(|(key, ..)| object_key(key)).collect();
-        // Read all objects again for a new resource or a changed type, whose values resources
-        // inherit.
+        // Read all objects again if a resource is new or a resource type has changed, because
+        // resources inherit values from their type.
         let is_new = |key: &&str| key.starts_with("Resource") && !self.objects.contains_key(*key);
         let due: Vec<&Object> = if self.objects.len() != count(plan) || touched.iter().any(is_new) {
             self.objects = objects(plan).map(|it| (it.key(), it)).collect();

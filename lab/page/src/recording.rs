@@ -32,8 +32,8 @@ const FINE_NODES_MAX: usize = 16;
 /// The interval within which frames are merged in a larger cluster.
 const GRAIN_MILLIS: f64 = 50.0;
 
-/// The maximum of resources times seconds for which polls are traced. Beyond it, polls would be
-/// most of the log.
+/// The largest product of the number of resources and the run's seconds for which polls (health
+/// check calls) are logged. Beyond it, polls would be most of the log.
 const POLLED_MAX: u64 = 500_000;
 
 /// Returns the simulator's options for a recorded run, which lasts for its scenario and at least to
@@ -65,7 +65,7 @@ pub struct Recording {
     pub topology: Topology,
     /// Every moment with a log event or a change, in order.
     pub frames: Vec<Frame>,
-    /// The lines that `looksalive run` prints, none of them folded.
+    /// The lines that `looksalive run` prints, without the shortening for a terminal.
     pub(crate) summary: Vec<Highlight>,
     /// LooksAlive and IsAlive calls, by `group/resource`.
     pub(crate) polls: BTreeMap<String, Polls>,
@@ -154,7 +154,8 @@ pub struct Frame {
     /// The roles whose service to clients has changed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     served: BTreeMap<String, Service>,
-    /// Whether only `served` has changed. Links of version 2 do not count such a frame.
+    /// Whether only `served` has changed. The page's links of format version 2 refer to frames by
+    /// number, and skip such frames when they count.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     only_served: bool,
     /// Whether the frame ends with a question, whose step begins in the next frame at the same
@@ -170,8 +171,8 @@ impl Frame {
         let breaks = |frame: &Self| frame.events.iter().any(|it| it.fault.is_some());
         let grain = |frame: &Self| (frame.at / GRAIN_MILLIS).floor().to_bits();
         let is_near = is_coarse && grain(self) == grain(next) && !breaks(self) && !breaks(next);
-        // A step starts as soon as the expectation before it holds. Keep that state as a separate
-        // frame.
+        // A fault or action starts at the same instant at which the expectation before it holds.
+        // Keep the state in between as a separate frame.
         let is_step = |it: &TimelineLine| {
             it.fault.is_some() || it.told.iter().any(|told| told.topic == Topic::Order)
         };
@@ -203,7 +204,7 @@ impl Frame {
     }
 }
 
-/// A line of the timeline, with its sentence in the story if it has one.
+/// A line of the timeline, with its sentence in the run's plain-language narrative if it has one.
 #[derive(Debug, Serialize)]
 pub struct TimelineLine {
     #[serde(flatten)]
@@ -294,7 +295,8 @@ impl Recorder {
             at,
             events,
             changes,
-            // Property changes alone create no frame, because links refer to frames by number.
+            // Property changes alone create no frame, because shared links to the page refer to
+            // frames by number and must stay valid.
             properties: self.properties.changes(world),
             served,
             only_served,

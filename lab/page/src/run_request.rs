@@ -12,7 +12,7 @@ use crate::length::{self, LENGTH_MAX};
 use crate::recording::{self, Recorder, Recording};
 use crate::task::{self, Outcome};
 
-/// Longest run request in bytes: a lab file and its acts.
+/// Longest run request in bytes: a lab file and its acts (the faults and steps that the user adds).
 pub const RUN_REQUEST_BYTES_MAX: usize = 2 << 20;
 /// Most acts in one run request.
 const ACTS_MAX: usize = 100;
@@ -154,7 +154,8 @@ impl RequestedAct {
     /// # Errors
     /// The act is invalid; the text is ready to print.
     pub fn read(&self, lab: &Lab) -> Result<Act, String> {
-        // Groups and resources that earlier acts have created are not in the file.
+        // An act can name only objects of the lab file, not groups or resources that earlier acts
+        // have created.
         let known = &[];
         let at = moment(self.at)?;
         let (kind, text) = match (&self.fault, &self.step, self.offer) {

@@ -286,9 +286,9 @@ impl Scenery {
     }
 }
 
-/// Clears the table's owner of each group whose owner is outside the view, and returns those
-/// owners. The table names a lost owner until the role is placed again, but such a node should show
-/// only the roles that it actually runs.
+/// Clears the recorded owner of each group whose owner has left the cluster, and returns those
+/// owners. The cluster's group table names a lost owner until the role is placed again, but such a
+/// node should show only the roles that it actually runs.
 fn forget_lost_owners(world: &dyn Backend, seen: &mut Observation) -> BTreeMap<GroupId, NodeId> {
     let view = authority(world).and_then(|snapshot| snapshot.view);
     let members = view.map_or(NodeSet::EMPTY, |(_, members)| members);

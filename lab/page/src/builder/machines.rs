@@ -118,8 +118,8 @@ impl Draft {
         Ok(())
     }
 
-    /// Removes a site with its nodes and networks. If it is the only site, they stay, without a
-    /// site.
+    /// Removes a site with its nodes and networks. If it is the only site, its nodes and networks
+    /// are kept and belong to no site.
     pub(super) fn remove_site(&mut self, site: &str) -> Done {
         self.remove_pruning(&["sites", site], 1);
         for kind in [Kind::Node, Kind::Network] {
