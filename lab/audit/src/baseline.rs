@@ -76,7 +76,8 @@ pub(crate) struct Baseline {
 }
 
 impl Baseline {
-    /// Forms the cluster of a subject, with these remedies applied.
+    /// Forms the cluster under audit in the simulator, with these remedies (configuration changes)
+    /// applied.
     pub(crate) fn form(subject: &Subject, remedies: &[&Remedy]) -> Result<Self, Error> {
         let overlays: Vec<String> = remedies.iter().map(|it| it.overlay()).collect();
         let mut lab = extended(&subject.text, &overlays)?;
@@ -99,7 +100,8 @@ impl Baseline {
             sim::open(lab.clone(), options).map_err(|why| Error::Lab(why.to_string()))?;
         let steps = play::prepare(&mut session);
         let troubles = troubles(&steps, session.world());
-        // The first parsed action loads the lab file. Doing that here saves it in each clone.
+        // The first parsed action loads the lab file. Parse one here, so that each clone need not
+        // load the file again.
         let _read = session.parse_action("do: heal");
         let snapshot = describe(session.clone());
         let (plan, model) = (&session.world().plan, subject.model());

@@ -1,4 +1,5 @@
-//! Derives the cause of an outage from the failed component, where no remedy has removed it.
+//! Derives the cause of an outage from the failed component, for outages that none of the tried
+//! remedies (configuration changes) has prevented.
 
 use admin::Snapshot;
 use base::GroupId;

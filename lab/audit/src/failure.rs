@@ -34,7 +34,7 @@ pub enum FailureKind {
     Resource,
     /// All nodes lose power, and start again.
     ColdStart,
-    /// Two of the others.
+    /// A combination of two failures of other kinds.
     Pair,
 }
 
@@ -160,7 +160,7 @@ impl Part {
             FailureKind::Split => format!("{zone} {object} is cut off"),
             FailureKind::Adapter => format!("the adapter of {node} on {object} fails"),
             FailureKind::Drain => format!("node {node} is drained"),
-            // Windows does not list the name of an array.
+            // Windows does not list the name of an array, so do not show the made-up one.
             FailureKind::Array if listed.is_some_and(|it| it.lab.is_empty()) => {
                 "the array fails".to_owned()
             }
@@ -308,7 +308,7 @@ fn of_zones(zones: &Zones) -> Vec<Part> {
             ..Part::new(kind, nodes, name)
         })
     };
-    // Of two sites, cutting off one is cutting off the other.
+    // With two sites, cutting off either one is the same split, so it is listed once.
     let splits = if zones.members.len() == 2 {
         1
     } else {

@@ -1,5 +1,6 @@
-//! Finds why a failure does harm. The cause is named after the first remedy, or pair of remedies,
-//! that prevents the harm in the simulator. Remaining harm is explained by the failed component.
+//! Finds why a failure does harm. The cause is named after the first remedy (configuration change),
+//! or pair of remedies, that prevents the harm in the simulator. Remaining harm is explained by the
+//! failed component.
 
 use std::collections::BTreeSet;
 
@@ -75,8 +76,9 @@ impl Diagnosis {
                 failure,
                 outcome,
             });
-        // Only failures that do not count are set aside early. For the others every remedy is
-        // tried, even using a network of Role None.
+        // Unavoidable harm is set aside before the search only for failures that do not decide the
+        // verdict. For those that do, every remedy is tried, even enabling a network whose Role is
+        // None.
         harms
             .clone()
             .enumerate()
@@ -138,7 +140,7 @@ impl Diagnosis {
             return;
         }
         let causes: Vec<&str> = remedies.iter().map(|it| it.cause.as_str()).collect();
-        // Commands are offered only if every remedy of the pair has some.
+        // Commands are offered only if each of the combined remedies has commands.
         let is_whole = remedies.iter().all(|it| !it.fix.is_empty());
         self.damages[at].push(Damage {
             cause: causes.join(", and "),
@@ -157,7 +159,8 @@ impl Diagnosis {
 
     fn explain_unavoidable(&mut self, at: usize, harm: &Harm<'_>) {
         let (open, damages) = (&mut self.open[at], &mut self.damages[at]);
-        // If the stop of the cluster may have a fix, its roles are left to the search for remedies.
+        // If a remedy may keep the cluster from stopping, leave the harm to its roles to the search
+        // for remedies too.
         let stop = harm.unavoidable_stop().filter(|_| open.stops);
         if open.stops && stop.is_none() {
             return;

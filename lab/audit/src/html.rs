@@ -10,7 +10,8 @@ use layout::{Cell, Page, Text, Tone};
 use crate::report::{Finding, Played, Report, Verdict};
 use crate::text::{Line, Section, first_and_rest};
 
-/// The maximum number of replays in a page. Those of findings have priority, then single failures.
+/// The maximum number of replays (timelines of simulated failures) in a page. Failures with
+/// findings have priority, then single failures.
 const REPLAYS_MAX: usize = 200;
 /// The maximum number of rows in the table of a finding or a replay.
 const ROWS_MAX: usize = 40;

@@ -45,7 +45,8 @@ pub struct Options {
     pub fail_on: Vec<FailureKind>,
     /// Whether failures are played even if an equivalent one was.
     pub exhaustive: bool,
-    /// Whether every fact that is not listed is in doubt, also one that has a usual value.
+    /// Whether every fact that the listings lack is treated as doubtful, even one that has a usual
+    /// value.
     pub strict: bool,
     /// The node, role or site that has the witness share, or `outside`; overrides the listing.
     pub witness_at: Option<String>,
@@ -136,7 +137,7 @@ impl Audit {
             &options.fail_on,
             progress,
         )?;
-        // The failure that is played for a class is its first.
+        // Of each class of equivalent failures, the first is the one that was played.
         let mut played = Vec::new();
         for (at, (failure, class)) in all.iter().zip(classes).enumerate() {
             if class == played.len() {

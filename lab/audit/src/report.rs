@@ -52,8 +52,8 @@ pub struct Report {
     pub differences: Vec<String>,
     /// One for each cause of harm, those that decide the verdict first.
     pub findings: Vec<Finding>,
-    /// The failures that do not count and that no design survives, such as that of the only array,
-    /// by position in [`Self::failures`].
+    /// The failures that do not decide the verdict and that no cluster design survives, such as
+    /// that of the only array, by position in [`Self::failures`].
     pub unavoidable: BTreeSet<usize>,
     /// Facts that were not listed, those that decide the verdict first.
     pub unknowns: Vec<UnknownFact>,
@@ -91,7 +91,8 @@ pub struct Finding {
     is_unavoidable: bool,
 }
 
-/// A change with which the failures of a finding were played again, and did not do its harm.
+/// A change that prevents the harm of a finding, as verified by playing the finding's failures
+/// again with it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Fix {
     /// The PowerShell commands, one a line. The audit never runs them.
@@ -166,7 +167,7 @@ pub(crate) struct Case<'a> {
     pub(crate) failure: &'a Failure,
     pub(crate) outcome: &'a Outcome,
     pub(crate) is_played: bool,
-    /// As [`Played::like`].
+    /// The position of the equivalent failure that was played; see [`Played::like`].
     pub(crate) like: usize,
     pub(crate) counterpart: &'a BTreeMap<GroupId, GroupId>,
 }
@@ -298,7 +299,8 @@ impl Report {
         &mut self.findings[at]
     }
 
-    /// Puts the findings that fail the audit first, and sets aside what no design survives.
+    /// Puts the findings that fail the audit first, and moves the failures that no cluster design
+    /// survives to `unavoidable`.
     pub(crate) fn rank_findings(&mut self, fail_on: &[FailureKind]) {
         let counts = |at: &usize| {
             fail_on.contains(&self.failures[*at].kind) && self.failures[*at].does_harm()
@@ -314,8 +316,8 @@ impl Report {
         self.fail_on = fail_on.to_vec();
     }
 
-    /// Removes the fix from findings about roles with an inconclusive note, and the advice sentence
-    /// from findings that have a fix.
+    /// Removes the fix from findings about roles that the audit cannot judge (they have an
+    /// inconclusive note). Also removes the advice sentence from findings that have a fix.
     fn withhold_fixes(&mut self) {
         let doubts = self
             .notes

@@ -35,7 +35,8 @@ impl Subject {
     /// # Errors
     /// The listings describe a cluster that is not a valid lab.
     pub fn of_listing(mut listed: Listed, generation: Option<Generation>) -> Result<Self, Problem> {
-        // The lab files of findings get shared, and command lines may hold passwords.
+        // Drop the command lines of programs: they may hold passwords, and the lab files that
+        // replay findings get shared.
         listed.forget_commands();
         Self::of_model(Model::of(&listed, generation), listed, generation)
     }
@@ -58,8 +59,8 @@ impl Subject {
         })
     }
 
-    /// Returns the cluster with the worst value of these unknowns; `None` if that cannot be
-    /// simulated.
+    /// Returns the cluster with the worst value of these unknowns (facts that the listings lack);
+    /// `None` if that cannot be simulated.
     pub(crate) fn at_worst(&self, unknowns: &[Unknown]) -> Option<Self> {
         let Real {
             listed, generation, ..

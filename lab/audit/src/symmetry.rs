@@ -162,7 +162,8 @@ fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
         .nodes
         .iter()
         .filter(|it| Some(it.id.into()) == lower);
-    // With preferred owners or links, the order of the nodes matters, so all are singled out.
+    // With preferred owners or impaired links the nodes are not interchangeable, so all are singled
+    // out.
     let is_ordered = snapshot
         .groups
         .iter()

@@ -14,8 +14,8 @@ use crate::report::{Finding, Played, Report, Verdict};
 const DIFFERENCES_SHOWN: usize = 12;
 /// The number of lines of a fix that are listed before the rest is counted.
 const FIX_LINES_SHOWN: usize = 8;
-/// Checks that a sound cluster with Windows' defaults fails too. They are shown as hints, not
-/// warnings.
+/// The ids of the advice checks that even a sound cluster with Windows' defaults fails. They are
+/// shown as hints, not as warnings.
 const HINTS: [&str; 5] = [
     "migration-network",
     "one-network",
@@ -329,7 +329,8 @@ impl Report {
     }
 }
 
-/// Control characters in names are replaced, so that a terminal does not execute them.
+/// Writes the report as text. Control characters in names are replaced, so that a terminal does not
+/// execute them.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (roles, failures) = (

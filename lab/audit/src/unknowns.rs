@@ -1,5 +1,5 @@
-//! Checks whether the verdict depends on facts that were not listed. Each doubtful fact is played
-//! with its worst value, and then all of them together.
+//! Checks whether the verdict depends on facts that the listings of the real cluster lack. Each
+//! doubtful fact is played with its worst value, and then all of them together.
 
 use import::{Fact, Note, NoteKind, Unknown};
 use serde::Serialize;

@@ -58,7 +58,7 @@ pub struct Incident {
     pub fault: Fault,
     /// How long the fault lasts; `None` if it stays.
     pub lasts: Option<Duration>,
-    /// The roles that were on the first node of the fault.
+    /// The roles that were on the first of the fault's nodes.
     pub roles: Vec<String>,
 }
 

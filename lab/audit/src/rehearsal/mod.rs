@@ -36,7 +36,7 @@ pub struct Rehearsal {
     pub logs: Vec<(String, String)>,
     /// When the fault began, on the clock of the logs.
     pub began: WallTime,
-    /// The cluster with its roles placed.
+    /// The cluster, with its roles on the nodes where they were before the incident.
     subject: Subject,
     baseline: Baseline,
     incident: Incident,
@@ -180,7 +180,8 @@ impl Rehearsal {
     }
 }
 
-/// Returns whether a node has lost another, or a resource has failed, since the baseline.
+/// Returns whether a node has lost another, or a resource has failed, since the cluster was in the
+/// state `baseline`.
 fn has_failed_over(baseline: &Baseline, after: &sim::Session) -> bool {
     let before = baseline.session().world().log.entries().len();
     after

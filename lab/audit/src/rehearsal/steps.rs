@@ -219,7 +219,7 @@ impl<'a> Scene<'a> {
                 "fail, on: {}",
                 list(self.snapshot.nodes.iter().map(|it| &it.name))
             ),
-            // The next thorough check hangs; the resource works until its host is ended.
+            // The next IsAlive call hangs; the resource works until its host process is ended.
             F::Hangs => "hang, entry: is-alive, for: 370s".to_owned(),
             F::SqlStalls => "stall".to_owned(),
             F::SqlUnresponsive => "unresponsive".to_owned(),

@@ -190,7 +190,7 @@ impl Search<'_> {
     }
 
     /// Stops enforcing anti-affinity. That includes affinity rules, which the import has turned
-    /// into classes.
+    /// into anti-affinity classes.
     pub(super) fn relax_anti_affinity(&self) -> Option<Remedy> {
         let mut remedy = self.set_on_cluster(
             ("ClusterEnforcedAntiaffinity", 1, 0),

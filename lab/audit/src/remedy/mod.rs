@@ -81,7 +81,8 @@ pub(crate) struct Search<'a> {
     baseline: &'a Baseline,
     /// The cluster as it is played.
     snapshot: &'a Snapshot,
-    /// The cluster as it was listed, under the lab's names. A fix offers only what this shows.
+    /// The cluster as it was listed, under the lab's names. Commands are offered only for what this
+    /// listing shows, not for assumed values.
     listed: &'a Snapshot,
 }
 
@@ -98,7 +99,7 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Returns the remedies that apply to the cluster, repairs before changes of its design.
+    /// Returns the remedies that apply to the cluster: first repairs, then changes of its design.
     pub(crate) fn all(&self) -> Vec<Remedy> {
         let repairs = [
             self.start_nodes(),

@@ -14,7 +14,7 @@ enum Obstacle {
     NotSynchronized,
     NotPossibleOwner,
     Manual,
-    /// As `Manual`, where the listing does not name the replicas.
+    /// The replica is taken to fail over manually, because the listing does not name the replicas.
     Unlisted,
     /// The replica commits asynchronously at another site. That is a design choice, so no command
     /// is offered.
@@ -187,7 +187,8 @@ impl<'a> Search<'a> {
             .collect()
     }
 
-    /// Returns the path of a group on the drive SQLSERVER: of its primary.
+    /// Returns the PowerShell path of an availability group under `SQLSERVER:`, on the server of
+    /// its primary replica.
     fn group_path(&self, group: &ResourceInfo, primary: &String) -> String {
         let (server, name) = (server(group, primary), self.subject.resource_name(group));
         let instance = if server.contains('\\') {

@@ -29,8 +29,8 @@ pub(crate) struct Longer {
 
 impl Search<'_> {
     /// Returns the remedies that multiply these timeouts by `factor`; `None` if the cluster lacks
-    /// one of them. The heartbeat threshold is raised too if half the lease would exceed it, as
-    /// Microsoft requires.
+    /// one of them. The heartbeat threshold is raised too if half of LeaseTimeout would reach the
+    /// time to detect a lost node, which Microsoft forbids.
     pub(crate) fn longer(&self, timers: &[Timer], factor: u64) -> Option<Vec<Longer>> {
         let lease = self
             .with_parameter("LeaseTimeout")

@@ -12,8 +12,8 @@ use crate::failure::FailureKind::{
 };
 use crate::failure::{Failure, FailureKind, Part, Timing};
 
-/// The delays of the further variants of a race. Owners check their disk every 3 s and send
-/// heartbeats every second.
+/// Delays by which further variants of a failure are shifted, so that it hits other phases of the
+/// cluster's timers: owners check their disk every 3 s and send heartbeats every second.
 const OFFSETS: [Duration; 2] = [Duration::from_millis(1_300), Duration::from_millis(2_600)];
 /// The time from the start of a drain to a failure during it.
 const INTO_DRAIN: Duration = Duration::from_millis(100);

@@ -1,4 +1,5 @@
-//! Records the changes of roles and members in one trial, in order.
+//! Records the changes of roles and members in one trial (a simulated run of one failure), in
+//! order.
 
 use std::time::Duration;
 
