@@ -29,7 +29,8 @@ pub(crate) struct Finding<'a> {
     pub(crate) summary: String,
     pub(crate) details: Vec<String>,
     pub(crate) checks: Vec<String>,
-    /// The faults that a replay injects, each with its duration if the rows show that.
+    /// The faults that would reproduce it in the simulator, each with its duration if the rows show
+    /// that.
     pub(crate) faults: Vec<(Fault, Option<Duration>)>,
 }
 

@@ -1,5 +1,5 @@
 //! Groups findings into incidents: each finding is either a consequence of an earlier one or starts
-//! an incident.
+//! an incident. A finding is a conclusion drawn from a burst of related log rows.
 
 use std::collections::BTreeMap;
 
@@ -25,8 +25,9 @@ struct Chain<'a> {
     count: usize,
 }
 
-/// Returns by how many seconds the first row of a cause may come after that of its consequence. A
-/// lease expires before the heartbeats do, for example. It also orders findings of the same time.
+/// Returns by how many seconds the first row of a cause may come after that of its consequence. For
+/// example, a lease expires before the missed heartbeats that share its cause are reported. This
+/// value also orders findings of the same time.
 fn lead(finding: &Finding<'_>) -> i64 {
     let is_events_only = finding.facts.iter().all(|fact| fact.event.is_some());
     let has_onset = finding
@@ -34,8 +35,8 @@ fn lead(finding: &Finding<'_>) -> i64 {
         .iter()
         .any(|fact| fact.kind == Kind::HeartbeatsMissed);
     let lead = match finding.class {
-        // Events without times have no order. In such a list, a paused volume (lead 20) is ranked
-        // before a lost node.
+        // Events without times have no order. Use a value below the 20 of a paused volume, so that
+        // the paused volume is ranked as the cause of a lost node.
         Class::NodeLost if !finding.is_timed() && is_events_only => 16,
         Class::NodeLost if has_onset || finding.cause == Cause::InterfaceFailed => 25,
         Class::NodeLost => 60,

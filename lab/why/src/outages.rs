@@ -71,7 +71,8 @@ impl<'a> Role<'a> {
             Change::Orphaned => drop(self.down.insert(None)),
             Change::Up(part) => {
                 let was_down = !self.down.is_empty();
-                // Before 2016 no row says that a whole role is online, so its last resource counts.
+                // Before 2016 no row says that a whole role is online, so the role counts as back
+                // when its last resource is.
                 self.down
                     .retain(|down| part.is_some() && down.is_some() && *down != part);
                 let is_part_of_return = self

@@ -37,7 +37,7 @@ pub(crate) fn of(logs: &Logs, own: &[&Fact], around: &[Fact]) -> (Vec<Row>, usiz
         .take(CANDIDATES_MAX)
         .filter(|fact| is_of_interest(fact));
     let mut facts = Vec::from_iter(own.iter().copied().take(CANDIDATES_MAX).chain(others));
-    // Sorting by address restores the order of `logs.facts`.
+    // Sorting by memory address restores the order of `logs.facts`.
     facts.sort_by_key(|fact| std::ptr::from_ref(*fact));
     let mut seen: BTreeMap<_, Time> = BTreeMap::new();
     facts.retain(|fact| {

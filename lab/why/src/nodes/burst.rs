@@ -66,7 +66,8 @@ fn warning_gap<'a>(facts: impl IntoIterator<Item = &'a Fact> + Clone) -> Option<
     Some((warning, loss.at.since(warning.at)))
 }
 
-/// Returns whether a warning comes after two heartbeats, as before 2016.
+/// Returns whether a warning about missed heartbeats came after two of them, as it does before
+/// Windows Server 2016.
 fn is_at_two(warning: &Fact) -> bool {
     warning.detail.as_deref() == Some("two")
 }
@@ -74,7 +75,7 @@ fn is_at_two(warning: &Fact) -> bool {
 /// Rows about nodes that follow each other closely.
 pub(super) struct Burst<'a> {
     pub(super) logs: &'a Logs,
-    /// At least one.
+    /// The rows of the burst; at least one.
     pub(super) facts: Vec<&'a Fact>,
     /// The first row that reports a lost node.
     pub(super) loss: Option<&'a Fact>,
@@ -211,7 +212,8 @@ impl<'a> Burst<'a> {
         let count = count.map(|it| format!("{} heartbeats were missed.", it.replace('/', " of ")));
         let networks = values(self.all().of(&[Kind::RouteLost]), |fact| &fact.detail);
         let networks = networks.map(|it| format!("The routes over {it} were lost."));
-        // Windows 2000 arbitrates before it reports the lost interfaces.
+        // Search before the start too: Windows 2000 logs its arbitration before it reports the lost
+        // interfaces.
         let near = self
             .logs
             .between(self.start.plus(-10), self.noticed().plus(TOGETHER));
@@ -299,8 +301,8 @@ impl<'a> Burst<'a> {
     }
 }
 
-/// Returns the names, numbers or addresses among `nodes`, whichever are most. The three forms
-/// probably refer to the same nodes; names win a tie.
+/// Returns only one form of the references in `nodes`: names, numbers or addresses, whichever form
+/// is most frequent. The three forms probably refer to the same nodes; names win a tie.
 fn prefer_names<'a>(logs: &Logs, nodes: BTreeSet<&'a str>) -> Vec<&'a str> {
     let is_name = |node: &&str| logs.nodes.iter().any(|known| **known == **node);
     let (names, others): (Vec<&str>, Vec<&str>) = nodes.into_iter().partition(is_name);

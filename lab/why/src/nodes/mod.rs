@@ -40,7 +40,8 @@ const STOP_TAKES: i64 = 30;
 /// Rows that a lost node logs after more than this many seconds belong to a new incident.
 const ABSENCE_MAX: i64 = 7_200;
 
-/// Returns a finding for each burst of rows about nodes, or two if a stop explains only a part.
+/// Returns a finding for each burst of rows about nodes, or two if a requested stop of a node
+/// explains only a part of the burst.
 pub(crate) fn findings(logs: &Logs) -> Vec<Finding<'_>> {
     let mut findings = Vec::new();
     for facts in bursts(logs) {

@@ -141,7 +141,8 @@ fn adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     let nodes = failures.iter().flat_map(|fact| subjects(fact));
     let nodes = Vec::from_iter(nodes.chain(removal.and_then(|(fact, _)| fact.node.as_deref())));
     let names = and(nodes.iter().copied()).unwrap_or_else(|| "this node".to_owned());
-    // The cluster also reports an adapter as failed if it reaches no peer, or if its node is off.
+    // An adapter counts as having lost its link only if its address was removed: the cluster also
+    // reports an adapter as failed if it reaches no peer, or if its node is off.
     let has_lost_link =
         |fact: &&Fact| removal.is_some_and(|(removal, _)| removal.node == fact.subject);
     if removal.is_none() && mutual(burst).is_some() {
@@ -285,7 +286,8 @@ fn hardware_check(node: &str) -> String {
     )
 }
 
-/// Returns the last row of the cluster log of the first silent node, if that log is whole.
+/// Returns the time of the last row in the first silent node's cluster log, if that log is complete
+/// and not an extract.
 fn own_log_end(burst: &Burst<'_>) -> Option<Time> {
     let node = burst.silent.first()?;
     let own = burst

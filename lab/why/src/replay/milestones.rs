@@ -6,8 +6,9 @@ use serde::Serialize;
 use crate::finding::span;
 use crate::resources::fails_while_online;
 
-/// The allowed difference between a real and a simulated milestone in seconds, plus a tenth of its
-/// time. Heartbeat intervals and clock differences each account for a second.
+/// The allowed difference between a real and a simulated milestone in seconds, to which a tenth of
+/// the milestone's time is added. Heartbeat intervals and clock differences each account for a
+/// second.
 const TOLERANCE: f64 = 2.5;
 
 /// An event of an incident. Times are seconds after the first milestone that both logs and
@@ -73,8 +74,8 @@ fn is_online(fact: &Fact) -> bool {
     is_state && matches!(fact.kind, Kind::RoleState | Kind::ReplicaState)
 }
 
-/// Returns whether the real rows include those of the nodes of the fault (`is_lost`), or else of
-/// the other nodes. The simulated logs of a side that is missing there are not compared.
+/// Returns whether the real rows include any from one side: with `is_lost` the nodes that the fault
+/// hit, or else the other nodes. The simulated logs of a side without real rows are not compared.
 pub(super) fn has_side(real: &[Fact], incident: &audit::Incident, is_lost: bool) -> bool {
     let nodes = incident.fault.nodes();
     let is_of_lost = |fact: &Fact| {
@@ -85,8 +86,8 @@ pub(super) fn has_side(real: &[Fact], incident: &audit::Incident, is_lost: bool)
     nodes.is_empty() || real.iter().any(|fact| is_of_lost(fact) == is_lost)
 }
 
-/// Returns the milestones of both, and their differences. A milestone that the real rows lack is
-/// a difference only if they are from a log that `is_whole`.
+/// Returns the milestones of the real and the simulated rows, and their differences. A milestone
+/// that the real rows lack is a difference only if they are from a log that `is_whole`.
 pub(super) fn compare(
     real: &[Fact],
     simulated: &[Fact],

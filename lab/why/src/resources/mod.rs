@@ -18,7 +18,7 @@ const DEVICE_ERRORS: [&str; 5] = ["21", "55", "433", "1117", "1167"];
 /// Rows of one class about one role that follow each other closely.
 pub(crate) struct Burst<'a> {
     logs: &'a Logs,
-    /// At least one.
+    /// The rows of the burst; at least one.
     facts: Vec<&'a Fact>,
 }
 

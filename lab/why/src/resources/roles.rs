@@ -163,7 +163,8 @@ pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
 
 pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let (first, resources) = (burst.facts[0], burst.resources());
-    // A resource that was online and was not moved has failed for another reason first.
+    // If the resource was online earlier and has not been moved since, the failed Online is a
+    // restart, and the resource first failed for another reason.
     let earlier = burst
         .logs
         .between(logs::Time(i64::MIN), first.at)
@@ -258,7 +259,8 @@ pub(super) fn planned<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let role = burst
         .all()
         .find_map(|fact| fact.role.as_deref().map(str::to_owned));
-    // The other types of moves have no published row.
+    // Only manual moves count as stated, because no published log shows the rows of other types of
+    // moves.
     let is_stated = burst
         .all()
         .any(|it| it.kind == Kind::MoveRequested || it.detail.as_deref() == Some("Manual"));

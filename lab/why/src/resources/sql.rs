@@ -10,7 +10,8 @@ use crate::{Cause, Certainty, Class};
 /// From this CPU load on, in percent, a lease may have expired because SQL Server got no CPU time.
 const BUSY: u32 = 80;
 
-/// Explains a burst by its first row. A server that has failed once fails other checks as well.
+/// Explains a burst of related log rows by its first row, because a server that has failed one
+/// check then fails others as well.
 pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let first = burst.facts[0];
     let named = burst
@@ -65,7 +66,7 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
 fn processor(burst: &Burst<'_>) -> Option<String> {
     let samples = burst.around(5).of(&[Kind::ProcessorSample]);
     let percent = Vec::from_iter(samples.filter_map(|it| it.detail.as_ref()?.parse::<u32>().ok()));
-    // The rows are read without their fractions, so the upper bound is rounded up.
+    // The CPU percentages are read without their fractions, so the upper bound is rounded up.
     let (low, high) = (
         percent.iter().min()?,
         percent.iter().max()?.saturating_add(1),

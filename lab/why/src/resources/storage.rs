@@ -11,7 +11,7 @@ use crate::{Cause, Certainty, Class};
 const PATHS: &str = "Look in the System log for events of the disk, MPIO, iSCSI or the HBA at that \
     time, and in the log of the array.";
 
-/// Explains a burst by its first row that is more specific than a failed disk.
+/// Explains a burst of related log rows by its first row that is more specific than a failed disk.
 pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let explained = burst.all().find_map(|fact| match fact.kind {
         Kind::DeviceError | Kind::DiskRemoved => Some(device(burst)),
