@@ -1,4 +1,4 @@
-//! Puts the times of all facts on one clock.
+//! Puts the times of all facts (recognised log rows) on one clock.
 //!
 //! Cluster.log is in UTC unless its head says otherwise, and printed events are in a local time
 //! that they do not name. Where no head gives the offset, it is the multiple of a quarter of an
@@ -90,7 +90,8 @@ impl Settled {
             .map(|it| Time(*it))
     }
 
-    /// Returns how well a row at `at` fits: 100 beside one of its class, 1 beside any other.
+    /// Returns how well the time `at` fits a row: 100 if an aligned row of the same class is close
+    /// to it, 1 if any other aligned row is, or else 0.
     fn score(&self, fact: &Fact, at: i64) -> u32 {
         let is_near = |times: &Vec<i64>, within: i64| {
             let next = times.get(times.partition_point(|time| *time < at - within));
@@ -290,7 +291,8 @@ impl Aligner<'_> {
     }
 }
 
-/// Gives a fact without a time that of the fact before it in its file, or else after it.
+/// Gives each fact without a time the time of the previous fact in its file, or else that of the
+/// next.
 fn lend_times(facts: &mut [Fact]) {
     for file in facts.chunk_by_mut(|a, b| a.file == b.file) {
         let timed = file.iter().find(|fact| fact.resolution.is_some());

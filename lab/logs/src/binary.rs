@@ -72,7 +72,8 @@ impl Reader {
             match EvtxChunkHeader::parse(&chunk) {
                 _ if chunk.is_empty() => break,
                 Some(header) => damaged += self.read_chunk(&chunk, header.free_space_offset),
-                // Windows allocates chunks before it uses them.
+                // A chunk of only zeros is not damaged: Windows allocates chunks before it uses
+                // them.
                 None => damaged += u64::from(chunk.iter().any(|byte| *byte != 0)),
             }
         }

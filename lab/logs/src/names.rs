@@ -183,7 +183,8 @@ pub(crate) fn resolve(facts: &mut [Fact], store: &mut Store) -> Vec<Name> {
     let mut resolved = |names: &mut Names, text: &str| match known.get(text) {
         Some(name) => Name::clone(name),
         None => {
-            // A view lists the numbers of all nodes that it has lost.
+            // A row about a new membership view lists the numbers of all lost nodes, so resolve
+            // each.
             let all = Vec::from_iter(text.split_whitespace().map(|node| names.node(node)));
             let name = Name::from(all.join(", "));
             insert(&mut known, Some(text.to_owned()), Some(Name::clone(&name)));

@@ -64,7 +64,8 @@ impl Pattern {
                     .take(STARTS_MAX)
                     .map(|(at, _)| at);
                 let first = ends.next()?;
-                // A name such as `SQL Server (A)` may stand before a closing bracket.
+                // A value such as `SQL Server (A)` may itself end in a parenthesis, so do not end
+                // it while one is open.
                 let is_closed = |end: &usize| {
                     let value = &tail[..*end];
                     !text.starts_with(')')

@@ -9,7 +9,7 @@ use crate::table::{self, Provider, Rule};
 /// The longest text of a record. Key phrases are near the start of a message.
 pub(crate) const TEXT_MAX: usize = 4_096;
 
-/// Operations that event 1207 has in English in every language.
+/// Names of operations that event 1207 prints in English, whatever the language of Windows.
 const OPERATIONS: [&str; 2] = ["Password change", "Resource post online"];
 
 /// The form of a record, which decides its time zone.
@@ -120,7 +120,8 @@ impl Record {
         let mut values = Values::default();
         let quoted = Vec::from_iter(self.text.split('\'').skip(1).step_by(2).map(str::trim));
         let mut given = Vec::from_iter(self.values.iter().map(String::as_str));
-        // Translations change the order of the values, so only a single one can be placed.
+        // Translations change the order of the quoted values, so a value is used only if the
+        // message has exactly one.
         let is_closed = self.text.matches('\'').count() == 2;
         if given.is_empty() && is_closed && letters.starts_with(['s', 'r']) {
             given.clone_from(&quoted);
@@ -130,7 +131,7 @@ impl Record {
                 values[slot] = Some(value).filter(|value| !value.is_empty());
             }
         }
-        // A translated message has the name of a resource type in English.
+        // Even a translated message has the name of a resource type in English.
         let mut types = ResourceKind::ALL.iter().map(|kind| kind.label());
         let kind = types.find(|kind| quoted.contains(kind));
         let operation = OPERATIONS.into_iter().find(|it| self.text.contains(it));
@@ -158,7 +159,8 @@ pub(crate) fn is_error_level(word: &str) -> Option<bool> {
     (is_error || OTHERS.contains(&word.as_str())).then_some(is_error)
 }
 
-/// Parses the number of an event. Get-EventLog prints an InstanceID, which has it in its low half.
+/// Parses the number of an event. Get-EventLog prints an InstanceID, whose low 16 bits are that
+/// number.
 pub(crate) fn event_number(text: &str) -> Option<u16> {
     let [low, high, ..] = text.trim().parse::<u32>().ok()?.to_le_bytes();
     Some(u16::from_le_bytes([low, high]))

@@ -22,9 +22,9 @@ pub(crate) enum DateForm {
     DayFirst,
     /// Month, day, year.
     MonthFirst,
-    /// Either of the two. The time is that of month first.
+    /// Day first or month first; the date does not show which. It is parsed as month first.
     Ambiguous,
-    /// As ambiguous, with AM or PM, which few locales combine with the day first.
+    /// Ambiguous too, but with AM or PM, which few locales combine with the day first.
     AmbiguousAmPm,
     /// Month and day.
     NoYear,

@@ -1,4 +1,5 @@
-//! Stores the facts of all files in bounded memory, and the state of each file.
+//! Stores the facts (recognised log rows) of all files in bounded memory, and the state of each
+//! file.
 
 use std::collections::BTreeSet;
 
@@ -40,7 +41,7 @@ pub(crate) struct Input {
     pub(crate) is_local: Option<bool>,
     /// Whether a date that is not ambiguous had its day first.
     pub(crate) is_day_first: Option<bool>,
-    /// The number of the node that wrote the last row with one.
+    /// The node number of the writer, from the last row that gave one.
     pub(crate) number: Option<Name>,
     /// Whether rows of several nodes were pasted into it.
     pub(crate) is_mixed: bool,

@@ -7,8 +7,8 @@ use super::Source::{self, EventList, OldRelease, SqlGuide, SystemLog, Unverified
 use super::{Rule, row};
 use crate::Kind as K;
 
-/// Returns the rule for an event of the cluster service; `values` are the letters of
-/// [`Rule::values`].
+/// Returns the rule for an event of the cluster service; `values` says which placeholder each of
+/// the event's values fills, as in [`Rule::values`].
 const fn event(id: u16, kind: K, values: &'static str, phrase: &'static str) -> Rule {
     Rule {
         values: Some(values),

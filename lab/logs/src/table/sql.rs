@@ -23,7 +23,8 @@ pub(super) const ROWS: &[Rule] = &[
     row(K::OnlineFailed, AgDiag, "[hadrag] Failed to run diagnostics command")
         .because("the resource DLL cannot run its health check"),
     row(K::HealthCheckFailed, SqlGuide, "Resource Alive result 0"),
-    // Every offline and every failure of an availability group has these, whatever its cause.
+    // An availability group logs these rows whenever it goes offline or fails, so they show no
+    // cause.
     row(K::Routine, SqlGuide, "Lease Thread terminated"),
     row(K::Routine, SqlGuide, "is not healthy with given"),
     // ERRORLOG.

@@ -23,7 +23,8 @@ pub(super) enum Field {
     Other,
 }
 
-/// In lower case and without spaces: English, German, French, Spanish, Japanese and others.
+/// The names of each field, in lower case and without spaces: in English, German, French, Spanish,
+/// Japanese and other languages.
 #[rustfmt::skip]
 const NAMES: &[(Field, &[&str])] = &[
     (Field::Log, &["logname", "protokollname", "nomdujournal", "nombrederegistro", "ログ名",

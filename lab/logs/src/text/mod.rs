@@ -117,8 +117,8 @@ impl<'a> TextReader<'a> {
         }
     }
 
-    /// Returns whether a line continues a row of cluster.log, whose events have labels in their
-    /// text.
+    /// Returns whether a line continues a row of cluster.log. Such a row may contain an event with
+    /// labelled fields, which must not be read as a new event.
     fn is_in_row(&self) -> bool {
         let open = self.open.as_ref().filter(|_| !self.follows_blank);
         open.is_some_and(|open| open.record.form == Form::ClusterLog) && self.head_is_whole()
@@ -158,7 +158,7 @@ impl<'a> TextReader<'a> {
             self.heading = open.record.provider;
             return;
         }
-        // A listing of nodes has a field `Id` too.
+        // An id alone does not make an event, because a listing of nodes has a field `Id` too.
         let is_event = open.record.stamp.is_some() || open.record.provider != Provider::Unnamed;
         if is_event && open.record.form == Form::Text && open.record.event.is_some() {
             open.record.form = Form::Printed;
@@ -196,7 +196,7 @@ impl<'a> TextReader<'a> {
         }
     }
 
-    /// Adds a line without a form to the open record, unless it is a message of its own.
+    /// Adds a line in no known format to the open record, unless it is a message of its own.
     fn add_text(&mut self, number: u32, line: &str) {
         let has_phrase = |text: &str| table::find(text, |_| true).is_some();
         let continues = self.open.as_ref().is_some_and(|open| {

@@ -29,7 +29,8 @@ pub(super) fn parse(line: &str) -> Option<Record> {
         form: Form::ClusterLog,
         stamp,
         is_error: level.is_some_and(|(is_error, _)| is_error),
-        // The rows of a section are not in the order of the diagnostic ones.
+        // Ignore the process id of rows in the named sections: they are not in order with the
+        // diagnostic rows, so they would look like restarts of the service.
         process: process.filter(|_| !SECTIONS.iter().any(|name| line.starts_with(name))),
         ..Record::default()
     };
