@@ -1,4 +1,5 @@
-//! The reviewed list of columns. A column that is neither read nor listed here prevents a pass.
+//! Checks the columns of PowerShell listings against a reviewed list. A column that the import
+//! neither reads nor knows to be irrelevant keeps the audit of the cluster from passing.
 
 use admin::Value;
 use base::Generation;
@@ -77,7 +78,8 @@ const GROUPS: Columns = Columns {
     limited: &[("LockedFromMoving", "#")],
 };
 
-/// The class of a resource is ignored because it follows from the type, which is read.
+/// The columns of resources. A resource's class is ignored because it follows from the type, which
+/// is read.
 const RESOURCES: Columns = Columns {
     read: "Node",
     ignored: "Characteristics IsNetworkClassResource IsStorageClassResource MonitorProcessId \
@@ -85,7 +87,8 @@ const RESOURCES: Columns = Columns {
     limited: &[("MaintenanceMode", "False 0")],
 };
 
-/// A listing of shared volumes may be taken for one of groups if its command is not known.
+/// The columns of shared volumes. A listing of them may be taken for one of groups if its command
+/// is not known.
 const VOLUMES: Columns = Columns {
     read: "Name Node OwnerGroup OwnerNode Path PercentFree State StateRemark",
     ignored: "FreeSpace FriendlyVolumeName RedirectedAccess SharedVolumeInfo Size UsedSpace",
@@ -158,7 +161,7 @@ fn of(kind: Kind) -> (Columns, Option<Object>) {
         ),
         Kind::Replica | Kind::ReplicaGroup => reading("", replicas::IGNORED),
         Kind::AffinityRule => reading("Enabled Groups Name RuleType SoftAntiAffinity", ""),
-        // All columns of the collector's errors and counts are read.
+        // The collector script's lists of errors and of row counts are read in full.
         Kind::Error | Kind::Counts => reading("*", ""),
         Kind::Machine => limited(
             "Name VMName",

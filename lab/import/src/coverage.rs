@@ -1,4 +1,5 @@
-//! Tracks which commands the input has output of, and which of that output should be complete.
+//! Tracks for which PowerShell commands the input has output (a listing), and which of that output
+//! should be complete.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,7 +50,7 @@ impl Coverage {
         self.answered.extend((!listing.has_failed).then_some(kind));
     }
 
-    /// Marks a kind as not listed, because the collector failed to read it.
+    /// Marks a kind as not listed, because the collector script failed to read it.
     pub(crate) fn fail(&mut self, kind: Kind) {
         self.answered.remove(&kind);
     }
@@ -87,7 +88,7 @@ fn is_of_all_resources(listing: &Listing) -> bool {
 }
 
 /// Returns whether a list of owners covers all resources: the command shows that, or the list
-/// includes the core resources, which users do not select.
+/// includes the core resources, which a user who filters the list would leave out.
 fn has_all_owners(listing: &Listing) -> bool {
     let mut objects = listing
         .records

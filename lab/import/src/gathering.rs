@@ -1,4 +1,5 @@
-//! The part of the collector that gathers logs for `looksalive why`.
+//! The part of the collector (the PowerShell script that lists a real cluster) that gathers logs
+//! for `looksalive why`.
 
 use std::time::Duration;
 

@@ -169,8 +169,8 @@ impl Inventory {
         ))
     }
 
-    /// Marks a section of the collector's file as failed if it has fewer rows than the file's
-    /// count.
+    /// Marks a section of the collector script's output as failed if it has fewer rows than the
+    /// file's count.
     fn check_counts(&mut self) {
         let counts = self.objects.remove(&Kind::Counts).unwrap_or_default().0;
         for (section, count) in counts.iter().flat_map(|it| &it.fields) {

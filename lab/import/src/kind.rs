@@ -35,7 +35,7 @@ pub(crate) enum Kind {
     Host,
     /// The memory or the files of virtual machines.
     Machine,
-    /// The errors of the collector.
+    /// The errors of the collector, the PowerShell script that lists a whole cluster.
     Error,
     /// The number of rows that the collector wrote in each section.
     Counts,

@@ -1,4 +1,5 @@
-//! The collector in parts, for sessions that cannot log on to other nodes.
+//! Splits the collector (the PowerShell script that lists a real cluster) into parts, for remote
+//! sessions that cannot log on to other nodes.
 //!
 //! One node lists the cluster, and notes as an error each object that only its own node can
 //! describe: hosts, virtual machines and availability groups. Then every node lists those of its
@@ -52,7 +53,7 @@ pub fn merge(cluster: &str, nodes: &[String]) -> serde_json::Result<String> {
     let (mut done, mut rows) = (Vec::new(), Vec::new());
     for node in nodes {
         let part: NodePart = serde_json::from_str(node)?;
-        // A subject file may name one node twice.
+        // The user may have named one node twice, so skip a part that repeats an earlier one.
         if !part.done.iter().any(|it| done.contains(it)) {
             done.extend(part.done);
             rows.extend(part.sections);

@@ -53,7 +53,8 @@ impl Problem {
     }
 }
 
-/// The hint for errors that cannot occur in the collector's output.
+/// The hint for errors that cannot occur in the output of the collector, the PowerShell script that
+/// lists a whole cluster.
 pub(crate) const USE_COLLECTOR: &str =
     "list it again with `| Format-List *`, or run the script of `looksalive import --commands`";
 

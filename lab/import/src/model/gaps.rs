@@ -1,5 +1,5 @@
-//! Finds the facts that the listings lack, and sets the requested ones to their worst value. Gaps
-//! in memory, files and locations are found in the modules that model those.
+//! Finds the facts that the listings lack, and on request assumes their worst value. Gaps in
+//! memory, files and locations are found in the modules that model those.
 
 use std::collections::BTreeSet;
 
@@ -33,7 +33,8 @@ impl Model {
         for group in groups.iter_mut().filter(runs) {
             let own = positions.get(&group.name).map_or(&[][..], Vec::as_slice);
             if own.is_empty() {
-                // A role without resources is less likely than a truncated table of resources.
+                // Unless the listing of resources is known to be complete, it is more likely
+                // truncated than that the role has no resources.
                 let is_doubtful = !self.unknowns.expects(Kind::Resource);
                 self.cannot_play(Fact::Resources, is_doubtful, &group.name);
             }
@@ -254,7 +255,8 @@ impl Model {
             .copied()
             .filter(|at| is_program(&self.snapshot.resources[*at]))
             .collect();
-        // Get-ClusterGroup hides the groups of shared volumes and of the cluster's own services.
+        // Get-ClusterGroup hides the groups of shared volumes and of the cluster's own services, so
+        // their missing state is no gap.
         if group.state == GroupState::Unknown && programs.is_empty() {
             return;
         }

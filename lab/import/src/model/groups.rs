@@ -93,7 +93,8 @@ impl Model {
             let own = positions.get(&group.name).map_or(&[][..], Vec::as_slice);
             let resources = own.iter().map(|at| &self.snapshot.resources[*at]);
             let mut failed = resources.filter(|it| it.state == ResourceState::Failed);
-            // A hidden group has no listed state.
+            // A group that Get-ClusterGroup hides has no listed state, so derive it from its
+            // resources.
             if failed.any(|it| group.state == GroupState::Unknown || is_program(it)) {
                 group.state = GroupState::Failed;
             }
@@ -108,7 +109,7 @@ impl Model {
                 _ => self.keep(group, own.is_empty()),
             }
         }
-        // The core group's address has no state if that group was not listed.
+        // The core group's address has no state if that group was not listed, so assume one.
         self.snapshot
             .resources
             .iter_mut()
@@ -244,8 +245,8 @@ impl Model {
         self.snapshot.groups = groups;
     }
 
-    /// Returns whether a resource is offline, unless it is an address of a subnet that the owner is
-    /// not in.
+    /// Returns whether a resource is deliberately offline. An address of a subnet that the owner is
+    /// not in does not count, because it cannot be online there.
     pub(crate) fn is_kept_offline(&self, resource: &ResourceInfo, owner: Option<&str>) -> bool {
         let network = resource
             .private

@@ -139,7 +139,8 @@ impl Model {
             {
                 Storage::Volume(None)
             }
-            // A share on a node may be on another node than the owner.
+            // A share that a node serves may be on the owner or on another node, so its storage is
+            // unknown.
             Some(server) if is_on_node(server) => Storage::Unknown,
             Some("?" | ".") if !has_disk => Storage::Unknown,
             Some(_) => Storage::Shared,

@@ -45,7 +45,8 @@ impl Names {
         };
         let is_free =
             |it: &String| !file::is_selector(it) && !self.taken.contains(&it.to_lowercase());
-        // Starting after the names already given keeps this fast with thousands of equal names.
+        // Begin numbering after the count of names already given, which keeps this fast with
+        // thousands of equal names.
         let others = (self.taken.len().min(1) + self.given.len().max(1)..).map(numbered);
         let name = std::iter::once(stem.clone())
             .chain(others)

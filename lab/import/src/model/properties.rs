@@ -140,7 +140,8 @@ impl Sieve<'_> {
         for (name, value) in std::mem::take(properties) {
             match find(&name).map(|it| (it.name, fitted(it, &value))) {
                 Some((name, Some(value))) => drop(properties.insert(name.to_owned(), value)),
-                // The settings that are never empty are played with their worst value instead.
+                // An unreadable setting of `NEVER_EMPTY` needs no note here: the audit tries it
+                // with its worst value instead.
                 Some((name, None))
                     if is_unreadable(find(name), &value) && !NEVER_EMPTY.contains(&name) =>
                 {
@@ -191,7 +192,7 @@ impl Model {
                 .collect();
         }
         for network in &mut snapshot.networks {
-            // An automatic metric follows from the network's role.
+            // An automatic metric is dropped, because it follows from the network's role.
             if network.properties.remove("AutoMetric") != Some(Value::Number(0))
                 && network.properties.remove("Metric").is_some()
             {

@@ -50,7 +50,8 @@ impl Model {
                 );
                 replica.automatic = false;
             }
-            // A replica that is behind does not count among the required secondaries.
+            // A replica that is behind does not count among the required secondaries, so model it
+            // as asynchronous.
             replica.synchronous &= !(is_behind && required > 0);
         }
         let synchronous = replicas.iter().skip(1).filter(|it| it.synchronous).count();

@@ -1,4 +1,5 @@
-//! Reads the output of `ConvertTo-Json` and of the collector.
+//! Reads the output of `ConvertTo-Json` and of the collector, the PowerShell script that lists a
+//! whole cluster.
 
 use std::collections::BTreeMap;
 
@@ -37,7 +38,7 @@ const SECTIONS: [(&str, u32); 19] = [
 
 pub(super) fn is_json(text: &str) -> bool {
     let rest = text.strip_prefix('[').map_or(text, str::trim_start);
-    // Ticket systems mark preformatted text with `{code}` and the like.
+    // Ticket systems mark preformatted text with `{code}` and the like, which is not a JSON object.
     let is_object = |inner: &str| !inner.starts_with(char::is_alphabetic);
     rest.strip_prefix('{').is_some_and(is_object) || rest.starts_with(']')
 }

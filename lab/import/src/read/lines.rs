@@ -20,7 +20,7 @@ pub(super) fn of(text: &str) -> Vec<Line> {
     let mut lines: Vec<Line> = text.lines().enumerate().map(line).collect();
     unquote(&mut lines);
     lines.retain(|it| !is_noise(it.text.trim()));
-    // Mail and forums put an empty line after every line.
+    // Mail and forums may put an empty line after every line; remove those.
     let is_empty = |it: &Line| it.text.trim().is_empty();
     let is_spaced = |it: &[Line]| is_empty(&it[0]) && is_rule(&it[1].text) && is_empty(&it[2]);
     if lines.windows(3).any(is_spaced) && lines.windows(2).all(|it| it.iter().any(is_empty)) {

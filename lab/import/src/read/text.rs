@@ -74,7 +74,7 @@ pub(super) fn command(line: &str) -> Option<&str> {
     let is_command = line
         .get(..4)
         .is_some_and(|it| it.eq_ignore_ascii_case("get-"));
-    // An error message begins with the name of the failed command.
+    // An error message also begins with the name of a command, but with a colon after it.
     let is_error = line
         .split_once(": ")
         .is_some_and(|it| !it.0.trim().contains(' '));

@@ -25,7 +25,8 @@ impl Builder<'_> {
             .groups
             .iter()
             .filter_map(|it| it.properties.get(CLASSES));
-        // Enforcing the rules would also enforce the existing classes.
+        // Rules become enforced classes only if no unenforced class exists, because enforcement
+        // would apply to that class too.
         let can_enforce = self.snapshot.cluster.properties.get(ENFORCED) == Some(&Value::Number(1))
             || classes.all(|it| it.to_string().is_empty());
         for rule in self.inventory.all(Kind::AffinityRule) {

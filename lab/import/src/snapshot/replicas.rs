@@ -39,8 +39,8 @@ const REQUIRED: &[&str] = &[
     "RequiredSynchronizedSecondariesToCommit",
 ];
 
-/// Columns about replicas that cannot change a verdict: names and ids, backups, routing, seeding,
-/// and the progress of the log, which the states summarise.
+/// Columns about replicas that cannot change the audit's verdict: names and ids, backups, routing,
+/// seeding, and the progress of the log, which the states summarise.
 pub(crate) const IGNORED: &str = "AutomatedBackupPreference AvailabilityDatabases \
     AvailabilityGroupListeners AvailabilityReplicas BackupPriority ConnectionModeInPrimaryRole \
     ConnectionModeInSecondaryRole CreateDate DatabaseName DateLastModified EndpointUrl \
@@ -113,7 +113,7 @@ impl Builder<'_> {
             self.add_required_secondaries(at, record);
         }
         for record in self.inventory.all(Kind::Replica) {
-            // In a list of databases, Name is the database.
+            // In a list of databases the column Name is the database, not the replica's server.
             let asked = record
                 .get("SqlInstance")
                 .filter(|_| record.has("LocalReplicaRole"));

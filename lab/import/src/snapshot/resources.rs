@@ -34,7 +34,8 @@ impl Builder<'_> {
         for record in self.inventory.all(Kind::Resource) {
             let name = record.need(OWNER_GROUP)?;
             let group = only(&self.groups.find(name), "group", name, &record.place)?;
-            // Get-ClusterGroup hides the groups of shared volumes and pools.
+            // Get-ClusterGroup hides the groups of shared volumes and pools, so add a group that is
+            // not listed.
             if group.is_none() && unlisted.insert(name) {
                 self.snapshot
                     .groups
@@ -202,7 +203,7 @@ fn type_of(record: &Record) -> Result<String, Problem> {
     let listed = record.need(&["ResourceType"])?;
     let descriptors = ResourceKind::ALL.iter().map(|it| it.descriptor());
     let Some(beginning) = cut(listed) else {
-        // A wrapped name may have lost a space.
+        // Ignore spaces: a name that PowerShell wrapped onto two lines may have lost one.
         let is_it = |name: &str| {
             name.replace(' ', "")
                 .eq_ignore_ascii_case(&listed.replace(' ', ""))

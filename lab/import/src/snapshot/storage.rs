@@ -273,7 +273,8 @@ fn state(disk: &Record) -> VirtualDiskState {
 }
 
 /// Returns the copies of a virtual disk, or else of its weakest tier. Windows names a tier after
-/// its virtual disk, as in `data-Capacity`; the collector writes the virtual disk beside it.
+/// its virtual disk, as in `data-Capacity`; the collector script also lists each tier's virtual
+/// disk in the column VirtualDisk.
 fn least_copies(disk: &Record, tiers: &[Record]) -> Option<u32> {
     let name = disk.get("FriendlyName").unwrap_or_default();
     let is_own = |tier: &&Record| match tier.get("VirtualDisk") {

@@ -262,7 +262,8 @@ impl Model {
                 map([("size", raw("1GiB")), ("copies", raw(it.copies))])
             });
             arrays.put(&format!("{array}.luns.{lun}"), size);
-            // Only a cluster of several racks has four copies here.
+            // Four copies occur only in a cluster of several racks, so spread the copies over
+            // racks.
             if mirror.is_some_and(|it| it.copies == 4) {
                 arrays.put(&format!("{array}.fault-domain"), raw("rack"));
             }
