@@ -28,7 +28,7 @@ struct Ticks {
 }
 
 impl Capacity {
-    /// Begins to monitor; the lab is in this folder.
+    /// Begins to monitor the CPU, and the disk that holds the lab's `folder`.
     #[must_use]
     pub fn watch(folder: &Path) -> Self {
         Self {

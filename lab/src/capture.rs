@@ -1,8 +1,8 @@
 //! The frames that the virtual NICs of a lab send, as a pcapng file (draft-ietf-opsawg-pcapng).
 //!
-//! Frames are recorded where they enter the fabric, so those that a fault then drops are in it. The
-//! capture is bounded: it keeps the beginning of a run, where sessions and names are set up, and
-//! its end, where a failed run went wrong.
+//! Frames are recorded where they enter the fabric (the lab's software switch), so the capture
+//! includes those that a fault then drops. The capture is bounded: it keeps the beginning of a run,
+//! where sessions and names are set up, and its end, where a failed run went wrong.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

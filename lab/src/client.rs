@@ -14,11 +14,11 @@ use crate::{LabError, LabFolder};
 pub struct Found {
     /// Its folder.
     pub folder: LabFolder,
-    /// Its name, if its file can be read.
+    /// Its name, if the `name` file in its folder can be read.
     pub name: String,
     /// Whether its daemon is running.
     pub is_running: bool,
-    /// Whether it answers commands; labs of a `run` do not.
+    /// Whether it answers commands; a lab started by `looksalive run` does not.
     pub answers: bool,
 }
 

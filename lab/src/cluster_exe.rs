@@ -11,7 +11,7 @@ use crate::LabFolder;
 pub const NAMES: [&str; 2] = ["cluster.exe", "cluster"];
 
 /// The environment variable with the id of the lab that cluster.exe connects to. It is not
-/// LOOKSALIVE_LAB, because processes that have that one are killed with the lab.
+/// LOOKSALIVE_LAB, because processes that have LOOKSALIVE_LAB set are killed with the lab.
 pub const LAB_VARIABLE: &str = "LOOKSALIVE_SHELL_LAB";
 
 /// Links `program` under [`NAMES`] below a folder, and returns the directory for the PATH.

@@ -148,15 +148,15 @@ impl LabFolder {
         self.path.join("arrays").join(name)
     }
 
-    /// Returns the folder with the state of the lab's directory service and its client
+    /// Returns the folder with the state of the lab's Active Directory and its client
     /// configuration.
     #[must_use]
     pub fn directory(&self) -> PathBuf {
         self.path.join("directory")
     }
 
-    /// Returns the log file of a part of the lab. A node's has its notices and its programs'
-    /// output.
+    /// Returns the log file of a part of the lab, such as a node or a target. A node's log has its
+    /// cluster events and its programs' output.
     #[must_use]
     pub fn log(&self, part: &str) -> PathBuf {
         self.path.join("logs").join(format!("{part}.log"))
@@ -176,7 +176,7 @@ impl LabFolder {
         self.socket(&format!("sockets/{part}"))
     }
 
-    /// Returns the socket of the server service of a node's machine.
+    /// Returns the socket of the server service (LanManServer) of a node's machine.
     ///
     /// # Errors
     /// As [`Self::part_socket`].

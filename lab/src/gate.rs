@@ -10,8 +10,9 @@ use crate::{LabError, LabFolder, Uid, remove};
 /// The labs that this process runs or is building; `None` once it has taken all down.
 static LABS: Mutex<Option<BTreeMap<Uid, (Gate, LabFolder)>>> = Mutex::new(Some(BTreeMap::new()));
 
-/// A lock that a lab holds while it creates something. The teardown takes it and never releases it,
-/// so it waits for the current ledger entry and no other begins.
+/// A lock that a lab holds while it creates something and records that in its ledger (its list of
+/// things to remove). The teardown takes the lock and never releases it, so it waits for the
+/// current creation to finish, and no other can begin.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Gate(Arc<Mutex<()>>);
 
@@ -30,7 +31,7 @@ impl Gate {
         }
     }
 
-    /// Takes the lock for one ledger entry.
+    /// Takes the lock, for the creation of one thing.
     pub(crate) fn enter(&self) -> MutexGuard<'_, ()> {
         self.0.lock()
     }

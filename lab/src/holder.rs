@@ -1,4 +1,5 @@
-//! The process that holds the mounts and the host name of a machine on `local`.
+//! The process that keeps a machine's mounts and host name alive on backend `local`, by staying in
+//! the machine's namespaces.
 
 use std::io::{Read, Write};
 use std::os::unix::process::CommandExt;
@@ -52,7 +53,7 @@ impl Holder {
 
 impl Drop for Holder {
     fn drop(&mut self) {
-        // Waiting closes its standard input.
+        // `wait` closes the holder's standard input, which makes it exit.
         let _reaped = self.0.wait();
     }
 }

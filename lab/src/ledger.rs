@@ -1,4 +1,5 @@
-//! The entries of a lab's ledger, which is all that is needed to remove the lab.
+//! The entries of a lab's ledger: a file that lists everything the lab creates, and so suffices to
+//! remove the lab.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -76,7 +77,7 @@ impl Ledger {
         Ok(Self { file, gate })
     }
 
-    /// Writes an entry, and then makes its change.
+    /// Writes an entry, and then runs `change`, which creates the thing that the entry describes.
     pub(crate) fn enter<T>(
         &mut self,
         entry: &LedgerEntry,

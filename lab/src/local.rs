@@ -31,9 +31,10 @@ pub(crate) struct Local {
     pub(crate) program: PathBuf,
     /// Machines have virtual NICs.
     pub(crate) has_adapters: bool,
-    /// Machines have directories of their own (`lab: 2`).
+    /// Machines have directories of their own, as in version 2 of the lab file format (`lab: 2`).
     pub(crate) has_own_directories: bool,
-    /// The lab tests an application's data, so each machine's other writes are private to it too.
+    /// Whether the lab tests an application's data. If so, what a machine writes outside its
+    /// clustered disks is private to that machine.
     pub(crate) has_data: bool,
 }
 
@@ -53,7 +54,8 @@ impl Local {
         };
         wanted.install(lab, &launch)?;
         let ports = wanted.software.ports.iter();
-        // Without a network of its own, a program listens on this computer already.
+        // On a machine without its own network, a program already listens on this computer, so only
+        // a port that is published under another number needs a relay.
         let ports = ports.filter(|it| self.has_adapters || it.host.port() != it.machine);
         let ports = ports.map(|it| Published::of_network(*it, launch.network.clone()));
         Ok(Box::new(Processes {

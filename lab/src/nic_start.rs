@@ -15,13 +15,13 @@ use plan::{Machine, Plan};
 /// The agent's settings that do not come from the lab file.
 #[derive(Clone, Debug)]
 pub struct NicStart {
-    /// The machine, a member of the cluster or not; with a target, `array-NAME`.
+    /// The name of the machine, a cluster member or not; for an array it is `array-NAME`.
     pub machine: String,
     /// For an array: the address at which its target listens.
     pub target: Option<SocketAddr>,
     /// Whether to create a network namespace, or else use that of the process.
     pub own_namespace: bool,
-    /// The fabric's socket.
+    /// The socket of the fabric, the lab's software switch.
     pub fabric: PathBuf,
     /// The socket at which it listens for the machine's cluster service.
     pub node: Option<PathBuf>,
@@ -41,13 +41,15 @@ pub struct UnknownMachine {
     pub machines: String,
 }
 
-/// Iterates over the machines of a lab in station order: members of the cluster, then all others.
+/// Iterates over the machines of a lab in the order of their numbers on the switch: members of the
+/// cluster, then all others.
 pub fn every_machine(plan: &Plan) -> impl Iterator<Item = &Machine> {
     plan.machines()
 }
 
-/// Returns everything that has adapters, in station order: machines, then arrays. Members and
-/// arrays have an adapter on the storage network if an array has no `portals`.
+/// Returns everything that has adapters, in the order of their numbers on the switch: machines,
+/// then arrays. Members and arrays have an adapter on the storage network if an array has no
+/// `portals`.
 pub(crate) fn stations(plan: &Plan) -> Vec<Machine> {
     let array = |array: &plan::Array| Machine {
         name: format!("array-{}", array.name),

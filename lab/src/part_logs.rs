@@ -1,7 +1,7 @@
 //! Limits the size of the log files of a lab's nodes, targets and agents.
 //!
 //! These processes and their children write to their logs directly, so they cannot be throttled.
-//! When a log exceeds the limit, its tail replaces a second file, and the log is truncated.
+//! When a log exceeds the limit, its tail is copied to `NAME.log.1`, and the log is truncated.
 
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom, Write};
@@ -53,8 +53,8 @@ fn cut_all(folder: &Path, most: u64) -> io::Result<()> {
     Ok(())
 }
 
-/// Copies the tail of a log to its second file, and truncates it. Its writers append, so they
-/// continue at its beginning; what they write between the two steps is lost.
+/// Copies the tail of a log to `NAME.log.1`, and truncates it. Its writers append, so they continue
+/// at its beginning; what they write between the two steps is lost.
 fn cut(log: &Path, most: u64) -> io::Result<()> {
     let mut file = File::options().read(true).write(true).open(log)?;
     let length = file.metadata()?.len();

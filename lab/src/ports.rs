@@ -73,8 +73,8 @@ pub(crate) fn inside(port: Port) -> SocketAddr {
     SocketAddr::from((Ipv4Addr::LOCALHOST, port.machine))
 }
 
-/// Connects to the port on its machine. That has a new namespace after every power-on, so the
-/// thread enters it each time.
+/// Connects to the port on its machine. The machine gets a new network namespace at every power-on,
+/// so the thread enters the namespace for each connection.
 fn connect(port: Port, network: Option<&Path>) -> io::Result<TcpStream> {
     network.map_or(Ok(()), rhs::enter)?;
     TcpStream::connect(inside(port))

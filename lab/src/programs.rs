@@ -14,7 +14,8 @@ use rustix::process::{Pid, Signal};
 use crate::cgroup;
 use crate::machine::Activity;
 
-/// How long a pause waits for programs to stop. One that waits for a disk stops when it wakes.
+/// How long a pause waits for programs to stop. A program that waits for a disk stops when it
+/// wakes.
 const STOP_MAX: Duration = Duration::from_secs(1);
 
 /// The processes of a machine.
@@ -36,7 +37,8 @@ impl Programs {
 
     /// Kills all processes with SIGKILL, so that none can write anything more.
     pub(crate) fn kill(&mut self) {
-        // Most of them end with their parent, and become children of this process.
+        // List the processes first: most die with their parent and become children of this process,
+        // which has to reap them.
         let all = Processes::read();
         let programs = self.others(&all);
         let mut orphans = all.members(family::NODE, &self.mark);
@@ -54,7 +56,8 @@ impl Programs {
         family::bury(&programs);
     }
 
-    /// Suspends all processes except supervisors, which must still notice the end of the lab.
+    /// Suspends all processes except the supervisor processes of commands, which must still notice
+    /// the end of the lab.
     pub(crate) fn pause(&self) {
         let until = Instant::now() + STOP_MAX;
         loop {
@@ -75,12 +78,12 @@ impl Programs {
         let programs = self.others(&all);
         self.signal_part(Signal::CONT);
         family::signal(programs.iter().rev(), Signal::CONT);
-        // A supervisor that was only starting has been stopped too.
+        // Also resume the supervisors: `pause` may have stopped one that was still starting.
         family::signal(&all.members(family::NODE, &self.mark), Signal::CONT);
     }
 
-    /// Returns the state of the processes. One that waits for a disk counts as paused, since it
-    /// stops when it wakes.
+    /// Returns the state of the processes. A process that waits for a disk counts as paused, since
+    /// it stops when it wakes.
     pub(crate) fn activity(&self) -> Activity {
         let mut all = self.others(&Processes::read());
         all.extend(self.part_pid());

@@ -1,4 +1,5 @@
-//! Detects a cluster between two views: no member is active, but quorum is not lost either.
+//! Detects a regroup: the cluster is between two membership views, so no member is active, but
+//! quorum is not lost either.
 //!
 //! A request that needs an active member waits for the regroup to end, and is refused at once only
 //! if no member is left.

@@ -102,7 +102,7 @@ pub fn collect(root: &Path) -> Collected {
         let processes = family::members(family::LAB, folder.uid().as_str()).len();
         let has_containers = found.labs.contains(folder.uid());
         if !has_folder && !has_containers && processes == 0 {
-            // It has finished taking itself down meanwhile.
+            // The lab has finished taking itself down meanwhile.
             continue;
         }
         let containers = has_containers.then(|| docker::remove(folder.uid()));
@@ -143,9 +143,9 @@ fn is_still_kept(folder: &LabFolder) -> bool {
 /// How long a daemon that was killed may take to end.
 const ENDING_MAX: Duration = Duration::from_secs(30);
 
-/// Returns whether a lab is below another root. It checks several times, because a process has no
-/// arguments or environment for a moment during `exec`, and one whose lab is being taken down
-/// outlives its folder.
+/// Returns whether a lab belongs to another state root. It checks several times, because a process
+/// shows no arguments or environment for a moment during `exec`, and because the processes of a lab
+/// that is being taken down outlive its folder.
 fn stays_elsewhere(folder: &LabFolder) -> bool {
     (0..LOOKS_MAX).any(|look| {
         std::thread::sleep(LOOK_PAUSE * look);
@@ -153,7 +153,8 @@ fn stays_elsewhere(folder: &LabFolder) -> bool {
     })
 }
 
-/// The number of those checks, and the amount by which the pause between them grows.
+/// The number of checks in [`stays_elsewhere`], and how much the pause between them grows each
+/// time.
 const LOOKS_MAX: u32 = 7;
 const LOOK_PAUSE: Duration = Duration::from_millis(25);
 

@@ -17,7 +17,8 @@ fn folder(lab: &LabFolder, machine: &str) -> PathBuf {
     lab.path().join("shm").join(machine)
 }
 
-/// Creates a machine's folder and returns its bind; `None` if that would hide one of `needed`.
+/// Creates a machine's folder and returns its bind; `None` if the bind would hide one of the
+/// `needed` paths.
 pub(crate) fn create(lab: &LabFolder, machine: &str, needed: &[&Path]) -> io::Result<Option<Bind>> {
     if !Path::new(TARGET).is_dir() || needed.iter().any(|it| it.starts_with(TARGET)) {
         return Ok(None);

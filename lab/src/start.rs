@@ -23,7 +23,7 @@ pub struct NodeStart {
     pub name: String,
     /// Folder of its database.
     pub folder: PathBuf,
-    /// The fabric's socket.
+    /// The socket of the fabric, the lab's software switch.
     pub fabric: PathBuf,
     /// The control socket at which it listens for administrators.
     pub control: PathBuf,
@@ -33,7 +33,7 @@ pub struct NodeStart {
     pub chap: BTreeMap<String, Credentials>,
     /// The lab's socket to which resource hosts report what resources serve.
     pub outside: Option<PathBuf>,
-    /// The agent's socket for addresses, where the machine has adapters of its own.
+    /// The socket at which the machine's NIC agent adds IP addresses; absent without virtual NICs.
     pub adapters: Option<PathBuf>,
     /// The machine's network namespace, if it is not that of the node's process.
     pub namespace: Option<PathBuf>,

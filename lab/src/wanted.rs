@@ -69,7 +69,8 @@ impl Wanted {
         let folder = &self.folder;
         fs::create_dir_all(folder).map_err(LabError::path("create", folder))?;
         if self.has_users || launch.user.is_some() {
-            // Other users of this computer still cannot get past the lab's folder.
+            // Other users of this computer still cannot reach this folder: the lab's folder above
+            // it is closed to them.
             let opened = fs::set_permissions(folder, Permissions::from_mode(0o1777));
             opened.map_err(LabError::path("change the mode of", folder))?;
         }

@@ -1,4 +1,4 @@
-//! An operation whose client waits for the cluster's answer, or for its end.
+//! An administrator's operation whose client waits for the cluster to answer it, or to finish it.
 
 use std::sync::mpsc::Sender;
 use std::time::Duration;
@@ -20,7 +20,7 @@ const TIMEOUT: Duration = Duration::from_secs(90);
 #[derive(Debug)]
 pub(super) struct Failure {
     reason: String,
-    /// Whether it lacked a member or an owner that the next view may have.
+    /// Whether the request lacked a member or an owner that the next membership view may have.
     pub(super) is_transient: bool,
 }
 
@@ -52,12 +52,12 @@ impl From<Failure> for Response {
 #[derive(Debug)]
 pub(super) struct Pending {
     underway: Underway,
-    /// Whether it stops services, in which case even a client that does not wait is answered only
-    /// when they have stopped.
+    /// Whether the operation stops cluster services. If so, even a client that does not wait is
+    /// answered only when they have stopped.
     awaits_stop: bool,
-    /// Whether it only reads, in which case its replies are dropped after use.
+    /// Whether the operation only reads, in which case its replies are dropped after use.
     is_read: bool,
-    /// How long the client waits for the end once the operation is accepted.
+    /// How long the client waits for the operation to finish once the cluster has accepted it.
     wait: Option<Duration>,
     is_accepted: bool,
     until: Timestamp,

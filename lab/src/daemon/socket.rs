@@ -10,7 +10,7 @@ use std::time::Duration;
 use admin::{Request, Response};
 use tracing::Span;
 
-/// Longest request in bytes; the live page posts at most half of it.
+/// The longest request, in bytes. The lab's live web page posts at most half as much.
 const REQUEST_BYTES_MAX: u64 = 4 << 20;
 /// The interval at which an idle connection is checked for a disconnected client.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
@@ -83,8 +83,8 @@ fn forward(responses: &Receiver<Response>, mut stream: &UnixStream) -> io::Resul
     loop {
         match responses.recv_timeout(PROBE_INTERVAL) {
             Ok(response) => send(stream, &response)?,
-            // An empty write fails once the client is gone, which frees its descriptor in a quiet
-            // lab.
+            // An empty write fails once the client is gone. That ends the connection and frees its
+            // descriptor even if the lab has nothing to send.
             Err(RecvTimeoutError::Timeout) => stream.write(&[]).map(drop)?,
             Err(RecvTimeoutError::Disconnected) => return Ok(()),
         }

@@ -32,7 +32,7 @@ pub struct Startup {
 /// The reason why a lab was taken down at its start.
 #[derive(Clone, Debug)]
 pub enum NotStarted {
-    /// It did not reach quorum; with advice if this computer lacks disk space or CPU time.
+    /// The lab did not reach quorum. Holds advice if this computer lacks disk space or CPU time.
     NoQuorum(Option<String>),
     /// These steps of its scenario did not pass.
     Scenario(Vec<String>),
@@ -44,7 +44,8 @@ pub enum NotStarted {
 /// are online.
 ///
 /// A program counts as online from its start until a health check fails, even if it exits at once.
-/// So the lab must stay ready for a moment, and until that check if a program has no process.
+/// So the predicate requires the lab to stay ready for a moment. If an online program has no
+/// process, the lab must also stay ready for one LooksAlive interval, so that a check can fail.
 pub(super) fn readiness() -> impl FnMut(&Session<Live>) -> bool {
     let mut ready_since = None;
     move |session| {

@@ -14,7 +14,8 @@ use super::{Call, logs, respond};
 use crate::Live;
 use crate::live::asking::WAIT_MAX;
 
-/// The socket in the lab's folder. Other commands do not look for it, so they leave the lab alone.
+/// The name of the socket in the lab's folder. Other `looksalive` commands do not find labs by this
+/// socket, so they do not disturb a running scenario.
 pub(crate) const SOCKET: &str = "steps.sock";
 
 /// The requests that have not been answered yet.

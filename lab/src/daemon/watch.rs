@@ -11,7 +11,7 @@ use play::{Backend, Session};
 use super::respond;
 use crate::regroup::{REGROUP_MAX, is_regrouping};
 
-/// The timeout for the replies of members other than the first, since one may have just died.
+/// The timeout for the replies of the members after the first, any of which may have just died.
 const OTHERS_MAX: Duration = Duration::from_millis(500);
 /// The timeout for the first member's reply, after which the request is sent again.
 const FIRST_MAX: Duration = Duration::from_secs(2);
@@ -23,10 +23,10 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// A client's pending request for a snapshot of the cluster.
 #[derive(Debug)]
 pub(super) struct Watch {
-    /// Whether its operation has ended in time, and why it has failed.
+    /// For a client that awaited an operation: whether it ended in time, and its failure, if any.
     outcome: Option<(bool, Option<Refusal>)>,
     answers: Sender<Response>,
-    /// The open describe requests, and when they were sent.
+    /// The unanswered requests for the members to describe the cluster, and when they were sent.
     asked: Option<(Inquiry, Timestamp)>,
     since: Timestamp,
     /// The earliest time of the next attempt.
@@ -60,7 +60,7 @@ impl Watch {
         }
     }
 
-    /// Returns when it has to be polled even if nothing changes.
+    /// Returns the time at which [`Self::serve`] must be called again even if nothing changes.
     pub(super) fn due(&self, now: Timestamp) -> Timestamp {
         let next = match &self.asked {
             Some((_, at)) if now < *at + OTHERS_MAX => *at + OTHERS_MAX,

@@ -18,7 +18,8 @@ use crate::machine::{Activity, Machine, Part};
 pub(super) const START_MAX: Duration = Duration::from_secs(60);
 /// The delay before a failed start of a container is retried.
 const START_AGAIN: Duration = Duration::from_secs(1);
-/// The time allowed for the agent to exit by itself, before the engine's kill is waited for.
+/// The time allowed for the agent (the container's first process) to exit by itself. After that,
+/// the lab waits for the container engine to kill the container.
 const DIE_MAX: Duration = Duration::from_secs(1);
 /// The timeout for killing the machine's part.
 const KILL_MAX: Duration = Duration::from_secs(10);
@@ -32,9 +33,9 @@ pub(crate) struct Container {
     engine: Engine,
     line: Arc<Line>,
     jobs: Sender<Job>,
-    /// Whether the engine has frozen it.
+    /// Whether the container engine has frozen the container.
     frozen: bool,
-    /// Whether the engine or its agent has confirmed that all of its processes are stopped.
+    /// Whether the engine or the container's agent has confirmed that all processes are stopped.
     is_paused: bool,
 }
 
@@ -74,7 +75,8 @@ fn work(engine: &Engine, container: &str, due: &Receiver<Job>) {
             Job::Start => start(engine, container, due),
             Job::Kill(killed) => {
                 if let Err(error) = engine.kill(container) {
-                    // The lab detects the failure because the machine stays up.
+                    // Only log the error: the lab notices the failed kill because the machine stays
+                    // up.
                     tracing::error!("{error}");
                 }
                 let _ignored = killed.send(());
@@ -90,7 +92,7 @@ fn start(engine: &Engine, container: &str, due: &Receiver<Job>) -> Option<Job> {
     let until = Instant::now() + START_MAX;
     while let Err(error) = engine.start(container) {
         if Instant::now() >= until {
-            // The lab detects the failure because the machine never connects.
+            // Only log the error: the lab notices it because the machine never connects.
             tracing::error!("{error}");
             break;
         }
@@ -154,8 +156,8 @@ impl Machine for Container {
 
     fn set_frozen(&mut self, frozen: bool) -> Result<(), LabError> {
         if frozen {
-            // Stop the programs first: the freezer would hang on one that waits for the frozen
-            // part.
+            // Stop the programs first. The engine's cgroup freezer would hang on a program that
+            // waits for disk I/O from the already frozen cluster service.
             let is_stopped = self.frozen || self.line.executed(&AgentCommand::Pause, KILL_MAX);
             // A program may still be blocked on its disk; the signal stops it when it wakes.
             match self.engine.pause(&self.name) {
@@ -173,7 +175,8 @@ impl Machine for Container {
         Ok(())
     }
 
-    /// Derives the activity from the agent's connection, which closes when the container ends.
+    /// Returns whether processes run, judging by the agent's connection, which ends with the
+    /// container.
     fn activity(&self) -> Activity {
         match self.line.ended(Duration::ZERO) {
             true => Activity::None,

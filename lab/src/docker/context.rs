@@ -20,7 +20,7 @@ const DEFAULT_CONTEXT: &str = "default";
 /// of the current Docker context, or the default ones of the system and of this user.
 ///
 /// # Errors
-/// When one is named that is not at a Unix socket, or the context does not exist.
+/// When the named engine is not at a Unix socket, or the context does not exist.
 pub(super) fn sockets() -> Result<Vec<PathBuf>, String> {
     sockets_by(&|name| env::var(name).ok().filter(|it| !it.is_empty()))
 }

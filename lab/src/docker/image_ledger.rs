@@ -1,13 +1,13 @@
-//! A record of the images that this user's labs have built, which are all that `gc` may remove.
+//! A record of the images that this user's labs have built; `looksalive gc` may remove only those.
 //!
-//! An image outlives its lab and that lab's ledger. Its label proves nothing, because every image
-//! that is built `FROM` it inherits that. So each has an empty file, named after it, in a state
-//! folder.
+//! An image outlives its lab, so the lab's own list of things to remove cannot track it. Our label
+//! on an image does not prove that a lab built it, because any image built `FROM` ours inherits the
+//! label. So each image is recorded as an empty file with its name, in a state folder.
 
 use std::path::PathBuf;
 use std::{env, fs};
 
-/// Records an image. One that cannot be recorded is never removed.
+/// Records an image. If that fails, `gc` never removes the image.
 pub(super) fn record(name: &str) {
     if let Some(folder) = folder() {
         let _stays = fs::create_dir_all(&folder).and_then(|()| fs::write(folder.join(name), ""));

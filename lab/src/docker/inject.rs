@@ -16,7 +16,8 @@ use super::image::{libraries, loader};
 pub(super) const DIRECTORY: &str = "/.looksalive";
 /// The path of the program in a container.
 pub(super) const PROGRAM: &str = "/.looksalive/looksalive";
-/// The path of the loader in a container. It must not be longer than the one that it replaces.
+/// The path of the loader in a container. It overwrites the original loader's path in the ELF file,
+/// so it must not be longer than that path.
 const LOADER: &str = "/.looksalive/ld.so";
 
 /// Creates the directory to inject, with the program, its loader and its libraries.

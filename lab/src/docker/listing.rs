@@ -1,7 +1,8 @@
-//! Requests to the engine whose answers have the state of a container.
+//! Requests to the container engine whose answers include the state of a container.
 //!
-//! The client library refuses a whole answer if one state is not among Docker's, and Podman has
-//! more, such as `stopped`. So these are sent without it, and only what we need is read.
+//! The client library rejects a whole answer if it has a state that Docker does not define, and
+//! Podman has more states, such as `stopped`. So these requests bypass the library, and only the
+//! needed fields are parsed.
 
 use std::collections::HashMap;
 use std::fmt::Write as _;

@@ -59,7 +59,7 @@ const IMAGE_LABEL: &str = "looksalive.image";
 
 /// The device that virtual adapters need.
 const TUN: &str = "/dev/net/tun";
-/// The port of the first array's target, on its machine and on those of all nodes.
+/// The iSCSI port of the first array's target, on the array's machine and on every node's.
 const PORTAL: u16 = 3_260;
 
 /// Checks that a container engine answers on this computer.
@@ -74,7 +74,8 @@ pub fn missing_engine() -> Result<(), String> {
     }
 }
 
-/// Returns how many CPUs a container may use: the engine's, or without one this process's.
+/// Returns how many CPUs a container may use: the engine's count, or this process's if no engine
+/// answers.
 #[must_use]
 pub fn processors() -> u32 {
     let told = Engine::connect().and_then(|engine| engine.nature());
@@ -116,7 +117,7 @@ pub(crate) struct DockerOptions {
     pub(crate) users: BTreeSet<String>,
     /// For each array, whether its target is outside the lab.
     pub(crate) external: Vec<bool>,
-    /// Whether nodes have an adapter for each of their networks, and a virtual one.
+    /// Whether nodes have a NIC for each of their networks, and the cluster's virtual adapter.
     pub(crate) adapters: bool,
     /// The directory of the lab file, if machines have to see it.
     pub(crate) lab_directory: Option<PathBuf>,
@@ -329,7 +330,7 @@ fn user(nature: &Nature) -> String {
     format!("{}:{}", user.as_raw(), group.as_raw())
 }
 
-/// The root user and group, which alone get capabilities.
+/// The root user and group. Only a container that runs as root gets capabilities.
 const ROOT: &str = "0:0";
 /// The socket at which machines find the lab.
 const MACHINES: &str = "machines";

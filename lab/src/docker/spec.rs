@@ -34,12 +34,15 @@ pub(super) const PROGRAMS: [&str; 7] = [
     "/lib64",
     "/etc/alternatives",
 ];
-/// This computer's user files, mounted into such containers if programs run as another user.
+/// This computer's account files, mounted into containers of the default image if programs run as
+/// another user.
 const USERS: [&str; 2] = ["/etc/passwd", "/etc/group"];
-/// The mount point of the lab file's directory for the user's own software. At its original path it
-/// might hide files of the image, or put an inaccessible directory above the node's.
+/// The path at which a container with the user's own image sees the lab file's directory. At its
+/// original path that directory might hide files of the image, or make a parent of the node's
+/// folder inaccessible.
 const LAB_DIRECTORY: &str = "/.looksalive-lab";
-/// Variables of an image that would load its libraries into our program. Its programs get them.
+/// Environment variables with which an image would load its libraries into our program. They are
+/// withheld from our program, and passed to the image's own programs.
 const PRELOADS: [&str; 2] = ["LD_PRELOAD", "LD_AUDIT"];
 /// The engine counts processors in billionths.
 const NANO: i64 = 1_000_000_000;
@@ -69,7 +72,7 @@ impl Spec<'_> {
             working_dir: Some("/".to_owned()),
             labels: Some(self.labels()),
             network_disabled: Some(true),
-            // The image's own check is for its own entry point, which does not run.
+            // Disable the image's health check: it tests the image's entry point, which never runs.
             healthcheck: self.config.map(|_| HealthConfig {
                 test: Some(vec!["NONE".to_owned()]),
                 ..HealthConfig::default()
@@ -106,7 +109,7 @@ impl Spec<'_> {
         Ok(launch)
     }
 
-    /// Returns the socket at which it offers the published port with this index.
+    /// Returns the socket at which the container offers the published port with this index.
     pub(super) fn port_socket(&self, place: usize) -> Result<PathBuf, LabError> {
         Ok(self.socket(&format!("port{place}"))?.unwrap_or_default())
     }
@@ -133,7 +136,7 @@ impl Spec<'_> {
         environment
     }
 
-    /// Returns the arguments of its first process.
+    /// Returns the arguments of the container's first process.
     fn command(&self) -> Result<Vec<String>, LabError> {
         let (lab, wanted) = (self.lab, self.wanted);
         let path = |path: PathBuf| path.display().to_string();
@@ -233,7 +236,8 @@ impl Spec<'_> {
         own.iter().map(|it| mount(it, false)).chain(binds).collect()
     }
 
-    /// Returns the binds for the programs that its image lacks, and for the lab file's directory.
+    /// Returns the bind mounts for the programs that the image lacks, and for the lab file's
+    /// directory.
     fn programs(&self) -> Vec<Bind> {
         let mut binds = vec![bind(&self.lab.injected(), inject::DIRECTORY, true)];
         if self.config.is_none() {
@@ -248,18 +252,18 @@ impl Spec<'_> {
             if !self.is_plain() {
                 return Some(bind(it, LAB_DIRECTORY, true));
             }
-            // An engine mounts nothing over the root.
+            // Skip `/`, over which an engine cannot mount anything.
             (it.parent().is_some() && !super::is_shared(it)).then(|| bind(it, it, true))
         }));
         binds
     }
 
-    /// Returns whether it has neither an image of the user's nor other users.
+    /// Returns whether the container uses the default image and runs no programs as other users.
     fn is_plain(&self) -> bool {
         self.config.is_none() && !self.wanted.has_users
     }
 
-    /// Returns its CPU limit, capped because Docker refuses more CPUs than there are.
+    /// Returns the container's CPU limit, capped because Docker refuses more CPUs than there are.
     fn processors(&self) -> Option<u32> {
         let (wants, name) = (self.wanted.processors?, &self.wanted.name);
         match self.nature.processors {

@@ -50,7 +50,7 @@ fn remove_all(engine: &Engine, left: &[Listed]) -> Result<(), LabError> {
 /// The result of searching an engine for the leftovers of labs.
 #[derive(Debug, Default)]
 pub(crate) struct Found {
-    /// Labs with containers, below this root or below one that is gone.
+    /// The labs that have containers and whose state root is the searched one or no longer exists.
     pub(crate) labs: BTreeSet<Uid>,
     /// The number of images that were removed because no container used them.
     pub(crate) images: usize,

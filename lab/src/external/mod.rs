@@ -221,7 +221,7 @@ fn secret(place: &Secret) -> Result<String, String> {
     let text = match place {
         Secret::File(path) => fs::read_to_string(path)
             .map_err(|why| format!("cannot read the CHAP secret from {}: {why}", path.display())),
-        // The error of a value that is not UTF-8 would quote it.
+        // Drop the error: for a value that is not UTF-8, it would quote the secret.
         Secret::Variable(name) => env::var(name)
             .map_err(|_| format!("set the environment variable {name} to the CHAP secret")),
     };

@@ -117,7 +117,8 @@ impl Session {
         };
         send(Out::register_and_ignore(Some(own)))?;
         let kind = ReservationType::WriteExclusiveRegistrantsOnly;
-        // A key may have gone with its session meanwhile; what is left is checked below.
+        // Ignore failures: a key may have vanished with its session. Keys that remain are detected
+        // below.
         victims
             .iter()
             .for_each(|it| drop(send(Out::preempt(own, Some(*it), kind))));

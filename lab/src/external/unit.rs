@@ -56,8 +56,8 @@ impl Unit<'_> {
             let mut data = self.zeros(blocks);
             let read = image.read_exact_at(&mut data, self.offset(lba));
             read.map_err(|why| format!("cannot read the image of LUN {}: {why}", lun.0))?;
-            // Without `overwrite: data` it was checked to be empty. Equal chunks are not written,
-            // so a thin LUN stays thin.
+            // Without `overwrite: data` the LUN was checked to be all zeros. Chunks that already
+            // match are not written, so a thin LUN stays thin.
             let present = match self.overwrite.contains(&Overwrite::Data) {
                 true => self.read(lba, blocks)?,
                 false => self.zeros(blocks),

@@ -22,8 +22,8 @@ const SHOWN_EVERY: Duration = Duration::from_millis(10);
 pub(super) const SHOWN_MAX: Duration = Duration::from_secs(10);
 
 impl Live {
-    /// Records the cluster's reply once the members that are asked next have applied `applied`
-    /// updates, so that a client reads its own writes.
+    /// Records the cluster's reply once the members that may get the next request have applied
+    /// `applied` database updates, so that a client reads its own writes.
     pub(super) fn replied(
         &mut self,
         request: RequestId,
@@ -59,8 +59,9 @@ impl Live {
         snapshots.map(|it| it.applied).max().unwrap_or_default()
     }
 
-    /// Returns whether the node that was asked, or the one that is asked next, is behind. An
-    /// evicted node must be seen to have left, or it might be asked next.
+    /// Returns whether the node that got this request, or the one that will get the next, has
+    /// applied fewer than `applied` updates. For an eviction in a lab with a daemon, it returns
+    /// whether the evicted node is still a member, since that node might get the next request.
     fn lags(&self, asked: NodeId, command: &AdminCommand, applied: u64) -> bool {
         let members = self.members();
         let next = [Some(asked), members.first()].into_iter().flatten();

@@ -49,7 +49,8 @@ impl Live {
         });
     }
 
-    /// Drops the failed health checks of a server that was starting, once it has another result.
+    /// Drops the health checks that failed while a resource's program was still starting. Called
+    /// once a later result for that resource and node is known.
     pub(super) fn forget_start(&mut self, of: (NodeId, ResourceId)) {
         self.failures
             .retain(|it| it.of != of || !it.failure.is_starting);

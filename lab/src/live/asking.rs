@@ -61,7 +61,7 @@ impl Live {
         });
     }
 
-    /// Returns the output counter of each node that runs and is not frozen.
+    /// Returns, for each running node that is not frozen, the counter of reports received from it.
     pub(super) fn reports(&self) -> Vec<Heard> {
         let live = self.live().iter();
         live.filter_map(|it| self.server(it)?.heard.clone())
@@ -128,8 +128,9 @@ impl Live {
         self.live().iter().filter(active).collect()
     }
 
-    /// Finishes a request. If an earlier attempt had an unknown outcome, a refusal is not definite:
-    /// the cluster recognises a retry of a committed request only unless all nodes have restarted.
+    /// Finishes a request. If an earlier attempt had an unknown outcome, a refusal does not prove
+    /// that nothing was done: once all nodes have restarted, the cluster does not recognise the
+    /// retry of a committed request.
     fn conclude(&mut self, request: RequestId, reply: AdminReply) {
         let may_be_done = self.may_be_done.remove(&request);
         let reply = match reply {
@@ -145,7 +146,7 @@ impl Live {
     }
 }
 
-/// Returns the lowest member, avoiding one that is being evicted and could not reply.
+/// Returns the member with the lowest id, avoiding one that is being evicted and could not reply.
 fn whom_to_ask(members: NodeSet, command: &AdminCommand) -> Option<NodeId> {
     match command {
         AdminCommand::EvictNode { node } => members.without(*node).first().or(members.first()),

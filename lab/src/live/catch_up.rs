@@ -1,7 +1,8 @@
 //! Waits until the lab has received all that its nodes have reported so far.
 //!
-//! A reply comes over a node's control socket, and states over the output of each node. A reply
-//! that overtook them would let the next expectation pass on the state from before the action.
+//! Replies arrive over a node's control socket, but state reports over each node's standard output.
+//! If a reply overtook those reports, the scenario's next expectation could pass on the state from
+//! before the action.
 
 use std::path::PathBuf;
 use std::sync::Arc;

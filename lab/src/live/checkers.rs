@@ -38,7 +38,7 @@ const TRANSIT_MAX: Duration = Duration::from_secs(1);
 /// The real-time interval of scans for programs without a resource host, while there are any.
 const SCAN_EVERY: Duration = Duration::from_millis(100);
 
-/// Turns off the checkers that need the simulator, and defers those that need events in order.
+/// Turns off the checkers that need the simulator, and defers those that need events in time order.
 pub(super) fn select_checkers(checkers: &mut Checkers) {
     checkers.keep(|name| IN_ANY_ORDER.contains(&name) || IN_ORDER.contains(&name));
     checkers.defer(&IN_ORDER);
@@ -73,8 +73,8 @@ impl Checks {
 }
 
 impl Live {
-    /// Checks the events that are too old for an earlier one to still arrive. Every input that had
-    /// arrived by `heard_until` must have been processed.
+    /// Checks the events that are so old that no earlier event can still arrive. Every input that
+    /// had arrived by `heard_until` must have been processed.
     pub(super) fn check_history(&mut self, heard_until: Timestamp) {
         let strays = &self.checks.strays;
         let is_due = self.clock.real(heard_until.since(strays.at)) >= SCAN_EVERY;

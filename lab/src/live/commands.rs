@@ -94,8 +94,8 @@ impl Live {
         Ok(())
     }
 
-    /// Returns a line in which the scripts beside the lab file are named by their paths. As for a
-    /// resource, a file in the machine's own directory comes first.
+    /// Returns the command line with the names of scripts beside the lab file replaced by their
+    /// paths. As for a resource's program, a file in the machine's own directory takes precedence.
     fn with_scripts(&self, machine: &str, line: &str) -> String {
         let (own, beside) = (
             self.folder.node(machine),
@@ -133,7 +133,8 @@ impl Live {
         ];
         let launch = self.folder.launch(name, argv);
         let mut launch = launch.map_err(|why| why.to_string())?;
-        // A container has no way to the lab's API, which could start programs outside it.
+        // A container gets no cluster.exe: through the lab's API it could start programs outside
+        // the container.
         if launch.container.is_none() {
             let program = &self.options.program;
             crate::cluster_exe::provide(&mut launch, program, &self.folder, name)
@@ -172,7 +173,8 @@ fn attend(
         is_cut_off,
     };
     report(at, finished);
-    // A supervisor that outlives the child is adopted by this process.
+    // The command's supervisor process may outlive the child. This process then adopts it, and
+    // reaps it here.
     while waitpgid(group, WaitOptions::empty()).is_ok() {}
 }
 
@@ -183,7 +185,7 @@ fn wait(
 ) -> End {
     let pid = WaitId::Pid(Pid::from_child(&child));
     thread::spawn(move || {
-        // Do not reap it, so that its process id cannot be reused before it is killed.
+        // Do not reap the child, so that its process id cannot be reused before it is killed.
         let _status = waitid(pid, WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
         let _killed = stop.send(Stop::Exited);
     });

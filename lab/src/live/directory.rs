@@ -1,8 +1,8 @@
-//! The directory of a live lab: the services of the lab's domain on sockets of this computer, and
-//! the operations of network names on them.
+//! The Active Directory of a live lab ("the directory"): the services of the lab's domain on
+//! sockets of this computer, and the operations of Network Name resources on them.
 //!
-//! Without virtual NICs, names call the services' handlers directly (decision 0039). With them they
-//! send packets, as clients do; see `registration`.
+//! Without virtual NICs, network names call the services' handlers directly (decision 0039). With
+//! virtual NICs they send packets, as clients do; see `registration`.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::PathBuf;
@@ -124,10 +124,11 @@ fn start(
     })
 }
 
-/// Gives the machines of the lab their DNS records, and the controller's services its name.
+/// Adds DNS records for the lab's machines, and gives the domain controller's services the name of
+/// its machine.
 fn add_machines(inside: &Inside, plan: &Plan, directory: &Directory) -> Result<(), String> {
     inside.accounts(&mut |store, _| store.machine.clone_from(&directory.controllers));
-    // The service records point to this name.
+    // Skip a machine named `HOST`: the domain's SRV records point to that name.
     let machines = every_machine(plan).filter(|it| !it.name.eq_ignore_ascii_case(HOST));
     for machine in machines {
         let host = format!("{}.{}", machine.name, directory.domain);
@@ -249,7 +250,7 @@ impl Live {
             let what = Unsupported::SEVERAL_CONTROLLERS;
             return Err(LabError::NotHere { backend, what });
         }
-        // Resolvers can only use port 53, so not a DNS server with shifted ports.
+        // Resolvers can only use port 53, so they cannot use a DNS server whose port is shifted.
         let port_base = self
             .state
             .plan

@@ -1,9 +1,9 @@
 //! The lab's networks: a software switch for datagrams and frames that applies the lab's faults.
 //!
 //! One thread forwards what nodes send over their Unix sockets: datagrams between nodes, or the
-//! Ethernet frames of whole machines. Faults use the simulator's network model, with delays on the
-//! wall clock. A machine that does not read its input loses it, as a frozen machine's network card
-//! would.
+//! Ethernet frames of whole machines. A *station* is a machine or array attached to the switch.
+//! Faults use the simulator's network model, with delays on the wall clock. A machine that does not
+//! read its input loses it, as a frozen machine's network card would.
 
 use std::collections::BTreeMap;
 use std::path::Path;

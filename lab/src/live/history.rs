@@ -36,7 +36,8 @@ pub(super) enum Event {
     Started(Instance, Box<ResourceParameters>),
     /// A resource host stops serving a resource, or its process has ended.
     Stopped(Instance),
-    /// A resource that no host serves on a node has processes there (`true`), or has ceased to.
+    /// A resource that no resource host serves on a node has processes there (`true`), or has none
+    /// left (`false`).
     Processes(Instance, bool),
     /// A target has logged another reservation holder.
     Reserved {
@@ -51,7 +52,7 @@ pub(super) struct History {
     /// The events not yet checked, ordered by time and then by arrival.
     pending: BTreeMap<(Timestamp, u64), Event>,
     recorded: u64,
-    /// The time that the state in the following fields belongs to.
+    /// The time up to which events have been replayed; the following fields hold the state then.
     now: Timestamp,
     snapshots: Vec<Option<NodeSnapshot>>,
     running: NodeSet,

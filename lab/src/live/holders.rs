@@ -1,4 +1,4 @@
-//! Polls the target of an array for the holders of its disks.
+//! Polls the iSCSI target of an array for the nodes that hold the reservations of its disks.
 //!
 //! The lab's own target is queried at its control socket, because an initiator cannot find out who
 //! holds a disk by RESERVE, which clusters of 2003 use.
@@ -23,8 +23,8 @@ const POLL_EVERY: Duration = Duration::from_millis(250);
 /// How long the target may take to answer.
 pub(super) const LOOK_MAX: Duration = Duration::from_millis(500);
 
-/// Reports changes of holders to the inbox: periodically, and for each sender that `asked` yields,
-/// which is then notified. Ends when `asked` is closed.
+/// Sends changes of holders to the inbox. It polls periodically, and also whenever `asked` yields a
+/// sender, which it notifies after the poll. Ends when `asked` is closed.
 pub(super) fn poll(
     mut holders: impl FnMut() -> Option<Vec<(DiskId, Option<NodeId>)>> + Send + 'static,
     asked: Receiver<Sender<()>>,

@@ -103,14 +103,14 @@ impl Live {
                 ..
             }) = self.holder_of_connection(id)
         {
-            // It has stopped serving now, however long its deregistration takes.
+            // The resource counts as stopped at once, however long its deregistration takes.
             self.stop_serving(at, (node, resource), &name);
         }
     }
 
-    /// Returns the output counter of the node whose reports must arrive before a request is served.
-    /// SQL Server decides by its node's cluster database whether a replica comes online, and the
-    /// host's request can overtake the node's report of the change that caused it.
+    /// Returns the report counter of the node whose reports must all arrive before a request is
+    /// served. SQL Server decides by its node's cluster database whether a replica comes online,
+    /// and the host's request can overtake the node's report of the change that caused it.
     fn reports_needed_for(&self, id: ConnectionId, request: &ToLab) -> Option<Heard> {
         let is_replica = matches!(request, ToLab::Acquire(it) if it.kind().is_replicated());
         let node = self.connections.get(&id)?.node().filter(|_| is_replica)?;
@@ -323,7 +323,8 @@ impl Live {
         self.drop_connections(self.clock.mono(), |it| it.node() == Some(node));
     }
 
-    /// Stops the guests of a machine that has lost power; they survive the end of its hosts.
+    /// Stops the virtual machines on a node that has lost power. They need this separate step
+    /// because they survive the end of the node's resource hosts.
     pub(super) fn stop_guests(&mut self, node: NodeId) {
         let here = self
             .state
@@ -384,7 +385,8 @@ impl Live {
         }
     }
 
-    /// Sends a node's cluster service the faults of entry points that it applies itself.
+    /// Sends a node's cluster service those faults of resource entry points that the service
+    /// applies itself.
     pub(super) fn tell_faults(&self, node: NodeId) {
         if let Some(server) = self.server(node) {
             server.tell_faults(play::faults::scripts_of_service(&self.state, node));
@@ -426,5 +428,5 @@ impl Live {
     }
 }
 
-/// The longest delay that a script may have; it is as good as a hang.
+/// The longest delay that a fault script may add to a call; it is as good as a hang.
 const SLOW_MAX: Duration = Duration::from_secs(3_600);

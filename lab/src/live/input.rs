@@ -44,13 +44,14 @@ pub(crate) enum Input {
     Outside(ConnectionId, ToLab, Timestamp),
     /// A request of a resource host, now that all earlier reports of its node are in the inbox.
     CaughtUp(ConnectionId, ToLab),
-    /// A network name has finished its exchange with the directory.
+    /// A network name has finished its exchange with the lab's Active Directory.
     Registered(Box<super::registration::Registered>),
     /// A resource host is gone.
     Gone(ConnectionId, Timestamp),
     /// An administrator's request was answered.
     Replied(RequestId, AdminReply),
-    /// The node that was asked has ended, or with `unheard` never received the request.
+    /// The node that was sent a request ended before it replied or, if `unheard`, never received
+    /// it.
     Unanswered { request: RequestId, unheard: bool },
     /// Polling the target has found another holder for a disk.
     Holder(DiskId, Option<NodeId>),

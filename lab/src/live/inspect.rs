@@ -20,8 +20,8 @@ impl Live {
         }
     }
 
-    /// Observes a machine that is not a member. A container stays up while its machine is off, so
-    /// for it only the network rules count.
+    /// Observes a machine that is not a member. Its container, if any, stays up while the machine
+    /// is off, so the power state is then taken from the network rules alone.
     pub(super) fn inspect_other(&self, station: Station) -> MachineSeen {
         let place = usize::from(station.0) - self.servers.len();
         let machine = self.others.get(place).filter(|it| it.container().is_none());

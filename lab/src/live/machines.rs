@@ -134,8 +134,8 @@ impl Live {
         self.later.iter().any(|(_, it)| starts(it))
     }
 
-    /// Starts the machines that need no others, and schedules the health timeouts after which the
-    /// rest stop waiting.
+    /// Starts the machines that depend on no others. The rest wait for their dependencies to be
+    /// healthy; this schedules the timeouts of those waits.
     pub(super) fn start_all(&mut self) -> Result<(), LabError> {
         let members = self.state.plan.members.iter();
         let limits = members.filter_map(|it| Some((it.id, it.health_timeout?)));

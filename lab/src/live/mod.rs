@@ -145,7 +145,7 @@ pub struct Live {
     put_aside: VecDeque<Input>,
     sender: Sender<Input>,
     servers: Vec<Server>,
-    /// Machines that are not members, in the order of their stations.
+    /// Machines that are not members, in the order of their station numbers on the lab's switch.
     others: Vec<Box<dyn Machine>>,
     nics: Vec<Nic>,
     watchers: Vec<Watcher>,
@@ -265,7 +265,8 @@ impl Live {
             .map(|()| lab)
     }
 
-    /// Starts the NICs, the directory, the targets (on these machines) and the nodes.
+    /// Starts the NICs, the Active Directory, the targets (on the machines in `arrays`) and the
+    /// nodes.
     fn start_parts(&mut self, arrays: Vec<ArrayParts>) -> Result<(), LabError> {
         self.start_nics()?;
         self.start_directory()?;
@@ -278,7 +279,8 @@ impl Live {
             .iter()
             .any(|it| it.external.is_some())
         {
-            // That checker needs the target's log of reservations, which an external array lacks.
+            // The `reservation` checker needs the target's log of reservations, which an external
+            // array lacks.
             self.state.checkers.keep(|name| name != "reservation");
         }
         self.start_all()
@@ -386,19 +388,20 @@ fn state(plan: Plan, networks: Networks, options: &LiveOptions, clock: Clock) ->
         name: options.backend.label(),
         is_simulated: false,
         has_virtual_nics: options.expose_tun,
-        // A process starts at once; this stands for the firmware and the operating system.
+        // A process starts at once; this delay stands for the boot of firmware and operating
+        // system.
         boot_time: Duration::from_secs(2),
         lateness: Duration::from_millis(50) * clock.speed(),
     };
-    // The directory is set up later.
+    // The state of the Active Directory starts empty, and is set up later.
     let mut state = LabState::new(info, plan, networks, Default::default(), Log::new(true));
     state.tap = options.record_frames.then(Tap::default);
     checkers::select_checkers(&mut state.checkers);
     state
 }
 
-/// Creates what machines need when they start: the fabric, the socket for resource hosts, and the
-/// files of their resolvers.
+/// Creates what machines need when they start: the fabric (the software switch), the socket for
+/// resource hosts, and the files of their resolvers.
 fn connect(
     plan: &Plan,
     folder: &LabFolder,

@@ -1,5 +1,5 @@
-//! Machines with virtual NICs (`expose: tun`): an agent for each, in a network namespace that ends
-//! with it.
+//! Machines with virtual NICs (`expose: tun`): each has an agent process that provides its adapters
+//! in a network namespace that ends with it.
 //!
 //! The namespace has no name in the system, so it cannot be left behind: it is gone with its last
 //! process, and every process is in the ledger. A link in the lab's folder points to it while it
@@ -216,7 +216,7 @@ impl Drop for Nic {
 fn signal(child: &Child, signal: Signal) {
     let pid = i32::try_from(child.id()).ok().and_then(Pid::from_raw);
     if let Some(pid) = pid {
-        // One that has ended needs no signal.
+        // An agent that has already ended needs no signal.
         let _gone = kill_process_group(pid, signal);
     }
 }
@@ -289,7 +289,8 @@ impl Live {
         self.start_agents(first)
     }
 
-    /// Starts the agents from a station on, and waits for them.
+    /// Starts the agents of the machines with index `first` and above, and waits until they are
+    /// ready.
     fn start_agents(&mut self, first: usize) -> Result<(), LabError> {
         let started = (first..self.nics.len()).map(|station| self.begin_nic(station));
         let started: Vec<Readiness> = started.collect::<Result<_, _>>()?;
@@ -299,10 +300,10 @@ impl Live {
         Ok(())
     }
 
-    /// Links the network namespace of a container that is not a member, for the clients and
-    /// services that run in it; returns whether it has changed. A rootless engine's namespaces
-    /// cannot be entered: then the lab's model decides what clients see, and the directory stays on
-    /// loopback.
+    /// Links the network namespace of a non-member's container into the lab's folder, for the
+    /// clients and services that run in it; returns whether the link has changed. A rootless
+    /// engine's namespaces cannot be entered: then the lab's model decides what clients see, and
+    /// the lab's Active Directory stays on loopback.
     fn find_network(&self, station: usize) -> Result<bool, LabError> {
         let place = station.checked_sub(self.servers.len());
         let machine = place.and_then(|it| self.others.get(it));
@@ -415,8 +416,8 @@ impl Live {
     pub(super) fn sockets_of(&self, station: usize) -> Option<Sockets> {
         if self.options.has_own_networks() {
             let sockets = Sockets::of(&self.folder, station).ok()?;
-            // Only non-members have a link: their clients and services enter the namespace from
-            // here.
+            // Only non-members have a link to their namespace, because the lab starts their clients
+            // and services outside the container and moves them into it.
             let network = self.folder.namespace(self.station_name(station)?);
             let namespace = Some(network).filter(|it| it.is_symlink());
             return Some(Sockets {

@@ -1,12 +1,14 @@
-//! Machines that are not cluster nodes. Network rules record whether one is off or paused, and its
-//! processes are killed or stopped to match.
+//! Machines that are not cluster nodes, such as clients and domain controllers. The lab's network
+//! rules record whether such a machine is off or paused, and this module kills or suspends its
+//! processes to match.
 
 use surroundings::net::{Networks, Rule, Station};
 
 use super::Live;
 
 impl Live {
-    /// Applies a change to the networks, to the fabric, and to the machines that are not members.
+    /// Applies a change to the network model, passes it on to the lab's software switch, and
+    /// pauses, resumes or kills the non-member machines that it affects.
     pub(super) fn change_networks(&mut self, change: impl FnOnce(&mut Networks)) {
         let before = self.state.networks.clone();
         change(&mut self.state.networks);
@@ -21,7 +23,8 @@ impl Live {
             if let Some(paused) = changed(Rule::Paused(station)) {
                 errors.extend(machine.set_frozen(paused).err());
             }
-            // Its network namespace stays, because the directory's sockets may be in it.
+            // Kill only the machine's processes and keep its network namespace, because the lab's
+            // Active Directory may have its listening sockets there.
             if changed(Rule::Off(station)) == Some(true) {
                 // A paused container would not execute the kill command.
                 if self.state.networks.has(Rule::Paused(station)) {

@@ -1,5 +1,5 @@
-//! The services of the directory as a node reaches them: by DNS, Kerberos, LDAP and NetBIOS packets
-//! from the network namespace of the calling thread (decision 0076).
+//! A node's client for the lab's Active Directory ("the directory"). It sends DNS, Kerberos, LDAP
+//! and NetBIOS packets from the network namespace of the calling thread (decision 0076).
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream, UdpSocket};
@@ -19,7 +19,7 @@ use surroundings::names::{Clocks, HOST, Services, with_store};
 
 use super::directory::{Running, password};
 
-/// How long a connection or an answer is waited for; unsourced.
+/// How long a connection or an answer is waited for; no source gives this value.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The longest answer that is read, in bytes.
 const ANSWER_BYTES_MAX: usize = 64 << 10;
@@ -28,7 +28,7 @@ const WAITS_MAX: usize = 3;
 /// The opcode of that request to wait (RFC 1002 section 4.2.16).
 const WAIT: u8 = 7;
 
-/// The directory, seen from one node for one job.
+/// A client of the directory, for one registration job of one node.
 #[derive(Debug)]
 pub(super) struct Packets {
     running: Running,
@@ -80,7 +80,8 @@ impl Packets {
         };
         with_store(&self.running, |store, entropy| {
             let object = store.object(guid)?;
-            // The service account of 2003 gets its password when it first needs one.
+            // On Windows Server 2003 the cluster's service account logs on. It gets its password
+            // here, when it first needs one.
             if object.secrets().is_none() && !object.is("computer") {
                 let call = Call::new(Caller::System, wall_time(), entropy);
                 store.set_password(guid, &password().ok()?, &call).ok()?;
@@ -90,7 +91,7 @@ impl Packets {
     }
 
     fn ask_wins(&self, from: Ipv4Addr, packet: &[u8]) -> io::Result<Vec<u8>> {
-        // Use an ephemeral port, because the agent has port 137.
+        // Use an ephemeral port, because the machine's NIC agent has port 137.
         let socket = UdpSocket::bind((from, 0))?;
         socket.connect(self.wins())?;
         socket.send(packet)?;
@@ -131,7 +132,8 @@ impl Services for Packets {
 
     fn ask(&mut self, caller: Caller, ask: &Ask, clocks: Clocks) -> Answer {
         let Some(account) = self.account(caller) else {
-            // Call the handler directly: a disabled or deleted CNO still needs its specific error.
+            // The account cannot log on. Call the handler directly, so that a disabled or deleted
+            // cluster name object (CNO) still gets its specific error.
             return self.running.ask(caller, ask, clocks);
         };
         // The KDC uses this computer's clock, so a skew is applied to the node's time stamp.

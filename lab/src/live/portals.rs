@@ -38,8 +38,9 @@ impl Live {
         Some(DiskCondition::Through(address.octets()))
     }
 
-    /// Ends a node's sessions with the arrays on which it has just lost its last disk. Its logout
-    /// may not get through, and in the simulator the session ends at once.
+    /// Ends a node's sessions with the arrays on which it has just lost its last disk. The node's
+    /// own logout may not get through, and the lab has to match the simulator, where the session
+    /// ends at once.
     pub(super) fn end_lost_sessions(
         &self,
         node: NodeId,

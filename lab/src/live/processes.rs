@@ -12,7 +12,8 @@ use top::restype::Runner;
 use super::Live;
 use super::history::{Event, Instance};
 
-/// How long a process that is starting has neither the environment of its parent nor its own.
+/// The longest time for which a starting process shows neither its parent's environment nor its
+/// own.
 const STARTING_MAX: Duration = Duration::from_millis(200);
 /// The most generations of escaped processes that are killed one after the other.
 const GENERATIONS_MAX: usize = 100;
@@ -35,8 +36,8 @@ impl Live {
         })
     }
 
-    /// Records the programs that run although no host serves them. Their lifetime is from the first
-    /// scan that finds them to the last, so it is never too long.
+    /// Records the programs that run although no resource host serves them. Each counts as running
+    /// from the first scan that finds it to the last, so its lifetime is never overestimated.
     pub(super) fn scan_programs(&mut self) {
         let at = self.clock.mono();
         let programs = self.running_programs().into_iter();
@@ -107,7 +108,7 @@ fn kill(child: Pid) -> String {
     let number = child.as_raw_nonzero();
     let name = std::fs::read_to_string(format!("/proc/{number}/comm")).unwrap_or_default();
     if kill_process(child, Signal::KILL).is_ok() {
-        // Its own children are adopted by the time it has been waited for.
+        // Once the wait returns, this process has adopted the killed child's children.
         let _ended = waitpid(Some(child), WaitOptions::empty());
     }
     format!("process {number} ({})", name.trim_end())

@@ -51,7 +51,7 @@ impl Live {
             }
             Input::Power(MachineId::Node(node), true) => machines::power_on(self, node),
             Input::Power(MachineId::Node(node), false) => machines::power_off(self, node),
-            // The end of its target process is reported separately.
+            // Nothing to do: the end of the array's target process is reported separately.
             Input::Power(MachineId::Array(_), _) => {}
             Input::Power(MachineId::Other(station), on) => self.other_has_power(station, on),
             Input::NicEnded {
@@ -167,7 +167,8 @@ impl Live {
         self.write_last(node);
     }
 
-    /// Polls the target for a disk's holder, so that it is seen together with the node's notice.
+    /// Polls the target for the holder of a disk's reservation at once, so that the lab sees a new
+    /// holder together with the node's notice about the disk.
     pub(super) fn poll_holder(&mut self, disk: DiskId) {
         let target = self.targets.iter().find(|it| it.lun(disk).is_some());
         if let Some(target) = target {

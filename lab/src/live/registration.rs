@@ -1,4 +1,5 @@
-//! Network names of nodes with virtual NICs register from their own adapters.
+//! On nodes with virtual NICs, Network Name resources register in the lab's Active Directory ("the
+//! directory") by packets from the node's own adapters.
 //!
 //! A request of a resource host becomes a job on a thread in the node's network namespace. The host
 //! waits for its answer while the lab continues; when the job is done, the request is served as on
@@ -44,13 +45,13 @@ pub(super) struct Holder {
 pub(crate) struct Registered {
     connection: ConnectionId,
     request: Option<ToLab>,
-    /// Absent if the machine had lost its network.
+    /// The job's result; absent if the machine had lost its network namespace.
     done: Option<Done>,
 }
 
 impl Live {
-    /// Starts a job for a request, or without one for the daily registration. Returns whether the
-    /// request has to wait for it.
+    /// Starts a registration job for `request` or, if that is `None`, for a name's daily
+    /// registration. Returns whether the request has to wait for the job.
     pub(super) fn send_packets(&mut self, id: ConnectionId, request: Option<&ToLab>) -> bool {
         if self.controller.is_none() || request == Some(&ToLab::Works) {
             return false;
@@ -97,7 +98,7 @@ impl Live {
     }
 
     /// Handles the loss of a machine's network namespace. If the directory's sockets were in it,
-    /// names call its handlers directly from then on.
+    /// network names call the directory's handlers directly from then on.
     pub(super) fn network_lost(&mut self, station: usize) {
         self.controller
             .take_if(|it| usize::from(it.station.0) == station);

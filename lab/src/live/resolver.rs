@@ -1,9 +1,9 @@
 //! Name resolution on machines with virtual NICs: their `hosts`, `resolv.conf`, `nsswitch.conf` and
 //! `krb5.conf`.
 //!
-//! Where the directory answers on a machine of the lab, names come from its DNS and `hosts` has
-//! only the machine itself. Otherwise `hosts` has every machine and network name. The files are
-//! bound into machines, so they are changed in place.
+//! Where the lab's Active Directory ("the directory") answers on a machine of the lab, names come
+//! from its DNS and `hosts` has only the machine itself. Otherwise `hosts` has every machine and
+//! network name. The files are bind-mounted into machines, so they are changed in place.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -74,7 +74,7 @@ fn readable() -> Permissions {
     Permissions::from_mode(0o644)
 }
 
-/// Returns the addresses under which a machine is known: those for clients, or else all.
+/// Returns the addresses that a machine's name resolves to: those on client networks, or else all.
 pub(super) fn addresses_of(plan: &Plan, machine: &Machine) -> Vec<IpAddr> {
     let for_clients = |network| {
         let settings = plan.settings.networks.get(network);
@@ -117,8 +117,9 @@ impl Live {
         }
     }
 
-    /// Returns the addresses of all machines and network names. Without a directory nothing is
-    /// registered for a name that is offline, so it has the addresses that it depends on.
+    /// Returns the addresses of all machines and network names. Without a directory, an offline
+    /// network name has nothing registered, so it gets the IP addresses that its resource depends
+    /// on.
     pub(crate) fn hosts(&self) -> BTreeMap<String, Vec<String>> {
         let plan = &self.state.plan;
         let resources = plan.model.resources.values();

@@ -28,13 +28,13 @@ pub(super) struct Server {
     pub(super) name: String,
     pub(super) id: NodeId,
     machine: Box<dyn Machine>,
-    /// The actions that became due while it was frozen.
+    /// The actions that became due while the machine was frozen.
     pub(super) kept: Vec<Due>,
-    /// The reason that the incarnation gave for halting.
+    /// The reason that the current incarnation (one run of the cluster service) gave for halting.
     pub(super) halted: Option<HaltReason>,
     /// The disk conditions last sent to its service. Link states come from the fabric instead.
     pub(super) conditions: Vec<(DiskId, DiskCondition)>,
-    /// The output counter of the latest process of its service.
+    /// The counter of reports received from the latest process of its cluster service.
     pub(super) heard: Option<Heard>,
     control: PathBuf,
     /// The value of [`family::NODE`] in the environment of its processes.
@@ -320,9 +320,8 @@ fn spawn_reader(
     is_open
 }
 
-/// Removes the cluster database from a node's disk, as the clean-up after an eviction does. What
-/// its resources keep in the registry and in files stays, and so does the number of its
-/// incarnations.
+/// Removes the cluster database from a node's disk, as the clean-up after an eviction does. The
+/// registry keys and files of the node's resources stay, and so does its incarnation counter.
 pub(super) fn wipe(folder: &Path) -> Result<(), LabError> {
     for file in [FileName::Hive, FileName::Log] {
         let path = folder.join(file.label());

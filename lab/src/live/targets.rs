@@ -29,8 +29,8 @@ use crate::ledger::LedgerEntry;
 use crate::machine::{Machine, Machines, Part, Reach};
 use crate::{LabError, LabFolder, external, part_logs};
 
-/// How long a target may take to answer, and how long one that did not is then left alone, because
-/// each request blocks the lab's thread.
+/// How long a target may take to answer, and for how long a target that timed out gets no further
+/// requests, because each request blocks the lab's thread.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 const LEFT_ALONE: Duration = Duration::from_secs(10);
 /// How long a target may take to start.
@@ -53,7 +53,7 @@ pub(crate) struct Target {
     /// The number of its process's incarnation; late messages of earlier ones are dropped.
     incarnation: u32,
     looks: Sender<Sender<()>>,
-    /// When it last did not answer.
+    /// The last time that a request to the target timed out.
     silent_at: Cell<Option<Instant>>,
 }
 
@@ -257,7 +257,7 @@ impl Target {
         Err(std::io::Error::other(why.to_owned()))
     }
 
-    /// Kills the remains of an incarnation of its process that has ended.
+    /// Kills the processes that remain after the target's process has ended.
     fn reap(&mut self) {
         self.silent_at.set(None);
         self.machine.kill();

@@ -17,7 +17,8 @@ const ANSWER_MAX: Duration = Duration::from_secs(24 * 3_600);
 /// The queue of requests to one process. Retries end when this is dropped.
 #[derive(Debug)]
 pub(super) struct Told {
-    /// Each request carries a reference to `open`, which is dropped once it is confirmed.
+    /// The queue. Each request carries a weak reference to `open`, and drops it once the request is
+    /// confirmed, so the weak count is the number of unconfirmed requests.
     requests: Sender<(Request, Weak<()>)>,
     open: Arc<()>,
 }

@@ -28,7 +28,7 @@ pub(super) struct Disk {
     /// Whether it has been formatted. That happens once: a damaged file system must not be
     /// replaced.
     pub(super) is_formatted: AtomicBool,
-    /// The node that has mounted it last, and whether that has unsynced writes to lose.
+    /// The node that mounted the disk last, and whether that node has unsynced writes to lose.
     pub(super) mount: Mutex<Option<(NodeId, bool)>>,
     /// For a shared volume: the nodes that have lost power since its coordinator last checked.
     pub(super) powered_off: Mutex<NodeSet>,
@@ -70,7 +70,8 @@ impl Disk {
         self.has_dropped_cache.fetch_or(is_lost, Ordering::Relaxed);
     }
 
-    /// Notes whether a node that has mounted it last has writes to lose.
+    /// Records whether `node` has unsynced writes to lose, if it is the one that mounted the disk
+    /// last.
     pub(super) fn note_writes(&self, node: NodeId, has_writes: bool) {
         if let Some(mount) = self.mount.lock().as_mut().filter(|it| it.0 == node) {
             mount.1 = has_writes;

@@ -1,9 +1,10 @@
 //! The mount service: mounts the file systems of clustered disks for the nodes that own them.
 //!
 //! Each node has a directory for each disk in the lab's folder, which its machine sees at the
-//! disk's `mount`. The node serves the blocks ([`runtime::mounts`]); this side has the privileges.
-//! For a shared volume the node also serves that directory ([`runtime::volumes`]), and the file
-//! system is mounted beside it, where no machine sees it.
+//! disk's `mount` path. The node serves the disk's blocks through FUSE ([`runtime::mounts`]); this
+//! service has the privileges to mount them. For a shared volume the node also serves that
+//! directory through FUSE ([`runtime::volumes`]), and the disk's file system is mounted in a
+//! sibling directory that no machine sees.
 
 mod changes;
 mod disk;
@@ -145,8 +146,8 @@ pub(crate) fn start(
         .map_err(LabError::path("listen at", &socket))
 }
 
-/// Unmounts all that the ledger of a lab names. Its nodes have to be gone, so that no I/O waits
-/// for one. Loop devices go with their file systems.
+/// Unmounts everything that a lab's ledger lists. The lab's nodes must have ended, so that no I/O
+/// waits for a node. Loop devices are released with their file systems.
 pub(crate) fn remove_all(folder: &LabFolder) -> Result<(), LabError> {
     for entry in ledger::entries(&folder.ledger()) {
         if let LedgerEntry::Mount {

@@ -1,4 +1,5 @@
-//! Records the latest mount of a disk: its image at the start, and the log that the node writes.
+//! Records the latest mount of a disk: its image at the start, and the node's log of writes and
+//! flushes. From these the lab builds crash states, the contents that a power loss could leave.
 
 use std::fs::File;
 use std::io;
@@ -18,7 +19,7 @@ use super::image;
 pub(super) struct Recorder {
     /// The target's file with the disk's blocks.
     disk: PathBuf,
-    /// The path of the other files, without their extensions.
+    /// The path of the recording's files, without their extensions.
     stem: PathBuf,
     clock: Clock,
     /// When the recorded mount was complete.
@@ -75,14 +76,14 @@ pub(super) struct Replayer {
     pub(super) since: Timestamp,
     pub(super) entries: Vec<Entry>,
     log: File,
-    /// The disk with the first `applied` entries.
+    /// An image of the disk with the first `applied` log entries applied.
     durable: File,
     applied: usize,
 }
 
 impl Replayer {
-    /// Returns the disk with all that was flushed within the first `count` entries. It only goes
-    /// forward.
+    /// Returns an image of the disk with all writes that were flushed within the first `count` log
+    /// entries. The image is updated in place, so `count` must not decrease between calls.
     pub(super) fn flushed_within(&mut self, count: usize) -> io::Result<&File> {
         let flush = self.entries[..count]
             .iter()

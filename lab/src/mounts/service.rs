@@ -275,8 +275,8 @@ impl Service {
             mounted.initialize(owner.is_some())?;
             slot.disk.is_formatted.store(true, Ordering::Release);
         }
-        // The writers of a shared volume send their unsynced writes again, unless they are lost
-        // too.
+        // On a shared volume a new mount loses no unsynced writes: the nodes that made them send
+        // them again, unless those nodes have failed too.
         slot.disk.note_mount(slot.id, slot.folder.is_none());
         slot.disk.recorder.iter().for_each(Recorder::note_mounted);
         (self.log)(format!("{} mounts {}", slot.node, slot.disk.name));

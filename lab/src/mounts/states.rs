@@ -1,4 +1,5 @@
-//! Builds crash states from the recordings of disks, and mounts them over the real disks.
+//! Builds crash states from the recorded writes of disks, and mounts them over the real disks. A
+//! crash state is the content that a power loss at some moment could have left on the disks.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -16,8 +17,8 @@ use super::service::Service;
 use super::system::Mounted;
 use super::{image, is_root};
 
-/// The ext4 superblock begins at this byte of its partition. Its checksum is in its second sector,
-/// and the journal does not protect all of its writes.
+/// The ext4 superblock begins at this byte of its partition. Crash states never tear its block,
+/// because its checksum is in its second sector and the journal does not protect all its writes.
 const SUPERBLOCK: u64 = 1_024;
 
 /// The crash states of a lab.
@@ -40,8 +41,8 @@ impl States {
     }
 
     fn take(&mut self, owner: NodeId, disks: &[DiskId]) -> io::Result<Recording> {
-        // Flush all disks twice: each second flush shows that the disk's log was still complete at
-        // the others' first.
+        // The recording is valid only until the earliest last entry of any disk's log. Flush all
+        // disks twice, so that every log ends after all disks have been flushed once.
         for disk in [disks, disks].concat() {
             rustix::fs::syncfs(File::open(self.service.directory(owner, disk)?)?)?;
         }
@@ -79,7 +80,8 @@ impl States {
         Ok(recording)
     }
 
-    /// Writes the image of each disk in a state, and returns them with their paths.
+    /// Writes an image of each disk in the given crash state, and returns the images with their
+    /// paths.
     fn build(&mut self, state: &DiskState) -> io::Result<Vec<(DiskId, PathBuf, File)>> {
         let mut images = Vec::new();
         for (&disk, replayer) in &mut self.replayers {
@@ -170,7 +172,8 @@ impl CrashDisks for States {
     }
 }
 
-/// Checks for root. Others mount with `fuse2fs`, which has no journal and so does not test ext4.
+/// Fails unless this process is root. Other users mount with `fuse2fs`, which has no journal and so
+/// cannot test how ext4 recovers from a crash.
 fn needs_root() -> Result<(), String> {
     let why = "crash states need root; use sudo, or write `crash-states: 0`";
     is_root().then_some(()).ok_or_else(|| why.to_owned())

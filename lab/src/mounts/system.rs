@@ -28,8 +28,9 @@ use crate::Backend;
 
 const FUSE: &str = "/dev/fuse";
 const LOOP_CONTROL: &str = "/dev/loop-control";
-/// By default ext4 writes a file's data when it replaces another one by rename or truncation, and
-/// commits its journal every 5 s (ext4(5)). Programs must not rely on either.
+/// Mount options that expose a missing sync. By default ext4 writes a file's data when the file
+/// replaces another by rename or truncation, and commits its journal every 5 s (ext4(5)). Programs
+/// must not rely on either, so these options turn off the first and delay the second.
 const STRICT: &str = ",noauto_da_alloc,commit=600";
 /// How long `fuse2fs` may take to mount, and to write out its cache at the end.
 const FUSE2FS_TIMEOUT: Duration = Duration::from_secs(30);
@@ -113,7 +114,8 @@ fn run(command: &mut Command, code_max: i32) -> io::Result<()> {
 }
 
 /// Makes a mount point read-only while nothing is mounted on it, so that a program on another node
-/// cannot write beside the disk unnoticed. As root it also passes mounts on to the machine.
+/// cannot write into the bare directory unnoticed. As root it also makes later mounts there
+/// propagate to the machine.
 pub(super) fn prepare(directory: &Path) -> io::Result<()> {
     if !is_root() {
         return fs::set_permissions(directory, Permissions::from_mode(0o555));
@@ -190,7 +192,7 @@ pub(super) fn format(file: &Path, owner: Option<(u32, u32)>, lab: &str) -> io::R
         "-F",
         "-b",
         "4096",
-        // Smaller inodes have no fractions of seconds in their times.
+        // Use 256-byte inodes: the timestamps of smaller ones have no fractions of seconds.
         "-I",
         "256",
         "-e",
